@@ -102,18 +102,29 @@ function keepUnique(options: readonly Option[]): Option[] {
 const SEX_NAMES = new Set(["sex", "male", "female"]);
 
 function buildNameComparison(): (one: string, other: string) => Likeness {
-	const parsed = new Map<string, { letters: string; stem: readonly string[]; key: string }>();
+	const parsed = new Map<
+		string,
+		{ letters: string; stem: readonly string[]; key: string; isQualified: boolean }
+	>();
 	const parse = (name: string) => {
 		if (!parsed.has(name)) {
-			const { stem } = parseName(name);
-			parsed.set(name, { letters: splitIntoWords(name).join(""), stem, key: stem.toSorted().join(" ") });
+			const { stem, quantity, unit } = parseName(name);
+			// Unlike in `age_years`, the unit in `smoking_years` may make it another variable.
+			const isQualified = unit !== undefined && quantity?.medians === undefined && stem.join() !== "time";
+			parsed.set(name, {
+				letters: splitIntoWords(name).join(""),
+				stem,
+				key: stem.toSorted().join(" "),
+				isQualified,
+			});
 		}
 		return parsed.get(name)!;
 	};
 	return (name, fileColumn) => {
 		const [one, other] = [parse(name), parse(fileColumn)];
 		if (one.letters === "" || other.letters === "") return "none";
-		if (one.letters === other.letters || one.key === other.key) return "same";
+		if (one.letters === other.letters) return "same";
+		if (one.key === other.key) return one.isQualified === other.isQualified ? "same" : "abbreviated";
 		if (SEX_NAMES.has(one.key) && SEX_NAMES.has(other.key)) return "abbreviated";
 		if (areAbbreviations(one.stem, other.stem, MIN_ABBREVIATION_LETTERS)) return "abbreviated";
 		const contains = (long: readonly string[], short: readonly string[]) =>
@@ -136,7 +147,19 @@ function hasKind(pair: Pair): boolean {
 	return isOpen ? present.size <= countCells(present) / 2 : present.size <= 2 * listed;
 }
 
+/** Whether the names are two of `sex`, `male` and `female`, and the values do not show which code means which. */
+function hidesSex(pair: Pair): boolean {
+	const [own, theirs] = [pair.fileColumn, pair.column.name].map((name) => parseName(name).stem.join(" "));
+	if (own === theirs || !SEX_NAMES.has(own!) || !SEX_NAMES.has(theirs!)) return false;
+	const values = own === "sex" ? [...sortCells(pair).present.keys()] : listValues(pair.column);
+	return (
+		(own === "sex" || theirs === "sex") &&
+		!values?.some((value) => /^[fmw]/i.test(value) && !/^false$/i.test(value))
+	);
+}
+
 function judgeValues(pair: Pair): Option["values"] {
+	if (hidesSex(pair)) return "differing";
 	if (pair.column.kind === "number") {
 		const isExpected = hasExpectedRange(pair);
 		if (isExpected === undefined) return "unknown";

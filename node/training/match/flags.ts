@@ -7,6 +7,7 @@ const FLAG = new Map([
 	["0", 1],
 	["1", 1],
 ]);
+const REVERSAL = { factor: -1, offset: 1 };
 const RECODINGS = {
 	"1 means 0, and 2 means 1": { factor: 1, offset: -1 },
 	"1 means 1, and 2 means 0": { factor: -1, offset: 2 },
@@ -30,22 +31,32 @@ export function translateFlag(
 	return pairOpposites({ name: fileColumn, cells: present }, { name: column.name, cells: FLAG }, isEvent);
 }
 
-/** Asks what the codes 1 and 2 mean where 0 and 1 are expected. Returns undefined for any other column. */
+/** Whether a column of 0 and 1 is named for the opposite of the schema's, as `survived` is for `died`. */
+function isOppositeFlag({ column, fileColumn }: Pair, codes: readonly number[]): boolean {
+	const paired = pairOpposites({ name: fileColumn, cells: FLAG }, { name: column.name, cells: FLAG }, false);
+	return codes.every((code) => code === 0 || code === 1) && paired.get("1") === "0";
+}
+
+/**
+ * Reverses a flag with the opposite name, and asks what the codes 1 and 2 mean where 0 and 1 are expected. Returns
+ * undefined for any other column.
+ */
 export function matchFlagCodes(pair: Pair, answers: Answers): Outcome | undefined {
 	const { column, fileColumn, entry } = pair;
-	if (!isWithinFlag(pair) || (entry.factor ?? entry.offset ?? entry.missingValues) !== undefined)
-		return undefined;
+	if ((entry.factor ?? entry.offset) !== undefined) return undefined;
 	const codes = [...new Set(readNumbers(pair.cells).map(([value]) => value))];
-	if (codes.sort().join() !== "1,2") return undefined;
-
 	const facts = { id: `codes:${column.name}`, column: column.name, fileColumn };
+	const suggest = (conversion: typeof REVERSAL): Outcome => ({
+		findings: [{ ...facts, code: "other_unit", status: "suggested", conversion }],
+		entry: { ...entry, ...conversion },
+	});
+	if (codes.length > 0 && entry.values === undefined && isOppositeFlag(pair, codes)) return suggest(REVERSAL);
+	if (!isWithinFlag(pair) || entry.missingValues !== undefined || codes.sort().join() !== "1,2")
+		return undefined;
+
 	const choices = Object.keys(RECODINGS);
 	const answer = findAnswer(answers, facts.id, choices);
-	if (answer) {
-		const conversion = RECODINGS[answer as keyof typeof RECODINGS];
-		const finding = { ...facts, code: "other_unit", status: "suggested", conversion } as const;
-		return { findings: [finding], entry: { ...entry, ...conversion } };
-	}
+	if (answer) return suggest(RECODINGS[answer as keyof typeof RECODINGS]);
 	const unread = { ...facts, code: "unknown_values", values: ["1", "2"] as string[], share: 1 } as const;
 	return {
 		findings: [

@@ -28,8 +28,8 @@ const OPPOSITES = [
 	defineOpposites("event", "censored"),
 	ANSWERS,
 ];
-/** By convention, yes or 1 in a column with such a name marks the death. */
-const EVENT_NAMES = new Set(["status", "event", "fustat"]);
+/** By convention, yes or 1 in such a column marks the death. In a `vital_status`, some registries write 1 for the living. */
+const EVENT_NAMES = /^status$|\b(?:event|fustat)\b/;
 /** The share of a column's cells that two opposites must cover, if both occur or only one does. */
 const MIN_COVERED = { both: 0.6, one: 0.98 };
 
@@ -60,7 +60,7 @@ export function pairOpposites(own: Side, theirs: Side, isEvent: boolean): Map<st
 	const isConventional = (poles: Poles, { name }: Side, other: Poles) =>
 		poles.opposites === ANSWERS &&
 		other.opposites[1].has("censored") &&
-		(isEvent || splitIntoWords(name).some((word) => EVENT_NAMES.has(word)));
+		(isEvent || EVENT_NAMES.test(splitIntoWords(name).join(" ")));
 	if (from.opposites !== to.opposites && !isConventional(from, own, to) && !isConventional(to, theirs, from))
 		return new Map();
 

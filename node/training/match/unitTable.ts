@@ -19,6 +19,8 @@ export interface Quantity {
 	readonly medians?: readonly [min: number, max: number];
 	/** The same among adults, for a quantity that grows with age. */
 	readonly adults?: readonly [min: number, max: number];
+	/** The unit of nearly all tables, if there is one. Two tables are not assumed to share another. */
+	readonly customary?: string;
 }
 
 function defineUnit(name: string, factor: number, suffixes: string, offset = 0): Unit {
@@ -97,7 +99,8 @@ const QUANTITIES = new Map<string, Quantity>([
 	["height", { ...defineQuantity(LENGTHS, "cm m in", [40, 200]), adults: [150, 190] }],
 	["dose", defineQuantity(MASSES, "mg")],
 	["waist", defineQuantity(LENGTHS, "cm m in", [45, 140])],
-	["age", defineQuantity(DURATIONS, "days months years", [0, 100 * 365.25])],
+	["age", { ...defineQuantity(DURATIONS, "days months years", [0, 100 * 365.25]), customary: "years" }],
+	["gestation", defineQuantity(DURATIONS, "days weeks", [140, 310])],
 	["time", defineQuantity(DURATIONS, "days months years", [0, 50 * 365.25])],
 	// That of a body. The weather differs between seasons as much as between the two scales.
 	["temperature", defineQuantity(TEMPERATURES, "°C °F", [34, 41])],
@@ -145,6 +148,7 @@ const PHRASES = [
 	[/\bbody mass index\b/, "bmi"],
 	[/\bfollow up\b|\bfu\b/, "time"],
 	[/\bbirth (?:weight|wt)\b/, "birthweight"],
+	[/\bgest(?:ational)? age\b/, "gestation"],
 	[/\bblood pressure\b/, "bp"],
 	[/\b(?:systolic|sys) bp\b|\bbp (?:systolic|sys)\b|\bsysbp\b/, "sbp"],
 	[/\b(?:diastolic|dia) bp\b|\bbp (?:diastolic|dia)\b|\bdiabp\b/, "dbp"],

@@ -55,6 +55,8 @@ const OCTAVES = {
 	maxBareRemainder: 0.3,
 	/** Between a child's weight or height and an adult's, there may be this much. */
 	maxGrowth: 2,
+	/** Populations do not differ by this much, which is a factor of 64. */
+	maxPopulations: 6,
 	/** Closer factors are the same guess. */
 	sameFactor: 0.15,
 };
@@ -101,7 +103,11 @@ export function hasExpectedRange(pair: Pair): boolean | undefined {
 	if (numbers.length === 0 || pair.expectedRange === undefined) return undefined;
 	const guess = guessConversion(pair, numbers, NO_CONVERSION, false);
 	const range = findCoarseRange(convert(numbers, guess?.isSure ? guess.conversion : NO_CONVERSION));
-	return !areFarApart(range, pair.expectedRange) && (measureDistance(range, pair.expectedRange) ?? 0) < 1;
+	const distance = measureDistance(range, pair.expectedRange);
+	// Zeros leave no distance, but they do not make a flag, coded 0 and 1 or 1 and 2, look like a count.
+	const [lower, higher] = [range.high, pair.expectedRange.high].sort((a, b) => a - b) as [number, number];
+	if (distance === undefined && lower >= 0 && lower <= 1 && higher > 2) return false;
+	return !areFarApart(range, pair.expectedRange) && (distance ?? 0) < 1;
 }
 
 /** Whether a column holds ages that differ from the expected ones in any unit. */
@@ -150,8 +156,13 @@ function guessConversion(
 	const isClose = remainder <= Math.min(REMAINDER_SHARES.sure * gap, OCTAVES.maxRemainder);
 
 	const { adults, units = [] } = stated.quantity ?? {};
-	if (adults === undefined || stated.from !== undefined || gap > OCTAVES.maxGrowth)
-		return { conversion, isSure: isClose };
+	if (adults === undefined) {
+		const isNear = Math.abs(locate(conversion) - locate(current)) < OCTAVES.maxPopulations;
+		const mayBePopulation =
+			isNear && mayShareUnit(stated, median * current.factor + current.offset, expectedRange!);
+		return { conversion, isSure: isClose && !mayBePopulation };
+	}
+	if (stated.from !== undefined || gap > OCTAVES.maxGrowth) return { conversion, isSure: isClose };
 	const size = median * (units.find(({ name }) => name === conversion.from)?.factor ?? 1);
 	return { conversion, isSure: isClose && size >= adults[0] && size <= adults[1], mayBeAge: true };
 }
@@ -169,16 +180,31 @@ function readStatedUnits({ column, fileColumn }: Pair): Stated {
 	return { quantity, from, to };
 }
 
+/** Whether both medians are plausible in one unit, as the ages of children and of adults are in years. */
+function mayShareUnit({ quantity, from, to }: Stated, median: number, expected: Range): boolean {
+	if (quantity === undefined) return false;
+	const named = from ?? to;
+	const usual = quantity.usual.filter(({ name }) => name === (quantity.customary ?? name));
+	return (named ? [named] : usual).some(
+		(unit) => isPlausible(quantity, median, unit) && isPlausible(quantity, expected.median, unit),
+	);
+}
+
+/** @param slack the factor by which the median may be off */
+function isPlausible({ medians }: Quantity, median: number, { factor, offset }: Unit, slack = 1): boolean {
+	if (medians === undefined) return true;
+	return median * slack * factor + offset >= medians[0] && (median / slack) * factor + offset <= medians[1];
+}
+
 /** Lists the conversions between units in which both medians are plausible. */
 function listConversions({ quantity, from, to }: Stated, numbers: Numbers, expected: Range): Conversion[] {
 	if (quantity === undefined) return listShareConversions(numbers, expected);
-	const [min, max] = quantity.medians ?? [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
-	const isPlausible = (median: number, { factor, offset }: Unit, slack: number) =>
-		median * slack * factor + offset >= min && (median / slack) * factor + offset <= max;
 	const median = findPercentiles(numbers).median;
-	const sources = from ? [from] : quantity.usual.filter((unit) => isPlausible(median, unit, 1));
+	const sources = from ? [from] : quantity.usual.filter((unit) => isPlausible(quantity, median, unit));
 	// The proposal's median may be off by half a cell.
-	const targets = to ? [to] : quantity.usual.filter((unit) => isPlausible(expected.median, unit, 1.5));
+	const targets = to
+		? [to]
+		: quantity.usual.filter((unit) => isPlausible(quantity, expected.median, unit, 1.5));
 	return sources.flatMap((one) =>
 		targets.flatMap((other) => (one === other ? [] : buildConversion(one, other))),
 	);

@@ -148,6 +148,29 @@ describe("names", () => {
 		});
 	});
 
+	it("tells a flag from a duration with the same name", () => {
+		const [flag, years] = [
+			cycle("0.0", "0.0", "1.0"),
+			cycle(..."0 0 0 0 0 0 0 0 3 7 12 20 26 35".split(" ")),
+		];
+		expect(matchFeatures({ smoker: flag }, { smoking_years: years }).mapping.smoker).toEqual({
+			absent: true,
+		});
+		expect(matchFeatures({ icu_days: years }, { icu: flag }).mapping.icu_days).toEqual({ absent: true });
+		expect(matchFeatures({ stay: years }, { stay_days: years }).mapping.stay).toEqual({
+			column: "stay_days",
+		});
+	});
+
+	it.each([
+		["male", "sex", ["0", "1"]],
+		["male", "sex", ["0.0", "1.0"]],
+		["sex", "female", ["0", "1"]],
+	])("only asks whether %s is %s, if both hold %j", (name, own, codes) => {
+		const { summary } = matchFeatures({ [name]: cycle(...codes) }, { [own]: cycle(...codes) });
+		expect(summary).toEqual([`${name} absent_column question`]);
+	});
+
 	it("does not offer a lone column whose values lie elsewhere", () => {
 		expect(matchFeatures({ bmi: spread(19, 35) }, { stay: spread(900, 4000) }).summary).toEqual([
 			"bmi absent_column suggested",
@@ -168,6 +191,7 @@ describe("units", () => {
 		["height", 150, 195, 1 / 2.54, 0],
 		["weight", 55, 110, 1000, 0],
 		["age", 30, 80, 12, 0],
+		["gestational_age", 34, 42, 7, 0],
 		["follow_up", 100, 4000, 1 / 365.25, 0],
 		["glucose", 70, 190, 1 / 18.016, 0],
 		["creatinine", 0.6, 1.9, 88.4, 0],
@@ -202,6 +226,17 @@ describe("units", () => {
 		);
 		expect(mapping).toEqual({});
 		expect(summary).toEqual(["age other_range warning", "height other_unit question"]);
+	});
+
+	it.each([
+		["age", [30, 80], [1, 9]],
+		["age", [1, 9], [30, 80]],
+		["follow_up", [100, 4000], [8, 365]],
+		["bun", [8, 22], [22, 60]],
+		["birthweight", [2.6, 4.1], [1.1, 1.9]],
+	] as const)("only asks about %s of %j and %j, which two populations can have", (name, theirs, own) => {
+		const fit = matchFeatures({ [name]: spread(theirs[0], theirs[1]) }, { [name]: spread(own[0], own[1]) });
+		expect([fit.mapping, fit.summary]).toEqual([{}, [`${name} other_unit question`]]);
 	});
 
 	it("only asks about a factor for a column whose name says nothing", () => {
@@ -297,6 +332,23 @@ describe("values", () => {
 		const { id, choices } = fit.mismatches.at(-1)!;
 		const answered = matchFeatures(proposer, file, { answers: { [id]: choices![1]! } });
 		expect(answered.mapping.smoker).toEqual({ factor: -1, offset: 2 });
+	});
+
+	it("reverses a flag with the opposite name that the proposal takes for a number", () => {
+		const flag = cycle("0.0", "1.0");
+		expect(matchFeatures({ male: flag }, { female: flag }).mapping).toEqual({
+			male: { column: "female", factor: -1, offset: 1 },
+		});
+		const answers = { "column:died": "survived" };
+		expect(match({ died: flag }, { survived: flag }, { answers }, ["died"]).mapping).toEqual({
+			died: { column: "survived", factor: -1, offset: 1 },
+		});
+	});
+
+	it("does not guess whether 1 is the living in a vital status", () => {
+		const tables = [{ vital_status: cycle("alive", "dead") }, { vital_status: cycle("0", "1") }] as const;
+		const fit = match(...tables, {}, ["vital_status"]);
+		expect(judgeMatch(fit, { acceptMapping: true }, ["vital_status"])).toMatchObject({ misfit: "label" });
 	});
 
 	it("pairs abbreviations, but not blood groups or other wards", () => {
