@@ -91,6 +91,7 @@ export function restateFacts(
 			...FOR_RECIPIENTS,
 			...facts.limits,
 			EXTRAPOLATION,
+			...describeCoarseBaseline(model),
 			VALIDATION,
 			CORRELATION,
 			...(hasUnlisted ? [UNLISTED] : []),
@@ -102,6 +103,17 @@ export function restateFacts(
 		],
 	};
 	return form === undefined ? restated : addSurvivalFacts(restated, { form, horizons });
+}
+
+/** With fewer intervals, the last one can spread a sixth of the events over a time in which there were none. */
+const AMPLE_INTERVALS = 7;
+
+function describeCoarseBaseline({ baseline }: BoostedSplinesModel): string[] {
+	if (baseline === undefined || baseline.times.length >= AMPLE_INTERVALS) return [];
+	const times = baseline.times.map((time) => numberText(time, 4)).join(", ");
+	return [
+		`The records had few events or few distinct times, so the baseline hazard was estimated only at these times: ${times}. Risks at other horizons are interpolated, and can be far too low if the events came early.`,
+	];
 }
 
 function describeFeatures(model: BoostedSplinesModel, { features }: DatasetSchema): string[] {

@@ -9,14 +9,15 @@ import type { Target } from "./state.ts";
 /**
  * Returns the time that a row counts with. It is at most twice the end of the follow-up, so that one wrong time cannot
  * dilute the last interval's hazard. An event at the end of an interval counts at its middle, as in a life table. Coarse
- * times, such as whole years, would otherwise give risks that are too low.
+ * times, such as whole years, would otherwise give risks that are too low. An event at time 0 counts at the middle of the
+ * first interval, because it would have no exposure.
  */
 export function readTime({ records }: SiteRows, target: Target, row: number): number {
 	const { times } = target;
 	const time = Math.min(Math.fround(records.labels[row]!), 2 * times.at(-1)!);
 	if (!records.events![row]) return time;
 	const interval = findInterval(target, time);
-	return time === times[interval] ? (time + (times[interval - 1] ?? 0)) / 2 : time;
+	return time === 0 || time === times[interval] ? (times[interval]! + (times[interval - 1] ?? 0)) / 2 : time;
 }
 
 export function findInterval({ times }: Target, time: number): number {

@@ -12,6 +12,8 @@ import { findHigh, findLow, sumWeights } from "./ranges.ts";
 export const MAX_INTERVALS = 24;
 /** A label that is never negative also gets a log link, if its standard deviation is at least this share of its mean. */
 const SKEWED_SPREAD = 0.5;
+/** Frequent events at time 0 get an interval of their own, which is this share of the next one. */
+const INSTANT = 2 ** -14;
 const NO_TARGET: Target = { center: 0, scale: 1, ceiling: 0, classShares: [], times: [], logHazards: [] };
 
 /**
@@ -28,7 +30,8 @@ export function outlineTarget({ task, smallestCell }: FitSetting, ranges: readon
 	if (!(end > 0)) throw createShortageError(smallestCell, "records with a time above 0");
 	const ends = groupRanges(events, MAX_INTERVALS, smallestCell).map((bin) => findHigh(bin.at(-1)!));
 	const inner = ends.slice(0, -1).filter((time) => time > 0 && time < end);
-	return { ...NO_TARGET, times: [...new Set(inner), end] };
+	const instant = ends[0] === 0 ? [Math.fround(INSTANT * (inner[0] ?? end))] : [];
+	return { ...NO_TARGET, times: [...instant, ...new Set(inner), end] };
 }
 
 function outlineNumber(ranges: readonly Range[], smallestCell: number): Target {
@@ -91,7 +94,7 @@ export function settleTarget(
 	return { ...target, classShares: weights.map((weight) => Math.max(weight, 0.5) / total) };
 }
 
-/** Joins intervals until each has twice the smallest cell in events, so that a pilot keeps enough of them. */
+/** Joins intervals until each has the smallest cell in events. */
 function settleIntervals(target: Target, totals: Float64Array, smallestCell: number): Target {
 	const count = target.times.length;
 	const events = [...totals.subarray(0, count)].map(snapWeight);
@@ -101,7 +104,7 @@ function settleIntervals(target: Target, totals: Float64Array, smallestCell: num
 		inside += events[i]!;
 		later -= events[i]!;
 		exposure += totals[count + i]!;
-		if (i < count - 1 && Math.min(inside, later) < 2 * smallestCell) continue;
+		if (i < count - 1 && Math.min(inside, later) < smallestCell) continue;
 		times.push(time);
 		logHazards.push(log(Math.max(inside, 0.5) / (Math.max(exposure, 1e-9) * target.times.at(-1)!)));
 		[inside, exposure] = [0, 0];

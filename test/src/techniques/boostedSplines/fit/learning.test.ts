@@ -151,4 +151,32 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 			findLargestGap(predictRisks(final.baseline!, predict(final, [1]), [1, 2, 3]), observed),
 		).toBeLessThan(0.005);
 	});
+
+	it("gives the events at time 0 to every horizon", () => {
+		const rows = generateRows(2000, ({ flip, uniform }) => {
+			const group = flip(0);
+			const time = Math.max(0, Math.ceil(1000 * (-Math.log(uniform()) / (1 + 2 * group) - 0.2)));
+			return { codes: [group], label: Math.min(time, 365), event: Number(time <= 365) };
+		});
+		const { final } = fitSites(createSetting("survival", [FLAG]), [rows]);
+		const horizons = [1, 30, 365];
+		const expected = [1, 3].flatMap((ratio) =>
+			horizons.map((day) => -Math.expm1(-ratio * (0.2 + day / 1000))),
+		);
+		const risks = predictRisks(final.baseline!, predict(final, [0, 1]), horizons);
+		expect(findLargestGap(risks, expected)).toBeLessThan(0.04);
+	});
+
+	it("follows a falling hazard with fewer than forty events", () => {
+		const rows = generateRows(400, ({ normal }, i) => ({
+			codes: [normal()],
+			label: i < 44 ? Math.ceil(1800 * ((i + 1) / 44) ** 2.5) : 1800,
+			event: Number(i < 44),
+		}));
+		const { final } = fitSites(createSetting("survival", [NUMBER]), [rows]);
+		const observed = [100, 365].map((day) => rows.filter(({ label }) => label <= day).length / 400);
+		expect(
+			findLargestGap(predictRisks(final.baseline!, predict(final, [0]), [100, 365]), observed),
+		).toBeLessThan(0.015);
+	});
 });
