@@ -99,18 +99,19 @@ export class Evaluations implements EvaluationService {
 			...testMetrics,
 			...markTestedFit([measured, reference]),
 			comparison: compared && { ...compared, notes: [...compared.notes, ...notes] },
+			...(rival === undefined && notes.length > 0 && { notes }),
 		};
 	}
 
 	/** Two jobs may have split the records in two ways, so their models are compared on the dataset's own test set. */
 	#testSetFor(rival: Rival | undefined, set: RegisteredDataset, models: readonly LoadedModel[]) {
-		if (rival === undefined) return { notes: [] };
-		if (rival.kind !== "model") return unseenRecords(set, this.#trainingOf(models[0]!));
+		if (rival !== undefined && rival.kind !== "model")
+			return unseenRecords(set, this.#trainingOf(models[0]!));
 		const notes = models
 			.filter((model) => mayHaveTrainedOn(set, this.#trainingOf(model)))
 			.map(
 				({ record }) =>
-					`Model ${record.id} was trained under another split, so it may have seen test records.`,
+					`Model ${record.id} was trained under another split or before the records were replaced, so it may have seen test records.`,
 			);
 		return { notes };
 	}

@@ -3,6 +3,7 @@
  * or the file with a new column of scores, puts most of the old training records among its test records.
  */
 import type { Registration } from "../../../src/privacy/budget/tree.ts";
+import { filesOf } from "../../data/deliveries/joined.ts";
 import { accountOf, type RegisteredDataset, splitIdOf, splitOf } from "../../data/registered.ts";
 import { type EarlierSplit, otherSplit } from "../../data/streaming/earlierSplit.ts";
 
@@ -30,8 +31,14 @@ const JOBS_SPLIT =
 export function mayHaveTrainedOn(set: RegisteredDataset, training: Training): boolean {
 	const trained = registrationOf(training);
 	if (trained === undefined || trained.account !== accountOf(set)) return false;
-	const isAddedSince = training.charged === undefined && training.dataset!.addedAt > training.finishedAt;
-	return isAddedSince || trained.dealing !== splitIdOf(set);
+	const isReplaced = training.charged === undefined && wasReplaced(training.dataset!, training.finishedAt);
+	return isReplaced || trained.dealing !== splitIdOf(set);
+}
+
+/** Whether a dataset was registered again after a time, or one of the deliveries that it had then got newer files. */
+function wasReplaced({ addedAt, deliveries = [] }: RegisteredDataset, since: string): boolean {
+	const isNewer = ({ modifiedMs }: { readonly modifiedMs: number }) => modifiedMs > Date.parse(since);
+	return addedAt > since || deliveries.some((one) => one.addedAt <= since && filesOf(one).some(isNewer));
 }
 
 /** @throws AlthingError `evaluation.other_split` */

@@ -123,7 +123,10 @@ export const localEvaluation = z.object({
 		.describe(
 			"Present if the model, or the one it is compared with, was fitted to all records. Its metrics are then those of a second fit, which left out the test set",
 		),
-	notes: z.array(z.string()).optional().describe("For a study's fit, how to read the metrics"),
+	notes: z
+		.array(z.string())
+		.optional()
+		.describe("How to read the metrics of a study's fit, or that a model may have seen the test records"),
 	released: z
 		.literal(true)
 		.optional()

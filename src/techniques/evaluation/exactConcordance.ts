@@ -7,9 +7,11 @@ import { RankedWeights } from "../study/survival/concordance.ts";
 
 /** A block of test rows that holds all rows of its persons. */
 export interface ScoredBlock {
-	/** One score for each row. */
+	/** One score or prediction for each row. */
 	readonly outputs: ArrayLike<number>;
-	/** Signed times (data/survivalLabel.ts). */
+	/** Those of a second model. */
+	readonly reference?: ArrayLike<number> | undefined;
+	/** For survival, signed times (data/survivalLabel.ts). */
 	readonly labels: ArrayLike<number>;
 	/** Each row's group, or -1 for none. */
 	readonly groups?: Int32Array | undefined;

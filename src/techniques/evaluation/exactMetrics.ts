@@ -1,14 +1,14 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
-import { Tally } from "../../learning/measures/tally.ts";
+import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { refineMeasures } from "../../learning/measures/wholeTestSet.ts";
 import { measureConcordances, type ScoredBlock } from "./exactConcordance.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import type { HeldOutRecords } from "./heldOutBlocks.ts";
 import { predicted } from "./heldOutPass.ts";
-import { notFinite } from "./predictor.ts";
+import { ignoresBounds, notFinite } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 
 /**
@@ -23,7 +23,7 @@ type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
 /** What some of the test records add to the exact metrics, as plain data. */
 export interface MetricsPart {
 	readonly sums: Float64Array;
-	/** Empty unless the whole test set is kept. Only a survival model's blocks have groups and persons. */
+	/** Empty unless the whole test set is kept. Blocks have groups and persons only if no tally has taken them. */
 	readonly kept: readonly ScoredBlock[];
 }
 
@@ -51,12 +51,51 @@ export async function metricsOfParts(
 			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
 	}
-	if (set.description.label.kind === "survival") return await measureSurvival(heldOutRows, question, read);
+	if (!needsAllRows(set, question)) return await sumParts(set, question, fineTally(set, question), read);
 
-	const { shape, tally, isKept } = fineTally(set, question);
+	const blocks = await collectBlocks(heldOutRows, read);
+	if (set.description.label.kind === "survival") return measureConcordances(blocks, groupNames(question.by));
+
+	const fine = fineTally(set, question, findBounds(blocks));
+	const tally = new Tally(fine.tally.shape);
+	for (const { outputs, reference, labels, groups, personStarts } of blocks) {
+		const predictions = { classes: 0, outputs, labels };
+		tally.add({
+			predictions,
+			reference: reference && { ...predictions, outputs: reference },
+			groups,
+			personStarts,
+		});
+	}
+	return await sumParts(set, question, fine, async (take) => take({ sums: tally.sums, kept: blocks }));
+}
+
+/**
+ * A concordance ranks the rows. A tally of numbers needs bounds, which for a model that ignores those of the schema must
+ * follow from the rows.
+ */
+function needsAllRows({ description: { label } }: TestSet, { models }: EvaluationRequest): boolean {
+	return label.kind === "survival" || (label.kind === "number" && models.some(ignoresBounds));
+}
+
+/** Returns distinct bounds that hold every label and prediction. */
+function findBounds(blocks: readonly ScoredBlock[]): TallyShape["bounds"] {
+	let [low, high] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+	for (const { labels, outputs, reference = [] } of blocks)
+		for (const values of [labels, outputs, reference])
+			for (const value of Array.from(values)) [low, high] = [Math.min(low, value), Math.max(high, value)];
+	return [low, high > low ? high : low + 1 + Math.abs(low)];
+}
+
+async function sumParts(
+	{ heldOutRows }: TestSet,
+	question: EvaluationRequest,
+	{ shape, tally, isKept }: ReturnType<typeof fineTally>,
+	read: (take: (part: MetricsPart) => void) => Promise<void>,
+): Promise<TestMetrics> {
 	const width = widthOf(shape);
 	const kept = isKept
-		? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float32Array(heldOutRows) }
+		? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float64Array(heldOutRows) }
 		: undefined;
 	let row = 0;
 	await read((part) => {
@@ -77,23 +116,22 @@ export async function metricsOfParts(
 		: { ...figures, measures: refineMeasures(figures.measures, kept, tally.width) };
 }
 
-/** Ranking needs all rows at once, and each takes about 250 bytes. */
-const MAX_RANKED_ROWS = 2_000_000;
+/** A ranked row takes about 250 bytes. */
+const MAX_COLLECTED_ROWS = 2_000_000;
 
 /** @throws AlthingError `evaluation.too_large` */
-async function measureSurvival(
+async function collectBlocks(
 	heldOutRows: number,
-	{ by }: EvaluationRequest,
 	read: (take: (part: MetricsPart) => void) => Promise<void>,
-): Promise<TestMetrics> {
-	if (heldOutRows > MAX_RANKED_ROWS)
+): Promise<ScoredBlock[]> {
+	if (heldOutRows > MAX_COLLECTED_ROWS)
 		throw new AlthingError(
 			"evaluation.too_large",
-			`The exact concordance is limited to ${MAX_RANKED_ROWS.toLocaleString("en")} test records. Select fewer with --where.`,
+			`The exact metrics of this model are limited to ${MAX_COLLECTED_ROWS.toLocaleString("en")} test records. Select fewer with --where.`,
 		);
 	const parts: MetricsPart["kept"][] = [];
 	await read(({ kept }) => parts.push(kept));
-	return measureConcordances(parts.flat(), groupNames(by));
+	return parts.flat();
 }
 
 /** @throws as {@link exactMetrics} */
@@ -109,8 +147,14 @@ export async function metricsPart(
 		if (!Array.from(outputs).every(Number.isFinite)) throw notFinite();
 		const groups = question.by && groupsOf(question.by, set, { ...block, features: block.codes });
 		const { personStarts } = block;
-		if (records.description.label.kind === "survival")
-			kept.push({ outputs, labels: Float64Array.from(labels), groups, personStarts: personStarts?.slice() });
+		if (needsAllRows(records, question))
+			kept.push({
+				outputs,
+				reference: reference?.outputs,
+				labels: block.labels.slice(0, block.rows),
+				groups,
+				personStarts: personStarts?.slice(),
+			});
 		else {
 			tally.add({ predictions, reference, groups, personStarts });
 			if (isKept) kept.push({ outputs, labels: new Float32Array(labels) });
@@ -119,8 +163,13 @@ export async function metricsPart(
 	return { sums: tally.sums, kept };
 }
 
-function fineTally({ description, heldOutRows }: TestSet, { by, models }: EvaluationRequest) {
-	const shape = shapeOf(description, by);
+/** @param bounds in place of the label's own */
+function fineTally(
+	{ description, heldOutRows }: TestSet,
+	{ by, models }: EvaluationRequest,
+	bounds?: TallyShape["bounds"],
+) {
+	const shape = { ...shapeOf(description, by), ...(bounds && { bounds }) };
 	const tally = new Tally({
 		...shape,
 		scoreBins: FINE_SCORE_BINS,

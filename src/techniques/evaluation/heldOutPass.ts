@@ -15,7 +15,7 @@ import {
 	personBlocks,
 	rowBlocks,
 } from "./heldOutBlocks.ts";
-import { type Predictor, predictorOf } from "./predictor.ts";
+import { ignoresBounds, type PortableModel, type Predictor, predictorOf } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 import { type TallyQuery, tallyRule } from "./tallyRule.ts";
 
@@ -53,10 +53,18 @@ export async function exactTally(records: HeldOutRecords, question: ParticipantQ
 		{ reads: ["heldOut"], isByPerson: countsPersons(records, question) },
 	);
 
+	// The noise needs labels within their bounds. A prediction beyond them must not count as an error for that.
+	const { label } = description;
+	const bound = ({ outputs }: Predictions, model: PortableModel) =>
+		label.kind === "number" && ignoresBounds(model)
+			? Float64Array.from(outputs, (output) => clamp(output, label.bounds))
+			: outputs;
+
 	for await (const { block, predictions, reference = predictions } of predicted(records, question)) {
 		const fields = {
 			...predictions,
-			reference: reference.outputs,
+			outputs: bound(predictions, question.models[0]!),
+			reference: bound(reference, question.models.at(-1)!),
 			codes: block.codes,
 			labelCodes: block.labels,
 		};

@@ -42,6 +42,11 @@ export type PortableModel =
 	| { readonly spec: ResolvedJobSpec; readonly parameters: Float32Array; readonly backend?: BackendName }
 	| EncodedModel;
 
+/** Whether a model was fitted to the labels as they are, so that it also predicts beyond the schema's bounds. */
+export function ignoresBounds(model: PortableModel): boolean {
+	return "state" in model && model.family === "boosted_splines";
+}
+
 export interface Predictor {
 	/** @returns outputs laid out as in `Predictions`, with values in the label's unit */
 	outputs(records: { readonly codes: Float64Array; readonly features: Float32Array }): Promise<Float64Array>;

@@ -99,6 +99,9 @@ export function evaluationResult(
 	};
 }
 
+const CLAMPED_LABELS =
+	"Labels and predictions are clamped to the schema's bounds here, so these metrics can differ from those of the training.";
+
 function federatedResult(
 	answer: NoisedMetrics,
 	{ contributors, nameOf }: JobOutcome,
@@ -114,6 +117,7 @@ function federatedResult(
 		tables: named === undefined ? tables : [...tables, comparison("organization", named, counted)],
 		summary: [
 			...summary,
+			...(testedFit && answer.measures.meanAbsoluteError ? [CLAMPED_LABELS] : []),
 			...(!isFull && (answer.distance ?? answer.groups ?? sites) ? [BASIC_COMPARISONS] : []),
 			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
 			`Metrics with too few ${counted} for that noise are left out.`,

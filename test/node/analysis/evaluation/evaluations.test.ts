@@ -13,13 +13,15 @@ vi.mock("../../../../node/models/records.ts", async (original) => ({
 	factsOf: ({ metrics }: { metrics: object }) => metrics,
 	shownMetrics: (metrics: object) => metrics,
 }));
+vi.mock("../../../../node/models/families.ts", () => ({ findFamily: () => ({}) }));
 
-function node(metrics: object = RELEASED) {
+function node(metrics: object = RELEASED, history?: object) {
 	const registered = (name: string) => ({
 		...catalog.get(name)!,
 		name,
 		path: "/records.csv",
 		columns: ["arm", "age", "months"],
+		...history,
 	});
 	const data = { set: "simulated-trial", ...registered("simulated-trial") };
 	const [append, testMetrics, comparison] = [vi.fn(), vi.fn(), vi.fn()];
@@ -27,12 +29,17 @@ function node(metrics: object = RELEASED) {
 		audit: { append },
 		models: {
 			find: async () => ({
-				record: { id: "m-r1", jobId: "m", metrics },
+				record: { id: "m-r1", jobId: "m", metrics, createdAt: "2027-02-01T00:00:00Z" },
 				spec: { data },
 				model: { portable: vi.fn() },
 			}),
 		},
-		datasets: { require: registered, source: registered, streams: { testMetrics, comparison }, get() {} },
+		datasets: {
+			require: registered,
+			source: registered,
+			streams: { testMetrics, comparison },
+			get: (name: string) => history && registered(name),
+		},
 		budgets: { ledger: { registrationOfJob() {} } },
 	} as never);
 	return { evaluations, append, testMetrics, comparison };
@@ -47,6 +54,27 @@ it("logs who has the records read, before they are", async () => {
 	expect(append).toHaveBeenCalledBefore(testMetrics);
 	expect(testMetrics.mock.lastCall?.[1].by).toEqual({ column: "arm", categories: ["control", "treatment"] });
 });
+
+it.each([
+	["2027-01-01", "2027-01-01", "2027-01-01", false],
+	["2027-01-01", "2027-03-01", "2027-03-01", false],
+	["2027-03-01", "2027-03-01", "2027-01-01", true],
+	["2027-01-01", "2027-01-01", "2027-03-01", true],
+])(
+	"warns of a model from February, for a dataset from %s with a delivery from %s in a file from %s: %s",
+	async (addedAt, deliveredAt, modifiedAt, isWarned) => {
+		const location = { kind: "folder", files: [{ modifiedMs: Date.parse(modifiedAt) }] };
+		const history = {
+			addedAt,
+			splitKey: new Uint8Array(32),
+			deliveries: [
+				{ addedAt: deliveredAt, location, accounts: [0], publicSizes: { trainingRows: 8, heldOutRows: 2 } },
+			],
+		};
+		const { notes } = await node(RELEASED, history).evaluations.evaluate({ job: "m-r1" }, officer);
+		expect(notes).toEqual(isWarned ? [expect.stringContaining("may have seen test records")] : undefined);
+	},
+);
 
 it("lets a privacy officer compare with a column that the schema ignores", async () => {
 	const { evaluations, comparison } = node();

@@ -11,6 +11,8 @@ import { widthOf } from "../../../../src/learning/measures/predictions.ts";
 import { overSeeds } from "../../../../src/learning/measures/seeds.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
 import { VALUE_STEPS } from "../../../../src/privacy/kernel/cells.ts";
+import { encodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
+import { encodeJobState } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
 import {
 	evaluationWorkerTasks,
 	type NoisedMetrics,
@@ -123,6 +125,29 @@ describe("at one site", () => {
 		await expect(exactMetrics({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow(
 			"no test records",
 		);
+	});
+
+	it("takes labels beyond their bounds as they are for boosted splines, which predict them", async () => {
+		const records = await recordsOf(0, (dose) => 10 * dose + 7);
+		const line = {
+			column: 0,
+			knots: [0, 100],
+			scores: [0, 1000],
+			missing: [0],
+			shares: [0.5, 0.5, 0],
+			range: [0, 100],
+		} as const;
+		const parts = { intercept: [0], curves: [line], tables: [], inputs: [], bins: [], trees: [] };
+		const tested = encodeModel({ task: "regression", columns: 1, ...parts });
+		const label = { mean: 507, deviation: 289 };
+		const state = encodeJobState({ phase: "test", length: 1, widenings: 0, tested, final: tested, label });
+		const model = { family: "boosted_splines", spec: {} as never, state } as const;
+
+		const { measures, groups, distance } = await exactMetrics(records, { models: [model, model], by });
+		expect(measures.meanAbsoluteError?.value).toBeCloseTo(7, 3);
+		expect(measures.r2?.value).toBeCloseTo(1 - 49 / 289 ** 2, 3);
+		expect(groups?.each[1]?.measures.meanAbsoluteError?.value).toBeCloseTo(7, 3);
+		expect(distance?.outputDistance?.value).toBe(0);
 	});
 
 	it("tells a regression's errors in the label's unit", async () => {
