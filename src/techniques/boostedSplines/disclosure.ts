@@ -7,7 +7,7 @@ import type { ResolvedSplineJob } from "./job/splineJob.ts";
 
 const PROPOSED_SCHEMA: DisclosedItem = {
 	id: "open_schema",
-	what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories and coarse ranges of its numbers; by approving, you reveal that your file fits them",
+	what: "the names and kinds of the columns of the submitter's file, the classes of its label, its frequent categories, and coarse ranges and medians of its numbers, which the submitter has read without noise; by approving, you reveal that your file fits them",
 	to: { kind: "members" },
 	protection: { kind: "declared" },
 	assumes: [],
@@ -15,7 +15,8 @@ const PROPOSED_SCHEMA: DisclosedItem = {
 
 export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
 	const { privacy, data, takesFile, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
-	const isSurvival = data.description.label.kind === "survival";
+	const { label } = data.description;
+	const isSurvival = label.kind === "survival";
 	const units = data.description.person === undefined ? "records" : "persons";
 	const outcome = isSurvival ? "time and event" : "label";
 	const item = (id: string, what: string, details?: readonly string[]): DisclosedItem => ({
@@ -28,7 +29,9 @@ export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
 		`exact counts and sums of the ${outcome} by ranges and categories of the columns, ${summedOver({})}; a cell can hold a single record, and then shows its ${outcome} and the ranges of its values`,
 		[
 			"they cover all records, including those of the test set",
-			"the counts of each number and date in ranges, which show the magnitude of extreme values, and the count of every category, however rare",
+			"up to four models are fitted side by side, with and without the test set or a sixth of the other records. The difference between their sums covers only that part, so it isolates more records than either sum does",
+			"the counts of each number and date in ranges and at round values, which show extreme values even beyond the schema's bounds, and the count of every category, however rare",
+			"for a column with codes, the counts of its hashed values, with which a participant can test whether a value that the schema does not list occurs",
 			"weighted cross-tables of pairs of columns",
 			`for each of up to several hundred trees, counts and sums of residuals by the ranges of a column, within groups of at least ${2 * smallestCell} ${units}`,
 			"together, these sums may let a determined participant reconstruct records. No noise and no privacy budget limits that",
@@ -43,16 +46,25 @@ export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
 			"in the last digits of the totals, a trace of how the sums are split among the participants, because each rounds its own part",
 		],
 	);
+	const isMulticlass = label.kind === "class" && label.classes.length > 2;
+	const model = item(
+		"model",
+		`the model, and a second one that is fitted without the test set; each of their categories, ranges and leaves holds at least ${smallestCell} ${units}, but they can still reveal whether a record was used, and something of its values`,
+		[
+			"they hold quantiles of the numbers and dates, and the number or share of records in each category, range and leaf",
+			"the differences between the two come from the records that the second one leaves out, and can rest on a single record",
+			...(isMulticlass
+				? ["a class of the label may be rarer, and its scores then describe its few records"]
+				: []),
+		],
+	);
 	const evaluated = { ...spec, training: { ...spec.training, evaluateEveryRounds: spec.training.rounds } };
 	const rounds = item("round_count", "the number of rounds, which shows how many trees improve the model");
 	return statementOf(
 		[
 			takesFile !== undefined && PROPOSED_SCHEMA,
 			assuming(sums, ASSUMPTIONS.noFalseTotals),
-			item(
-				"model",
-				`the model, and a second one that is fitted without the test set; each of their categories, ranges and leaves holds at least ${smallestCell} ${units}`,
-			),
+			assuming(model, ASSUMPTIONS.noFalseTotals),
 			item("held_out_metrics", `the number of test ${units}, ${summedOver({})}${finalTotals(evaluated)}`),
 			indirect,
 			{ ...rounds, to: { kind: "members" } },
@@ -65,11 +77,12 @@ export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
 /** No sum leaves a single organization, but its model and its metrics do. */
 export function keepReleasedItems({ items, ...status }: Disclosure): Disclosure {
 	const released = items.filter(({ id }) => id !== "training_sums" && id !== "indirect");
-	const few = "which can still reveal whether a record was used, and something of its values";
 	return {
 		...status,
-		items: released.map((item) =>
-			item.id === "model" ? { ...item, id: "aggregate", what: `${item.what}, ${few}` } : item,
-		),
+		items: released.map(({ id, assumes, ...item }) => ({
+			...item,
+			id: id === "model" ? "aggregate" : id,
+			assumes: assumes.filter((assumption) => assumption !== ASSUMPTIONS.noFalseTotals),
+		})),
 	};
 }

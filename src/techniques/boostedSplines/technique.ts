@@ -13,6 +13,7 @@ import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { inWords, modelSetting } from "../../jobs/results/presentation.ts";
 import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
+import { findOpenSchemaLack } from "../queries/followedBy.ts";
 import { centralForm } from "../training/central/technique.ts";
 import { LOCAL_TRAINING, SPLINE_KIND } from "../training/job/exactTraining.ts";
 import { contributionTimeContradiction } from "../training/job/scheduleChoice.ts";
@@ -42,6 +43,7 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 	resolved(spec, own) {
 		const resolved = described(spec, own);
 		requireSupported(buildFitSetting(resolved));
+		if (resolved.takesFile !== undefined) requireOpenSchema(resolved);
 		return resolved;
 	},
 	hash: hashSplineJob,
@@ -75,6 +77,16 @@ export const localSplines = {
 	),
 	title: "Single-organization training without noise",
 };
+
+/** An approver of such a job is told only of the columns, and that the job reads the whole file. */
+function requireOpenSchema({ data }: ResolvedSplineJob): void {
+	const lack =
+		(data.where ?? data.derive) === undefined
+			? findOpenSchemaLack(registeredSchemaOf(data.description), data.set)
+			: "all records of the members' files, without a cohort or derived columns";
+	if (lack !== undefined)
+		throw new AlthingError("job.invalid", `job: takesFile needs ${lack}.`, { where: "job" });
+}
 
 function deriveTraits(spec: ResolvedSplineJob): JobTraits {
 	const { privacy, model, training, takesFile, data } = spec;

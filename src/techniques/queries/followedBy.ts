@@ -115,25 +115,36 @@ export function measuredColumnsOf({ features }: DatasetSchema): GriddedColumn[] 
 }
 
 /**
- * Returns why a query cannot be followed by a training, if it cannot. No cell may be able to violate the schema: a node
- * that then failed to register its file would reveal that cell by dropping out.
+ * Returns what a schema lacks for members to register their files with it, if anything. A file is registered under the
+ * schema's name, and members check only that the job's dataset is not one of their own. No cell may be able to violate the
+ * schema: a node that then failed to register its file would reveal that cell by dropping out.
+ * @param set the name of the job's dataset
  */
+export function findOpenSchemaLack(schema: DatasetSchema, set: string): string | undefined {
+	const { label, features, name, person: _, ...others } = schema;
+	const columns = "columns" in features ? features.columns : [];
+	const isOpen = (one: FeatureColumn) => one.kind === "category" || isLenient(one);
+
+	if (name !== set) return "a schema with the name of the dataset";
+	if (label.kind !== "none" || Object.values(others).some((value) => value !== undefined))
+		return "a schema of named features and at most a person, without a cohort";
+	if (columns.length < 2 || !columns.every(isOpen))
+		return "two or more columns, each a category or with `unreadable: missing`";
+	return undefined;
+}
+
+/** Returns why a query cannot be followed by a training, if it cannot. */
 export function measuringContradiction({
 	data,
 	query,
 	aggregation,
 	followedBy,
 }: Measuring): string | undefined {
-	const { label, features, name, person, ...others } = data.description;
-	const columns = "columns" in features ? features.columns : [];
-	const predicted = columns.find((one) => one.name === followedBy.label);
-	const isOpen = (one: FeatureColumn) => one.kind === "category" || isLenient(one);
+	const lack = findOpenSchemaLack(data.description, data.set);
+	if (lack !== undefined) return `followedBy needs ${lack}.`;
 
-	if (name !== data.set) return "followedBy needs a schema with the name of the dataset.";
-	if (label.kind !== "none" || Object.values(others).some((value) => value !== undefined))
-		return "followedBy needs a schema of named features and at most a person, without a cohort.";
-	if (columns.length < 2 || !columns.every(isOpen))
-		return "followedBy needs two or more columns, each a category or with `unreadable: missing`.";
+	const { features, person } = data.description;
+	const predicted = columnsOf(features).find((one) => one.name === followedBy.label);
 	if (predicted?.kind !== "number" && !hasClasses(predicted))
 		return "followedBy.label must name a number, or a category that lists two or more classes.";
 	if (query.kind !== "columns" || !isSameValue(query.columns, measuredColumnsOf(data.description)))
