@@ -26,7 +26,7 @@ import { describedLosses } from "./describedLosses.ts";
 import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from "./fileFormat.ts";
 import { type Planned, planFile } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
-import { type Opened, openIfReusable } from "./reusable.ts";
+import { findOwnReading, type Opened, openIfReusable } from "./reusable.ts";
 import {
 	fitsFlags,
 	hasFormats,
@@ -78,9 +78,10 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 		const { detail, schema } = registration;
 		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
 		const ofFile = withMappedIgnore(registration);
+		const reading = await findOwnReading(run, registration);
 		const fits =
 			given === undefined
-				? fitsFlags(ofFile, options)
+				? fitsFlags(ofFile, options, reading?.label)
 				: isDeepStrictEqual(schema, wanted && sharedSchema(wanted));
 		const opened =
 			fits && hasFormats(detail, ofFile, options) && (await openIfReusable(run, registration, smallestCell));

@@ -4,6 +4,7 @@ import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";
 import type { ResultOf } from "../../rpc/methods/index.ts";
 import { fileLabel } from "../cohort.ts";
+import type { FileReading } from "../fileReadings.ts";
 import type { Run } from "../run.ts";
 import type { Registration } from "./reuse.ts";
 
@@ -36,18 +37,24 @@ export async function openIfReusable(
 	return isAffordable ? opened : undefined;
 }
 
-async function hasUsableOrigin(
-	{ node, options }: Run,
+/** Returns how a training made a registration's schema from its file, if one did. */
+export async function findOwnReading(
+	{ node }: Run,
 	{ detail, schema }: Registration,
-	smallestCell: number,
-): Promise<boolean> {
-	const kinds = new Set(detail.sources?.map(({ source }) => source.kind));
+): Promise<FileReading | undefined> {
+	const reading = await node.findReading(detail.name);
+	return isSameValue(reading?.schema, schema) ? reading : undefined;
+}
+
+async function hasUsableOrigin(run: Run, registration: Registration, smallestCell: number): Promise<boolean> {
+	const { options } = run;
+	const kinds = new Set(registration.detail.sources?.map(({ source }) => source.kind));
 	// What was read without noise must never reach a private model. A noisy schema would make an exact model worse.
 	if (kinds.has(options.exact ? "measured" : "exact")) return false;
 	if (!options.federation) return true;
 
 	// Only a schema that a training made from the file is published. One that a person wrote may not be meant for others.
-	const reading = await node.findReading(detail.name);
-	if (reading === undefined || !isSameValue(reading.schema, schema)) return false;
+	const reading = await findOwnReading(run, registration);
+	if (reading === undefined) return false;
 	return reading.label === fileLabel(options) && (reading.smallestCell ?? smallestCell) >= smallestCell;
 }

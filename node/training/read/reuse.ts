@@ -117,9 +117,12 @@ function headerOf(schema: DatasetSchema): string[] {
 	].filter((name) => name !== undefined);
 }
 
-/** Whether a registered schema has the person, the label, and everything that the flags declare or name. */
-export function fitsFlags(schema: DatasetSchema, options: TrainOptions): boolean {
-	if (schema.person !== options.person || !offersLabel(schema, options)) return false;
+/**
+ * Whether a registered schema has the person, the label, and everything that the flags declare or name.
+ * @param measuredLabel the column that was measured as a label, which the schema may list as a feature
+ */
+export function fitsFlags(schema: DatasetSchema, options: TrainOptions, measuredLabel?: string): boolean {
+	if (schema.person !== options.person || !offersLabel(schema, options, measuredLabel)) return false;
 	const label = schema.label.kind === "none" ? undefined : schema.label.column;
 	const columns = columnsOf(schema.features);
 	const isDeclared = ([name, declaration]: [string, Declaration]) => {
@@ -160,12 +163,13 @@ function withoutDays(column: FeatureColumn | undefined): FeatureColumn | undefin
  * was measured as a feature, which may really hold classes. A plain command gets a schema of its own, in which the
  * other label is a feature.
  */
-function offersLabel(schema: DatasetSchema, options: TrainOptions): boolean {
+function offersLabel(schema: DatasetSchema, options: TrainOptions, measuredLabel?: string): boolean {
 	const label = fileLabel(options);
 	if (label === undefined || labelName(schema) === normalText(label)) return true;
 	if (!hasCohortFlags(options) && schema.person === undefined && schema.label.kind !== "none") return false;
 	const feature = columnsOf(schema.features).find(({ name }) => name === label);
-	return feature !== undefined && !(feature.kind === "number" && isLenient(feature));
+	if (feature === undefined) return false;
+	return label === measuredLabel || !(feature.kind === "number" && isLenient(feature));
 }
 
 /** Whether a registration reads the file as the command's format flags say. If not, the file is registered again. */

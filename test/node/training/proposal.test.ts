@@ -86,6 +86,20 @@ describe("with noise", { timeout: 60_000 }, () => {
 		expect(node.charges).toHaveLength(2);
 	});
 
+	it("pays once for a numeric label too, and measures again for another label", async () => {
+		const node = new ScriptedNode();
+		const request = await buildRequest(TABLE, { ...PRIVATE, label: "age" });
+		await node.start(request, ({ kind }) => kind !== "proposal").catch(() => {});
+		await node.start(request);
+		expect(node.charges).toHaveLength(1);
+		expect(listColumns(node.published[0]!).at(-1)).toBe("age: number");
+
+		// A number that was measured as a feature may really hold classes.
+		await node.start({ ...request, label: "stage" });
+		expect(node.charges).toHaveLength(2);
+		expect(listColumns(node.published[1]!).at(-1)).toBe("stage: one of 1, 2, 3, 4");
+	});
+
 	it("asks a tiny proposer for declarations before any charge, and then needs no measurement", async () => {
 		const tiny = buildTable({ seed: 1, rows: 40 });
 		await expect(publish(tiny, { epsilon: 1 })).rejects.toMatchObject({
