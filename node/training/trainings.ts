@@ -18,7 +18,6 @@ import type {
 	TrainStartRequest,
 } from "../api/jobs/trainings.ts";
 import { schemaFrom } from "../data/declarations.ts";
-import { leavesRoomForJob } from "../data/measuring/schemaMeasurements.ts";
 import type { FileTrainings, TrainingLimit } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { Store } from "../store/index.ts";
@@ -34,9 +33,8 @@ import type { JointTrainings } from "./jointTrainings.ts";
 import { MIN_NAMED_UNITS } from "./options.ts";
 import { misuse, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps } from "./run.ts";
-import type { Shares } from "./shares.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
-import { findSchemaCost } from "./train/schemaCost.ts";
+import { findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
 import { planTraining } from "./train/trainingJob.ts";
 
 export interface TrainingsOptions {
@@ -63,7 +61,7 @@ export class Trainings implements TrainingService {
 
 	async plan(request: TrainPlanRequest, context: CallContext): Promise<PlannedTraining> {
 		this.#requireValid(request);
-		return this.#plan(request, context);
+		return this.#plan(request, await this.#findSchemaCost(request), context);
 	}
 
 	async start(request: TrainStartRequest, context: CallContext): Promise<TrainingProgress> {
@@ -128,16 +126,13 @@ export class Trainings implements TrainingService {
 		context: CallContext,
 	): Promise<TrainingProgress> {
 		const { joint } = this.#options;
-		const { findSchemaShares, prepareRetraining, requireOnlyDelivery } = await import(
-			"./again/retraining.ts"
-		);
+		const { prepareRetraining, requireOnlyDelivery } = await import("./again/retraining.ts");
 		requireOnlyDelivery(request, context);
 		const choices = await this.#earlier.find(name);
 		this.#requireValid(choices);
 
 		const delivered = await joint.inTurn(() => prepareRetraining(joint.parts, choices, request, context));
-		const shares = await findSchemaShares(joint.parts, choices);
-		const progress = await this.#startOnDataset(choices, context, shares).catch((error: unknown) => {
+		const progress = await this.#startOnDataset(choices, context).catch((error: unknown) => {
 			if (!(error instanceof AlthingError) || delivered.delivery === undefined) throw error;
 			const kept = `The new records stay in dataset ${choices.data}, so \`althing train --again ${name}\` needs no file.`;
 			throw new AlthingError(error.code, `${error.message}\n${kept}`, error.facts);
@@ -163,35 +158,30 @@ export class Trainings implements TrainingService {
 			return { spent: nothingSpent(), proposed: { ...(await joint.describe(data)), earlier, notices: [] } };
 
 		const { delta = DEFAULT_DELTA } = request;
-		const { measurements } = await this.#clientFor(context).call("train.open", { dataset: data, delta });
-		if (!leavesRoomForJob(measurements, { epsilon: request.epsilon!, delta }))
-			return this.#files.start(request, context);
+		const onDataset = { ...request, data, delta, features: undefined };
+		if (!(await this.#findSchemaCost(onDataset))?.isWithinLimit) return this.#files.start(request, context);
 		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
-		return this.#startOnDataset({ ...request, data, delta, features: undefined }, context, { measurements }, [
-			notice,
-		]);
+		return this.#startOnDataset(onDataset, context, [notice]);
 	}
 
-	/** @param shares the releases that the dataset's schema comes from, if they count toward the training's epsilon */
 	async #startOnDataset(
 		request: TrainPlanRequest,
 		context: CallContext,
-		shares?: Shares,
 		earlierNotices: readonly string[] = [],
 	): Promise<TrainingProgress> {
 		const client = this.#clientFor(context);
-		const planned = await this.#plan(request, context, shares);
+		const cost = await this.#findSchemaCost(request);
+		const planned = await this.#plan(request, cost, context);
 		const { dataset, epsilon: epsilonBefore } = await balanceOf(client, request.data);
 
 		const spent = nothingSpent();
-		const epsilon = shares === undefined ? request.epsilon : planned.cost.jobEpsilon;
+		const epsilon = cost?.shares === undefined ? request.epsilon : planned.cost.jobEpsilon;
 		const { id: job, notices = [] } = await charging(spent, "training", epsilon ?? 0, () =>
 			client.call("job.submit", { spec: planned.job }),
 		).catch((error: unknown) =>
 			Promise.reject(error instanceof AlthingError ? withCost(error, spent) : error),
 		);
-		const limit = this.#findLimit(request);
-		if (limit !== undefined) await this.#options.fileTrainings.recordLimit(job, limit);
+		if (cost?.isWithinLimit) await this.#options.fileTrainings.recordLimit(job, this.#findLimit(request)!);
 
 		const plan = { ...planned, warnings: [...earlierNotices, ...planned.warnings, ...notices] };
 		const started = { job, dataset, plan, epsilonBefore };
@@ -199,21 +189,32 @@ export class Trainings implements TrainingService {
 		return { spent, started };
 	}
 
-	async #plan(request: TrainPlanRequest, context: CallContext, shares?: Shares): Promise<PlannedTraining> {
+	async #plan(
+		request: TrainPlanRequest,
+		cost: SchemaCost | undefined,
+		context: CallContext,
+	): Promise<PlannedTraining> {
 		const { data: dataset, waitFor } = request;
-		const { datasets, ledger } = this.#options.joint.parts;
+		const { datasets } = this.#options.joint.parts;
 		const schema = applyRequest(request, datasets.require(dataset).description);
-		const limit = this.#findLimit(request);
-		const cost = limit && findSchemaCost(ledger, await datasets.findSources(dataset), limit);
-		const counted = shares ?? cost?.shares;
-		const options = counted === undefined ? request : { ...request, ...limit };
-		const training = { dataset, schema, options, waitFor, shares: counted };
+		const shares = cost?.shares;
+		const options = shares === undefined ? request : { ...request, ...this.#findLimit(request) };
+		const training = { dataset, schema, options, waitFor, shares };
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
 		return {
 			...plan,
 			schema: schema as unknown as JsonObject,
 			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? [])],
 		};
+	}
+
+	/** Returns undefined for a training without noise. @throws AlthingError `data.not_found` */
+	async #findSchemaCost(request: TrainPlanRequest): Promise<SchemaCost | undefined> {
+		const { datasets, ledger, runs } = this.#options.joint.parts;
+		const limit = this.#findLimit(request);
+		if (limit === undefined) return undefined;
+		const sources = await datasets.findSources(request.data);
+		return findSchemaCost(ledger, sources, limit, runs.get(request.data)?.measurement);
 	}
 
 	/** Returns undefined for a training without noise. The default delta is the planner's. */

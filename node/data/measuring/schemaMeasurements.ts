@@ -19,8 +19,12 @@ export interface SchemaMeasurement {
 	readonly slackDelta: number;
 }
 
-/** Beyond this share of a training's epsilon, its measurements would cost the job more than an eighth of the rest. */
-const MAX_EPSILON_SHARE = 0.5;
+/**
+ * Beyond the first share of a training's epsilon, a measurement would cost the job more than an eighth of the rest. A proposer
+ * may reuse one of that size, and the members' joint measurement then follows it. The second share admits both, so that such a
+ * training can be repeated within its epsilon.
+ */
+const MAX_EPSILON_SHARE = { ofOne: 0.5, ofSeveral: 0.6 };
 
 /** Returns the IDs of the releases that this node's records paid for. */
 export function listOwnReleases(sources: SchemaSources = []): string[] {
@@ -63,6 +67,7 @@ export function leavesRoomForJob(
 ): boolean {
 	const slackDelta = measurements.reduce((sum, one) => sum + one.slackDelta, 0);
 	const epsilon = Math.hypot(...measurements.map((one) => one.epsilon));
+	const share = measurements.length > 1 ? MAX_EPSILON_SHARE.ofSeveral : MAX_EPSILON_SHARE.ofOne;
 	// The tolerance admits a measurement that was planned at exactly this share.
-	return epsilon <= 1.001 * MAX_EPSILON_SHARE * limit.epsilon && slackDelta <= DELTA_RESERVE * limit.delta;
+	return epsilon <= 1.001 * share * limit.epsilon && slackDelta <= DELTA_RESERVE * limit.delta;
 }

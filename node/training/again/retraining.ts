@@ -5,20 +5,13 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import { mappingShapeFor } from "../../../src/data/mapping/check.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { DEFAULT_DELTA } from "../../../src/techniques/training/job/openTraining.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
 import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
-import {
-	leavesRoomForJob,
-	listMeasurements,
-	listOwnReleases,
-} from "../../data/measuring/schemaMeasurements.ts";
 import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
-import type { Shares } from "../shares.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
 
 const OF_A_DELIVERY = {
@@ -89,18 +82,6 @@ export async function prepareRetraining(
 		`Dataset ${data} has this file already. To train on the records that it has, run \`althing train --again ${name}\` without a file.`,
 		{ name: data },
 	);
-}
-
-/** Returns the measurements that the schema comes from. The new model contains them, so they count toward its epsilon. */
-export async function findSchemaShares(
-	{ datasets, ledger }: JointParts,
-	{ data, epsilon, delta = DEFAULT_DELTA }: TrainPlanRequest,
-): Promise<Shares | undefined> {
-	if (epsilon === undefined) return undefined;
-	const measurements = listMeasurements(ledger, listOwnReleases(await datasets.findSources(data)), delta);
-	return measurements.length > 0 && leavesRoomForJob(measurements, { epsilon, delta })
-		? { measurements }
-		: undefined;
 }
 
 function listTargets({ features }: DatasetSchema, { label, time, event }: TrainPlanRequest): string[] {

@@ -2,7 +2,6 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobAgreement } from "../../../protocols/agreement/index.ts";
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { stampRefinedSchema } from "../../../src/data/fieldSources.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { isEdition5 } from "../../../src/jobs/edition.ts";
@@ -16,14 +15,13 @@ import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
 import { coverOf } from "../agree/cover.ts";
-import { isOpen } from "../agree/openSchema.ts";
 import { abandon } from "../agree/proposing.ts";
 import { compareFile } from "../member/ownComparison.ts";
 import { changeSchema } from "../member/ownFile.ts";
 import { type JointParts, statusIfKnown } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
 import type { Training } from "../train/trainingJob.ts";
-import { presentIn, settledSchema } from "./settledSchema.ts";
+import { listSettledColumns, presentIn, settledSchema } from "./settledSchema.ts";
 
 interface Measured {
 	readonly job: Follower & { readonly spec: Measuring; readonly agreement: JobAgreement };
@@ -100,7 +98,7 @@ async function adoptSchema(
 	const schema = settledSchema(data.description, followedBy, answer, isEdition5(job.spec));
 	const dataset = datasets.require(run.dataset);
 	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
-	const refined = columnsOf(data.description.features).flatMap((one) => (isOpen(one) ? one.name : []));
+	const refined = listSettledColumns(data.description);
 	const earlier = await datasets.findSources(run.dataset);
 	// That a column stays open also follows from the measurement.
 	const lacksSource =

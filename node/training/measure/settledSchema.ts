@@ -113,6 +113,11 @@ export function settledSchema(
 	return { ...open, features: { scale: open.features.scale, columns } };
 }
 
+/** Returns the columns of an open schema that {@link settledSchema} can change: their bounds, or whether they keep their codes. */
+export function listSettledColumns({ features }: DatasetSchema): string[] {
+	return columnsOf(features).flatMap((column) => (isOpen(column) || "codes" in column ? column.name : []));
+}
+
 /** Returns the noisy number of records or persons in the cells of a column that stand out. */
 export function presentIn(counts: ColumnCounts, sigma: number): number {
 	if (counts.grid === "buckets") return counts.buckets.reduce((sum, { count }) => sum + count, 0);

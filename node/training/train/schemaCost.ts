@@ -13,22 +13,30 @@ import type { Shares } from "../shares.ts";
 export interface SchemaCost {
 	/** Present if the schema has measurements that the training's epsilon can include. */
 	readonly shares?: Shares;
+	/** Whether the training's epsilon includes every measurement that the schema comes from. */
+	readonly isWithinLimit: boolean;
 	readonly warnings: readonly string[];
 }
 
-/** @param sources undefined if a release up to 0.4.0 registered the dataset */
+/**
+ * @param sources undefined if a release up to 0.4.0 registered the dataset
+ * @param jointMeasurement the ID of the members' measurement that such a dataset comes from, if it does
+ */
 export function findSchemaCost(
 	ledger: Pick<BudgetLedger, "jobs">,
 	sources: SchemaSources | undefined,
 	limit: TrainingLimit,
+	jointMeasurement?: string,
 ): SchemaCost {
 	const exact = describeExactFields(sources ?? []);
 	const warnings = exact === undefined ? [] : [`Epsilon does not cover ${exact}.`];
 
-	const measurements = listMeasurements(ledger, listOwnReleases(sources), limit.delta);
-	if (measurements.length === 0) return { warnings };
-	if (leavesRoomForJob(measurements, limit)) return { shares: { measurements }, warnings };
+	const releases = sources === undefined && jointMeasurement ? [jointMeasurement] : listOwnReleases(sources);
+	const measurements = listMeasurements(ledger, releases, limit.delta);
+	if (measurements.length === 0) return { isWithinLimit: sources !== undefined, warnings };
+	if (leavesRoomForJob(measurements, limit))
+		return { shares: { measurements }, isWithinLimit: true, warnings };
 
 	const tooCostly = `The dataset's schema was measured for a larger epsilon or delta, so the model's card will state more than epsilon ${limit.epsilon}. To stay within it, train on the file instead of the dataset, which measures it again.`;
-	return { warnings: [...warnings, tooCostly] };
+	return { isWithinLimit: false, warnings: [...warnings, tooCostly] };
 }

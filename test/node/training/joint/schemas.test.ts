@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
 import { matchFile } from "../../../../node/training/match/matchFile.ts";
-import { settledSchema } from "../../../../node/training/measure/settledSchema.ts";
+import { listSettledColumns, settledSchema } from "../../../../node/training/measure/settledSchema.ts";
 import { findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
 import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
@@ -154,6 +154,18 @@ describe("the measured schema", () => {
 				values: ["east", "north"],
 			});
 		});
+	});
+
+	it("depends on the measurement in every column whose codes it decides, also in a table without numbers", () => {
+		const columns = {
+			sex: { kind: "category", values: ["female", "male"], codes: true },
+			ward: { kind: "category", values: ["east"], codes: true },
+			ill: { kind: "category", values: ["sick", "well"] },
+		};
+		const named = registeredSchemaShape.parse({ name: "open", features: { scale: "symmetric", columns } });
+		const settled = settledSchema(named, TERMS, measured(files, 20, named).pooled, true);
+		expect(columnsOf(settled.features).map((column) => "codes" in column)).toEqual([false, true, false]);
+		expect(listSettledColumns(named)).toEqual(["sex", "ward"]);
 	});
 
 	it("reads stored columns as before", () => {
