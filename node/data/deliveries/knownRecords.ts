@@ -1,6 +1,9 @@
 /** Decides what follows if the node already knows records or persons of a delivery. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
+import { entriesOf } from "../../../src/data/mapping/keys.ts";
+import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import { COUNTED_TWICE } from "../../../src/data/survey/repeatedRecords.ts";
 import { FIRST_DELIVERY } from "../../../src/privacy/budget/deliveries.ts";
@@ -98,7 +101,7 @@ export function correctionWarnings(replaced: readonly Delivery[], related: reado
 const MIN_REPEATED_SHARE = 0.75;
 
 /**
- * Refuses a delivery that would count some records twice, or replace the records of another file that it does not hold.
+ * Refuses a delivery that might count some records twice, or replace the records of another file that it does not hold.
  * @throws AlthingError `data.known_records`, `data.lacks_records`
  */
 export function requireExactSuccession(
@@ -115,6 +118,8 @@ export function requireExactSuccession(
 			`The file repeats earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export it without these. To add it all the same, run \`${command}\`.`,
 		);
 
+	requireComparable(added, compared);
+
 	const lacked = replaced.find(
 		(one) =>
 			one.location.path !== added.location.path &&
@@ -125,6 +130,33 @@ export function requireExactSuccession(
 		"data.lacks_records",
 		`The file does not hold most records of ${deliveriesText(lacked)} unchanged. Nothing was added. To replace them all the same, run \`${command} --replace NUMBER\`.`,
 	);
+}
+
+/** Records are compared as the files write them, so they may go unrecognized if this share of the columns is recoded. */
+const MAX_RECODED_SHARE = 1 / 3;
+
+/** @throws AlthingError `data.known_records` if the node may be unable to recognize earlier records in a delivery */
+function requireComparable(added: Delivery, { dataset: { name, description }, kept }: Compared): void {
+	if (description.person !== undefined || description.key !== undefined) return;
+
+	const columns = columnsNamed(description);
+	const listCodings = ({ location: { mapping = {} } }: Delivery) => {
+		const entries = entriesOf(mapping);
+		return columns.map((column) => {
+			const { values = {}, factor = 1, offset = 0 } = entries.get(column) ?? {};
+			return { values, factor, offset };
+		});
+	};
+	const own = listCodings(added);
+	for (const earlier of kept) {
+		const codings = listCodings(earlier);
+		const recoded = columns.filter((_, i) => !isSameValue(own[i], codings[i]));
+		if (recoded.length === 0 || recoded.length < MAX_RECODED_SHARE * columns.length) continue;
+		throw new AlthingError(
+			"data.known_records",
+			`The file has other units or spellings than ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records. Nothing was added. If all its records are new, run \`althing data extend ${name} FILE --mapping MAPPING\`. If it is a full export, add \`--replace FIRST-LAST\` to that command.`,
+		);
+	}
 }
 
 /** An overlap that is too small to be refused still doubles the sensitivity of its records. */

@@ -88,7 +88,7 @@ describe("with noise", { timeout: 60_000 }, () => {
 
 	it("pays once for a numeric label too, and measures again for another label", async () => {
 		const node = new ScriptedNode();
-		const request = await buildRequest(TABLE, { ...PRIVATE, label: "age" });
+		const request = { ...(await buildRequest(TABLE, PRIVATE)), label: "age" };
 		await node.start(request, ({ kind }) => kind !== "proposal").catch(() => {});
 		await node.start(request);
 		expect(node.charges).toHaveLength(1);
