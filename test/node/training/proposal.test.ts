@@ -3,12 +3,17 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { describeExactTraining } from "../../../node/training/agree/agreedTraining.ts";
+import { buildChoices } from "../../../node/training/agree/allowed.ts";
 import { openColumnText } from "../../../node/training/agree/openSchema.ts";
 import { buildOutline, toFileRequest } from "../../../node/training/agree/outline.ts";
 import type { FileRequest, Publication } from "../../../node/training/run.ts";
+import { buildOpenJob } from "../../../node/training/train/trainingJob.ts";
+import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape, registeredSchemaShape } from "../../../src/data/schema.ts";
+import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { buildTable, ODD_CELLS, writeRecord } from "./neighbors.ts";
 import { OPENED, ScriptedNode } from "./scriptedNode.ts";
 
@@ -160,6 +165,18 @@ describe("without noise", () => {
 		for (const cells of ODD_CELLS)
 			expect((await publish(TABLE + writeRecord(cells).repeat(9), EXACT)).schema).toEqual(usual.schema);
 	});
+
+	it.each([{ label: "age" }, { label: undefined, time: "age", event: "ill=1" }])(
+		"makes a job that members accept for their files, to predict %o",
+		async (target) => {
+			const { schema, request, ranges } = await publish(TABLE, { ...EXACT, ...target });
+			const proposal = { choices: buildChoices({ ...request, delta: 1e-6 }), ranges };
+			const run = { dataset: schema.name, name: "exact", proposal };
+			const open = buildOpenJob(describeExactTraining(run as never, schema));
+			const job = checkAnyJob({ ...open, model: { kind: "boosted_splines" } });
+			expect(proposalIn(resolveSpecification(job, schema))?.schema).toEqual(schema);
+		},
+	);
 
 	it("names a category or a class from ten records on", async () => {
 		const columns = listColumns(
