@@ -19,12 +19,13 @@ import {
 } from "../data/formatOptions.ts";
 import { GROUNDS, withGroundsFlags } from "../data/statement/flags.ts";
 import { waitForOption } from "../jobs/waitForOption.ts";
-import { ACCEPT_MAPPING_OPTION } from "../train/joint/fileFlags.ts";
+import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION } from "../train/joint/fileFlags.ts";
 import type { TrainOptions } from "../train/options.ts";
 
 interface Options extends Omit<TrainOptions, "force" | keyof FormatFlags>, FormatFlags, EmbeddingFlags {
 	again?: string;
 	acceptMapping?: true;
+	answer?: string[];
 	force?: true;
 	passphraseFile?: string;
 }
@@ -64,6 +65,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				).conflicts(OF_A_FIRST_TRAINING),
 			)
 			.option(...ACCEPT_MAPPING_OPTION)
+			.option(...ANSWER_OPTION, repeated)
 			.option("--federation", "train together with the other members; for a file, each of them names its own")
 			.option(
 				"--name <name>",
@@ -165,7 +167,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				const output = command.getOptionValueSource("output") === "default" ? undefined : flags.output;
 				return trainAgain(session, flags.again, file, { ...flags, force, output });
 			}
-			if (flags.acceptMapping) throw misuse("--accept-mapping needs --again.");
+			if (flags.acceptMapping || flags.answer) throw misuse("--accept-mapping and --answer need --again.");
 			const options = { ...flags, force, ...(!flags.exact && { delta }), ...(await namedColumns(flags)) };
 			requireOneForm(file, options);
 			const { decimal, dateFormat, missingValues, encoding, layout, ...others } = options;

@@ -1,12 +1,18 @@
 /** Shows how a file differs from a job's schema, and writes the suggested mapping as a file to edit. */
 import { stringify } from "yaml";
 import { shortList } from "../../../src/data/shortList.ts";
+import { formatOption } from "../../../src/shell.ts";
 import type { FileFit, Mismatch } from "../../api/jobs/fileFit.ts";
 import { nameConversion } from "../../training/match/conversionName.ts";
 import { printable, table } from "../common/text.ts";
 
-/** Returns a table of the corrections that the mapping makes, followed by everything that it leaves open. */
-export function formatFit({ mismatches }: FileFit): string {
+const MAX_SHOWN_CHOICES = 4;
+
+/**
+ * Returns a table of the corrections that the mapping makes, followed by everything that it leaves open.
+ * @param showsFlags whether each question lists the flags that answer it
+ */
+export function formatFit({ mismatches }: FileFit, showsFlags = false): string {
 	const mapped = mismatches.filter(({ status, code }) => status === "suggested" || code === "absent_column");
 	const rows = [...Map.groupBy(mapped, ({ column }) => column)].map(([column, found]) => [
 		column,
@@ -15,12 +21,23 @@ export function formatFit({ mismatches }: FileFit): string {
 	]);
 	const open = mismatches
 		.filter(({ status }) => status !== "suggested")
-		.map(({ status, message }) => `${status}: ${printable(message)}`);
+		.flatMap((one) => [
+			`${one.status}: ${printable(one.message)}`,
+			...(showsFlags ? formatAnswers(one) : []),
+		]);
 	return [
 		"Your file differs from what the job expects.",
 		...(rows.length === 0 ? [] : [table(["COLUMN", "IN YOUR FILE", "SUGGESTED READING"], rows, "")]),
 		...(open.length === 0 ? [] : [open.join("\n")]),
 	].join("\n\n");
+}
+
+function formatAnswers({ id, choices }: Mismatch): string[] {
+	if (choices === undefined) return [];
+	const format = (choice: string) => printable(formatOption("--answer", `${id}=${choice}`));
+	const shown = choices.slice(0, MAX_SHOWN_CHOICES).map(format).join(" or ");
+	const more = choices.length > MAX_SHOWN_CHOICES ? " and so on" : "";
+	return [`  Answer with ${shown}${more}. For none of the choices, pass ${format("")}`];
 }
 
 function describeCorrection({ code, translations, conversion }: Mismatch): string | [] {
@@ -38,10 +55,17 @@ export function formatMappingFile({ mismatches, mapping }: FileFit): string {
 	const open = mismatches
 		.filter(({ status }) => status !== "suggested")
 		.flatMap((one) => [`${one.status}: ${one.message}`, ...suggestLine(one)]);
-	const comments = ["The keys are the job's names for the columns. Pass this file with --mapping.", ...open];
+	const comments = [
+		"The keys are the job's names for the columns. Pass this file with --mapping.",
+		...(open.length > 0 ? ["If a column of an example already has an entry below, edit that entry."] : []),
+		...open,
+	];
 	// Unlike a line feed, these separators pass for printable, and would end a comment in some editors.
 	const header = comments.map((line) => `# ${printable(line).replace(/[\u2028\u2029]/g, " ")}\n`).join("");
-	return header + stringify(mapping, { lineWidth: 0 });
+	// A column that an answer would read must not be listed as ignored. The node ignores unread columns anyway.
+	const offered = new Set(mismatches.flatMap(({ choices = [] }) => choices));
+	const ignore = (mapping.ignore as string[] | undefined)?.filter((name) => !offered.has(name));
+	return header + stringify({ ...mapping, ignore: ignore?.length ? ignore : undefined }, { lineWidth: 0 });
 }
 
 function suggestLine({ column, code, choices, values, conversion }: Mismatch): string[] {

@@ -1,7 +1,7 @@
 /** Offers the mapping that the node suggests for a file: by questions on a terminal, and otherwise by a flag or a file. */
 import { readFile, writeFile } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
-import { quotePath } from "../../../src/shell.ts";
+import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "../common/output.ts";
@@ -20,7 +20,11 @@ export interface Offer {
 	readonly request: MatchRequest;
 	/** What the mapping's file is named after. */
 	readonly name: string;
-	readonly flags: { readonly acceptMapping?: boolean | undefined; readonly prompt?: boolean | undefined };
+	readonly flags: {
+		readonly acceptMapping?: boolean | undefined;
+		readonly answer?: readonly string[] | undefined;
+		readonly prompt?: boolean | undefined;
+	};
 }
 
 /**
@@ -31,16 +35,16 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	offer: Offer,
 	use: (choices: FitChoices) => Promise<Result>,
 ): Promise<Result> {
-	const { node, out, request, flags } = offer;
-	const found = await node.call("data.match", request, READING);
-	if (found.mismatches.length > 0) out.alwaysNote(`${formatFit(found)}\n`);
+	const { out, request, flags } = offer;
+	const { fit: found, answers } = await applyAnswers(offer, flags.answer ?? []);
 	const mayAsk = flags.prompt !== false && !flags.acceptMapping && isAttended(out);
+	if (found.mismatches.length > 0) out.alwaysNote(`${formatFit(found, !mayAsk)}\n`);
 	// An operator who has written a mapping has already decided on the suggestions.
 	const strict = flags.prompt !== false && request.mapping === undefined;
 	const { fit, ...choices } =
 		mayAsk && found.mismatches.some(({ status, choices }) => status === "suggested" || choices)
-			? await askingOnTerminal((ask) => askAboutFit(ask, offer, found), "cancel")
-			: { fit: found, acceptMapping: flags.acceptMapping, strict };
+			? await askingOnTerminal((ask) => askAboutFit(ask, offer, found, answers), "cancel")
+			: { fit: found, acceptMapping: flags.acceptMapping, strict, ...(flags.answer && { answers }) };
 
 	let result: Result;
 	try {
@@ -61,13 +65,40 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	return result;
 }
 
+/**
+ * Matches the file, and applies each `--answer ID=CHOICE` once its question is open. An id or a choice may contain `=`.
+ * @throws AlthingError `usage.invalid` for an answer that fits no question
+ */
+export async function applyAnswers(
+	{ node, request }: Pick<Offer, "node" | "request">,
+	texts: readonly string[],
+): Promise<{ readonly fit: FileFit; readonly answers: Record<string, string> }> {
+	const unused = new Set(texts);
+	const answers: Record<string, string> = {};
+	let fit = await node.call("data.match", request, READING);
+	while (unused.size > 0) {
+		const before = unused.size;
+		for (const { id, choices } of fit.mismatches)
+			for (const choice of choices ? ["", ...choices] : [])
+				if (!(id in answers) && unused.delete(`${id}=${choice}`)) answers[id] = choice;
+		if (unused.size === before)
+			throw new AlthingError(
+				"usage.invalid",
+				`${formatOption("--answer", [...unused][0]!)} answers no open question about this file. Repeat the command without it to see the questions.`,
+			);
+		fit = await node.call("data.match", { ...request, answers }, READING);
+	}
+	return { fit, answers };
+}
+
 /** Asks each open question, including those that an answer brings up, and then whether to accept the mapping. */
 export async function askAboutFit(
 	ask: Ask,
 	{ node, out, request }: Pick<Offer, "node" | "out" | "request">,
 	found: FileFit,
+	given: Readonly<Record<string, string>> = {},
 ): Promise<FitChoices & { readonly fit: FileFit }> {
-	const answers = new Map<string, string>();
+	const answers = new Map(Object.entries(given));
 	let fit = found;
 	const listOpen = () => fit.mismatches.filter(({ id, choices }) => choices && !answers.has(id));
 	while (listOpen().length > 0) {
@@ -105,7 +136,7 @@ async function addWaysOn(
 		"The file was not used, and no budget was spent.",
 		...(facts.isProposerNotified ? ["The proposer learns only that it did not fit."] : []),
 		isBlocked
-			? `To settle what is blocking, repeat the command on a terminal and answer its questions. Or ${edit}.`
+			? `To settle what is blocking, repeat the command with --accept-mapping and an --answer for each question, or on a terminal. Or ${edit}.`
 			: `To accept the suggested readings, repeat the command with --accept-mapping. To change them, ${edit}.`,
 	];
 	const text = fit.mismatches.every(({ status }) => status === "warning") ? message : lines.join("\n");

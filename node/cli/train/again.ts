@@ -27,6 +27,7 @@ interface AgainFlags extends FormatFlags {
 	readonly force: boolean;
 	readonly mapping?: string | undefined;
 	readonly acceptMapping?: boolean | undefined;
+	readonly answer?: readonly string[] | undefined;
 	readonly sheet?: string | undefined;
 	readonly stream?: boolean | undefined;
 	readonly prompt?: boolean | undefined;
@@ -85,7 +86,7 @@ async function startAgain(
 	const { sheet, stream } = flags;
 	const stated = await statedByFlags(flags);
 	if (file === undefined) {
-		if ((flags.mapping ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
+		if ((flags.mapping ?? flags.answer ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
 			throw misuse("With --again, the flags that describe a file need that file.");
 		const progress = await client.call("train.start", { again }, READING);
 		for (const warning of progress.delivered?.warnings ?? []) out.note(`warning: ${printable(warning)}`);

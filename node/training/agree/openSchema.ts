@@ -17,6 +17,7 @@ import { formatOption } from "../../../src/shell.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
+import { describeCoarseRange } from "../match/ranges.ts";
 
 /** Version 0.4.0 lists these in every open category, whatever its records hold. */
 const WORD_BUCKETS = VALUE_WORDS.map((word) => bucketName(bucketOfText(word))).sort();
@@ -100,7 +101,7 @@ function openTarget(column: FeatureColumn, opening: Opening): FeatureColumn {
 	return { name, kind: "category", values, ...(missingValues.length > 0 && { missingValues }) };
 }
 
-/** Says in words all that an open schema and its ranges publish. @param targets the columns to predict */
+/** Describes an open schema and its ranges. @param targets the columns to predict */
 export function describeOpenSchema(
 	{ features, person }: DatasetSchema,
 	targets: readonly string[],
@@ -110,7 +111,7 @@ export function describeOpenSchema(
 	const columns = columnsOf(features).map((column) => {
 		const { name } = column;
 		const range = ranges.find((one) => one.column === name);
-		const usual = range ? `, mostly ${range.low} to ${range.high} (median about ${range.median})` : "";
+		const usual = range ? `, ${describeCoarseRange(range)}` : "";
 		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${openColumnText(column)}${usual}` };
 	});
 	return person === undefined ? columns : [...columns, { name: person, text: "identifies persons" }];

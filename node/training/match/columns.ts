@@ -16,6 +16,8 @@ export interface Candidates {
 	readonly sure?: string;
 	/** Otherwise, those to ask about. */
 	readonly doubtful: readonly string[];
+	/** Whether one of those has a similar name. */
+	readonly isLikely?: boolean;
 }
 
 interface Option {
@@ -80,7 +82,8 @@ export function findCandidates(
 			.filter((option) => isNeeded || option.likeness !== "none" || lone.has(option))
 			.sort((one, other) => rank(one) - rank(other))
 			.slice(0, MAX_CHOICES);
-		found.set(name, { doubtful: doubtful.map(({ fileColumn }) => fileColumn) });
+		const isLikely = doubtful.some(({ likeness }) => likeness !== "none");
+		found.set(name, { doubtful: doubtful.map(({ fileColumn }) => fileColumn), isLikely });
 	}
 	return found;
 }

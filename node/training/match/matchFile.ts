@@ -71,7 +71,7 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 	const taken = new Set<string>();
 	for (const name of lacked) {
 		const facts = { id: `column:${name}`, column: name };
-		const { sure, doubtful = [] } = candidates.get(name) ?? {};
+		const { sure, doubtful = [], isLikely } = candidates.get(name) ?? {};
 		const choices = doubtful.filter((one) => !taken.has(one));
 		const fileColumn = sure ?? findAnswer(answers, facts.id, choices);
 		const question = fileColumn === undefined && choices.length > 0 && { choices };
@@ -81,10 +81,12 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 			findings.push({ ...facts, code: "renamed_column", status: "suggested", fileColumn });
 		} else if (mayBeAbsent(name, schema) && !targets.includes(name)) {
 			entries.set(name, { absent: true });
+			// An approval cannot be taken back, so a column that the file probably has is not dropped without an answer.
+			const unanswered = isLikely ? "blocking" : "question";
 			findings.push({
 				...facts,
 				code: "absent_column",
-				status: question ? "question" : "suggested",
+				status: question ? unanswered : "suggested",
 				...question,
 			});
 		} else findings.push({ ...facts, code: "missing_column", status: "blocking", ...question });

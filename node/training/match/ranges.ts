@@ -36,6 +36,15 @@ export function findCoarseRange(numbers: Numbers): Range {
 	return findRange([...counts], (edge, within) => edge * 2 ** (edge > 0 ? within - 1 : -within));
 }
 
+/** Returns the powers of two that enclose a coarse range. Unlike its interpolated ends, they hold four fifths of the values. */
+export function describeCoarseRange({ low, high }: Range): string {
+	const findEdge = (value: number, round: (exponent: number) => number) =>
+		Number((Math.sign(value) * 2 ** round(Math.log2(Math.abs(value)))).toPrecision(12));
+	const lowEdge = findEdge(low, low > 0 ? Math.floor : Math.ceil);
+	const highEdge = findEdge(high, high > 0 ? Math.ceil : Math.floor);
+	return lowEdge === highEdge ? `mostly ${lowEdge}` : `mostly between ${lowEdge} and ${highEdge}`;
+}
+
 /** @param interpolate gets the value that holds a percentile, and how far into its count that lies, from 0 to 1 */
 function findRange(numbers: Numbers, interpolate: (value: number, within: number) => number): Range {
 	const sorted = numbers.toSorted(([one], [other]) => one - other);

@@ -2,6 +2,7 @@
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { nameConversion } from "./conversionName.ts";
 import type { Finding, Range } from "./findings.ts";
+import { describeCoarseRange } from "./ranges.ts";
 import { percent, quoted } from "./warningText.ts";
 
 const MAX_LISTED = 20;
@@ -58,9 +59,9 @@ function describeEffect(
 
 function compareRanges({ range, expectedRange }: Finding): string {
 	if (range === undefined || expectedRange === undefined) return "";
-	return ` Most of its values are ${describeRange(range)}, and about ${describeRange(expectedRange)} is expected.`;
+	return ` Most of its values are ${describeRange(range)}, and the expected ones are ${describeCoarseRange(expectedRange)}.`;
 }
 
-export function describeRange({ low, high }: Range): string {
+function describeRange({ low, high }: Range): string {
 	return [low, high].map((value) => Number(value.toPrecision(2))).join(" to ");
 }

@@ -6,7 +6,7 @@ import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queri
 import { type Measuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
 import { matchFile, type SeenFile } from "../match/matchFile.ts";
-import { describeRange } from "../match/sentences.ts";
+import { describeCoarseRange } from "../match/ranges.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { bucketLabelsOf, findDifferences, ownTextsOf } from "./differences.ts";
 import { firstCellsOf } from "./ownFile.ts";
@@ -60,7 +60,7 @@ export function describeUnits(others: Proposal, cells: SeenFile["cells"], mappin
 		const name = JSON.stringify(column);
 		const { factor = "F", offset = 0 } = (code === "other_unit" && conversion) || {};
 		const entry = `factor: ${factor}${offset === 0 ? "" : `, offset: ${offset}`}`;
-		return `Column ${name} has another range here than at the other members, where it is mostly ${describeRange(expectedRange)}. If its unit differs, convert it with the mapping \`${name}: { ${entry} }\`.`;
+		return `Column ${name} has another range here than at the other members, where it is ${describeCoarseRange(expectedRange)}. If its unit differs, convert it with the mapping \`${name}: { ${entry} }\`.`;
 	});
 }
 

@@ -1,29 +1,46 @@
 /** The flags with which a member names its file for a job. */
 import type { Command } from "commander";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { repeated } from "../../common/arguments.ts";
 import { FORMAT_KEYS, type FormatFlags, spellFlag, withFormatOptions } from "../../data/formatOptions.ts";
 import { GROUNDS, type Grounds, withGroundsFlags } from "../../data/statement/flags.ts";
 
 export interface FileFlags extends FormatFlags, Grounds {
 	readonly mapping?: string | undefined;
 	readonly acceptMapping?: boolean | undefined;
+	readonly answer?: readonly string[] | undefined;
 	readonly sheet?: string | undefined;
 	readonly stream?: boolean | undefined;
 	readonly review?: boolean | undefined;
 	readonly prompt?: boolean | undefined;
 }
 
-const KEYS = ["mapping", "acceptMapping", "sheet", "stream", "review", ...FORMAT_KEYS, ...GROUNDS] as const;
+const KEYS = [
+	"mapping",
+	"acceptMapping",
+	"answer",
+	"sheet",
+	"stream",
+	"review",
+	...FORMAT_KEYS,
+	...GROUNDS,
+] as const;
 
 export const ACCEPT_MAPPING_OPTION = [
 	"--accept-mapping",
 	"read the file through the mapping that the node suggests; doubtful matches are not applied",
 ] as const;
 
+export const ANSWER_OPTION = [
+	"--answer <id=choice>",
+	"answer a question about a doubtful match, as the command prints it; repeatable",
+] as const;
+
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
 		.option("--mapping <file>", "YAML file that maps the file's column names, units and codes to the job's")
 		.option(...ACCEPT_MAPPING_OPTION)
+		.option(...ANSWER_OPTION, repeated)
 		.option("--review", "approve the training separately, after seeing how the file differs from the others'")
 		.option("--stream", "stream the file instead of loading it into memory");
 }

@@ -5,10 +5,10 @@ import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { formatFit, formatMappingFile } from "../../../../node/cli/data/fitText.ts";
-import { askAboutFit } from "../../../../node/cli/data/offeringMapping.ts";
+import { applyAnswers, askAboutFit } from "../../../../node/cli/data/offeringMapping.ts";
 import { addCounts } from "../../../../node/data/describing/columnLook.ts";
 import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
-import { findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
+import { describeCoarseRange, findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
 import { judgeMatch } from "../../../../node/training/member/fileCheck.ts";
 import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
@@ -119,6 +119,43 @@ describe("a file with several mismatches", () => {
 		expect(decided.fit.mapping).toEqual({ ill: { column: "flag", values: { 1: "no", 2: "yes" } } });
 		expect([decided.acceptMapping, replies]).toEqual([true, []]);
 	});
+
+	describe("with a column under a similar name", () => {
+		const [proposer, file] = [
+			{ math: spread(400, 670), ...ILL },
+			{ math_score: spread(400, 670), ...ILL },
+		];
+		const node = { call: async (_: string, { answers }: MatchOptions) => match(proposer, file, { answers }) };
+		const offer = { node, request: {} } as never;
+
+		it("is not accepted until the printed answer is given", async () => {
+			const fit = match(proposer, file);
+			expect(judgeMatch(fit, { acceptMapping: true }, ["ill"])).toMatchObject({ misfit: "columns" });
+			expect(formatFit(fit as never, true)).toMatch(/--answer '?column:math=math_score/);
+			const answered = await applyAnswers(offer, ["column:math=math_score"]);
+			expect(answered.fit.mapping).toEqual({ math: { column: "math_score" } });
+			expect((await applyAnswers(offer, ["column:math="])).fit.mismatches).toMatchObject([
+				{ code: "absent_column", status: "suggested" },
+			]);
+		});
+
+		it("refuses an answer that is not a choice", async () => {
+			await expect(applyAnswers(offer, ["column:math=ill"])).rejects.toMatchObject({ code: "usage.invalid" });
+		});
+
+		it("writes a draft in which only the column's own entry needs an edit", () => {
+			const draft = parse(formatMappingFile(match(proposer, file) as never));
+			expect(draft).toEqual({ math: { absent: true } });
+		});
+	});
+});
+
+it.each([
+	[spread(404, 676), "mostly between 256 and 1024"],
+	[spread(-30, 3), "mostly between -32 and -0.25"],
+	[cycle("0"), "mostly 0"],
+])("states a coarse range by ends that enclose most values", (cells, text) => {
+	expect(describeCoarseRange(findCoarseRange(readNumbers(count(cells))))).toBe(text);
 });
 
 describe("names", () => {
@@ -135,13 +172,14 @@ describe("names", () => {
 	});
 
 	it.each([
-		["weight", "birth_weight_of_child"],
-		["dose1", "dose2"],
-		["score", "points"],
-	])("only asks whether %s is %s", (name, own) => {
+		["weight", "birth_weight_of_child", "question"],
+		["math", "math_score", "blocking"],
+		["dose1", "dose2", "question"],
+		["score", "points", "question"],
+	])("only asks whether %s is %s", (name, own, status) => {
 		const tables = [{ [name]: spread(60, 100) }, { [own]: spread(60, 100) }] as const;
 		const { mismatches, mapping } = matchFeatures(...tables);
-		expect(mismatches).toMatchObject([{ code: "absent_column", status: "question", choices: [own] }]);
+		expect(mismatches).toMatchObject([{ code: "absent_column", status, choices: [own] }]);
 		expect(mapping[name]).toEqual({ absent: true });
 		expect(matchFeatures(...tables, { answers: { [`column:${name}`]: own } }).mapping[name]).toEqual({
 			column: own,
@@ -168,7 +206,7 @@ describe("names", () => {
 		["sex", "female", ["0", "1"]],
 	])("only asks whether %s is %s, if both hold %j", (name, own, codes) => {
 		const { summary } = matchFeatures({ [name]: cycle(...codes) }, { [own]: cycle(...codes) });
-		expect(summary).toEqual([`${name} absent_column question`]);
+		expect(summary).toEqual([`${name} absent_column blocking`]);
 	});
 
 	it("does not offer a lone column whose values lie elsewhere", () => {
