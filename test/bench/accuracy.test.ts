@@ -10,8 +10,8 @@ function compare(exact: number | undefined, noised: number, changes = {}): Compa
 	};
 	return {
 		table,
-		exact: { ...(exact !== undefined && { score: exact }), seconds: 1 },
-		private: { score: noised, seconds: 1 },
+		exact: { ...(exact !== undefined && { score: exact }), seconds: 1, nodes: 3 },
+		private: { score: noised, seconds: 1, nodes: 3 },
 	};
 }
 

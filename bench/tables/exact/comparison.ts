@@ -21,6 +21,8 @@ export interface Measurement {
 	/** AUC, R² or concordance. Absent if a command failed. */
 	readonly score?: number;
 	readonly seconds: number;
+	/** 1 if one node held the records of all sites. */
+	readonly nodes: number;
 }
 
 /** A default model is absent if it was not trained. */
@@ -104,7 +106,7 @@ function formatScore(score: number | undefined): string {
 }
 
 function formatMeasurement(measurement: Measurement | undefined): string {
-	return measurement !== undefined && measurement.score === undefined
-		? "failed"
-		: formatScore(measurement?.score);
+	if (measurement === undefined) return "-";
+	const score = measurement.score === undefined ? "failed" : formatScore(measurement.score);
+	return measurement.nodes === 1 ? `${score} §` : score;
 }

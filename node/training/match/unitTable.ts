@@ -109,7 +109,8 @@ const QUANTITIES = new Map<string, Quantity>([
 	["hdl", CHOLESTEROL],
 	["ldl", CHOLESTEROL],
 	["triglycerides", defineAnalyte(885.7, "mg/dL mmol/L", [40, 600])],
-	["creatinine", defineAnalyte(113.12, "mg/dL µmol/L", [0.2, 12])],
+	// Laboratories convert with exactly 88.4.
+	["creatinine", defineAnalyte(10_000 / 88.4, "mg/dL µmol/L", [0.2, 12])],
 	["bilirubin", defineAnalyte(584.66, "mg/dL µmol/L", [0.2, 20])],
 	["urea", defineAnalyte(60.06, "mg/dL mmol/L", [10, 200])],
 	["bun", defineAnalyte(28.01, "mg/dL mmol/L", [5, 100])],

@@ -225,8 +225,9 @@ function buildConversion(from: Unit, to: Unit): Conversion {
 	return { from: from.name, to: to.name, factor: round(factor), offset: round(offset) };
 }
 
+/** Keeps more digits than float32, so that a converted value falls on the same side of a tree's threshold. */
 function round(value: number): number {
-	return Number(value.toPrecision(8));
+	return Number(value.toPrecision(11));
 }
 
 function convert(numbers: Numbers, { factor, offset }: Conversion): Numbers {

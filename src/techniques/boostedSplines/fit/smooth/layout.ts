@@ -23,7 +23,8 @@ export interface Term {
 
 /** Coefficients that share a prior variance. */
 export interface Group {
-	readonly kind: "slope" | "wiggle" | "level" | "baseline";
+	/** A group of `code` holds the single values of a number, beside its curve. */
+	readonly kind: "slope" | "wiggle" | "level" | "code" | "baseline";
 	readonly first: number;
 	readonly length: number;
 }
@@ -85,7 +86,8 @@ export function layOut({ size, design, target }: Surveyed): Layout {
 			buildLoadings(curve, wiggles),
 		);
 	}
-	for (const { keys } of design.tables) add(keys.length + 1, [["level", keys.length + 1]]);
+	for (const { keys, reads } of design.tables)
+		add(keys.length + 1, [[reads === "bucket" ? "code" : "level", keys.length + 1]]);
 	const blocks = formBlocks(terms, MAX_PRODUCTS / (listFolds(size).length * (isSkewed(target) ? 2 : 1)));
 	if (target.times.length > 0) add(target.times.length, [["baseline", target.times.length]]);
 	return { terms, groups, blocks, cells, coefficients };

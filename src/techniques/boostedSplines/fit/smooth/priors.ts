@@ -12,6 +12,7 @@ const START_VARIANCES: Readonly<Record<Group["kind"], number>> = {
 	slope: 0.05,
 	wiggle: 0.05,
 	level: 0.1,
+	code: 0.1,
 	baseline: 25,
 };
 const MIN_VARIANCE = 1e-8;
@@ -19,6 +20,8 @@ const MIN_VARIANCE = 1e-8;
 const MAX_VARIANCE = 25;
 /** The degrees of freedom with which a variance is drawn toward the typical one of its kind. */
 const POOLING = 0.5;
+/** The single values of a number keep their scores only if at least this share of their variation is signal. */
+const MIN_CODE_RELIABILITY = 0.4;
 
 export function startVariances({ groups }: Layout): Float64Array {
 	return Float64Array.from(groups, ({ kind }) => START_VARIANCES[kind]);
@@ -55,8 +58,12 @@ export function updateVariances(
 		typical.set(kind, exp((sumOf(logarithms) + log(START_VARIANCES[kind])) / (logarithms.length + 1)));
 	}
 	return variances.map((variance, g) => {
-		const { kind } = groups[g]!;
+		const { kind, length } = groups[g]!;
 		const { squares, degrees } = measured[g]!;
+		// The updates approach zero too slowly, so a measurement's curve would zigzag from one value to the next.
+		const isNoise = degrees < MIN_CODE_RELIABILITY * length * outputs && squares <= variance * degrees;
+		if (kind === "code" && (isNoise || variance === MIN_VARIANCE)) return MIN_VARIANCE;
+
 		const updated = (squares + POOLING * typical.get(kind)!) / (degrees + POOLING);
 		return kind === "baseline" || Number.isNaN(updated)
 			? variance

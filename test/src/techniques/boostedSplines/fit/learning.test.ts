@@ -76,6 +76,15 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 		expect(share).toBeGreaterThan(0.98);
 	});
 
+	it("give a measurement in whole numbers no score for each value", () => {
+		const { model } = explain([{ ...NUMBER, codes: true }], 3000, ({ below }) => {
+			const points = 400 + below(100);
+			return { codes: [points], mean: points / 1000 };
+		});
+		const scores = model.tables.flatMap((table) => [...table.scores]);
+		expect(Math.max(0, ...scores.map(Math.abs))).toBeLessThan(1e-4);
+	});
+
 	it("choose a log link for costs that are mostly zero", () => {
 		const { share, model } = explain([NUMBER, NUMBER, FLAG], 4000, ({ normal, flip, uniform }) => {
 			const codes = [2 * uniform(), normal(), flip(0)];
