@@ -8,9 +8,10 @@ const STUDIES = "src/techniques/study";
 /** The files whose text is shown to people, but never becomes part of a state. */
 const NOT_IN_STATES = [
 	"findings/**",
-	"{held,job,kinds,passes,presentation,results,trial}/**",
+	"{held,job,kinds,models,passes,presentation,results,trial}/**",
 	"*/{kind,section,clusterSection,wideBounds}.ts",
 	"!(privateRegression)/report.ts",
+	"{cox,glm}/model.ts",
 	"{disclosure,technique,workerTasks}.ts",
 	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",

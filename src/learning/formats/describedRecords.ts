@@ -23,7 +23,7 @@ export function outputNames(
 	{ task }: Pick<Model, "task">,
 	{ label }: Pick<DescribedRecords, "label">,
 ): string[] {
-	if (label.kind === "survival") return ["log hazard ratio"];
+	if (label.kind === "survival") return ["score"];
 	if (label.kind !== "class") return [label.kind === "number" ? label.column : "value"];
 	const [, second = ""] = label.classes;
 	return (task === "binary" ? [second] : label.classes).map(nameProbability);
