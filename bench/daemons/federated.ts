@@ -1,6 +1,7 @@
 /** Daemons without datasets, as an operator would first start them. */
 import { writeFile } from "node:fs/promises";
 import { stringify } from "yaml";
+import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
 import { PRESETS } from "../../node/federation/rules/presets.ts";
 import { freePort } from "../../node/network/freePort.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
@@ -27,20 +28,28 @@ export function withFederation<Result>(
 	use: (daemons: readonly Daemon[], stopping: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
 	const useStarted: typeof use = async (daemons, stopping) => {
-		await start(daemons, stopping);
+		await start(daemons, charter.allowsExact, stopping);
 		if (nodes > 1) await federate(daemons, charter, stopping);
 		return use(daemons, stopping);
 	};
 	return withDaemonsOf(name, new Array(nodes).fill(NO_RECORDS), useStarted, program);
 }
 
-/** Only addresses and approvals are configured. */
-async function start(daemons: readonly Daemon[], signal: AbortSignal): Promise<void> {
+/** Only addresses and approvals are configured, and for jobs without noise the techniques that `althing init` lists. */
+async function start(
+	daemons: readonly Daemon[],
+	allowsExact: boolean | undefined,
+	signal: AbortSignal,
+): Promise<void> {
 	for (const { organization } of daemons) {
 		const configuration = {
 			organization: { name: organization.name },
 			network: { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] },
-			policy: { autoApproveJobs: true, autoApproveMembers: true },
+			policy: {
+				autoApproveJobs: true,
+				autoApproveMembers: true,
+				...(allowsExact && { techniques: INITIAL_TECHNIQUES }),
+			},
 			health: { port: 0 },
 		};
 		await writeFile(organization.configFile, stringify(configuration), { mode: 0o600 });
