@@ -88,7 +88,7 @@ export const ALWAYS = {
 export const SHARDS: readonly Shard[] = [
 	{
 		name: "python",
-		minutes: 6,
+		minutes: 8,
 		tests: ["daemon/{clinical/*,notebooks,python,textAndImages}", "node/data/{cluster/driver,statistics/*}"],
 		sources: [
 			"sdk/python",
@@ -133,7 +133,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "r",
-		minutes: 2,
+		minutes: 3.5,
 		tests: ["daemon/{r,glmConformance}"],
 		sources: ["sdk/r", "node/cli/jobs", "src/techniques/study/regression"],
 		needs: ["r"],
@@ -147,7 +147,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "dashboard",
-		minutes: 5,
+		minutes: 7,
 		tests: ["daemon/{dashboard/*,disclosure}", "web/**"],
 		sources: ["web", "node/rpc/dashboard", "src/charts"],
 		needs: ["chromium"],
@@ -197,7 +197,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "analyses",
-		minutes: 7,
+		minutes: 10,
 		tests: [
 			"daemon/{exactModels,exactTraining,persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}",
 		],
@@ -244,7 +244,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "training",
-		minutes: 7,
+		minutes: 12,
 		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules,training}",
@@ -288,7 +288,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{ name: "operations", minutes: 6, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
-	{ name: "techniques", minutes: 5, tests: ["src/**"], sources: ["crypto", "src"] },
+	{ name: "techniques", minutes: 6, tests: ["src/**"], sources: ["crypto", "src"] },
 	{ name: "benchmarks", minutes: 2, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
 ];
 

@@ -58,7 +58,7 @@ it("writes a new node's list out", async () => {
 		passphrase: "a passphrase for tests",
 		cost,
 	});
-	expect((await loadConfig(configFile)).policy.techniques).toEqual([...FROZEN, "study"]);
+	expect((await loadConfig(configFile)).policy.techniques).toEqual([...FROZEN, "study", "local_training"]);
 });
 
 describe("a policy that a script appends to a new node.yaml", () => {
@@ -67,7 +67,10 @@ describe("a policy that a script appends to a new node.yaml", () => {
 
 	it("keeps the written techniques, also if they were edited", () => {
 		const text = "health: { port: 0 }\n\n# Ours\npolicy:\n  maximumEpsilon: 2\n";
-		expect(appended(text)).toMatchObject({ maximumEpsilon: 2, techniques: [...FROZEN, "study"] });
+		expect(appended(text)).toMatchObject({
+			maximumEpsilon: 2,
+			techniques: [...FROZEN, "study", "local_training"],
+		});
 		expect(appended(text, INITIAL_POLICY.replace(/\[.*\]/, "[query]")).techniques).toEqual(["query"]);
 		expect(appended(text.replaceAll("\n", "\r\n")).maximumEpsilon).toBe(2);
 	});
@@ -87,7 +90,7 @@ describe("a policy that a script appends to a new node.yaml", () => {
 		const text = `# Ours\n${INITIAL_POLICY}organization: { name: A }\npolicy: { maximumEpsilon: 2 }\n`;
 		expect(parseConfig(text, "node.yaml").policy).toMatchObject({
 			maximumEpsilon: 2,
-			techniques: [...FROZEN, "study"],
+			techniques: [...FROZEN, "study", "local_training"],
 		});
 	});
 

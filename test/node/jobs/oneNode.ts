@@ -117,6 +117,7 @@ export class OneNode {
 					account: () => undefined,
 					chargesOf: () => [],
 					history: () => [],
+					jobs: { listCharges: () => [] },
 					tokenOf() {},
 					seatOf: (peer: PeerId) => peer,
 				},

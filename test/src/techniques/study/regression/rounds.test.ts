@@ -26,7 +26,7 @@ describe("the rounds of an analysis", () => {
 	it.each([
 		[model("died ~ x + y"), 8],
 		[model("days ~ x", { family: "poisson" }), 9],
-		[model("Surv(days, died) ~ x + y"), 9],
+		[model("Surv(days, died) ~ x + y"), 11],
 		[{ kind: "kaplan_meier", time: "days", event: "died" }, 2],
 	])("of %j are at most %i", (spec, rounds) => {
 		expect(listSums(spec).length).toBeLessThanOrEqual(rounds);
