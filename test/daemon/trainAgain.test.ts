@@ -235,6 +235,7 @@ it("keeps the budget right for each form of export, alone", TEST, async () => {
 	expect(await trainAgain(await write(b, "march.csv", PLAIN, months[2]!))).toMatchObject({
 		change: "added",
 		newAccount: true,
+		sharesEarlierBudget: false,
 	});
 	await expect(trainAgain("march.csv")).rejects.toMatchObject({ code: "data.nothing_new" });
 	expect((await start(b, "train visits.csv --label died --epsilon 4").ended).stderr).toContain(

@@ -122,6 +122,12 @@ export const deliveredFile = z.object({
 	delivery: extended
 		.pick({ change: true, newAccount: true, rows: true })
 		.extend(deliveryRange.shape)
+		.extend({
+			sharesEarlierBudget: z
+				.boolean()
+				.optional()
+				.describe("Whether an account of the dataset's earlier deliveries pays for it"),
+		})
 		.optional()
 		.describe("Present if the file was added to an existing dataset, or has replaced some of its deliveries"),
 });

@@ -16,7 +16,7 @@ import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { NamedFileResult } from "../../api/jobs/jointTraining.ts";
 import type { GuardedExtension } from "../../data/deliveries/extension.ts";
 import { deliveriesIn, joined } from "../../data/deliveries/joined.ts";
-import type { Delivery, DeliveryRange } from "../../data/delivery.ts";
+import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
@@ -110,7 +110,7 @@ export async function deliverFile(
 	return {
 		warnings: [...describeUnresolved(verdict?.unresolved ?? []), ...(extended?.warnings ?? [])],
 		...(match && { mismatches: match.mismatches, mapping }),
-		...(extended && { delivery: summarize(extended) }),
+		...(extended && { delivery: summarize(extended, dataset) }),
 	};
 }
 
@@ -130,7 +130,7 @@ export async function deliverNewFiles(
 	const hasFolder = listDeliveries(dataset).some(({ location }) => location.kind === "folder");
 	const automatic: GuardedExtension = { name, isAutomatic: true };
 	const extended = hasFolder ? await datasets.extend(automatic, context).catch(ignoreNothingNew) : undefined;
-	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended) }) };
+	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended, dataset) }) };
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */
@@ -189,8 +189,14 @@ function ignoreNothingNew(error: unknown): undefined {
 	if (!hasCode(error, "data.nothing_new")) throw error;
 }
 
-function summarize({ change, delivery, newAccount, rows }: Extended): NonNullable<Delivered["delivery"]> {
-	return { change, first: delivery.first, last: delivery.last, newAccount, rows };
+/** An account that is not new may still be this delivery's alone, if another dataset got the same records first. */
+function summarize(
+	{ change, delivery, newAccount, rows }: Extended,
+	before: RegisteredDataset,
+): NonNullable<Delivered["delivery"]> {
+	const earlier = accountsOfAll(deliveriesIn(before));
+	const sharesEarlierBudget = delivery.accounts.some((account) => earlier.includes(account));
+	return { change, first: delivery.first, last: delivery.last, newAccount, sharesEarlierBudget, rows };
 }
 
 /** Returns the delivery that consists of a file. */

@@ -64,10 +64,12 @@ export function describeDelivery(
 	dataset: string,
 	delivery: NonNullable<NamedFileResult["delivery"]>,
 ): string {
-	const { change, rows, newAccount } = delivery;
+	const { change, rows, newAccount, sharesEarlierBudget = !newAccount } = delivery;
 	const which = `${deliveriesText(delivery)} of dataset ${dataset}`;
 	if (change !== "added")
 		return `The file's ${rows} records replace ${which}, and are charged to the budget that the earlier ones have left.`;
-	const budget = newAccount ? "a privacy budget of their own" : "the budget that the earlier ones have left";
-	return `Added ${rows} records as ${which}. They have ${budget}.`;
+	const added = `Added ${rows} records as ${which}.`;
+	if (sharesEarlierBudget) return `${added} They have the budget that the earlier ones have left.`;
+	if (newAccount) return `${added} They have a privacy budget of their own.`;
+	return `${added} They have a privacy budget of their own, and keep what they have spent of it in another dataset.`;
 }
