@@ -35,7 +35,7 @@ const USES: Readonly<Record<string, Use>> = {
 		resume: "steer",
 	},
 	...{ show: "read", status: "read", watch: "read", report: "read", keys: "read" },
-	...{ export: "read", predict: "read", inputs: "read" },
+	...{ export: "read", predict: "read", inputs: "read", evaluate: "read" },
 };
 
 const MAX_LISTED = 10;
