@@ -28,6 +28,7 @@ import {
 	notDisjoint,
 	requireExactSuccession,
 	sharedByHand,
+	warnOfRecoding,
 	withoutIds,
 } from "./knownRecords.ts";
 import { changedDeliveries, isUnder, newFiles, nothingNew } from "./newFiles.ts";
@@ -199,7 +200,8 @@ async function commitDelivery(
 	const mayReturn = change === "added" && read.persons !== undefined && !read.isDisjoint;
 	const isUnvouched = change !== "compacted" && !mayReturn && reason === undefined;
 	const byHand = change === "added" ? sharedByHand(dataset, context.registered()) : [];
-	const shared = isUnvouched ? [...byHand, ...withoutIds(dataset, read, kept)] : [];
+	const recoded = change === "added" ? warnOfRecoding(dataset, read, kept) : [];
+	const shared = isUnvouched ? [...byHand, ...withoutIds(dataset, read, kept), ...recoded] : [];
 	const declared =
 		mayReturn || shared.length > 0
 			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }

@@ -136,8 +136,35 @@ export function requireExactSuccession(
 const MAX_RECODED_SHARE = 1 / 3;
 
 /** @throws AlthingError `data.known_records` if the node may be unable to recognize earlier records in a delivery */
-function requireComparable(added: Delivery, { dataset: { name, description }, kept }: Compared): void {
-	if (description.person !== undefined || description.key !== undefined) return;
+function requireComparable(added: Delivery, { dataset, kept }: Compared): void {
+	const recoding = describeRecoding(dataset, added, kept);
+	if (recoding === undefined) return;
+	throw new AlthingError(
+		"data.known_records",
+		`The file has ${recoding}. Nothing was added. If all its records are new, run \`althing data extend ${dataset.name} FILE --mapping MAPPING --reason TEXT\`. If it is a full export, pass \`--replace FIRST-LAST\` instead of \`--reason\`.`,
+	);
+}
+
+/** Returns a warning if the new delivery's mapping may hide that it repeats earlier records. */
+export function warnOfRecoding(
+	dataset: RegisteredDataset,
+	added: Delivery,
+	kept: readonly Delivery[],
+): string[] {
+	const recoding = describeRecoding(dataset, added, kept);
+	if (recoding === undefined) return [];
+	return [
+		`The delivery has no budget of its own: it has ${recoding}. For records that are all new, pass --reason TEXT. For a full export, use --replace, or its earlier records count twice.`,
+	];
+}
+
+/** Only the mappings decide, because other members can see which accounts pay. */
+function describeRecoding(
+	{ description }: RegisteredDataset,
+	added: Delivery,
+	kept: readonly Delivery[],
+): string | undefined {
+	if (description.person !== undefined || description.key !== undefined) return undefined;
 
 	const columns = columnsNamed(description);
 	const listCodings = ({ location: { mapping = {} } }: Delivery) => {
@@ -152,11 +179,9 @@ function requireComparable(added: Delivery, { dataset: { name, description }, ke
 		const codings = listCodings(earlier);
 		const recoded = columns.filter((_, i) => !isSameValue(own[i], codings[i]));
 		if (recoded.length === 0 || recoded.length < MAX_RECODED_SHARE * columns.length) continue;
-		throw new AlthingError(
-			"data.known_records",
-			`The file has other units or spellings than ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records. Nothing was added. If all its records are new, run \`althing data extend ${name} FILE --mapping MAPPING\`. If it is a full export, add \`--replace FIRST-LAST\` to that command.`,
-		);
+		return `other units or spellings than ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records`;
 	}
+	return undefined;
 }
 
 /** An overlap that is too small to be refused still doubles the sensitivity of its records. */

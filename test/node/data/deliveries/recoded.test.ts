@@ -41,14 +41,14 @@ function writePatients(seed: number, [first, end]: [number, number], mapping: ob
 	return `age,weight,pulse,sex,died\n${lines.slice(first).join("\n")}\n`;
 }
 
-async function deliver(seed: number, rows: [number, number], mapping: object) {
+async function deliver(seed: number, rows: [number, number], mapping: object, how: object = { isAutomatic: true }) {
 	const name = `set-${seed}`;
 	await site.add(name, {
 		path: await site.write(`${name}/first.csv`, writePatients(seed, [0, 600])),
 		description,
 	});
 	const path = await site.write(`${name}/later.csv`, writePatients(seed, rows, mapping));
-	return site.extend(name, { path, mapping, isAutomatic: true } as never);
+	return site.extend(name, { path, mapping, ...how } as never);
 }
 
 const IN_MONTHS = { age: { factor: 1 / 12 } };
@@ -61,6 +61,14 @@ it.each([
 		code: "data.known_records",
 		message: expect.stringContaining(reason),
 	});
+});
+
+it("gives a recoded file of `data extend` a budget only with a reason", { timeout: 60_000 }, async () => {
+	const mapping = { ...SPELLED, ...IN_POUNDS, ...IN_MONTHS };
+	const { newAccount, warnings } = await deliver(4, [0, 800], mapping, {});
+	expect(newAccount).toBe(false);
+	expect(warnings.join()).toContain("no budget of its own: it has other units or spellings than delivery 1");
+	expect(await deliver(5, [600, 800], mapping, { reason: "all new" })).toMatchObject({ newAccount: true });
 });
 
 it("gives new records their own budget although one unit has changed", { timeout: 60_000 }, async () => {
