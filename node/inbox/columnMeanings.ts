@@ -45,8 +45,9 @@ function holdsText(column: FeatureColumn): string {
 		case "number":
 			return column.unit === undefined ? "a number" : `a number, in ${column.unit}`;
 		case "category":
-			if (column.codes) return "a code";
-			return column.hashed ? "a category" : valuesText(column.values);
+			if (column.codes && (column.hashed || column.values.length === 0)) return "a code";
+			if (column.hashed) return "a category";
+			return `${valuesText(column.values)}${column.codes ? ", or another category" : ""}`;
 		case "yes-no":
 			return "yes or no";
 		case "date":

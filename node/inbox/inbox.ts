@@ -68,7 +68,7 @@ export class Inbox implements InboxService {
 		const found = await this.#find(prefix, context);
 		if ("review" in found) return codeRequest(found, this.#names());
 		if (!("jobId" in found)) return found;
-		const { self, jobs, datasets, registers } = this.#parts;
+		const { self, jobs, datasets, registers, files, jointTrainings } = this.#parts;
 		const trial = await this.#trialOf(found, context)?.report();
 		const own = datasets.get(found.spec.data.set);
 		const detail = await jobs.show({ job: found.jobId });
@@ -77,12 +77,12 @@ export class Inbox implements InboxService {
 			self,
 			nameOf: this.#names(),
 			own,
+			origin: files.findOrigin(found),
 			statement: own === undefined ? {} : await registers.statement(own.name),
 			today: new Date().toISOString().slice(0, 10),
 		});
 		if (request.kind !== "job") return request;
 
-		const { files, jointTrainings } = this.#parts;
 		const { fileWarnings = [] } = await jointTrainings.findings(own?.name, context);
 		return withCode(
 			{

@@ -4,15 +4,17 @@ import type { StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { plainDisclosure } from "../../src/catalog/plainDisclosure.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
-import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
+import { labelName, listLabelColumns, registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
+import type { DatasetSchema } from "../../src/data/schema.ts";
+import { isSameValue } from "../../src/data/schemaDifferences.ts";
 import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
-import { isMeasuring, proposalIn } from "../../src/techniques/queries/followedBy.ts";
+import { isMeasuring, type Proposal, proposalIn } from "../../src/techniques/queries/followedBy.ts";
 import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
@@ -32,6 +34,8 @@ export interface BriefSetting extends Pick<InboxDetail, "budget"> {
 	/** Their names, as this organization's file spells them. */
 	readonly ownColumns: readonly string[];
 	readonly disclosure: StatedDisclosure;
+	/** Set for a training on a dataset that a proposal has made, with or without a measurement. */
+	readonly origin?: "measured" | "exact" | undefined;
 }
 
 interface Filter {
@@ -67,7 +71,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
 		purposeOf(spec),
 		...argumentsOf(spec),
-		...askedColumnsOf(spec),
+		...askedColumnsOf(spec, setting),
 		...factsOf({
 			What: taskText(spec, setting.ownColumns),
 			"Your data": setting.bringsRecords
@@ -103,9 +107,9 @@ function argumentsOf(spec: ResolvedSpecification): Brief {
 	return text === "" ? [] : [{ name: "Arguments", text, isQuoted: true }];
 }
 
-/** Lists what a file must hold. No registered dataset vouches for these names. */
-function askedColumnsOf(spec: ResolvedSpecification): Brief {
-	const proposal = proposalIn(spec);
+/** Lists what a file must hold, also when its training is repeated. No registered dataset vouches for these names. */
+function askedColumnsOf(spec: ResolvedSpecification, { origin }: BriefSetting): Brief {
+	const proposal = proposalIn(spec) ?? (origin && restateProposal(spec));
 	if (proposal === undefined) return [];
 	const { features, person } = proposal.schema;
 	const columns = columnsOf(features);
@@ -120,6 +124,15 @@ function askedColumnsOf(spec: ResolvedSpecification): Brief {
 		From: others.map(({ name }) => name).join(", "),
 		...(person !== undefined && { "Person column": person }),
 	}).map(([name, text]) => ({ name, text: singleSpaced(text), isQuoted: true }));
+}
+
+/** A training that chooses its own features is described by the table of its columns alone. */
+function restateProposal({ data }: ResolvedSpecification): Pick<Proposal, "schema" | "targets"> | undefined {
+	if (data.description === undefined) return undefined;
+	const [schema, targets] = [registeredSchemaOf(data.description), listLabelColumns(data.description)];
+	const listNames = ({ features }: DatasetSchema) => columnsOf(features).map(({ name }) => name);
+	const isOfAll = isSameValue([...listNames(data.description), ...targets].sort(), listNames(schema).sort());
+	return isOfAll ? { schema, targets } : undefined;
 }
 
 function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): string {
@@ -186,7 +199,7 @@ function filtersRows(spec: ResolvedSpecification): boolean {
 	);
 }
 
-function costText(spec: ResolvedSpecification, { bringsRecords, budget }: BriefSetting): string {
+function costText(spec: ResolvedSpecification, { bringsRecords, budget, origin }: BriefSetting): string {
 	if (!bringsRecords) return "No privacy budget is spent.";
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return "No privacy budget is spent, and none limits exact results.";
@@ -198,5 +211,8 @@ function costText(spec: ResolvedSpecification, { bringsRecords, budget }: BriefS
 	const { epsilonBefore, epsilonAfter, epsilonLimit } = budget;
 	const percentOf = (epsilon: number) => Math.ceil((100 * epsilon) / epsilonLimit - 1e-9);
 	const left = Math.max(0, 100 - percentOf(epsilonAfter));
-	return `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget (job epsilon ${epsilon}), leaving ${left}% before other jobs.${uncovered}`;
+	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
+	const rest = `leaving ${left}% before other jobs.${uncovered}`;
+	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
+	return `${share}, ${rest} The model's epsilon has two parts: ${epsilon} for this training, and the measurement of the columns, which is already paid.`;
 }

@@ -27,7 +27,7 @@ import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { columnMeanings } from "./columnMeanings.ts";
 import { factsOf, namesText, settingsText, words } from "./facts.ts";
-import { jobBrief, singleSpaced } from "./jobBrief.ts";
+import { type BriefSetting, jobBrief, singleSpaced } from "./jobBrief.ts";
 
 const MAX_BRIEF_COLUMNS = 12;
 
@@ -44,7 +44,7 @@ export interface WaitingJob {
 
 type OwnColumns = Pick<OwnRecords, "description" | "columns"> & Pick<RegisteredDataset, "columnDescriptions">;
 
-export interface JobCircumstances {
+export interface JobCircumstances extends Pick<BriefSetting, "origin"> {
 	readonly detail: Pick<
 		JobDetail,
 		| "participants"
@@ -96,6 +96,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 			columns: columnsText(job, around, MAX_BRIEF_COLUMNS),
 			ownColumns: own ? columnsRead(job.spec, own, schemaHere(job, around)) : [],
 			budget: detail.here?.budget,
+			origin: around.origin,
 			disclosure,
 		}),
 		...explainedColumns(job, around),

@@ -140,7 +140,10 @@ it("measures and trains after one approval each, across restarts, and only once"
 	expect(await propose(ownFile, { epsilon: 2 })).toMatchObject({ earlier: "same", training });
 	expect(await propose(ownFile, { epsilon: 1 })).toMatchObject({ earlier: "measured", dataset });
 	const { id: again } = await a.call("job.submit", { spec: details[0]!.spec });
-	expect((await asked(b, again)).warnings.join()).toContain("it has already covered a training");
+	const { brief = [], warnings: repeatedWarnings } = await asked(b, again);
+	expect(repeatedWarnings.join()).not.toContain("Your approval of the proposal");
+	expect(brief.map(({ name }) => name)).toEqual(expect.arrayContaining(["Predicts", "From"]));
+	expect(brief.find(({ name }) => name === "Cost")?.text).toContain("which is already paid");
 	await a.call("job.abort", { job: again });
 
 	// Another proposal finds the records' budget as it was left.

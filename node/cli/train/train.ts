@@ -86,7 +86,8 @@ export async function followInterruptibly(
 			follower.out.note(
 				`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`,
 			);
-		await followJob(follower, job, { dataset, epsilon: epsilonBefore }, signal);
+		const isCovered = progress.started === undefined && job !== progress.proposed!.measurement;
+		await followJob(follower, job, { dataset, epsilon: epsilonBefore }, { signal, isCovered });
 		return started;
 	} catch (error) {
 		throw signal.aborted ? describeInterruption(progress, options) : error;

@@ -94,6 +94,8 @@ export class FileApprovals implements FollowUps {
 		const { jobId, spec } = job;
 		const run = this.#parts.runs.get(spec.data.set);
 		if (run?.cover === undefined || planned === undefined || !isTraining(spec)) return undefined;
+		// An approval covers one training. A further one is an ordinary request, which needs no explanation.
+		if ((run.training ?? jobId) !== jobId) return undefined;
 
 		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run, run.cover, planned);
 		if (why !== undefined) {
@@ -122,18 +124,23 @@ export class FileApprovals implements FollowUps {
 		if (isTraining(spec) && isOfProposer) await runs.update(run.dataset, { training: jobId });
 	}
 
+	/** Returns how a proposal made the dataset of a training, or undefined for any other job or dataset. */
+	findOrigin({ spec }: Pick<Follower, "spec">): "measured" | "exact" | undefined {
+		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
+		if (run?.cover !== undefined) return "measured";
+		return run?.isExact ? "exact" : undefined;
+	}
+
 	/** Tells an approver why a training waits. */
 	explain({ jobId, spec }: Pick<Follower, "jobId" | "spec">): string[] {
 		const missed = this.#missed.get(spec.data.set);
 		return missed?.jobId === jobId
-			? [`The approval of this dataset's measurement does not cover the job: ${missed.why}.`]
+			? [`Your approval of the proposal does not extend to this training: ${missed.why}.`]
 			: [];
 	}
 
 	#missOf(job: Follower, run: JointRun, cover: Cover, inForce: Charter): string | undefined {
 		const dataset = this.#parts.datasets.get(run.dataset);
-		if ((run.training ?? job.jobId) !== job.jobId)
-			return "it has already covered a training, or you have decided on one";
 		if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
 			return "the dataset has changed since";
 		if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";

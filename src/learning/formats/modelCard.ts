@@ -294,6 +294,9 @@ function metricLines({ metrics, intervals }: ModelCardFacts): string[] {
 	);
 }
 
+const PARTS_NOTE =
+	"The accountant combines these parts, which usually gives less than the sum of their epsilons. The total of `althing train` is the limit that was chosen or approved for all parts together. An organization may have spent less, for example because only the proposer measures its own file first.";
+
 function costLines(cost: ModelCardFacts["cost"]): string[] {
 	if (cost === undefined) return [];
 	const parts = [
@@ -301,6 +304,7 @@ function costLines(cost: ModelCardFacts["cost"]): string[] {
 		"",
 		...markdownTable(["Part", "Cost"], cost.parts.map(describePart)),
 		"",
+		...(cost.status === "known" ? [PARTS_NOTE, ""] : []),
 	];
 	// A training's limit can be above the epsilon of its only job.
 	const hasBreakdown = cost.parts.length > 1 || (cost.parts[0]?.epsilon ?? 0) < (cost.epsilon ?? 0);

@@ -140,6 +140,12 @@ describe("a brief", () => {
 		});
 	});
 
+	it("says that the epsilon of a repeated training is a part of the model's", () => {
+		expect(briefOf(job("digits-8x8"), { origin: "measured" }).Cost).toMatch(
+			/^23% of the dataset's privacy budget, leaving 67%.* for this training, and the measurement/,
+		);
+	});
+
 	const studyOf = (analysis: object) =>
 		job("study", { data: { set: "simulated-trial" }, analyses: [analysis] });
 

@@ -15,6 +15,8 @@ import { isPassing } from "../../jobs/watch.ts";
 const POLL_MS = 250;
 /** How often a job without a known number of rounds repeats its estimate. */
 const PROGRESS_MS = 10_000;
+/** How long the members' nodes get to accept a training that an approval covers, before the command says whom it waits for. */
+const COVERED_PATIENCE_MS = 15_000;
 /** The steps that can last until a person acts. The steps of a round change too quickly to report. */
 const LONG_STEPS = ["approval", "queue", "quorum"];
 
@@ -26,15 +28,17 @@ export interface Follower {
 
 /**
  * Resolves when the job has completed. Only a federation's job outlasts a wait or a restart of the node.
+ * @param how.isCovered whether the members have approved the job already, with its measurement
  * @throws AlthingError `train.failed` or `train.rejected` with the reasons; an `AbortError` once `signal` aborts
  */
 export async function followJob(
 	run: Follower,
 	job: string,
 	before: Balance,
-	signal?: AbortSignal,
+	{ signal, isCovered }: { readonly signal: AbortSignal; readonly isCovered: boolean },
 ): Promise<void> {
 	const { client, out } = run;
+	const quietUntilMs = performance.now() + (isCovered ? COVERED_PATIENCE_MS : 0);
 	let [reported, said, isShared] = [0, "", false];
 	let [phase, reportedMs] = ["", 0];
 	const say = (text = said) => {
@@ -61,7 +65,7 @@ export async function followJob(
 		}
 		if (state === "completed") return noteOmittedRecords(run, job);
 		if (isEnd(state) || (state === "waiting" && !isShared)) throw await failure(run, job, status, before);
-		say(waitOf(status));
+		if (status.now?.step !== "approval" || performance.now() >= quietUntilMs) say(waitOf(status));
 	}
 }
 

@@ -108,7 +108,7 @@ describe("an approval with a file", () => {
 		const { answer } = await member();
 		const [first, second] = await Promise.all([answer(planned), answer(planned, { jobId: "second" })]);
 		expect(first).toBe("measurement");
-		expect(second).toContain("already covered");
+		expect(second).toBeUndefined();
 		expect(await answer(planned)).toBe("measurement");
 	});
 
