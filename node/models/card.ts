@@ -38,7 +38,10 @@ import { factsOf, shownMetrics } from "./records.ts";
 export type JobMembers = Pick<
 	JobDetail,
 	"coverage" | "assumedCorrupt" | "disclosure" | "disclosureCorrection"
->;
+> & {
+	/** The members, as they answered the proposal from which the job's dataset was made. */
+	readonly proposedTo?: JobDetail["participants"] | undefined;
+};
 
 export const UNCERTIFIED =
 	"The job stopped before the participants had certified this round, so their models may differ. Compare the hash with theirs.";
@@ -47,7 +50,7 @@ export const UNCERTIFIED =
 export function cardFacts(
 	{ job, spec, record, isBest = false }: LoadedModel & { readonly isBest?: boolean },
 	cost: ModelCost,
-	{ coverage, assumedCorrupt, disclosure, disclosureCorrection }: JobMembers = {},
+	{ coverage, assumedCorrupt, disclosure, disclosureCorrection, proposedTo = [] }: JobMembers = {},
 	schemaSources?: SchemaSources,
 ): ModelCardFacts {
 	const facts = factsOf(record);
@@ -93,6 +96,7 @@ export function cardFacts(
 			...(facts.uncertified === undefined ? [] : [UNCERTIFIED]),
 			...(disclosureCorrection ? [correctionText(disclosureCorrection)] : []),
 			...(hasUncoveredFields ? [`Epsilon does not cover ${exactFields}.`] : []),
+			...describeAbsentColumns(proposedTo),
 			...mechanismLimits(spec, isSingleOrganization),
 			...startLimits(spec, cost),
 			...trainerLimits(spec),
@@ -107,6 +111,15 @@ export function cardFacts(
 function coverageLines(coverage: Coverage): string[] {
 	const warnings = coverageWarnings(coverage, false).map(({ message }) => `Warning: ${message}`);
 	return [coverageSummary(coverage), ...warnings];
+}
+
+/** The members know who lacks a column. A card leaves the federation, so it only counts them. */
+export function describeAbsentColumns(members: readonly { readonly absentColumns?: string[] | undefined }[]): string[] {
+	const absent = members.flatMap(({ absentColumns = [] }) => absentColumns);
+	return [...Map.groupBy(absent, (name) => name)].map(
+		([name, { length }]) =>
+			`${length === 1 ? "One organization" : `${length} organizations`} approved the training with a file that lacked the column "${name}", so it is missing in all of those records. The effect of a missing "${name}" therefore includes how those records differ from the others.`,
+	);
 }
 
 /** Of a trainer's model, the node knows only the tensors and the label that the schema states. */
@@ -259,7 +272,7 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 				? ""
 				: isBinned
 					? "; missing values have a bin of their own"
-					: `; a missing value can have an effect of its own (encoded as ${column.missing} with an indicator input)`;
+					: `; a missing value can have an effect of its own (the model gets the placeholder ${column.missing}, and a flag that marks it as missing)`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${richText(column, isBinned)}${missing}`;
 	});
 }
@@ -276,7 +289,7 @@ function richText(column: FeatureColumn, isBinned: boolean): string {
 	const hasBits = "codes" in column && !isBinned;
 	if (cycles.length > 0) notes.push(isBinned ? "only its day is used" : `also its ${cycles.join(", ")}`);
 	if ("spacing" in column) notes.push("on a logarithmic scale");
-	if (hasBits) notes.push(`each code counts by its bucket among ${BUCKETS.toLocaleString("en")}`);
+	if (hasBits) notes.push(`a frequent value can have an effect of its own, which is found by one of ${BUCKETS.toLocaleString("en")} hashes`);
 	if (column.kind === "category" && (column.hashed || hasBits))
 		notes.push("the ONNX file needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft)");
 	return notes.map((note) => `; ${note}`).join("");
@@ -289,8 +302,7 @@ function listed(values: readonly string[]): string {
 /** Describes the label and the outputs, in the order of the exported files. */
 function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string {
 	if (label.kind === "none") return "none";
-	if (label.kind === "survival")
-		return `the time until ${label.event}, in the unit of ${label.column} and censored at ${label.bounds[1]}`;
+	if (label.kind === "survival") return `the time until ${label.event}, in the unit of ${label.column}`;
 	const outputs = outputNames(model, { label });
 	if (label.kind === "class") {
 		const given = outputs.length === 1 ? `one output: ${outputs[0]}` : `outputs: ${outputs.join(", ")}`;

@@ -55,7 +55,25 @@ export class GapCounter {
 }
 
 /** Names columns and counts, and quotes no cell. */
-export function gapsWarning(gaps: InputGaps, rows: number): string {
+export function gapsWarning(gaps: InputGaps, rows: number, schema: DatasetSchema): string {
+	// A column with `codes` expects categories that it does not list, so they are no gaps.
+	const open = new Set(featureComputation(schema).inputs.flatMap((one) => ("codes" in one ? one.name : [])));
+	const unlisted = gaps.filter(({ column, unknown }) => open.has(column) && unknown > 0);
+	const others = gaps
+		.map((counts) => (open.has(counts.column) ? { ...counts, unknown: 0 } : counts))
+		.filter((counts) => KINDS.some((kind) => counts[kind] > 0));
+	return [
+		...(others.length === 0 ? [] : [describeGaps(others, rows)]),
+		...(unlisted.length === 0 ? [] : [describeUnlisted(unlisted)]),
+	].join(" ");
+}
+
+function describeUnlisted(gaps: InputGaps): string {
+	const columns = gaps.map(({ column, unknown }) => `"${column}": ${unknown}`);
+	return `Some cells hold categories that the schema accepts without listing them (${columns.join("; ")}). Each gets its own effect if the model has learned one, and otherwise the common effect of unlisted categories.`;
+}
+
+function describeGaps(gaps: InputGaps, rows: number): string {
 	const columns = gaps.map((counts) => {
 		const found = KINDS.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${kind}`);
 		return `"${counts.column}": ${found.join(", ")}`;

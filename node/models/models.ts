@@ -47,7 +47,7 @@ import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
 
-type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds">;
+type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds"> & Partial<Pick<JobDetail, "participants">>;
 
 export interface ModelsOptions extends RecordedModelsOptions, CostOptions, FamilyOptions {
 	readonly store: RecordedModelsOptions["store"] & CostOptions["store"];
@@ -178,7 +178,7 @@ export class Models implements ModelService {
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
 		const cost = await this.costs.compute(loaded);
-		const facts = cardFacts(loaded, cost, known, await this.costs.findSchemaSources(loaded));
+		const facts = cardFacts(loaded, cost, await this.#findMembers(known, cost), await this.costs.findSchemaSources(loaded));
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
 			...summaryOf(loaded, cost),
@@ -192,6 +192,13 @@ export class Models implements ModelService {
 			...signed,
 			...(personal === undefined ? {} : { personal }),
 		};
+	}
+
+	/** Members say which columns they lack when they approve a proposal, which for a private model is its measurement. */
+	async #findMembers(known: KnownJob | undefined, { parts }: ModelCost): Promise<JobMembers> {
+		const joint = parts.find(({ kind, id = "" }) => kind === "schema" && /^[0-9a-f]{32}$/.test(id));
+		const proposal = joint === undefined ? known : await this.#job?.(joint.id!);
+		return { ...known, proposedTo: proposal?.participants };
 	}
 
 	async progress({ job }: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">> {
@@ -233,9 +240,10 @@ export class Models implements ModelService {
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const cost = await this.costs.compute(loaded);
 		const sources = await this.costs.findSchemaSources(loaded);
+		const members = await this.#findMembers(await this.#job?.(loaded.record.jobId), cost);
 		// The federation signed the files with the default horizons.
 		const facts = {
-			...cardFacts(loaded, cost, await this.#job?.(loaded.record.jobId), sources),
+			...cardFacts(loaded, cost, members, sources),
 			...(horizons === undefined && signed),
 		};
 		const files = await source.artifacts(format, facts, asked, showsOwnMetrics, horizons);
@@ -261,7 +269,7 @@ export class Models implements ModelService {
 		return {
 			...predictions,
 			...(outside !== undefined && { outsideCohort: outside }),
-			...(gaps && { inputGaps: gaps, inputWarning: gapsWarning(gaps, rows.length) }),
+			...(gaps && { inputGaps: gaps, inputWarning: gapsWarning(gaps, rows.length, loaded.spec.data.description) }),
 			...(warning && { warning }),
 		};
 	}

@@ -159,6 +159,7 @@ export const jobDetail = jobSummary.extend({
 			organization: z.string(),
 			decision: z.enum(["pending", "accepted", "rejected"]),
 			reason: z.string().optional(),
+			absentColumns: z.array(z.string()).optional().describe("The proposal's columns that its file lacks."),
 			upgrade: upgradeNeeded.optional(),
 		}),
 	),

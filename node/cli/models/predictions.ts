@@ -153,7 +153,7 @@ async function withModelRows(
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
 		const isFit = shown.analysis !== undefined;
-		if (rows.inputGaps !== undefined && !isFit) warn(printable(gapsWarning(rows.inputGaps, rows.count)));
+		if (rows.inputGaps !== undefined && !isFit) warn(printable(gapsWarning(rows.inputGaps, rows.count, schema)));
 		return use({ ...rows, modelId: shown.id, schema, isFit });
 	});
 }

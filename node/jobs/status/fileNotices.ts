@@ -31,13 +31,13 @@ export function describeMisfit({ agreement }: JobRuntime, peer: PeerId): string 
 }
 
 /** Indices beyond the job's schema are a peer's mistake, and are left out. */
-export function describeAbsentColumns(
-	spec: Specification,
-	{ absentColumns = [] }: AcceptanceFacts = {},
-): string | undefined {
+export function nameAbsentColumns(spec: Specification, { absentColumns = [] }: AcceptanceFacts = {}): string[] {
 	const proposal = absentColumns.length > 0 ? proposalIn(spec) : undefined;
-	if (proposal === undefined) return undefined;
+	if (proposal === undefined) return [];
 	const columns = columnsOf(proposal.schema.features);
-	const names = [...new Set(absentColumns)].flatMap((index) => columns[index]?.name ?? []);
+	return [...new Set(absentColumns)].flatMap((index) => columns[index]?.name ?? []);
+}
+
+export function describeAbsentColumns(names: readonly string[]): string | undefined {
 	return names.length === 0 ? undefined : `the file lacks ${shortList(names.map((name) => `"${name}"`))}`;
 }

@@ -25,7 +25,7 @@ import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
-import { describeAbsentColumns, describeMisfit } from "./fileNotices.ts";
+import { describeAbsentColumns, describeMisfit, nameAbsentColumns } from "./fileNotices.ts";
 import { coverageOf } from "./jobCoverage.ts";
 
 /** @param roundsOver the number of stored rounds, used if the job has no run */
@@ -114,9 +114,10 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 			const response = answers.get(peer);
 			const upgrade = upgrades.get(peer);
 			const isPlain = response?.accept && !response.omitsDeliveries && !isMeasuring(job.spec);
+			const absentColumns = nameAbsentColumns(job.spec, response);
 			const reason = [
 				response === undefined || isPlain ? undefined : describeAnswer(response),
-				describeAbsentColumns(job.spec, response),
+				describeAbsentColumns(absentColumns),
 				describeMisfit(job, peer),
 			].filter((part) => part !== undefined);
 			return {
@@ -124,6 +125,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				organization,
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
 				...(reason.length > 0 && { reason: reason.join("; ") }),
+				...(absentColumns.length > 0 && { absentColumns }),
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),

@@ -235,10 +235,16 @@ function describeEmptyStrata({ outcome }: FitModel): string[] {
 }
 
 function writeResults({ detail, index }: FoundFit): string[] {
-	const section = detail.presentation?.result?.sections?.[index];
+	const { sections = [] } = detail.presentation?.result ?? {};
+	const section = sections[index];
 	if (section === undefined) return [];
 	const paragraphs = [
 		`## ${escapeMarkdown(section.title)}`,
+		...(sections.length > 1
+			? [
+					`This section is from the report of a study with ${sections.length} analyses. Where it refers to another one, such as for the cohort flow (how many records were left out, and why), \`althing job show ${detail.id.slice(0, 12)}\` has that analysis.`,
+				]
+			: []),
 		...section.summary.map(escapeMarkdown),
 		...section.warnings.map(({ message }) => `**Warning:** ${escapeMarkdown(message)}`),
 		...section.tables.flatMap(({ title, columns, rows }) => [

@@ -24,8 +24,6 @@ const EXTRAPOLATION =
 	"The model does not extrapolate. Far below or above the range of the training records, a column's effect stays constant.";
 const CORRELATION =
 	"The effects of strongly correlated columns can offset each other, so read them together. Importances treat the columns as independent.";
-const UNLISTED =
-	"An unnamed category is a frequent value that the schema does not list. The model knows it only by its hash.";
 const VALIDATION =
 	"The metrics describe records like those of the participants. Validate the model on your own records before you use it elsewhere.";
 
@@ -75,7 +73,6 @@ export function restateFacts(
 ): ModelCardFacts {
 	const form = findSurvivalForm(model, schema);
 	const hashed = listHashedInputs(model, schema);
-	const hasUnlisted = model.tables.some(({ keys }) => keys[0]! < -1);
 	const { label } = schema;
 	const restated = {
 		...facts,
@@ -94,7 +91,6 @@ export function restateFacts(
 			...describeCoarseBaseline(model),
 			VALIDATION,
 			CORRELATION,
-			...(hasUnlisted ? [UNLISTED] : []),
 			...(hashed.length === 0
 				? []
 				: [

@@ -115,7 +115,7 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 			.sort((one, other) => order.get(one.column)! - order.get(other.column)!)
 			.map((finding) => ({
 				...finding,
-				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema.label),
+				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema),
 			})),
 		mapping: buildMapping(schema, entries, file.header),
 		unchanged,

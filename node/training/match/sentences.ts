@@ -1,4 +1,5 @@
 /** Describes each mismatch to the operator of the file. */
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { nameConversion } from "./conversionName.ts";
 import type { Finding, Range } from "./findings.ts";
@@ -8,7 +9,7 @@ import { percent, quoted } from "./warningText.ts";
 const MAX_LISTED = 20;
 
 /** @param isTarget whether the model predicts the column */
-export function describeFinding(finding: Finding, isTarget: boolean, label: DatasetSchema["label"]): string {
+export function describeFinding(finding: Finding, isTarget: boolean, { label, features }: DatasetSchema): string {
 	const { column, fileColumn = column, status, values = [], share = 0, choices, conversion } = finding;
 	const [name, ownName] = [quoted([column]), quoted([fileColumn])];
 	const offer = choices && quoted(choices, MAX_LISTED);
@@ -36,6 +37,8 @@ export function describeFinding(finding: Finding, isTarget: boolean, label: Data
 		case "unknown_values":
 			if (offer)
 				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " Without an answer, such cells count as missing." : ""}`;
+			if (!isTarget && columnsOf(features).some((one) => one.name === column && "codes" in one))
+				return `In ${ownName}, ${percent(share)} of the cells hold categories that the job does not name, such as ${quoted(values)}. They need no change, because the default model learns from them without their names. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
 			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
 			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;

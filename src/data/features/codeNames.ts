@@ -13,6 +13,16 @@ export function nameCodes(column: FeatureColumn | undefined, buckets: readonly n
 	return buckets.map((bucket) => listed.get(bucket) ?? nameUnnamedCategory(unnamed++));
 }
 
+/** Whether any of the names that {@link nameCodes} returned stands for a category without one. */
+export function hasUnnamedCategory(names: readonly string[]): boolean {
+	return names.includes(nameUnnamedCategory(0));
+}
+
+/** Returns the name of the part in which figures show a column's codes. */
+export function nameCodesPart(column: string): string {
+	return `${column}: codes`;
+}
+
 /** @param rank its place among the column's unnamed categories, from 0 */
 function nameUnnamedCategory(rank: number): string {
 	return `(unnamed category ${rank + 1})`;

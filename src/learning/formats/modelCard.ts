@@ -173,10 +173,9 @@ export function modelCardMarkdown(card: ModelCard): string {
 	const isBinary = outputUnits(card.model) === 2;
 	return cardMarkdown(
 		isBinary ? { ...card, model: { task: "binary" } } : card,
-		[
-			card.modelKind === "additive" ? "Stored as" : "Layers",
-			[`${card.model.inputs} inputs`, ...layers].join(", "),
-		],
+		card.modelKind === "additive"
+			? ["Stored as", "a neural network that computes this sum, and has far more parameters than the sum itself"]
+			: ["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")],
 		card.explanation ?? [],
 	);
 }

@@ -1,5 +1,6 @@
 /** Tabulates a model's effects: the most important ones for the model card, and all of them as JSON. */
 import { numberText } from "../../../charts/scales.ts";
+import { hasUnnamedCategory, nameCodesPart } from "../../../data/features/codeNames.ts";
 import { isEmbedded } from "../../../data/features/embeddedColumns.ts";
 import { mayBeMissing } from "../../../data/features/featureColumns.ts";
 import { escapeMarkdown, markdownTable } from "../../../learning/formats/modelCard.ts";
@@ -10,6 +11,15 @@ import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 export const EFFECTS_FILE = "effects.json";
 export const SECTION_TITLE = "## What the model depends on";
 const MAX_ROWS = 20;
+
+const GAPS_NOTE =
+	"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little.";
+const OTHERS_NOTE =
+	'"Other or missing" includes every category that the schema does not list, and some of those can be frequent.';
+const CODES_NOTE =
+	'A row or panel named "COLUMN: codes" shows what single frequent values add to that column\'s own effect. For a number, this matters if its values are identifiers, such as those of wards.';
+const UNNAMED_NOTE =
+	"An unnamed category is a frequent value that the schema does not list. Its text was never shared, and the model recognizes it by a hash. To have it named, list it with --categories when you train on the file.";
 
 /**
  * Returns a section of the model card, as lines of Markdown.
@@ -38,8 +48,9 @@ export function cardSection(
 	const sentences = [
 		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
 		...readingNotes(captions),
-		...(baseline.length === 1 ? [`The baseline is ${numberText(baseline[0]!, 4)}.`] : []),
-		...missing.map(() => describeGaps(captions)),
+		...(baseline.length === 1 ? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`] : []),
+		...missing.map(() => GAPS_NOTE),
+		...explainLabels(listed, captions),
 		...(rows.length < effects.length
 			? [`These are the ${rows.length} most important of ${effects.length}.`]
 			: []),
@@ -66,12 +77,19 @@ export function cardSection(
 	];
 }
 
-function describeGaps({ model }: Captions): string {
-	const meaning =
-		model.kind === "boosted_splines"
-			? ""
-			: ": it is the column's mean effect with model.neutralGaps, and otherwise mostly noise";
-	return `Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little${meaning}.`;
+/** Explains those labels of the table and the figures that are not the names of columns or categories. */
+function explainLabels(effects: readonly Effect[], { columns, model }: Captions): string[] {
+	const shown = [...new Set(effects.flatMap(({ axes }) => axes.map(({ column }) => column)))];
+	const categories = shown.flatMap((place) => {
+		const column = columns[place]!;
+		return column.kind === "category" ? [{ ...column, lastLabel: model.bins[place]!.lastLabel }] : [];
+	});
+	const isCodes = ({ name }: { readonly name: string }) => name.endsWith(nameCodesPart(""));
+	return [
+		categories.some(({ codes, lastLabel }) => codes && lastLabel === undefined) && OTHERS_NOTE,
+		categories.some(isCodes) && CODES_NOTE,
+		categories.some(({ values }) => hasUnnamedCategory(values)) && UNNAMED_NOTE,
+	].filter((note) => note !== false);
 }
 
 /** Returns an effect's score in each cell of its grid, for the output that it moves most. */
