@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
-import { MODEL_KINDS } from "../../node/api/jobs/modelKinds.ts";
+import { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import type { Bench, Cell } from "../bench.ts";

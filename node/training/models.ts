@@ -3,7 +3,7 @@
 import { AlthingError } from "../../crypto/error.ts";
 import { TREE_KINDS } from "../../src/learning/treeKinds.ts";
 import { networkFormats } from "../api/jobs/modelFormats.ts";
-import type { MODEL_KINDS } from "../api/jobs/modelKinds.ts";
+import type { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 
 export type ModelKind = (typeof MODEL_KINDS)[number];
 

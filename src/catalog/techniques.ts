@@ -10,7 +10,7 @@ import { keepsNa } from "../data/features/valueWords.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
 import { type Disclosure, withCorruption } from "../jobs/disclosure.ts";
-import { isEdition5 } from "../jobs/edition.ts";
+import { isEdition5, type WithEdition } from "../jobs/edition.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
 import { withBucketsNote } from "../jobs/results/bucketNames.ts";
@@ -22,6 +22,7 @@ import type { Technique } from "../jobs/technique.ts";
 import { type JobTraits, mayRunFastRounds } from "../jobs/traits.ts";
 import { addFileNotices } from "../techniques/queries/fileNotices.ts";
 import * as listed from "./allTechniques.ts";
+import { isHeldToPlan } from "./hardLimit.ts";
 
 /** Sorted, because bundlers differ in the order of a module's exports. */
 export const ALL_TECHNIQUES: readonly Technique[] = Object.entries<Technique>(listed)
@@ -94,7 +95,9 @@ export function disclosureOf(spec: Specification): Disclosure {
 		...declared,
 		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
 	};
-	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled) : labeled;
+	// A job without the edition may have members whose release has no hard limit, and keeps the statement that they approve.
+	const isHeld = isEdition5(spec as WithEdition) && isHeldToPlan(spec, traits);
+	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled, isHeld) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;
 	const statement =

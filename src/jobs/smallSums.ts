@@ -41,12 +41,15 @@ export function withPartner(statement: Disclosure): Disclosure {
 	return { ...statement, items: [partner, ...statement.items] };
 }
 
-/** Restates what epsilon assumes in a job that {@link isPrivateWithoutMasks}: nothing of the others, and one draw a round. */
-export function withOwnNoise(statement: Disclosure): Disclosure {
+/**
+ * Restates what epsilon assumes in a job that {@link isPrivateWithoutMasks}: nothing of the others, and one draw a round.
+ * @param hasHardLimit whether a second draw is paid for within the epsilon
+ */
+export function withOwnNoise(statement: Disclosure, hasHardLimit: boolean): Disclosure {
 	const items = statement.items.map((item) => {
 		if (item.protection.kind !== "differential_privacy") return item;
 		const others = item.assumes.filter((one) => one !== ASSUMPTIONS.fewCorrupt);
-		return { ...item, assumes: [...new Set([...others, ASSUMPTIONS.oneDraw])] };
+		return { ...item, assumes: hasHardLimit ? others : [...new Set([...others, ASSUMPTIONS.oneDraw])] };
 	});
 	return { ...statement, items };
 }

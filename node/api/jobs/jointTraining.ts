@@ -9,7 +9,7 @@ import { jsonObject, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";
 import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
-import { MODEL_KINDS } from "./modelKinds.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
 const column = z.string().min(1).max(200);

@@ -20,7 +20,7 @@ import {
 	proposed,
 } from "./jointTraining.ts";
 import { modelFormats } from "./modelFormats.ts";
-import { MODEL_KINDS } from "./modelKinds.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
 const texts = z.array(z.string());

@@ -2,31 +2,15 @@
  * Says which jobs can never cost a node more than their epsilon, and what a node reports after it has enforced that.
  * roundCharges.ts enforces it.
  */
+import { isHeldToPlan } from "../../../src/catalog/hardLimit.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { isFree } from "../../../src/privacy/budget/charges.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
-import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
 
-/**
- * Whether a job is held to its planned charges. These are the jobs that `althing train` submits, and job files of the same
- * form. Their rounds are plain sums with fresh noise, so a node can take part in one without its records.
- */
 export function hasHardLimit(spec: ResolvedSpecification): boolean {
-	const traits = traitsOf(spec);
-	const { promise, run, sums, siteState, recorded } = traits;
-	if (promise?.mechanism !== "distributed_gaussian") return false;
-
-	const isOfTraining =
-		isMeasuring(spec) || MODEL_KINDS.some((kind) => kind === Reflect.get(recorded.model, "kind"));
-	const hasPlainSums =
-		(run === "alone" || sums === "synchronous") &&
-		(traits.selection ?? traits.cohortSize) === undefined &&
-		!traits.showsContributions &&
-		!traits.revealsProjections;
-	const hasFreshNoise = !traits.hasNoiseHistory && promise.filterEpsilon === undefined;
-	return isOfTraining && hasPlainSums && hasFreshNoise && siteState === "none" && !promise.coversOrganization;
+	return isHeldToPlan(spec, traitsOf(spec));
 }
 
 /** Returns the notice for a job in which this node has left its records out of a round. */

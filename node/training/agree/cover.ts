@@ -21,7 +21,7 @@ import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
 import { buildTargetKeys, type Measuring, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
-import { MODEL_KINDS } from "../../api/jobs/modelKinds.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";

@@ -4,7 +4,12 @@ import { listAbsentColumns, type Mapping } from "../../data/mapping/keys.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
 import { isEdition5, type WithEdition } from "../../jobs/edition.ts";
 import type { Specification } from "../../jobs/specification.ts";
-import { proposalIn } from "./followedBy.ts";
+import { isMeasuring, proposalIn } from "./followedBy.ts";
+
+const FIT =
+	"if you name a file that does not fit, whether that is due to its columns, its label or its values; and by approving, which of the requested columns it lacks";
+const FORMAT =
+	"Your file's format, such as its decimal mark, order of dates and JSON keys, is not sent, but your node reads it without noise, and epsilon does not cover it";
 
 /** Whether a job's disclosure statement names these notices. None may be sent for any other job. */
 export function allowsFileNotices(spec: Specification): boolean {
@@ -15,7 +20,7 @@ export function addFileNotices(spec: Specification, statement: Disclosure): Disc
 	if (!allowsFileNotices(spec)) return statement;
 	const notices = {
 		id: "file_fit",
-		what: "if you name a file that does not fit, whether that is due to its columns, its label or its values; and by approving, which of the requested columns it lacks",
+		what: isMeasuring(spec) ? `${FIT}. ${FORMAT}` : FIT,
 		to: { kind: "members" },
 		protection: { kind: "declared" },
 		assumes: [],

@@ -92,4 +92,9 @@ describe("two members", () => {
 		const { items } = disclosureOf(proposed(2, PAIR).stated);
 		expect(new Set(items.flatMap(({ assumes }) => assumes))).toEqual(new Set([ASSUMPTIONS.oneDraw]));
 	});
+
+	test("assume nothing about restarts if the epsilon is a hard limit at every member", () => {
+		const job = { ...proposed(2, PAIR).stated, edition: 5 };
+		expect(disclosureOf(job).items.flatMap(({ assumes }) => assumes)).toEqual([]);
+	});
 });

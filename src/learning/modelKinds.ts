@@ -1,5 +1,5 @@
 /** The kinds of model that a training can ask for. Kept apart from the schemas so that the CLI starts without loading them. */
-import { TREE_KINDS } from "../../../src/learning/treeKinds.ts";
+import { TREE_KINDS } from "./treeKinds.ts";
 
 export const MODEL_KINDS = [
 	"additive",
