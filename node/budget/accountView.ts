@@ -85,9 +85,11 @@ const CHARGES_PER_PAGE = 1000;
 export function budgetView(ledger: BudgetLedger, id: string, before = Infinity): Budget {
 	const { charges, count } = ledger.totals.latestCharges(id, CHARGES_PER_PAGE, before);
 	const olderCharges = Math.min(before, count) - charges.length;
+	const sharedBy = [...ledger.registrations].flatMap(([name, { account }]) => (account === id && name !== id ? name : []));
 	return {
 		...accountView(ledger, id),
 		dataset: id,
+		...(sharedBy.length > 0 && { sharedBy }),
 		epsilonPlanned: finite(ledger.totals.epsilonIfPlanned(id)),
 		chargeCount: count,
 		...(olderCharges > 0 && { olderCharges }),

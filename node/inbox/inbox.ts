@@ -20,7 +20,7 @@ import type { Federation } from "../federation/federation.ts";
 import type { Claim } from "../jobs/admission/standing.ts";
 import type { AllJobs } from "../jobs/allJobs.ts";
 import { codeItem, codeRequest, withCode } from "./codeRequests.ts";
-import { jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
+import { type JobCircumstances, jobItem, jobRequest, type WaitingJob } from "./jobRequests.ts";
 import { charterRequests, openingRequest } from "./memberRequests.ts";
 
 export interface InboxParts {
@@ -29,7 +29,7 @@ export interface InboxParts {
 		waitingForPerson(): WaitingJob[];
 	};
 	readonly approvals: { explain(claim: Claim): string[] };
-	readonly files: { needsFile(job: WaitingJob): boolean; explain(job: WaitingJob): string[] };
+	readonly files: { needsFile(job: WaitingJob): boolean; explain(job: WaitingJob): string[]; findOrigin(job: WaitingJob): JobCircumstances["origin"] };
 	readonly jointTrainings: Pick<JointTrainingService, "findings">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;

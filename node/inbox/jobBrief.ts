@@ -214,5 +214,5 @@ function costText(spec: ResolvedSpecification, { bringsRecords, budget, origin }
 	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
 	const rest = `leaving ${left}% before other jobs.${uncovered}`;
 	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
-	return `${share}, ${rest} The model's epsilon has two parts: ${epsilon} for this training, and the measurement of the columns, which is already paid.`;
+	return `${share}, ${rest} This training's part of the model's epsilon is ${epsilon}. The whole also includes the measurement of the columns, which is already paid.`;
 }

@@ -3,6 +3,7 @@
 import { type Command, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -332,7 +333,10 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 	const freezes = budgets.flatMap((one) =>
 		freezeTexts(one, true).map((freeze) => `Nothing can be charged to ${one.dataset}. It is ${freeze}`),
 	);
-	return withNotes(text, freezes);
+	const shares = budgets.flatMap(({ dataset, sharedBy }) =>
+		sharedBy ? `Budget ${dataset} is also that of these datasets: ${shortList(sharedBy)}.` : [],
+	);
+	return withNotes(text, [...shares, ...freezes]);
 }
 
 /** Returns the details of a budget that do not fit in its table row. */

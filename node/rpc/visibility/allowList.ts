@@ -241,7 +241,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		charged{ ${COST} } ${RANGE}`,
 	"tuning.start": TUNING,
 	"tuning.show": TUNING,
-	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount olderCharges unaffordableJobs changes{ at by change }
+	"budget.show": `budgets{ ${ACCOUNT} dataset sharedBy epsilonPlanned chargeCount olderCharges unaffordableJobs changes{ at by change }
 		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
 	"budget.tree": `accounts{ ${ACCOUNT} } notes`,
 	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt

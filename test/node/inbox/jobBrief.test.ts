@@ -142,7 +142,7 @@ describe("a brief", () => {
 
 	it("says that the epsilon of a repeated training is a part of the model's", () => {
 		expect(briefOf(job("digits-8x8"), { origin: "measured" }).Cost).toMatch(
-			/^23% of the dataset's privacy budget, leaving 67%.* for this training, and the measurement/,
+			/^23% of the dataset's privacy budget, leaving 67%.* training's part of the model's epsilon is .* already paid/,
 		);
 	});
 

@@ -97,7 +97,7 @@ describe("a name that a job is run again under", () => {
 		await expect(inboxWith(FIRST, SECOND)).rejects.toMatchObject({ code: "usage.ambiguous_name" });
 	});
 
-	it.each(["show", "watch"])("means the newest job to %s", async (verb) => {
+	it.each(["show", "watch", "predict", "evaluate"])("means the newest job to %s", async (verb) => {
 		for (const jobs of [
 			[done, again],
 			[again, done],
