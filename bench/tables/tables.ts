@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
-import { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
+import { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 import type { Daemon } from "../../testnet/daemon.ts";
 import type { Bench, Cell } from "../bench.ts";
 import { withFederation } from "../daemons/federated.ts";

@@ -85,7 +85,9 @@ const CHARGES_PER_PAGE = 1000;
 export function budgetView(ledger: BudgetLedger, id: string, before = Infinity): Budget {
 	const { charges, count } = ledger.totals.latestCharges(id, CHARGES_PER_PAGE, before);
 	const olderCharges = Math.min(before, count) - charges.length;
-	const sharedBy = [...ledger.registrations].flatMap(([name, { account }]) => (account === id && name !== id ? name : []));
+	const sharedBy = [...ledger.registrations].flatMap(([name, { account }]) =>
+		account === id && name !== id ? name : [],
+	);
 	return {
 		...accountView(ledger, id),
 		dataset: id,

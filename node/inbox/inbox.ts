@@ -29,7 +29,11 @@ export interface InboxParts {
 		waitingForPerson(): WaitingJob[];
 	};
 	readonly approvals: { explain(claim: Claim): string[] };
-	readonly files: { needsFile(job: WaitingJob): boolean; explain(job: WaitingJob): string[]; findOrigin(job: WaitingJob): JobCircumstances["origin"] };
+	readonly files: {
+		needsFile(job: WaitingJob): boolean;
+		explain(job: WaitingJob): string[];
+		findOrigin(job: WaitingJob): JobCircumstances["origin"];
+	};
 	readonly jointTrainings: Pick<JointTrainingService, "findings">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;

@@ -4,7 +4,11 @@ import type { StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
 import { plainDisclosure } from "../../src/catalog/plainDisclosure.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
-import { labelName, listLabelColumns, registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
+import {
+	labelName,
+	listLabelColumns,
+	registeredSchemaOf,
+} from "../../src/data/derivation/effectiveSchema.ts";
 import type { DerivationKeys } from "../../src/data/features/derivationKeys.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";

@@ -114,7 +114,9 @@ function coverageLines(coverage: Coverage): string[] {
 }
 
 /** The members know who lacks a column. A card leaves the federation, so it only counts them. */
-export function describeAbsentColumns(members: readonly { readonly absentColumns?: string[] | undefined }[]): string[] {
+function describeAbsentColumns(
+	members: readonly { readonly absentColumns?: string[] | undefined }[],
+): string[] {
 	const absent = members.flatMap(({ absentColumns = [] }) => absentColumns);
 	return [...Map.groupBy(absent, (name) => name)].map(
 		([name, { length }]) =>
@@ -289,7 +291,10 @@ function richText(column: FeatureColumn, isBinned: boolean): string {
 	const hasBits = "codes" in column && !isBinned;
 	if (cycles.length > 0) notes.push(isBinned ? "only its day is used" : `also its ${cycles.join(", ")}`);
 	if ("spacing" in column) notes.push("on a logarithmic scale");
-	if (hasBits) notes.push(`a frequent value can have an effect of its own, which is found by one of ${BUCKETS.toLocaleString("en")} hashes`);
+	if (hasBits)
+		notes.push(
+			`a frequent value can have an effect of its own, which is found by one of ${BUCKETS.toLocaleString("en")} hashes`,
+		);
 	if (column.kind === "category" && (column.hashed || hasBits))
 		notes.push("the ONNX file needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft)");
 	return notes.map((note) => `; ${note}`).join("");

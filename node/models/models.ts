@@ -178,7 +178,12 @@ export class Models implements ModelService {
 		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
 		const cost = await this.costs.compute(loaded);
-		const facts = cardFacts(loaded, cost, await this.#findMembers(known, cost), await this.costs.findSchemaSources(loaded));
+		const facts = cardFacts(
+			loaded,
+			cost,
+			await this.#findMembers(known, cost),
+			await this.costs.findSchemaSources(loaded),
+		);
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
 			...summaryOf(loaded, cost),
@@ -269,7 +274,10 @@ export class Models implements ModelService {
 		return {
 			...predictions,
 			...(outside !== undefined && { outsideCohort: outside }),
-			...(gaps && { inputGaps: gaps, inputWarning: gapsWarning(gaps, rows.length, loaded.spec.data.description) }),
+			...(gaps && {
+				inputGaps: gaps,
+				inputWarning: gapsWarning(gaps, rows.length, loaded.spec.data.description),
+			}),
 			...(warning && { warning }),
 		};
 	}

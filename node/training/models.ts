@@ -1,9 +1,9 @@
 /** The model that the options of a training name. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 import { TREE_KINDS } from "../../src/learning/treeKinds.ts";
 import { networkFormats } from "../api/jobs/modelFormats.ts";
-import type { MODEL_KINDS } from "../../src/learning/modelKinds.ts";
 
 export type ModelKind = (typeof MODEL_KINDS)[number];
 

@@ -66,7 +66,7 @@ export const datasetDetail = dataset.extend({
 	bucketLabels: z
 		.array(z.object({ column: z.string(), bucket: z.string(), text: z.string() }))
 		.optional()
-		.describe("This organization's own text for the buckets of hashed categories"),
+		.describe("This organization's own text for the buckets of hashed categories, and of unlisted ones"),
 	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
 	deliveries: z
 		.array(deliveryView.extend({ formats, fileFormats, mapping: jsonObject.optional() }))

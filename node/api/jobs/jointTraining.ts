@@ -4,12 +4,12 @@ import { z } from "zod";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
 import { jsonObject, shortName } from "../common.ts";
 import { deliveryRange, extended } from "../data/deliveries.ts";
 import { fileFit, fitChoiceKeys } from "./fileFit.ts";
 import { modelFormats } from "./modelFormats.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
 const column = z.string().min(1).max(200);

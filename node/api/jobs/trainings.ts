@@ -6,6 +6,7 @@ import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts"
 import { horizonsKey } from "../../../src/data/features/derivationKeys.ts";
 import { imageColumn, textColumn } from "../../../src/data/features/embeddedColumns.ts";
 import { rowsPerPerson, sitesPerPerson } from "../../../src/jobs/keys/privacyUnit.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
@@ -20,7 +21,6 @@ import {
 	proposed,
 } from "./jointTraining.ts";
 import { modelFormats } from "./modelFormats.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
 const texts = z.array(z.string());

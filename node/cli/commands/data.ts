@@ -2,6 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { summarizeSources } from "../../../src/data/sourceText.ts";
 import { quoteForShell, quotePath } from "../../../src/shell.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
@@ -325,7 +326,9 @@ function datasetText(set: DatasetDetail, columns: string, reading: readonly stri
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
 		columns,
 		...(set.sources === undefined ? [] : [sourcesText(set.sources)]),
-		...(set.summary === undefined ? [] : [summaryText(set.summary)]),
+		...(set.summary === undefined
+			? []
+			: [summaryText(set.summary, set.records as unknown as DatasetSchema | undefined)]),
 		...reading,
 	].join("\n\n");
 }

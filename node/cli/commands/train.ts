@@ -2,8 +2,8 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { MAX_ROWS_PER_PERSON } from "../../../src/jobs/keys/personLimits.ts";
-import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
+import { fittingFormat, modelFormats, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
 import { isTreeKind } from "../../training/models.ts";

@@ -105,7 +105,10 @@ function extendedText(
 	isRestated: boolean,
 ): string {
 	const left = `epsilon ${figure(delivery.epsilonRemaining)} at delta ${delivery.delta}`;
-	const kept = change === "added" ? "shares the budget of records or persons that this or another dataset had before" : "keeps its budget";
+	const kept =
+		change === "added"
+			? "shares the budget of records or persons that this or another dataset had before"
+			: "keeps its budget";
 	return [
 		`${isRestated && change === "compacted" ? "Reread" : VERBS[change]} ${deliveriesText(delivery)} of ${name}: ${rows} ${rows === 1 ? "row" : "rows"} in ${files} ${files === 1 ? "file" : "files"}, public capacity ${delivery.capacity}.`,
 		newAccount ? `It has a new privacy budget of ${left}.` : `It ${kept}, with ${left} left.`,

@@ -1,4 +1,7 @@
 /** The exact counts of a dataset or a delivery, which only the person who adds it may see. */
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import type { Summary } from "../../api/data/summary.ts";
 import { printable, table } from "../common/text.ts";
 
@@ -37,7 +40,14 @@ function changesText(columns: readonly Column[]): string {
 	return `\n\nCells that are not read as written:\n${cells}`;
 }
 
-export function summaryText({ rows, columns, persons, unseenClasses }: Summary): string {
+export function summaryText(
+	{ rows, columns, persons, unseenClasses }: Summary,
+	schema?: DatasetSchema,
+): string {
+	// A category with `codes` accepts any value, so the node does not count those that it does not list.
+	const open = (schema ? columnsOf(schema.features) : []).flatMap((one) =>
+		one.kind === "category" && one.codes ? one.name : [],
+	);
 	const cells = table(
 		["COLUMN", "KIND", "MISSING", "INVALID", "OUT OF BOUNDS", "NOT LISTED"],
 		columns.map((column) => {
@@ -47,11 +57,15 @@ export function summaryText({ rows, columns, persons, unseenClasses }: Summary):
 				kind,
 				missing,
 				unreadable,
-				...(hasList(column) ? [undefined, outside] : [outside, undefined]),
+				...(hasList(column) ? [undefined, open.includes(name) ? undefined : outside] : [outside, undefined]),
 			];
 		}),
 		"No columns.",
 	);
+	const uncounted =
+		open.length === 0
+			? ""
+			: `\n\nThese columns accept categories that they do not list, which are not counted: ${printable(shortList(open))}.`;
 	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
 	const places = columns.flatMap((column) =>
 		findingsOf(column).flatMap(([key, finding]) => {
@@ -64,5 +78,5 @@ export function summaryText({ rows, columns, persons, unseenClasses }: Summary):
 		persons === undefined
 			? ""
 			: `\n\nPersons: ${persons.count}. Rows per person: median ${persons.medianRows}, maximum ${persons.maxRows}.`;
-	return `Exact counts for ${rows} records (do not share):\n${cells}${changesText(columns)}${lines}${unseen}${perPerson}`;
+	return `Exact counts for ${rows} records (do not share):\n${cells}${uncounted}${changesText(columns)}${lines}${unseen}${perPerson}`;
 }

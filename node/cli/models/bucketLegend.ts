@@ -1,20 +1,34 @@
-/** Names the buckets of a model card on the terminal. The card itself is shared, so it has no organization's names. */
+/**
+ * Names the buckets of a model card on the terminal. The card itself is shared, and the names are read from the records
+ * without noise, so it has none of them.
+ */
+import { bucketOfText } from "../../../src/data/features/buckets.ts";
+import { nameUnnamedCategory } from "../../../src/data/features/codeNames.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { hasHashedCategory } from "../../../src/jobs/results/bucketNames.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import { datasetOf } from "./predictionFormats.ts";
 
-/** Returns no lines for a model without hashed categories, or for a role that may not see the names. */
+/** Returns no lines for a model that names all its categories, or for a role that may not see the names. */
 export async function bucketLegend(node: RpcClient, { job, records }: ModelDetail): Promise<string[]> {
-	if (!hasHashedCategory(records as unknown as DatasetSchema | undefined)) return [];
+	const schema = records as unknown as DatasetSchema | undefined;
+	const columns = (schema ? columnsOf(schema.features) : []).flatMap((column) =>
+		column.kind === "category" && (column.hashed || column.codes) ? column : [],
+	);
+	if (columns.length === 0) return [];
 
 	const { bucketLabels = [] } = (await datasetOf(node, job)) ?? {};
-	const lines = [...Map.groupBy(bucketLabels, ({ column }) => column)].map(([column, labels]) =>
-		printable(`${column}: ${labels.map(({ bucket, text }) => `${bucket} (${text})`).join(", ")}`),
-	);
+	const lines = columns.flatMap(({ name, hashed }) => {
+		const names = bucketLabels
+			.filter(({ column }) => column === name)
+			.map(({ bucket, text }) =>
+				hashed ? `${bucket} (${text})` : `${nameUnnamedCategory(bucketOfText(bucket))} is ${text}`,
+			);
+		return names.length === 0 ? [] : printable(`${name}: ${names.join(", ")}`);
+	});
 	return lines.length === 0
 		? []
-		: ["This organization's names for the hashes, which are not in the card:", ...lines];
+		: ["This organization's names for the hashes, which are not in the card or its figures:", ...lines];
 }

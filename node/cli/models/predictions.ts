@@ -153,7 +153,8 @@ async function withModelRows(
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
 		const isFit = shown.analysis !== undefined;
-		if (rows.inputGaps !== undefined && !isFit) warn(printable(gapsWarning(rows.inputGaps, rows.count, schema)));
+		if (rows.inputGaps !== undefined && !isFit)
+			warn(printable(gapsWarning(rows.inputGaps, rows.count, schema)));
 		return use({ ...rows, modelId: shown.id, schema, isFit });
 	});
 }

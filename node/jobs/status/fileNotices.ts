@@ -31,7 +31,10 @@ export function describeMisfit({ agreement }: JobRuntime, peer: PeerId): string 
 }
 
 /** Indices beyond the job's schema are a peer's mistake, and are left out. */
-export function nameAbsentColumns(spec: Specification, { absentColumns = [] }: AcceptanceFacts = {}): string[] {
+export function nameAbsentColumns(
+	spec: Specification,
+	{ absentColumns = [] }: AcceptanceFacts = {},
+): string[] {
 	const proposal = absentColumns.length > 0 ? proposalIn(spec) : undefined;
 	if (proposal === undefined) return [];
 	const columns = columnsOf(proposal.schema.features);

@@ -11,6 +11,7 @@ import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import type { Disclosure } from "../../../src/jobs/disclosure.ts";
+import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import { composed, gaussian, selfComposed } from "../../../src/privacy/accounting/events.ts";
 import { rdpOf } from "../../../src/privacy/accounting/rdp.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
@@ -21,7 +22,6 @@ import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
 import { buildTargetKeys, type Measuring, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
-import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";

@@ -9,7 +9,11 @@ import { percent, quoted } from "./warningText.ts";
 const MAX_LISTED = 20;
 
 /** @param isTarget whether the model predicts the column */
-export function describeFinding(finding: Finding, isTarget: boolean, { label, features }: DatasetSchema): string {
+export function describeFinding(
+	finding: Finding,
+	isTarget: boolean,
+	{ label, features }: DatasetSchema,
+): string {
 	const { column, fileColumn = column, status, values = [], share = 0, choices, conversion } = finding;
 	const [name, ownName] = [quoted([column]), quoted([fileColumn])];
 	const offer = choices && quoted(choices, MAX_LISTED);

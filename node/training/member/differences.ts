@@ -37,6 +37,7 @@ const PECULIAR_RATIO = 4;
 const PECULIAR_SHARE = { range: 0.5, spelling: 0.15 };
 /** Counts are compared with this many standard errors of benefit of the doubt. */
 const DOUBT = 2.5;
+const MAX_UNLISTED_LABELS = 30;
 
 interface Compared {
 	/** By cell: this organization's exact count, and the others' noisy one. */
@@ -65,18 +66,22 @@ export function ownTextsOf(
 	);
 }
 
+/** Returns the own texts of a hashed category's buckets, and of the most frequent categories that a column with `codes` does not list. */
 export function bucketLabelsOf(
 	schema: DatasetSchema,
 	texts: OwnTexts,
 ): NonNullable<OwnFindings["bucketLabels"]> {
-	return columnsOf(schema.features).flatMap((column) =>
-		column.kind !== "category" || !column.hashed
-			? []
-			: column.values.flatMap((bucket) => {
-					const text = texts.get(column.name)?.get(bucketOfText(bucket));
-					return text === undefined ? [] : { column: column.name, bucket, text };
-				}),
-	);
+	return columnsOf(schema.features).flatMap((column) => {
+		if (column.kind !== "category") return [];
+		const own = texts.get(column.name) ?? new Map<number, string>();
+		const listed = column.values.map(bucketOfText);
+		const unlisted = column.codes ? [...own.keys()].filter((bucket) => !listed.includes(bucket)) : [];
+		const buckets = column.hashed ? listed : unlisted.slice(-MAX_UNLISTED_LABELS).reverse();
+		return buckets.flatMap((bucket) => {
+			const text = own.get(bucket);
+			return text === undefined ? [] : { column: column.name, bucket: bucketName(bucket), text };
+		});
+	});
 }
 
 /** What the measurement shows beyond the proposal. */

@@ -37,7 +37,10 @@ function describeLabel(
 		return {
 			dropped: ", except those with a missing or negative time, or with no valid value for the event",
 			facts: [
-				{ label: "time", value: `${label.column}; follow-up beyond the column's upper bound, ${label.bounds[1]}, is cut off there` },
+				{
+					label: "time",
+					value: `${label.column}; follow-up beyond the column's upper bound, ${label.bounds[1]}, is cut off there`,
+				},
 				{ label: "event", value: label.event },
 				...(label.horizons ? [{ label: "horizons", value: label.horizons.join(", ") }] : []),
 			],

@@ -3,19 +3,20 @@ import { bucketName } from "./bucketName.ts";
 import { bucketOfText, NUMBER_MODULUS } from "./buckets.ts";
 import type { FeatureColumn } from "./featureColumns.ts";
 
+const UNNAMED = "(unnamed category ";
+
 /** Returns what a figure calls the buckets of a column's codes. Only a hashed category is known by its buckets. */
 export function nameCodes(column: FeatureColumn | undefined, buckets: readonly number[]): string[] {
 	if (column?.kind === "number") return buckets.map((bucket) => nameNumberBucket(bucket, column.bounds));
 	if (column?.kind !== "category" || column.hashed) return buckets.map(bucketName);
 
 	const listed = new Map(column.values.map((value) => [bucketOfText(value), value]));
-	let unnamed = 0;
-	return buckets.map((bucket) => listed.get(bucket) ?? nameUnnamedCategory(unnamed++));
+	return buckets.map((bucket) => listed.get(bucket) ?? nameUnnamedCategory(bucket));
 }
 
 /** Whether any of the names that {@link nameCodes} returned stands for a category without one. */
 export function hasUnnamedCategory(names: readonly string[]): boolean {
-	return names.includes(nameUnnamedCategory(0));
+	return names.some((name) => name.startsWith(UNNAMED));
 }
 
 /** Returns the name of the part in which figures show a column's codes. */
@@ -23,9 +24,9 @@ export function nameCodesPart(column: string): string {
 	return `${column}: codes`;
 }
 
-/** @param rank its place among the column's unnamed categories, from 0 */
-function nameUnnamedCategory(rank: number): string {
-	return `(unnamed category ${rank + 1})`;
+/** The name is the same in every model, so that an organization that holds the category can look it up. */
+export function nameUnnamedCategory(bucket: number): string {
+	return `${UNNAMED}${bucket})`;
 }
 
 /** Returns the number in a bucket, if only one of those in the range falls in it, and otherwise the bucket's name. */

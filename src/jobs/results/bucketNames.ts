@@ -37,8 +37,10 @@ export function bucketNamesOf(
 	schema: DatasetSchema | undefined,
 ): BucketName[] {
 	const columns = categoriesOf(schema);
-	return [...new Set(labels.map(({ bucket }) => bucket))].map((bucket) => {
-		const own = labels.filter((label) => label.bucket === bucket);
+	const unhashed = new Set(columns.flatMap(({ name, hashed }) => (hashed ? [] : name)));
+	const shown = labels.filter(({ column }) => !unhashed.has(column));
+	return [...new Set(shown.map(({ bucket }) => bucket))].map((bucket) => {
+		const own = shown.filter((label) => label.bucket === bucket);
 		const [text, ...others] = new Set(
 			columns
 				.filter(({ values }) => values.includes(bucket))

@@ -174,7 +174,10 @@ export function modelCardMarkdown(card: ModelCard): string {
 	return cardMarkdown(
 		isBinary ? { ...card, model: { task: "binary" } } : card,
 		card.modelKind === "additive"
-			? ["Stored as", "a neural network that computes this sum, and has far more parameters than the sum itself"]
+			? [
+					"Stored as",
+					"a neural network that computes this sum, and has far more parameters than the sum itself",
+				]
 			: ["Layers", [`${card.model.inputs} inputs`, ...layers].join(", ")],
 		card.explanation ?? [],
 	);

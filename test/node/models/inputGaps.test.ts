@@ -42,7 +42,9 @@ test("gaps add up over blocks, and valid rows have none", () => {
 	const counter = new GapCounter(SCHEMA).add([{ town: "west", years: -1, union: false }]);
 	expect(counter.gaps).toBeUndefined();
 	expect(counter.add(ROWS.slice(0, 2)).add(ROWS.slice(2)).gaps).toEqual(GAPS);
-	expect(gapsWarning(GAPS, 4, SCHEMA)).toContain('("years": 1 unreadable, 2 missing; "town": 2 unknown, 1 missing;');
+	expect(gapsWarning(GAPS, 4, SCHEMA)).toContain(
+		'("years": 1 unreadable, 2 missing; "town": 2 unknown, 1 missing;',
+	);
 });
 
 test("a category that a column with codes does not list is not called a gap", () => {

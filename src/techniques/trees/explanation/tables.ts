@@ -19,7 +19,7 @@ const OTHERS_NOTE =
 const CODES_NOTE =
 	'A row or panel named "COLUMN: codes" shows what single frequent values add to that column\'s own effect. For a number, this matters if its values are identifiers, such as those of wards.';
 const UNNAMED_NOTE =
-	"An unnamed category is a frequent value that the schema does not list. Its text was never shared, and the model recognizes it by a hash. To have it named, list it with --categories when you train on the file.";
+	"An unnamed category is a frequent value that the schema does not list. Its text was never shared, and the model recognizes it by a hash. After a training on the members' files, althing model show can name it for an admin or privacy officer whose own file holds it.";
 
 /**
  * Returns a section of the model card, as lines of Markdown.
@@ -48,7 +48,9 @@ export function cardSection(
 	const sentences = [
 		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
 		...readingNotes(captions),
-		...(baseline.length === 1 ? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`] : []),
+		...(baseline.length === 1
+			? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`]
+			: []),
 		...missing.map(() => GAPS_NOTE),
 		...explainLabels(listed, captions),
 		...(rows.length < effects.length

@@ -18,6 +18,15 @@ it("tells unlisted categories from numbers out of bounds", () => {
 	]);
 });
 
+it("does not claim that a column with codes lists all its categories", () => {
+	const columns = [
+		{ name: "ward", kind: "category", missing: 0, unreadable: 0, outside: 0, flattened: false },
+	];
+	const features = { columns: [{ name: "ward", kind: "category", values: ["east"], codes: true }] };
+	const text = summaryText({ rows: 9, columns, unseenClasses: [] }, { features } as never);
+	expect(text).toMatch(/ward +category +0 +0 +- +-\n\n.*not counted: ward\.$/);
+});
+
 it("says what the formats are, and how to set them", () => {
 	expect(formatsText([{ column: "age", decimal: "comma" }])).toMatch(
 		/^How the node reads the file .*--decimal.*\nCOLUMN +DECIMAL MARK .*\nage +comma/,

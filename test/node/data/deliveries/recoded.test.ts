@@ -41,7 +41,12 @@ function writePatients(seed: number, [first, end]: [number, number], mapping: ob
 	return `age,weight,pulse,sex,died\n${lines.slice(first).join("\n")}\n`;
 }
 
-async function deliver(seed: number, rows: [number, number], mapping: object, how: object = { isAutomatic: true }) {
+async function deliver(
+	seed: number,
+	rows: [number, number],
+	mapping: object,
+	how: object = { isAutomatic: true },
+) {
 	const name = `set-${seed}`;
 	await site.add(name, {
 		path: await site.write(`${name}/first.csv`, writePatients(seed, [0, 600])),

@@ -94,7 +94,7 @@ describe("two members", () => {
 	});
 
 	test("assume nothing about restarts if the epsilon is a hard limit at every member", () => {
-		const job = { ...proposed(2, PAIR).stated, edition: 5 };
+		const job = { ...proposed(2, PAIR).stated, edition: 5 as const };
 		expect(disclosureOf(job).items.flatMap(({ assumes }) => assumes)).toEqual([]);
 	});
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
 import { matchFile } from "../../../../node/training/match/matchFile.ts";
 import { listSettledColumns, settledSchema } from "../../../../node/training/measure/settledSchema.ts";
-import { findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
+import { bucketLabelsOf, findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
 import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
@@ -120,6 +120,15 @@ describe("the measured schema", () => {
 			NaN,
 		]);
 		expect(ownTextsOf(schema, {}, cellsOf(edited[0]!)).get("ward")?.get(bucketOfText(word))).toBe(word);
+	});
+
+	it("labels the frequent categories that a column with codes does not list", () => {
+		const columns = [{ name: "ward", kind: "category", values: ["east"], codes: true }];
+		const schema = { features: { scale: "unit", columns } } as never;
+		const counts = new Map(Object.entries({ east: 500, west: 40, north: 90, rare: 3 }));
+		const labels = bucketLabelsOf(schema, ownTextsOf(schema, {}, { cells: new Map([["ward", counts]]) }));
+		expect(labels.map(({ text }) => text)).toEqual(["north", "west"]);
+		expect(bucketOfText(labels[0]!.bucket)).toBe(bucketOfText("north"));
 	});
 
 	describe("with named categories", () => {

@@ -135,7 +135,13 @@ test("categories, cycles and numeric codes have their names", () => {
 	const { effects } = explainByName(drawModel(schema, "binary", 1), schema);
 	const listCells = (name: string) => Object.keys(effects[name].cells);
 	expect(listCells("ward")).toEqual(["surgery", "外科", "(any other)", "unlisted or missing"]);
-	expect(listCells("diagnosis")).toEqual(["I10", "E11.9", "(unnamed category 1)", "(any other)", "missing"]);
+	expect(listCells("diagnosis")).toEqual([
+		"I10",
+		"E11.9",
+		expect.stringMatching(/^\(unnamed category \d+\)$/),
+		"(any other)",
+		"missing",
+	]);
 	expect(listCells("seen: weekday").slice(0, 2)).toEqual(["Monday", "Tuesday"]);
 	expect(listCells("item: codes")).toContain("250");
 	expect(listCells("born")[0]).toBe("at 1968-11-27");
