@@ -1021,6 +1021,7 @@ class JobDetailParticipants(TypedDict):
     organization: str
     decision: Literal["pending", "accepted", "rejected"]
     reason: NotRequired[str]
+    absentColumns: NotRequired[List[str]]
     upgrade: NotRequired[PeerViewUpgrade]
 
 
@@ -1485,6 +1486,7 @@ class JobFileResultDelivery(TypedDict):
     rows: int
     first: int
     last: int
+    sharesEarlierBudget: NotRequired[bool]
 
 
 class JobFileResult(TypedDict):
@@ -2557,6 +2559,7 @@ class Budget(TypedDict):
     openedAt: str
     deliveries: NotRequired[List[BudgetDeliveries]]
     dataset: str
+    sharedBy: NotRequired[List[str]]
     epsilonPlanned: NotRequired[float]
     chargeCount: int
     olderCharges: NotRequired[int]
