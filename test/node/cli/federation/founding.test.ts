@@ -205,7 +205,7 @@ describe("a member's own policy", () => {
 		await althing("init --organization A --loopback");
 		// With port 0, members that all restart would never find one another.
 		expect(readFileSync(file, "utf8")).toMatch(/\/ip4\/127\.0\.0\.1\/tcp\/2\d{4}\n/);
-		const strict = readFileSync(file, "utf8").replace(", study]", "]");
+		const strict = readFileSync(file, "utf8").replace(", study,", ",");
 		writeFileSync(file, strict);
 
 		const created = await althing("federation create cardio --preset clinical-studies --start");
