@@ -52,7 +52,7 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 		seed: SEED,
 		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
 		joinable: script !== "closed",
-		...(script === "awaited-member" && { waitFor: "all" }),
+		...(script === "awaited-member" && { waitFor: "all", hasFactFields: true }),
 		isLarge,
 		beaconKey: () => KEY,
 	});
@@ -62,6 +62,10 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 	if (script === "awaited-member")
 		simulation.at(LATE_MS / 2, () =>
 			simulation.perform(job.peer(ODD), job.agreement(ODD)?.hold({ analyses: [1], isFinal: false }) ?? {}),
+		);
+	if (script === "awaited-member")
+		simulation.at(LATE_MS / 4, () =>
+			simulation.perform(job.peer(ODD), job.agreement(ODD)?.reportMisfit("label") ?? {}),
 		);
 	if (script === "closed") {
 		// A member that was away asks for the start, and learns that nobody joins.

@@ -152,5 +152,8 @@ it("a network's explanation has effects for hours and codes, apart from the curv
 	const effects = explanation.effects.filter(({ importance }) => importance > 1e-6);
 	expect(effects.map((effect) => captions.effect(effect))).toEqual(["code: codes", "at: hour"]);
 	const { column, cells } = effects[0]!.axes[0]!;
-	expect(cells.slice(0, -1).map((cell) => captions.cell(column, cell))).toEqual(["#0007", "#0009"]);
+	expect(cells.slice(0, -1).map((cell) => captions.cell(column, cell))).toEqual([
+		"(unnamed category 7)",
+		"(unnamed category 9)",
+	]);
 });
