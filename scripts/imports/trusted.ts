@@ -140,7 +140,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		isDefault: true,
 		duty: "Derives a job's guarantee, statement and honest participants from what was signed, and holds it to the charter and the policy.",
 		paths: [
-			...under("src/", "catalog/ yaml/ jobs/"),
+			...under("src/", "catalog/ yaml/ jobs/ learning/modelKinds"),
 			...under(
 				"src/techniques/training/",
 				"technique disclosure job/privacyChoice job/jobSchema job/jobSpec plan/opaque central/",

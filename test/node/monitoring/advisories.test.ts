@@ -138,7 +138,7 @@ describe("a job", () => {
 
 	it("computes as 0.4.0 did unless it has the new edition", () => {
 		const spec = shippedJobs().find(
-			(job) => job.technique === "federated_learning" && job.model.kind === "softmax_regression",
+			(job) => job.technique === "federated_learning" && JSON.stringify(job).includes("softmax_regression"),
 		)!;
 		const [earlier, stamped] = [undefined, 5].map((edition) => profileJob({ ...spec, edition } as never));
 

@@ -42,6 +42,7 @@ const sample: Record<string, unknown> = {
 	"model.evaluate": { job: "abcd", by: "sex" },
 	"model.predict": { job: "job-0001", rows: [[1, 2]] },
 	"train.start": { data: "digits", epsilon: 1 },
+	"data.match": { job: "job-0001", path: "/data/visits.csv" },
 	"trainer.add": { name: "ward-cnn", folder: "/srv/ward-cnn" },
 	"trainer.show": { name: "ward-cnn" },
 	"audit.leaves": { from: 0, to: 1 },

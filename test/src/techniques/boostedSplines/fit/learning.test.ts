@@ -77,7 +77,7 @@ describe("boosted splines", { tags: ["slow"] }, () => {
 	});
 
 	it("give a measurement in whole numbers no score for each value", () => {
-		const { model } = explain([{ ...NUMBER, codes: true } as const], 3000, ({ below }) => {
+		const { model } = explain([{ ...NUMBER, codes: true } as FeatureColumn], 3000, ({ below }) => {
 			const points = 400 + below(100);
 			return { codes: [points], mean: points / 1000 };
 		});
