@@ -196,17 +196,17 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python"],
 	},
 	{
+		name: "defaults",
+		minutes: 8,
+		tests: ["daemon/{exactModels,exactTraining,studyModels,trainAgain,trainFileForms,trainSurvival}"],
+		sources: ["src/techniques/boostedSplines", "src/learning/survival", "node/models", "node/training"],
+		needs: ["python"],
+	},
+	{
 		name: "analyses",
-		minutes: 10,
-		tests: [
-			"daemon/{exactModels,exactTraining,persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}",
-		],
-		sources: [
-			"src/techniques/{boostedSplines,psi,queries,study,trees,vertical}",
-			"node/jobs/reporting",
-			"node/models/splines",
-			"node/approvals",
-		],
+		minutes: 7,
+		tests: ["daemon/{persons,psi,query,standingApprovals,study*,trees,twoMembers,vertical,wideSums}"],
+		sources: ["src/techniques/{psi,queries,study,trees,vertical}", "node/jobs/reporting", "node/approvals"],
 		needs: ["python"],
 	},
 	{
@@ -244,7 +244,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "training",
-		minutes: 12,
+		minutes: 8,
 		tests: ["daemon/{gossip,personalModels,schedules,train*}", "node/{analysis,models}/**"],
 		sources: [
 			"node/{analysis,cli/train,models,schedules,training}",
