@@ -15,7 +15,6 @@ import type { ResultView } from "../../../src/jobs/results/presentation.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import { roundedExact, roundedSpread } from "../../../src/statistics/presentation/digits.ts";
 import type { QueryAnswer } from "../../../src/techniques/queries/answer.ts";
-import { queryResult } from "../../../src/techniques/queries/presentation.ts";
 import type { LocalAnswer } from "../../api/data/queries.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import {
@@ -218,6 +217,8 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 			{ timeoutMs: LONGEST_PASS_MS },
 		);
 		const answer = await withPassProgress(client, out, {}, asked);
+		// It loads the schemas, which the command line starts without.
+		const { queryResult } = await import("../../../src/techniques/queries/presentation.ts");
 		out.result(answer, ({ answer: found, charged }) =>
 			[
 				resultText(named(queryResult(found as unknown as QueryAnswer)), out),

@@ -1,5 +1,4 @@
 /** The exact counts of a dataset or a delivery, which only the person who adds it may see. */
-import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { Summary } from "../../api/data/summary.ts";
@@ -45,7 +44,7 @@ export function summaryText(
 	schema?: DatasetSchema,
 ): string {
 	// A category with `codes` accepts any value, so the node does not count those that it does not list.
-	const open = (schema ? columnsOf(schema.features) : []).flatMap((one) =>
+	const open = (schema && "columns" in schema.features ? schema.features.columns : []).flatMap((one) =>
 		one.kind === "category" && one.codes ? one.name : [],
 	);
 	const cells = table(
