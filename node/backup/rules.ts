@@ -15,6 +15,8 @@ await Promise.all([
 	import("../compliance/controls/controlService.ts"),
 	import("../integrations/alerts/alerts.ts"),
 	import("../integrations/mlflow/tracking.ts"),
+	import("../training/again/earlierTrainings.ts"),
+	import("../training/fileReadings.ts"),
 ]);
 
 /**
