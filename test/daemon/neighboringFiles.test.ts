@@ -56,7 +56,7 @@ async function observe(name: string, proposersTable: string, membersTable: strin
 	// The proposer's own measurement, the joint one and the training share the one epsilon.
 	expect(trained.cost.parts).toHaveLength(3);
 	expect(trained.cost.epsilon).toBeLessThanOrEqual(EPSILON);
-	if (name === "first") expect(trained.budget.spent).toBeLessThanOrEqual(EPSILON);
+	if (name === "ward-a") expect(trained.budget.spent).toBeLessThanOrEqual(EPSILON);
 
 	const { spec, disclosure, participants } = await member.untilCompleted(trained.job);
 	const { card } = await member.call("model.show", { job: trained.job });
@@ -78,9 +78,9 @@ async function observe(name: string, proposersTable: string, membersTable: strin
 }
 
 it("shows another member the same for a file with one more, odd record", { timeout: 400_000 }, async () => {
-	const usual = await observe("first", buildTable({ seed: 1 }), buildTable({ seed: 2 }));
+	const usual = await observe("ward-a", buildTable({ seed: 1 }), buildTable({ seed: 2 }));
 	const odd = writeRecord(Object.assign({}, ...ODD_CELLS));
-	const neighbor = await observe("second", buildTable({ seed: 1 }) + odd, buildTable({ seed: 2 }));
+	const neighbor = await observe("ward-b", buildTable({ seed: 1 }) + odd, buildTable({ seed: 2 }));
 
 	expect(neighbor).toEqual(usual);
 	const everything = JSON.stringify(neighbor);

@@ -168,7 +168,7 @@ describe("an approval with a file", () => {
 			await approvals.noteDecision(job);
 			return answer(planned);
 		};
-		expect(await answerAfter(decided)).toContain("you have decided on one");
+		expect(await answerAfter(decided)).toBeUndefined();
 		expect(await answerAfter({ ...decided, proposal: { submitter: "b" } })).toBe("measurement");
 		expect(await answerAfter(measurement)).toBe("measurement");
 	});
