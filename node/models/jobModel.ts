@@ -10,6 +10,9 @@ import type { PersonalEvaluation } from "../../src/techniques/training/local/loc
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
 
+/** The model id suffix that selects the personal model. */
+export const PERSONAL_SUFFIX = "-personal";
+
 /** A job that produces a model. */
 export type ModelSpec = ResolvedJobSpec | ResolvedTreeJob | ResolvedSplineJob;
 

@@ -30,7 +30,7 @@ import { EvaluatedModels } from "./evaluatedModels.ts";
 import { type FamilyOptions, findFamily } from "./families.ts";
 import { requireHorizons, splitHorizons } from "./horizons.ts";
 import { GapCounter, gapsWarning } from "./inputGaps.ts";
-import { noPersonalModel } from "./jobModel.ts";
+import { noPersonalModel, PERSONAL_SUFFIX } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork } from "./networks/jobNetwork.ts";
@@ -71,8 +71,6 @@ type Asker = { readonly caller: Pick<CallContext["caller"], "role"> };
 /** A call that names no caller gets the least. */
 const LEAST: Asker = { caller: { role: "data_scientist" } };
 const RELEASED_KEPT = 64;
-/** The model id suffix that selects the personal model. */
-const PERSONAL = "-personal";
 
 export class Models implements ModelService {
 	/** The models that jobs start from. */
@@ -225,7 +223,7 @@ export class Models implements ModelService {
 	): Promise<readonly ModelFile[]> {
 		const { format } = params;
 		const { model, horizons } = splitHorizons(params.model);
-		const asked = model.endsWith(PERSONAL);
+		const asked = model.endsWith(PERSONAL_SUFFIX);
 		const { role } = asker.caller;
 		// A personal model is cached only for the role that it was disclosed to.
 		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}`;
@@ -234,9 +232,9 @@ export class Models implements ModelService {
 			await this.#recorded.refuseRemoved(jobId);
 			return artifacts;
 		}
-		const loaded = await this.#kept.find(asked ? model.slice(0, -PERSONAL.length) : model);
+		const loaded = await this.#kept.find(asked ? model.slice(0, -PERSONAL_SUFFIX.length) : model);
 		const signed = asked || loaded.isEarlier ? {} : await this.#signed(loaded.record.jobId);
-		const id = `${loaded.record.id}${asked ? PERSONAL : ""}`;
+		const id = `${loaded.record.id}${asked ? PERSONAL_SUFFIX : ""}`;
 		const key = `${id}/${variant}`;
 		// After the job ends, a personal model can change while the global one does not.
 		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
@@ -376,7 +374,10 @@ async function personalView(
 
 	const evaluation = await model.personalEvaluation();
 	return (
-		evaluation && { id: `${record.id}${PERSONAL}`, ...(showsMetrics && viewPersonalMetrics(evaluation)) }
+		evaluation && {
+			id: `${record.id}${PERSONAL_SUFFIX}`,
+			...(showsMetrics && viewPersonalMetrics(evaluation)),
+		}
 	);
 }
 

@@ -75,7 +75,7 @@ export interface LoadedModel {
 }
 
 /** The minimum length of a job id prefix, as in RPC parameters. */
-const SHORTEST_PREFIX = 4;
+export const SHORTEST_PREFIX = 4;
 
 export class RecordedModels {
 	readonly checkpoints: Checkpoints;

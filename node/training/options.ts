@@ -8,6 +8,11 @@ import type { ModelFlags } from "./models.ts";
 
 /** Without noise, a value or a range that fewer records or persons hold is not named, whatever the charter allows. */
 export const MIN_NAMED_UNITS = 10;
+/**
+ * The share of a file's labels that may be unknown or unreadable, at the proposer and at every other member. Those records
+ * are left out with a warning. A larger share usually means that a class is spelled differently.
+ */
+export const MAX_STRAY_LABEL_SHARE = 0.02;
 
 export interface CommonOptions extends CohortOptions, ModelFlags {
 	/** The format that the model will be exported in, which may hold only some kinds of model. */

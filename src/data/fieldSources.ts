@@ -8,9 +8,9 @@ import { normalText } from "./features/text.ts";
 import type { RegisteredSchema } from "./schema.ts";
 
 /** What a schema says about a column. A label's bounds are `bounds`, and its classes are `classes`. */
-export const FIELD_NAMES = ["name", "kind", "bounds", "categories", "missing", "classes"] as const;
+const FIELD_NAMES = ["name", "kind", "bounds", "categories", "missing", "classes"] as const;
 
-export const fieldSourceSchema = z.strictObject({
+const fieldSourceSchema = z.strictObject({
 	kind: z
 		.enum(["header", "declared", "measured", "exact"])
 		.describe(

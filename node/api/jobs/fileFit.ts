@@ -5,7 +5,7 @@ import { jsonObject, shortName } from "../common.ts";
 
 const range = z.object({ low: z.number(), median: z.number(), high: z.number() });
 
-export const mismatch = z.object({
+const mismatch = z.object({
 	id: z.string().describe("The key under which `answers` takes one of `choices`"),
 	code: z.enum([
 		"renamed_column",

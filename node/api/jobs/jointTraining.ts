@@ -137,7 +137,6 @@ export const progressRequest = z.strictObject({ job });
 
 export type OutlineRequest = z.output<typeof outlineRequest>;
 export type Outline = z.output<typeof outline>;
-export type TrainingChoices = z.output<typeof trainingChoices>;
 export type ProposeRequest = z.output<typeof proposeRequest>;
 export type NameFileRequest = z.output<typeof nameFileRequest>;
 export type NamedFileResult = z.output<typeof namedFile>;

@@ -70,7 +70,7 @@ export function idNamed(candidates: readonly Named[], text: string): string | un
  * takes the only one that the command can apply to.
  * @param mayWait whether to return undefined while all jobs of that name have ended, since a new one may arrive
  */
-export function idChosen(
+function idChosen(
 	candidates: readonly Named[],
 	text: string,
 	{ use, out, mayWait }: { readonly use: Use | undefined; readonly out: Output; readonly mayWait: boolean },

@@ -8,9 +8,8 @@ import type { Output } from "../common/output.ts";
 import { type Ask, askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
 import { formatFit, formatMappingFile } from "./fitText.ts";
+import { READING } from "./passProgress.ts";
 
-/** Reading a large file can take arbitrarily long. */
-const READING = { timeoutMs: 86_400_000 };
 const MISFITS = ["data.wrong_columns", "data.unknown_label", "data.mapping_needed"];
 const MAX_DRAFTS = 100;
 

@@ -7,6 +7,8 @@ import { bytesText, printable } from "../common/text.ts";
 
 /** The time limit of a call that waits for a pass. */
 export const LONGEST_PASS_MS = 86_400_000;
+/** The options of a call that reads a whole file. */
+export const READING = { timeoutMs: LONGEST_PASS_MS };
 /** Shorter passes are not shown. */
 const INTERVAL_SECONDS = 5;
 const BAR_INTERVAL_MS = 1000;

@@ -13,6 +13,7 @@ import { printable } from "../common/text.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
 import { readMappingFile } from "../data/mappingFile.ts";
 import { offerMapping } from "../data/offeringMapping.ts";
+import { READING } from "../data/passProgress.ts";
 import { withNode } from "./commandNode.ts";
 import { describeDelivery } from "./joint/namingFile.ts";
 import { requireOutputFolder } from "./outputFolder.ts";
@@ -33,9 +34,6 @@ interface AgainFlags extends FormatFlags {
 	readonly prompt?: boolean | undefined;
 	readonly passphraseFile?: string | undefined;
 }
-
-/** Reading a large file can take arbitrarily long. */
-const READING = { timeoutMs: 86_400_000 };
 
 /** @throws AlthingError `train.*`, `data.*`, `usage.*` and the node's refusals. Each reports the budget spent so far. */
 export async function trainAgain(

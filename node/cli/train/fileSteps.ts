@@ -5,13 +5,11 @@ import type { TrainingProgress, TrainingStep, TrainStartRequest } from "../../ap
 import { askingOnTerminal, confirmOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable, table } from "../common/text.ts";
 import { fileFormatsText } from "../data/formatsText.ts";
-import { withEmbeddingProgress } from "../data/passProgress.ts";
+import { READING, withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds } from "../data/statement/completion.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Follower } from "./result/following.ts";
 
-/** A long timeout for calls that read the whole file. */
-const READING = { timeoutMs: 86_400_000 };
 const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
 const MEASURED =

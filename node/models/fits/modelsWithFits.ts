@@ -14,10 +14,9 @@ import type {
 	Predictions,
 } from "../../api/jobs/models.ts";
 import { splitHorizons } from "../horizons.ts";
-import { noPersonalModel } from "../jobModel.ts";
+import { noPersonalModel, PERSONAL_SUFFIX } from "../jobModel.ts";
 import type { FoundFit, StudyFits } from "./studyFits.ts";
 
-const PERSONAL = "-personal";
 const loadUses = () => import("./fitUses.ts");
 
 export class ModelsWithFits implements ModelService {
@@ -115,9 +114,9 @@ export class ModelsWithFits implements ModelService {
 		context: CallContext,
 	): Promise<readonly ModelFile[]> {
 		const { model, horizons } = splitHorizons(params.model);
-		const isPersonal = model.endsWith(PERSONAL);
+		const isPersonal = model.endsWith(PERSONAL_SUFFIX);
 		return this.#route<readonly ModelFile[]>(
-			isPersonal ? model.slice(0, -PERSONAL.length) : model,
+			isPersonal ? model.slice(0, -PERSONAL_SUFFIX.length) : model,
 			() => this.#trained.artifacts(params, context),
 			async (fit) => {
 				if (isPersonal) throw refusePersonal(fit);

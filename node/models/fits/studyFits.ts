@@ -9,6 +9,7 @@ import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts"
 import { findObstacle, isModelResult } from "../../../src/techniques/study/models/listFits.ts";
 import { splitAnalysis } from "../../api/jobs/fitNames.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
+import { SHORTEST_PREFIX } from "../recordedModels.ts";
 
 export interface StudyFitsOptions {
 	/** This node's peer id. */
@@ -25,9 +26,6 @@ export interface FoundFit extends StudyFit {
 	readonly id: string;
 	readonly detail: JobDetail;
 }
-
-/** The minimum length of a job id prefix, as in RPC parameters. */
-const SHORTEST_PREFIX = 4;
 
 export class StudyFits {
 	readonly #options: StudyFitsOptions;

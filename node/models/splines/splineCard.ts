@@ -1,6 +1,7 @@
 /** What the card of boosted splines says about the model, its inputs and its limits. */
 
 import { dateText, numberText } from "../../../src/charts/scales.ts";
+import { counted } from "../../../src/compliance/sentences.ts";
 import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
 import {
 	columnsOf,
@@ -30,8 +31,8 @@ const VALIDATION =
 /** Returns the value of the card's row on the model's size. */
 export function describeStructure({ curves, tables, trees }: BoostedSplinesModel): string {
 	const leaves = sumOf(trees.map((tree) => leavesOf(tree).length));
-	const ofTrees = trees.length === 0 ? "no trees" : `${count(trees.length, "tree")} with ${leaves} leaves`;
-	return `${count(curves.length, "curve")}, ${count(tables.length, "table")} and ${ofTrees}`;
+	const ofTrees = trees.length === 0 ? "no trees" : `${counted(trees.length, "tree")} with ${leaves} leaves`;
+	return `${counted(curves.length, "curve")}, ${counted(tables.length, "table")} and ${ofTrees}`;
 }
 
 /** Returns the card's section on what the model is, as lines of Markdown. */
@@ -130,7 +131,7 @@ function describeValues(model: BoostedSplinesModel, column: FeatureColumn, place
 		const unlisted = tables.flatMap(({ keys }) => keys.filter((key) => bucketOfUnlisted(key) !== undefined));
 		const known = listed.length === 0 ? "any code" : `one of ${listed.join(", ")}, or another value`;
 		const codes =
-			unlisted.length === 0 ? "" : `; ${count(unlisted.length, "unlisted code")} told apart by hash`;
+			unlisted.length === 0 ? "" : `; ${counted(unlisted.length, "unlisted code")} told apart by hash`;
 		return `${known}${codes}; rare and unknown values share one effect`;
 	}
 
@@ -143,8 +144,4 @@ function describeValues(model: BoostedSplinesModel, column: FeatureColumn, place
 		`a ${column.kind}${range === undefined ? "" : `, mostly between ${low} and ${high} in training`}`,
 		...(parts.length === 0 ? [] : [`with further effects for its ${parts.join(", ")}`]),
 	].join(", ");
-}
-
-function count(number: number, noun: string): string {
-	return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }

@@ -22,7 +22,7 @@ import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import { describeUnresolved, type FileMatch, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
 import { buildNamedFile, type GivenFile } from "../member/ownFile.ts";
-import type { JointParts } from "../runs/parts.ts";
+import { hasChangedFiles, type JointParts } from "../runs/parts.ts";
 
 export type Delivered = Omit<NamedFileResult, "dataset">;
 
@@ -230,13 +230,6 @@ async function listChanged(parts: JointParts, dataset: RegisteredDataset): Promi
 	return changed;
 }
 
-function hasChanged(
-	{ datasets }: JointParts,
-	dataset: RegisteredDataset,
-	delivery: Delivery,
-): Promise<boolean> {
-	return datasets.requireUnchanged(dataset.deliveries ? joined(dataset, [delivery]) : dataset).then(
-		() => false,
-		(error: unknown) => (hasCode(error, "data.changed") ? true : Promise.reject(error)),
-	);
+function hasChanged(parts: JointParts, dataset: RegisteredDataset, delivery: Delivery): Promise<boolean> {
+	return hasChangedFiles(parts, dataset.deliveries ? joined(dataset, [delivery]) : dataset);
 }

@@ -1,6 +1,5 @@
 /** Finds an earlier proposal of the same file, which a repeated command must not pay for again. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { hasCode } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
@@ -8,7 +7,7 @@ import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import type { FileRequest } from "../run.ts";
-import { type JointParts, statusIfKnown } from "../runs/parts.ts";
+import { hasChangedFiles, type JointParts, statusIfKnown } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
 import { buildChoices } from "./allowed.ts";
 
@@ -61,11 +60,7 @@ export async function findEarlierRun(
 		.sort((a, b) => b.dataset.addedAt.localeCompare(a.dataset.addedAt));
 
 	for (const { run, dataset } of alike) {
-		const isUnchanged = await datasets.requireUnchanged(dataset).then(
-			() => true,
-			(error) => (hasCode(error, "data.changed") ? false : Promise.reject(error)),
-		);
-		if (!isUnchanged) continue;
+		if (await hasChangedFiles(parts, dataset)) continue;
 
 		const { state = "aborted" } = (await statusIfKnown(parts, run.training ?? run.measurement!)) ?? {};
 		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));

@@ -13,6 +13,12 @@ import { findCoarseRange, readNumbers } from "./ranges.ts";
 /** In a wider table, the other columns that the schema does not name are compared by their names alone. */
 const MAX_SPARE_COLUMNS = 1000;
 
+/** Returns the names of a file's columns, without that of its row names. */
+export async function readHeader(file: NamedFile): Promise<string[]> {
+	const { columns } = await undescribed(file, UNDESCRIBED_READING);
+	return columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
+}
+
 /** Compares the first records of a file with a schema, and all records of the columns that are predicted. */
 export async function matchFileAt(input: {
 	readonly file: NamedFile;
@@ -20,8 +26,7 @@ export async function matchFileAt(input: {
 	readonly options: MatchOptions;
 }): Promise<Match & { header: string[] }> {
 	const { file, expected, options } = input;
-	const { columns } = await undescribed(file, UNDESCRIBED_READING);
-	const header = columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
+	const header = await readHeader(file);
 
 	const byName = matchFile(expected, { header, cells: new Map() }, options);
 	const spare = new Set(ignoredBy(byName.mapping));

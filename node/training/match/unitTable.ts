@@ -121,7 +121,7 @@ const QUANTITIES = new Map<string, Quantity>([
 ]);
 
 /** Returns the usual word for a synonym or a customary abbreviation in a column's name. */
-export const findMainWord = buildSynonyms([
+const findMainWord = buildSynonyms([
 	"weight wt wgt bodyweight gewicht poids peso",
 	"birthweight bwt",
 	"height ht hgt stature groesse",

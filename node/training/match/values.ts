@@ -4,6 +4,7 @@ import { isMissingWord, valueReader } from "../../../src/data/features/cellCodes
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { readerOf } from "../../data/describing/columnLook.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
+import { MAX_STRAY_LABEL_SHARE } from "../options.ts";
 import {
 	type Answers,
 	type Cells,
@@ -16,8 +17,6 @@ import {
 import { translateFlag } from "./flags.ts";
 import { isMisspelling, isShortForm, pairOpposites, simplifyValue } from "./spellings.ts";
 
-/** A few stray labels are left out with a warning. More mean that a class is spelled otherwise. */
-const STRAY_LABELS = 0.02;
 /** The share of unknown cells that is worth a warning. An open list names only the proposer's frequent values. */
 const MANY_UNKNOWN = { closed: 0.1, open: 0.5 };
 /** Only so many of a column's most frequent values are paired, and asked about. */
@@ -59,7 +58,7 @@ function buildValueTest(column: FeatureColumn, texts: readonly string[]): (text:
 /** Whether the training could use a label as the file writes it. */
 export function isUsableTarget(pair: Pair): boolean {
 	const { present, unknown } = sortCells(pair);
-	return present.size > 0 && countCells(unknown) <= STRAY_LABELS * countCells(present);
+	return present.size > 0 && countCells(unknown) <= MAX_STRAY_LABEL_SHARE * countCells(present);
 }
 
 /** @param isEvent whether the column is a survival model's event */
@@ -90,7 +89,9 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 		if (answer !== "") left.delete(value);
 		if (answer !== undefined) continue;
 		const status =
-			isTarget && (isRecoded || measureShare(questions.keys()) > STRAY_LABELS) ? "blocking" : "question";
+			isTarget && (isRecoded || measureShare(questions.keys()) > MAX_STRAY_LABEL_SHARE)
+				? "blocking"
+				: "question";
 		findings.push({
 			...facts,
 			id,
@@ -114,7 +115,7 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 			...facts,
 			id: `unknown:${column.name}`,
 			code: expected ? "unknown_values" : "unreadable_cells",
-			status: isTarget && share > STRAY_LABELS ? "blocking" : "warning",
+			status: isTarget && share > MAX_STRAY_LABEL_SHARE ? "blocking" : "warning",
 			values: [...left].slice(0, MAX_VALUES.shown),
 			share,
 			...(expected && { expected: [...expected] }),
@@ -189,7 +190,8 @@ function pairValues({ column, fileColumn, isTarget, entry }: Pair, compared: Com
 	const isClosed = isTarget || column.kind !== "category" || !column.codes;
 	const openShare =
 		countCells([...unknown].filter(([value]) => !translated.has(value))) / countCells(present);
-	const isWorthAsking = openShare > (isTarget ? STRAY_LABELS : MANY_UNKNOWN[isClosed ? "closed" : "open"]);
+	const isWorthAsking =
+		openShare > (isTarget ? MAX_STRAY_LABEL_SHARE : MANY_UNKNOWN[isClosed ? "closed" : "open"]);
 	if (
 		(isWorthAsking || isTarget) &&
 		isShifted(

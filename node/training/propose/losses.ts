@@ -162,7 +162,7 @@ function notOnlyFlags({ plan, tallies, schema }: Estimate): string[] {
 }
 
 /** Names the words that count as missing, and the spellings that count as one value. */
-export function lostSpellings({
+function lostSpellings({
 	tallies,
 	schema: { features, label },
 }: Pick<Estimate, "tallies" | "schema">): string[] {

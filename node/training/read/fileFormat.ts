@@ -30,7 +30,11 @@ export async function confirmHeader(
 	const line = fileFormats[0]?.headerLine ?? 1;
 
 	if (await show({ kind: "header", line, names: [...header] })) return;
-	throw new AlthingError(
+	throw createDoubtfulHeaderError(path, line);
+}
+
+export function createDoubtfulHeaderError(path: string, line = 1): AlthingError {
+	return new AlthingError(
 		"data.no_header",
 		`Line ${line} of ${path} could be a record, and column names are public. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
 		{ path },

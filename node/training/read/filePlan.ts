@@ -22,7 +22,7 @@ import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchem
 import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
 import { labelKindFor, statedModel } from "../models.ts";
-import { isPrivate, MIN_NAMED_UNITS, type TrainOptions } from "../options.ts";
+import { isPrivate, MAX_STRAY_LABEL_SHARE, MIN_NAMED_UNITS, type TrainOptions } from "../options.ts";
 import { shortConditionOf } from "../shortConditions.ts";
 import { kindWarnings, requireNoCodes } from "./kindCheck.ts";
 import { openColumns, tooFewRecords } from "./smallTable.ts";
@@ -32,8 +32,6 @@ import { openColumns, tooFewRecords } from "./smallTable.ts";
  * model.
  */
 export const LUCKY_SIGMAS = 3;
-/** The share of a proposer's labels that may not fit, as at any other member. Those records are left out. */
-const STRAY_LABELS = 0.02;
 /** A finding must hold with counts this many standard deviations off to count as reliable. */
 const CAUTION_SIGMAS = -2;
 
@@ -120,7 +118,7 @@ export async function planFile(
 	const tallies = await file.tally(plan);
 	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
 	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);
-	requireUsable(plan, tallies, isShared || options.exact ? STRAY_LABELS : 0);
+	requireUsable(plan, tallies, isShared || options.exact ? MAX_STRAY_LABEL_SHARE : 0);
 	const isLabelOptional = isAlwaysOptional || tallies.missingLabels > 0;
 	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;

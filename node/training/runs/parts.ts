@@ -6,6 +6,7 @@ import type { Charter } from "../../../protocols/federation/index.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import type { RegisteredDataset } from "../../data/registered.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { FileTrainings } from "../../models/cost/fileTrainings.ts";
@@ -22,7 +23,7 @@ export interface JointParts {
 		AllJobs,
 		"submit" | "check" | "planTraining" | "show" | "status" | "using" | "runtimeOf" | "reconsider"
 	>;
-	/** Those of the charter in force. */
+	/** Returns the rules of the charter in force, or undefined outside a federation. */
 	readonly rules: () => Charter["rules"] | undefined;
 	readonly run: RunTask;
 	readonly log: Logger;
@@ -33,4 +34,12 @@ export function statusIfKnown({ jobs }: JointParts, job: string): Promise<JobSta
 	return jobs
 		.status({ job })
 		.catch((error) => (hasCode(error, "job.not_found") ? undefined : Promise.reject(error)));
+}
+
+/** Whether any file of a dataset has changed since it was registered. */
+export function hasChangedFiles({ datasets }: JointParts, dataset: RegisteredDataset): Promise<boolean> {
+	return datasets.requireUnchanged(dataset).then(
+		() => false,
+		(error: unknown) => (hasCode(error, "data.changed") ? true : Promise.reject(error)),
+	);
 }

@@ -1,12 +1,11 @@
-/** The looks into a file that a joint training needs. They run on a worker thread. */
-import { AlthingError } from "../../../crypto/error.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
-import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
+import type { NamedFile } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
-import { matchFileAt, measureRanges } from "../match/readings.ts";
+import { matchFileAt, measureRanges, readHeader } from "../match/readings.ts";
+import { createDoubtfulHeaderError } from "../read/fileFormat.ts";
 
 export const TASKS = {
 	/**
@@ -26,16 +25,13 @@ export const TASKS = {
 		const file = { path, sheet, stated, labelsFor, person, given: { columns: named, line: headerLine } };
 
 		return withUndescribedFile(file, stated, async ({ header, rare, isHeaderDoubtful, fileFormats }) => {
-			if (isHeaderDoubtful && !isConfirmed) throw doubtfulHeader(path, fileFormats[0]?.headerLine);
+			if (isHeaderDoubtful && !isConfirmed) throw createDoubtfulHeaderError(path, fileFormats[0]?.headerLine);
 			// The name of a rare JSON key could reveal a record.
 			return header.filter((name) => !rare.includes(name) || named.includes(name));
 		});
 	},
 
-	async header(file: NamedFile): Promise<string[]> {
-		const { columns } = await undescribed(file, UNDESCRIBED_READING);
-		return columns.flatMap(({ name, isRowNames }) => (isRowNames ? [] : name));
-	},
+	header: readHeader,
 
 	/** Counts each distinct cell in the first records. */
 	async cells(file: NamedFile): Promise<FileLook["cells"]> {
@@ -56,11 +52,3 @@ export type RunTask = <Name extends TaskName>(
 	name: Name,
 	input: Task<Name>["input"],
 ) => Promise<Awaited<ReturnType<(typeof TASKS)[Name]>>>;
-
-function doubtfulHeader(path: string, line = 1): AlthingError {
-	return new AlthingError(
-		"data.no_header",
-		`Line ${line} of ${path} could be a record, and column names are published. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
-		{ path },
-	);
-}

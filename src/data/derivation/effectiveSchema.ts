@@ -78,7 +78,7 @@ export function derivationKeysOf({
 }
 
 /** Returns the keys under `data` that choose a label. */
-export function buildLabelKeys(label: DatasetSchema["label"]): DerivationKeys {
+function buildLabelKeys(label: DatasetSchema["label"]): DerivationKeys {
 	if (label.kind === "none") return {};
 	if (label.kind !== "survival") return { label: normalText(label.column) };
 	const { column: time, event, horizons } = label;

@@ -4,6 +4,8 @@
  * In each section, a record adds ±1 to one sum, or (v, 1 - v) to two, or (v, 1 - v, v (1 - v)) to three, with v in [0, 1].
  * Each has a squared norm of at most 1. A person adds the mean of their records' vectors.
  */
+
+import { scramble } from "../../data/hashing/scramble.ts";
 import { decodeTime, isEvent } from "../../data/survivalLabel.ts";
 import type { NormLayout } from "../../privacy/kernel/cells.ts";
 import { sumOf } from "../../statistics/sumOf.ts";
@@ -176,8 +178,5 @@ const WORD = new Uint32Array(FLOAT.buffer);
 /** Mixes the bits of a float32 with the finalizer of MurmurHash3. */
 function hashTime(time: number): number {
 	FLOAT[0] = time;
-	let hash = WORD[0]!;
-	hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
-	hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
-	return (hash ^ (hash >>> 16)) >>> 0;
+	return scramble(WORD[0]!) >>> 0;
 }

@@ -13,7 +13,8 @@ import { isEffective } from "../../../src/data/schema.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
-import { isRoundPasses, networkJobOf } from "../../../src/techniques/training/plan/opaque.ts";
+import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
+import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
 import { PEERS } from "../generator/admission.ts";
 import type { GeneratedJob } from "../generator/jobs.ts";
@@ -68,7 +69,8 @@ function needsDaemons({ spec }: Planned, { members }: GeneratedJob): boolean {
 	// Only PSI can align cohorts, and a large computation has members outside its committee.
 	if (evaluates || choices) return true;
 	// Reputations come from input validation, which is part of the protocol.
-	if (networkJobOf(model)?.robustness?.mode === "reputation") return true;
+	if (model?.family === "network" && (model.spec as ResolvedJobSpec).robustness?.mode === "reputation")
+		return true;
 	return run === "mpc" ? members > 5 : run !== "training" && run !== "alone";
 }
 

@@ -11,11 +11,9 @@ import type { Session } from "../../common/session.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";
 import { offerMapping } from "../../data/offeringMapping.ts";
+import { READING } from "../../data/passProgress.ts";
 import { completeGrounds, givenGrounds } from "../../data/statement/completion.ts";
 import type { FileFlags } from "./fileFlags.ts";
-
-/** Reading a large file can take arbitrarily long. */
-const READING = { timeoutMs: 86_400_000 };
 
 /**
  * Shows how the file differs from the job's schema, offers a mapping, and registers the file.

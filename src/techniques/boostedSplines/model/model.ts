@@ -134,7 +134,7 @@ export function addTable({ reads, keys, scores, other }: Table, code: number, in
  * @param codes [rows, columns]
  * @returns [rows, outputs], before the link
  */
-export function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Float64Array {
+function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Float64Array {
 	const outputs = model.intercept.length;
 	const rows = codes.length / model.columns;
 	const scores = new Float64Array(rows * outputs);

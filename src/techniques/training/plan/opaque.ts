@@ -22,8 +22,3 @@ export function isRoundPasses(passes: Passes): passes is RoundPasses {
 export function networkModel(spec: ResolvedJobSpec, parameters: () => number): JobModel {
 	return { family: "network", spec, parameters };
 }
-
-/** Returns the job that trains a model, if the model is a network. */
-export function networkJobOf(model: JobModel | undefined): ResolvedJobSpec | undefined {
-	return model?.family === "network" ? (model.spec as ResolvedJobSpec) : undefined;
-}
