@@ -19,7 +19,7 @@ import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
 import { abandon, publish } from "./agree/proposing.ts";
 import type { Publication } from "./run.ts";
-import { type JointParts, statusIfKnown } from "./runs/parts.ts";
+import { findJobStatus, type JointParts } from "./runs/parts.ts";
 import { isUnderWay, type JointRun } from "./runs/runs.ts";
 import type { RunTask, Task } from "./runs/tasks.ts";
 
@@ -34,7 +34,7 @@ const CHECK_MS = 2000;
 const RETRY_MS = 60_000;
 /** How long a view waits for the findings of a measurement that has just ended. */
 const PATIENCE_MS = 5000;
-const READING_MS = 86_400_000;
+const READING_TIMEOUT_MS = 86_400_000;
 
 export class JointTrainings implements JointTrainingService {
 	readonly parts: JointParts;
@@ -45,7 +45,7 @@ export class JointTrainings implements JointTrainingService {
 	/** No step of a run overlaps another, or the naming of a file. */
 	readonly inTurn = oneAtATime();
 	/** The look at all runs that has not begun yet. */
-	#nextLook: Promise<void> | undefined;
+	#nextAdvance: Promise<void> | undefined;
 	/** By dataset, when a step last failed. */
 	readonly #failedMs = new Map<string, number>();
 
@@ -57,12 +57,13 @@ export class JointTrainings implements JointTrainingService {
 			maximumMemoryMiB,
 			mayEndIdle: () => true,
 		});
-		const run = ((name, input) => this.#thread.run({ name, input }, { timeoutMs: READING_MS })) as RunTask;
+		const run = ((name, input) =>
+			this.#thread.run({ name, input }, { timeoutMs: READING_TIMEOUT_MS })) as RunTask;
 		this.parts = { ...parts, run };
 		this.#report = report;
 
 		parts.datasets.onRemoved((name) => parts.runs.forget(name));
-		this.#timer = setInterval(() => this.#look(), CHECK_MS).unref();
+		this.#timer = setInterval(() => this.#advanceAll(), CHECK_MS).unref();
 		this.#follow(events).catch(report);
 	}
 
@@ -93,7 +94,7 @@ export class JointTrainings implements JointTrainingService {
 
 	/** Returns how far the run on a dataset has come. */
 	describe(dataset: string): Promise<JointProgress> {
-		return this.#progressOf(this.parts.runs.get(dataset)!);
+		return this.#buildProgress(this.parts.runs.get(dataset)!);
 	}
 
 	async nameFile(request: NameFileRequest, context: CallContext): Promise<NamedFileResult> {
@@ -103,17 +104,17 @@ export class JointTrainings implements JointTrainingService {
 
 	async progress({ job }: { job: string }): Promise<JointProgress> {
 		const { dataset = "" } = await this.parts.jobs.status({ job });
-		const run = await this.#current(dataset);
-		if (run !== undefined) return this.#progressOf(run);
+		const run = await this.#findCurrentRun(dataset);
+		if (run !== undefined) return this.#buildProgress(run);
 		throw new AlthingError("job.not_found", `This organization has no file for job ${job}.`, { job });
 	}
 
 	async findings(dataset: string | undefined, { caller }: CallContext): Promise<OwnFindings> {
 		if (dataset === undefined || (caller.role !== "admin" && caller.role !== "privacy_officer")) return {};
-		const run = await this.#current(dataset);
+		const run = await this.#findCurrentRun(dataset);
 		if (run === undefined) return {};
 
-		const { warnings, problem } = await this.#progressOf(run);
+		const { warnings, problem } = await this.#buildProgress(run);
 		const fileWarnings = [...(problem === undefined ? [] : [problem]), ...warnings];
 		const { bucketLabels = [] } = run;
 		return {
@@ -122,34 +123,34 @@ export class JointTrainings implements JointTrainingService {
 		};
 	}
 
-	async #progressOf(run: JointRun): Promise<JointProgress> {
+	async #buildProgress(run: JointRun): Promise<JointProgress> {
 		const needsRemedy = run.training !== undefined && listWarnings(run).length > 0;
-		const training = needsRemedy ? await statusIfKnown(this.parts, run.training!) : undefined;
-		return progressOf(run, training !== undefined && isEnd(training.state));
+		const training = needsRemedy ? await findJobStatus(this.parts, run.training!) : undefined;
+		return summarizeRun(run, training !== undefined && isEnd(training.state));
 	}
 
-	async #current(dataset: string): Promise<JointRun | undefined> {
+	async #findCurrentRun(dataset: string): Promise<JointRun | undefined> {
 		const { runs } = this.parts;
 		if (runs.get(dataset)?.isMeasured === undefined && runs.get(dataset) !== undefined)
-			await Promise.race([this.#look(), sleep(PATIENCE_MS, undefined, { ref: false })]);
+			await Promise.race([this.#advanceAll(), sleep(PATIENCE_MS, undefined, { ref: false })]);
 		return runs.get(dataset);
 	}
 
 	async #follow(events: Options["events"]): Promise<void> {
 		for await (const { type } of events.follow(this.#stopping.signal))
-			if (type === "job.state") void this.#look();
+			if (type === "job.state") void this.#advanceAll();
 	}
 
 	/** Advances every run that is under way. Never rejects. */
-	#look(): Promise<void> {
+	#advanceAll(): Promise<void> {
 		const { runs } = this.parts;
 		if (!runs.all().some(isUnderWay)) return Promise.resolve();
 
-		this.#nextLook ??= this.inTurn(async () => {
-			this.#nextLook = undefined;
+		this.#nextAdvance ??= this.inTurn(async () => {
+			this.#nextAdvance = undefined;
 			for (const run of runs.all().filter(isUnderWay)) await this.#advance(run);
 		}).catch(this.#report);
-		return this.#nextLook;
+		return this.#nextAdvance;
 	}
 
 	async #advance(run: JointRun): Promise<void> {
@@ -190,7 +191,7 @@ function listWarnings({ fitWarnings = [], warnings = [] }: JointRun): string[] {
 	return [...fitWarnings, ...warnings];
 }
 
-function progressOf(run: JointRun, hasTrainingEnded: boolean): JointProgress {
+function summarizeRun(run: JointRun, hasTrainingEnded: boolean): JointProgress {
 	const { name, dataset, measurement, measurementEpsilon, isMeasured = false, training, plan, problem } = run;
 	const warnings = listWarnings(run);
 	const effect = hasTrainingEnded

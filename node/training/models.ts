@@ -34,7 +34,7 @@ export function labelKindFor({ model }: ModelFlags): "class" | "number" | undefi
 }
 
 /** Returns what the options ask of the planner's choice of model. */
-export function wishesOf(options: ModelFlags & { readonly format?: string | undefined }) {
+export function buildWishes(options: ModelFlags & { readonly format?: string | undefined }) {
 	const { format = "onnx" } = options;
 	return { model: statedModel(options), needsTrees: !networkFormats.some((held) => held === format) };
 }

@@ -1,19 +1,16 @@
-/** State shared by the steps of a training on a file, and the node's check of a job before any charge. */
+/** The state that the steps of a training on a file share. */
 
-import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { ProposedRange } from "../../src/jobs/keys/proposedRanges.ts";
 import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
 import type { JsonObject } from "../api/common.ts";
-import type { DatasetDetail } from "../api/data/datasets.ts";
 import type { JobCheck } from "../api/jobs/jobStatus.ts";
 import type { Proposed } from "../api/jobs/jointTraining.ts";
 import type { Spent, TrainingStep, TrainStartRequest } from "../api/jobs/trainings.ts";
 import type { Wishes } from "../jobs/plannedDraft.ts";
 import type { FileTraining, TrainingLimit } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
-import type { ParamsOf } from "../rpc/methods/index.ts";
 import type { FileReading } from "./fileReadings.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Measurement, Shares } from "./shares.ts";
@@ -108,76 +105,4 @@ export function paying<Answer>(
 		await show({ kind: "charge", ...step });
 		return call();
 	});
-}
-
-/** Whether fewer categories or streaming might overcome a refusal. */
-export function isBySize(error: unknown): boolean {
-	return error instanceof AlthingError && BY_SIZE.test(error.code);
-}
-
-const BY_SIZE =
-	/^(?:policy\.(?:memory|model_size)|job\.(?:message_)?too_large|rpc\.too_large|data\.(?:cannot_stream|streaming_memory))$/;
-
-/**
- * @throws AlthingError with the code that the job, or a release before it, would be refused with; `data.needs_stream`
- *   if persons do not fit in memory
- */
-export async function check(
-	{ client, options }: Run,
-	{ schema }: Pick<Prepared, "schema">,
-	request: ParamsOf<"train.check">,
-): Promise<void> {
-	await client.call("train.check", request).catch((error: unknown) => {
-		// A proposer's job stands in for the federation's, whose technique `requireAllowed` has checked.
-		if (hasCode(error, "policy.technique") && options.federation) return;
-		// This refusal depends on the number of rows, which one person can change. A retry with fewer categories or
-		// other settings would publish it with the model.
-		if (hasCode(error, "policy.memory") && schema.person !== undefined && !request.stream)
-			throw new AlthingError(
-				"data.needs_stream",
-				`${(error as Error).message} Pass --stream. If \`althing data ls\` lists the file, first run \`althing data rm ${request.dataset}\`.`,
-			);
-		const needsPerson =
-			schema.person === undefined &&
-			error instanceof AlthingError &&
-			/^(?:budget|policy)\.unit$/.test(error.code);
-		if (!needsPerson) throw error;
-		const { code, message, facts } = error;
-		throw new AlthingError(code, `${message} To protect persons, pass --person COLUMN.`, facts);
-	});
-}
-
-/** Returns the warnings of a registration about columns that seem to identify persons, and rows that repeat or are no records. */
-export function rowWarnings({ summary }: DatasetDetail): string[] {
-	return (summary?.rowWarnings ?? [])
-		.filter(({ kind }) => kind !== "repeatedKey")
-		.map(({ message }) => message);
-}
-
-/**
- * Warns of totals and repeated records before the training is paid for, because they weaken its guarantee. An operator
- * who is asked must agree to go on. Odd files of a folder are named too.
- * @throws AlthingError `train.cancelled`
- */
-export async function confirmRows(run: Pick<Run, "show">, { summary }: DatasetDetail): Promise<void> {
-	const doubts = (summary?.rowWarnings ?? []).filter(
-		({ kind }) => kind === "totals" || kind === "repeatedRecords",
-	);
-	const warnings = [...(summary?.fileWarnings ?? []), ...doubts.map((one) => one.message)];
-	await confirmWarnings(run, warnings, doubts.length > 0);
-}
-
-/** Shows warnings, if there are any. @throws AlthingError `train.cancelled` if they are a question, and the answer is no */
-export async function confirmWarnings(
-	{ show }: Pick<Run, "show">,
-	warnings: readonly string[],
-	isQuestion: boolean,
-): Promise<void> {
-	if (warnings.length === 0) return;
-
-	if (!(await show({ kind: "rows", warnings: [...warnings], isQuestion })) && isQuestion)
-		throw new AlthingError(
-			"train.cancelled",
-			"Nothing was trained. Correct the files or the flags, and run the command again.",
-		);
 }

@@ -30,7 +30,7 @@ const MIN_MEDIAN_SIGNAL = 50;
 const MIN_MEDIAN_EPSILON = 1e-3;
 
 /** @throws AlthingError `query.invalid` if the node would refuse the count */
-export function sharesOf(
+export function planShares(
 	{ epsilon, rowsPerPerson, federation }: Pick<TrainOptions, "epsilon" | "rowsPerPerson" | "federation">,
 	schema: DatasetSchema,
 	size: { readonly publicTrainingRows: number; readonly hasCapacity: boolean },
@@ -54,7 +54,7 @@ export function sharesOf(
 }
 
 /** @throws AlthingError `query.invalid` if a query's epsilon is out of range */
-export function releasesOf({ measurements, sizeEpsilon, medianEpsilon }: Shares): Release[] {
+export function listReleases({ measurements, sizeEpsilon, medianEpsilon }: Shares): Release[] {
 	const query = (kind: SizeQuery, epsilon: number | undefined) =>
 		epsilon === undefined ? [] : [{ event: sizeQueryEvent(kind, epsilon), epsilon, delta: 0 }];
 	return [

@@ -296,7 +296,7 @@ function rowFields(set: DatasetDetail): [string, string | number | undefined][] 
 	];
 }
 
-function sourcesText(sources: NonNullable<DatasetDetail["sources"]>): string {
+function formatSources(sources: NonNullable<DatasetDetail["sources"]>): string {
 	const rows = summarizeSources(sources).map(({ origin, fields }) => [origin, fields]);
 	return table(["SOURCE", "FIELDS OF THE SCHEMA"], rows, "");
 }
@@ -325,7 +325,7 @@ function datasetText(set: DatasetDetail, columns: string, reading: readonly stri
 		about,
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
 		columns,
-		...(set.sources === undefined ? [] : [sourcesText(set.sources)]),
+		...(set.sources === undefined ? [] : [formatSources(set.sources)]),
 		...(set.summary === undefined
 			? []
 			: [summaryText(set.summary, set.records as unknown as DatasetSchema | undefined)]),

@@ -26,7 +26,7 @@ import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
 import { describeProblem, jobCheckText } from "../jobs/jobCheckText.ts";
-import { briefResultText } from "../jobs/resultText.ts";
+import { formatBriefResult } from "../jobs/resultText.ts";
 import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOption.ts";
 
 const NOTES = `
@@ -178,6 +178,6 @@ function privacyText({ promise }: JobDetail): string {
 }
 
 function fitText(job: JobDetail, out: Output): string {
-	const result = briefResultText(job, out);
+	const result = formatBriefResult(job, out);
 	return `${result}\n\n${privacyText(job)} For the methods and what was revealed, run: althing job report ${shortId(job.id)}`;
 }

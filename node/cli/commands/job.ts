@@ -20,7 +20,7 @@ import { describeAbortedTrainers } from "../jobs/abortText.ts";
 import { curvePointer, curveText } from "../jobs/curveText.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 import { jobCheckText } from "../jobs/jobCheckText.ts";
-import { jobLine, jobStatusText, jobText, omittedText, roundCell, waitsText } from "../jobs/jobText.ts";
+import { formatRoundCell, jobLine, jobStatusText, jobText, omittedText, waitsText } from "../jobs/jobText.ts";
 import { planText } from "../jobs/planText.ts";
 import { registerJobReport } from "../jobs/reportFile.ts";
 import { type FileFlags, requireNoFileFlags, withFileFlags } from "../train/joint/fileFlags.ts";
@@ -185,7 +185,7 @@ export function registerJob(program: Command, bind: Bind): void {
 							one.name,
 							one.without ? `${one.state} without ${awaitedText(one.without)}` : one.state,
 							one.decision,
-							roundCell(one),
+							formatRoundCell(one),
 							timeText(one.createdAt),
 						]),
 						"No jobs.",

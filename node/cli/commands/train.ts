@@ -39,11 +39,11 @@ const OF_A_FILE = [
 ];
 
 /** The flags that mean nothing without noise, or that choose another model than the exact default. */
-const OF_NOISE = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", "model", "hidden"];
+const PRIVATE_OPTIONS = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", "model", "hidden"];
 
 /** The choices that `--again` takes from the earlier training. */
-const OF_A_FIRST_TRAINING = [
-	...OF_NOISE,
+const REPEATED_OPTIONS = [
+	...PRIVATE_OPTIONS,
 	...["data", "federation", "name", "waitFor", "label", "time", "event", "horizons", "exact", "format"],
 	...["where", "derive", "features", "person", "description", "bounds", "categories", "ignore"],
 	...["headerLine", "text", "image", "yes"],
@@ -62,7 +62,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				new Option(
 					"--again <name>",
 					"repeat an earlier training with its choices, after adding the file, or the dataset's new records",
-				).conflicts(OF_A_FIRST_TRAINING),
+				).conflicts(REPEATED_OPTIONS),
 			)
 			.option(...ACCEPT_MAPPING_OPTION)
 			.option(...ANSWER_OPTION, repeated)
@@ -98,7 +98,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				new Option(
 					"--exact",
 					"train without noise, and so without differential privacy, instead of --epsilon",
-				).conflicts(OF_NOISE),
+				).conflicts(PRIVATE_OPTIONS),
 			)
 			.option(
 				"--epsilon <number>",

@@ -51,7 +51,7 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	} catch (error) {
 		const isMisfit =
 			error instanceof AlthingError && MISFITS.includes(error.code) && fit.mismatches.length > 0;
-		throw isMisfit ? await addWaysOn(error, offer, fit) : error;
+		throw isMisfit ? await addRemedies(error, offer, fit) : error;
 	}
 	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
 	if (hasSuggestions && !choices.acceptMapping)
@@ -121,7 +121,7 @@ function askForChoice(ask: Ask, { message, choices = [] }: Mismatch): Promise<st
 }
 
 /** Replaces the node's list of mismatches, which the table has shown, by the ways on. */
-async function addWaysOn(
+async function addRemedies(
 	{ code, message, facts }: AlthingError,
 	{ name }: Offer,
 	fit: FileFit,

@@ -7,7 +7,7 @@ import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { briefResultText } from "./resultText.ts";
+import { formatBriefResult } from "./resultText.ts";
 
 /** Members that approve automatically answer sooner, so they are not named. */
 const STATUS_INTERVAL_MS = 2_000;
@@ -68,7 +68,7 @@ export async function watchToAnswer(
 	for (const warning of detail?.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
 	const result = detail?.presentation?.result;
 	if (detail === undefined || (detail.answer ?? result) === undefined) return code;
-	await out.write(`\n${briefResultText(detail, out)}\n`);
+	await out.write(`\n${formatBriefResult(detail, out)}\n`);
 	return code;
 }
 

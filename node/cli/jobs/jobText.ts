@@ -48,7 +48,7 @@ function roundText({ round, rounds, finishesEarly, tracked, now }: JobStatus): s
 }
 
 /** Returns a job's entry in the column ROUND of a list. */
-export function roundCell({ round, rounds, finishesEarly, progress }: JobStatus): string {
+export function formatRoundCell({ round, rounds, finishesEarly, progress }: JobStatus): string {
 	if (progress !== undefined) return `${round} (${describeProgress(progress)})`;
 	return finishesEarly ? `${round}` : `${round}/${rounds}`;
 }
@@ -119,7 +119,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		["technique", [inWords(job.technique), method].filter(Boolean).join(", ")],
 		...fieldsOf(settings),
 	];
-	entries.push(...privacyFields(job));
+	entries.push(...listPrivacyFields(job));
 	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);
@@ -131,7 +131,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 }
 
 /** A job of `althing train` states the training's epsilon. Its model's card lists the parts. */
-function privacyFields(job: JobDetail): [string, string][] {
+function listPrivacyFields(job: JobDetail): [string, string][] {
 	const { promise, limit, modelCost } = job;
 	const costs = modelCost?.counted === undefined ? [] : listCostFacts(modelCost, limit);
 	if (promise === undefined) return [["privacy", EXACT_TEXT], ...costs];

@@ -32,7 +32,7 @@ export function jobResultText(
 }
 
 /** Like {@link jobResultText}, without the methods. */
-export function briefResultText(job: JobDetail, out: Style): string {
+export function formatBriefResult(job: JobDetail, out: Style): string {
 	const result = job.presentation?.result;
 	return jobResultText(result ? { ...job, presentation: { result: { ...result, methods: [] } } } : job, out);
 }

@@ -85,7 +85,7 @@ export async function withTemplate(undeclared: Undeclared, output: string): Prom
 }
 
 /** Returns the error that names the open columns of a proposal, which takes no schema file. */
-export function withDeclarationFlags(undeclared: Undeclared): AlthingError {
+export function createDeclarationError(undeclared: Undeclared): AlthingError {
 	const { columns, cause } = undeclared;
 	const lines = [
 		`${cause} Ask a member with more records to propose, or repeat your command with these flags filled in from public knowledge; --ignore COLUMN leaves a column out:`,

@@ -20,7 +20,7 @@ export async function followProposal(
 ): Promise<StartedTraining> {
 	const { client, out, spent } = follower;
 	for (const notice of proposed.notices) out.note(`warning: ${printable(notice)}`);
-	out.note(proposalText(proposed));
+	out.note(describeProposal(proposed));
 
 	// Without noise, the members approve the training itself.
 	const isTraining = proposed.training === proposed.measurement;
@@ -38,7 +38,7 @@ export async function followProposal(
 	return { job, dataset, plan: { ...plan!, schema, warnings }, epsilonBefore };
 }
 
-function proposalText({ earlier, name, dataset, measurement, isMeasured, training }: Proposed): string {
+function describeProposal({ earlier, name, dataset, measurement, isMeasured, training }: Proposed): string {
 	const id = shortId(measurement!);
 	const lines = [
 		earlier === undefined
@@ -66,7 +66,7 @@ async function followMeasurement(
 	for (; ; await setTimeout(POLL_MS, undefined, { signal })) {
 		try {
 			const { state, now } = await client.call("job.status", { job });
-			if (state !== "completed" && isEnd(state)) throw await failure(follower, proposed);
+			if (state !== "completed" && isEnd(state)) throw await buildFailure(follower, proposed);
 			if (state !== "completed") {
 				if (now?.step === "approval" || state === "waiting") say(now?.message);
 				continue;
@@ -87,7 +87,7 @@ async function followMeasurement(
 	}
 }
 
-async function failure(
+async function buildFailure(
 	{ client, spent }: Follower,
 	{ measurement: job = "", measurementEpsilon }: Proposed,
 ): Promise<AlthingError> {

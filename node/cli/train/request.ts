@@ -59,7 +59,7 @@ async function describeFile(
 		schema,
 		schemaName: description,
 		// Without a schema, the node refuses any mapping.
-		mapping: schema === undefined ? mapping && "" : await mappingText(path, options, schema, out),
+		mapping: schema === undefined ? mapping && "" : await readMappingText(path, options, schema, out),
 		mappingName: mapping,
 		person,
 		bounds: bounds?.slice(),
@@ -74,7 +74,7 @@ async function describeFile(
 }
 
 /** Returns the text of a mapping file, or of the mapping that a REDCap dictionary gives. */
-async function mappingText(
+async function readMappingText(
 	path: string,
 	options: TrainOptions,
 	schema: string | JsonObject,

@@ -10,7 +10,7 @@ import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { shortId } from "../common/text.ts";
 import { planText } from "../jobs/planText.ts";
-import { askDeclarations, withDeclarationFlags, withTemplate } from "./declaring.ts";
+import { askDeclarations, createDeclarationError, withTemplate } from "./declaring.ts";
 import { runSteps } from "./fileSteps.ts";
 import type { TrainOptions } from "./options.ts";
 import { followProposal } from "./proposal.ts";
@@ -54,7 +54,7 @@ async function startDeclaring(
 			const undeclared = error.facts as Undeclared;
 			if (follower.spent.description > 0 || !isInteractive(follower.out))
 				throw options.federation
-					? withDeclarationFlags(undeclared)
+					? createDeclarationError(undeclared)
 					: await withTemplate(undeclared, options.output);
 
 			const { bounds, categories, ignore } = await askDeclarations(undeclared);

@@ -138,7 +138,7 @@ export function measuringShareOf(
 /** Plans as much as the file's size allows: all columns, or only the label's classes. */
 export function planMeasuring(request: MeasuringRequest): MeasuringPlan {
 	const { epsilon, delta } = request;
-	const [labels, features] = [undeclaredLabels(request), undeclaredFeatures(request)];
+	const [labels, features] = [listUndeclaredLabels(request), undeclaredFeatures(request)];
 	const common = {
 		...planCounting(request),
 		noiseMultiplier: gaussianNoiseMultiplier(epsilon, accountedDelta(delta)),
@@ -171,7 +171,7 @@ export function planExactReading(
 ): MeasuringPlan {
 	const epsilon = Number.POSITIVE_INFINITY;
 	const counting = planCounting({ ...request, epsilon, delta: 0, training: { epsilon, learnsCodes: true } });
-	const columns = [...undeclaredLabels(request), ...undeclaredFeatures(request)].map((name) => ({
+	const columns = [...listUndeclaredLabels(request), ...undeclaredFeatures(request)].map((name) => ({
 		name,
 		findsBounds: name === request.label || !isCodeName(name),
 		formShare: 0,
@@ -184,7 +184,7 @@ export function isExactReading({ noiseMultiplier }: MeasuringPlan): boolean {
 	return noiseMultiplier === 0;
 }
 
-function undeclaredLabels({ label, declared }: Pick<MeasuringRequest, "label" | "declared">): string[] {
+function listUndeclaredLabels({ label, declared }: Pick<MeasuringRequest, "label" | "declared">): string[] {
 	return label === undefined || declared.has(label) ? [] : [label];
 }
 

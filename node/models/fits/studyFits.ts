@@ -69,20 +69,20 @@ export class StudyFits {
 		const study = await this.#findStudy(job);
 		if (study === undefined && analysis === undefined) return undefined;
 		if (study === undefined)
-			throw notFound(
+			throw createNotFoundError(
 				name,
 				`"${job}" is not a study on this node, so it has no analyses. List models with \`althing model ls\`.`,
 			);
 
 		const short = study.id.slice(0, 12);
 		if (study.state !== "completed")
-			throw notFound(
+			throw createNotFoundError(
 				name,
 				`Study ${short} has not completed here, so it has no model. \`althing job show ${short}\` says how far it is.`,
 			);
 		const fits = await this.listFits(study.id);
 		if (fits.length === 0)
-			throw notFound(
+			throw createNotFoundError(
 				name,
 				`Study ${short} has no regression or Cox fit, so it has no model. \`althing job show ${short}\` has its results and refusals.`,
 			);
@@ -93,18 +93,21 @@ export class StudyFits {
 		const studies = await this.listStudies();
 		const byId = name.length < SHORTEST_PREFIX ? [] : studies.filter(({ id }) => id.startsWith(name));
 		if (byId.length > 1)
-			throw notFound(name, `"${name}" matches ${byId.length} studies. Use a longer prefix.`);
+			throw createNotFoundError(name, `"${name}" matches ${byId.length} studies. Use a longer prefix.`);
 		if (byId.length === 1) return byId[0];
 
 		// Other members choose names, so a name must not pass for an ID, or select one of several studies in silence.
 		const named = /^[0-9a-f]{4,}$/.test(name) ? [] : studies.filter((study) => study.name === name);
 		if (named.length > 1)
-			throw notFound(name, `${named.length} studies are named "${name}". Use an ID from \`althing job ls\`.`);
+			throw createNotFoundError(
+				name,
+				`${named.length} studies are named "${name}". Use an ID from \`althing job ls\`.`,
+			);
 		return named[0];
 	}
 }
 
-function notFound(model: string, message: string): AlthingError {
+function createNotFoundError(model: string, message: string): AlthingError {
 	return new AlthingError("model.not_found", message, { model });
 }
 

@@ -14,7 +14,7 @@ import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
 
-const OF_A_DELIVERY = {
+const DELIVERY_KEYS = {
 	request: ["again", "file", "acceptMapping", "answers", "strict", "stepwise"],
 	file: "path sheet stream mapping mappingName decimal dateFormat missingValues formats encoding layout".split(
 		" ",
@@ -32,7 +32,7 @@ export function requireOnlyDelivery(request: TrainStartRequest, { caller: { role
 	const findOther = (given: object, allowed: readonly string[]) =>
 		Object.entries(given).find(([key, value]) => value !== undefined && !allowed.includes(key))?.[0];
 	const other =
-		findOther(request, OF_A_DELIVERY.request) ?? findOther(request.file ?? {}, OF_A_DELIVERY.file);
+		findOther(request, DELIVERY_KEYS.request) ?? findOther(request.file ?? {}, DELIVERY_KEYS.file);
 	if (other !== undefined)
 		throw misuse(
 			`\`again\` takes \`${other}\` from the earlier training. For other choices, train on its dataset with \`data\`.`,

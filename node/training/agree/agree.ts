@@ -7,8 +7,9 @@ import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { Proposed } from "../../api/jobs/jointTraining.ts";
 import { isForAdditive } from "../read/filePlan.ts";
 import type { Prepared, Run } from "../run.ts";
-import { buildOpenSchema, describeOpenSchema } from "./openSchema.ts";
+import { buildOpenSchema } from "./openSchema.ts";
 import { keepOutlined } from "./outline.ts";
+import { describeOpenSchema } from "./schemaText.ts";
 
 /**
  * Spends nothing. After a refusal, the proposer's own dataset stays, so that the next attempt reuses its measurement.

@@ -16,7 +16,7 @@ import { measuringJob } from "./agreedTraining.ts";
 type WaitFor = NonNullable<OwnProposal["waitFor"]>;
 
 /** The refusals that say only that the trial's dataset is not a real one. */
-const ABOUT_THE_DATASET = ["policy.no_data", "policy.data"];
+const DATASET_REFUSALS = ["policy.no_data", "policy.data"];
 
 /** Returns the terms that a proposal stores. @throws AlthingError `usage.invalid` for a value out of range */
 export function buildChoices(options: CommonOptions): OwnProposal["choices"] {
@@ -74,7 +74,7 @@ export async function requireAllowed(
 		job = { ...measuringJob(schema.name, schema, { choices }, leastSites), waitFor };
 	}
 	const { problems } = await parts.jobs.check({ file: JSON.stringify(job) }, context);
-	requireProposable(problems.filter(({ code }) => !ABOUT_THE_DATASET.includes(code)));
+	requireProposable(problems.filter(({ code }) => !DATASET_REFUSALS.includes(code)));
 }
 
 /** @throws AlthingError for the first problem */

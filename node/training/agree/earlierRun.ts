@@ -7,7 +7,7 @@ import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { isFinal } from "../../api/jobs/jobEnds.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import type { FileRequest } from "../run.ts";
-import { hasChangedFiles, type JointParts, statusIfKnown } from "../runs/parts.ts";
+import { findJobStatus, hasChangedFiles, type JointParts } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
 import { buildChoices } from "./allowed.ts";
 
@@ -62,7 +62,7 @@ export async function findEarlierRun(
 	for (const { run, dataset } of alike) {
 		if (await hasChangedFiles(parts, dataset)) continue;
 
-		const { state = "aborted" } = (await statusIfKnown(parts, run.training ?? run.measurement!)) ?? {};
+		const { state = "aborted" } = (await findJobStatus(parts, run.training ?? run.measurement!)) ?? {};
 		const isAlive = run.problem === undefined && (state === "completed" || !isFinal(state));
 		if (isAlive && isSameValue({ format: "onnx", ...run.proposal!.choices }, choices))
 			return { dataset: dataset.name, earlier: "same" };

@@ -8,16 +8,13 @@ import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.t
 import { bucketName } from "../../../src/data/features/bucketName.ts";
 import { bucketOfText } from "../../../src/data/features/buckets.ts";
 import { columnsOf, type FeatureColumn, isDated } from "../../../src/data/features/featureColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
 import { keepsNa, VALUE_WORDS } from "../../../src/data/features/valueWords.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
-import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
 import { formatOption } from "../../../src/shell.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS, withLabelAsFeature } from "../../data/measuring/measuredSchema.ts";
 import { WIDE } from "../../data/measuring/ranges.ts";
-import { describeCoarseRange } from "../match/ranges.ts";
 
 /** Version 0.4.0 lists these in every open category, whatever its records hold. */
 const WORD_BUCKETS = VALUE_WORDS.map((word) => bucketName(bucketOfText(word))).sort();
@@ -99,45 +96,4 @@ function openTarget(column: FeatureColumn, opening: Opening): FeatureColumn {
 	// This keeps `NA` from matching a class `Na`.
 	const missingValues = missingCodesBeside(values);
 	return { name, kind: "category", values, ...(missingValues.length > 0 && { missingValues }) };
-}
-
-/** Describes an open schema and its ranges. @param targets the columns to predict */
-export function describeOpenSchema(
-	{ features, person }: DatasetSchema,
-	targets: readonly string[],
-	ranges: readonly ProposedRange[] = [],
-): { name: string; text: string }[] {
-	const roles = targets.length === 1 ? ["label: "] : ["time: ", "event: "];
-	const columns = columnsOf(features).map((column) => {
-		const { name } = column;
-		const range = ranges.find((one) => one.column === name);
-		const usual = range ? `, ${describeCoarseRange(range)}` : "";
-		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${openColumnText(column)}${usual}` };
-	});
-	return person === undefined ? columns : [...columns, { name: person, text: "identifies persons" }];
-}
-
-/** Says in words all that a column of an open schema publishes besides its name. */
-export function openColumnText(column: FeatureColumn): string {
-	const bounds = "bounds" in column && !isOpen(column) ? `, ${column.bounds.join(" to ")}` : "";
-	if (column.kind === "category") {
-		if (isOpen(column)) return "category";
-		return `one of ${column.values.join(", ")}${column.codes ? ", or another category" : ""}`;
-	}
-	if (column.kind === "yes-no") return `${column.yes?.[0] ?? "yes"} or ${column.no?.[0] ?? "no"}`;
-	if (column.kind === "number")
-		return `${column.codes ? "whole number that repeats" : "number"}${column.unit ? ` of ${column.unit}` : ""}${bounds}`;
-	return `${column.kind === "timestamp" && column.parts?.includes("hour") !== false ? "date and time" : "date"}${bounds}`;
-}
-
-/** Makes the name of a job from a label, such as `length-of-stay`. */
-export function jobNameFor(label: string): string {
-	const words =
-		caseless(label)
-			.normalize("NFD")
-			.replace(/\p{M}/gu, "")
-			.match(/[a-z0-9]+/g) ?? [];
-	const name = words.join("-").slice(0, 40).replace(/-$/, "");
-	// Commands take a text of hexadecimal digits for an ID.
-	return name === "" ? "training" : /^[0-9a-f]{4,}$|^[0-9a-f]{12}/.test(name) ? `predict-${name}` : name;
 }

@@ -14,7 +14,8 @@ import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import { featureOf } from "../../data/measuring/measuredSchema.ts";
 import { declarationsOf, noColumn } from "../declarations.ts";
 import type { FileRequest } from "../run.ts";
-import { describeOpenSchema, isOpen } from "./openSchema.ts";
+import { isOpen } from "./openSchema.ts";
+import { describeOpenSchema } from "./schemaText.ts";
 
 export function isPlaceholder(column: FeatureColumn): boolean {
 	return column.kind === "category" && column.values.length === 0;

@@ -4,6 +4,7 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { caseless } from "../../../src/data/features/text.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { formatOption } from "../../../src/shell.ts";
@@ -18,7 +19,7 @@ import { planTraining } from "../train/trainingJob.ts";
 import { describeTraining, measuringJob } from "./agreedTraining.ts";
 import { buildChoices, chooseWaitFor, requireProposable } from "./allowed.ts";
 import { digestColumnFlags } from "./earlierRun.ts";
-import { isOpen, jobNameFor } from "./openSchema.ts";
+import { isOpen } from "./openSchema.ts";
 
 /** The records per standard error of a count from which the range of a number is reliably found. */
 const UNITS_PER_SIGMA = 20;
@@ -36,7 +37,7 @@ export async function publish(
 	const { runs } = parts;
 	const { request, ranges, measurements } = publication;
 	const choices = buildChoices(request);
-	const name = request.name ?? jobNameFor(choices.event ?? choices.label);
+	const name = request.name ?? deriveJobName(choices.event ?? choices.label);
 	const dataset = chooseDatasetName(parts, name, request.name !== undefined);
 	const schema = { ...publication.schema, name: dataset };
 
@@ -65,6 +66,19 @@ export async function publish(
 		if (runs.get(dataset)?.measurement === undefined) await abandon(parts, dataset, context);
 		throw error;
 	}
+}
+
+/** Makes the name of a job from a label, such as `length-of-stay`. */
+export function deriveJobName(label: string): string {
+	const words =
+		caseless(label)
+			.normalize("NFD")
+			.replace(/\p{M}/gu, "")
+			.match(/[a-z0-9]+/g) ?? [];
+	const name = words.join("-").slice(0, 40).replace(/-$/, "");
+	if (name === "") return "training";
+	// Commands would read a name of hexadecimal digits as an ID.
+	return /^[0-9a-f]{4,}$|^[0-9a-f]{12}/.test(name) ? `predict-${name}` : name;
 }
 
 /** The name must be free at every member, and this node does not know theirs. */

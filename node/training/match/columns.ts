@@ -24,8 +24,8 @@ interface Option {
 	readonly name: string;
 	readonly fileColumn: string;
 	readonly likeness: Likeness;
-	/** `telling`: the values alone identify the column. */
-	readonly values: "telling" | "fitting" | "unknown" | "differing";
+	/** `distinctive`: the values alone identify the column. */
+	readonly values: "distinctive" | "fitting" | "unknown" | "differing";
 }
 
 /** The share of a column's cells that must be of the schema's kind. */
@@ -64,7 +64,7 @@ export function findCandidates(
 		({ likeness }: Option) => likeness === "same",
 		({ likeness, values }: Option) => likeness === "abbreviated" && values !== "differing",
 		// Columns such as `drug1` and `drug2` share their values.
-		({ values, name, fileColumn }: Option) => values === "telling" && !/\d/.test(name + fileColumn),
+		({ values, name, fileColumn }: Option) => values === "distinctive" && !/\d/.test(name + fileColumn),
 	];
 	for (const isInTier of tiers) {
 		const sure = keepUnique(options.filter(isInTier));
@@ -179,7 +179,7 @@ function judgeValues(pair: Pair): Option["values"] {
 	const words = known.filter(
 		([value]) => !unknown.has(value) && /\p{L}{3}/u.test(value) && !COMMON_VALUES.test(value),
 	);
-	return words.length >= 3 ? "telling" : "fitting";
+	return words.length >= 3 ? "distinctive" : "fitting";
 }
 
 const COMMON_VALUES =

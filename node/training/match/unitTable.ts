@@ -173,8 +173,8 @@ export function parseName(name: string): ParsedName {
 	const words = phrased.split(" ").filter(Boolean);
 	const named = words.map((word) => QUANTITIES.get(findMainWord(word))).find(Boolean);
 	const toStem = (some: readonly string[]) => {
-		const telling = some.filter((word) => !FILLERS.has(word));
-		return [...new Set((telling.length > 0 ? telling : some).map(findMainWord))];
+		const distinctive = some.filter((word) => !FILLERS.has(word));
+		return [...new Set((distinctive.length > 0 ? distinctive : some).map(findMainWord))];
 	};
 
 	for (let count = Math.min(MAX_UNIT_WORDS, words.length); count > 0; count--) {

@@ -16,8 +16,8 @@ export async function measureAlone(
 	prepared: Prepared,
 ): Promise<Training & { readonly cohortSize?: number | undefined }> {
 	const { dataset, schema, shares } = prepared;
-	const size = await noisySize(run, prepared);
-	const rowsPerPerson = run.options.rowsPerPerson ?? (await medianRows(run, prepared));
+	const size = await measureSize(run, prepared);
+	const rowsPerPerson = run.options.rowsPerPerson ?? (await measureMedianRows(run, prepared));
 	return {
 		...{ dataset, schema, shares },
 		options: { ...run.options, rowsPerPerson },
@@ -27,7 +27,7 @@ export async function measureAlone(
 }
 
 /** Returns the noisy number of records or persons that the job will use, or undefined if they need no count. */
-async function noisySize(run: Run, prepared: Prepared): Promise<number | undefined> {
+async function measureSize(run: Run, prepared: Prepared): Promise<number | undefined> {
 	const { sizeEpsilon } = prepared.shares;
 	if (sizeEpsilon === undefined) return undefined;
 	const answer = await ask(run, prepared, buildCountQuery(prepared.schema, sizeEpsilon), sizeEpsilon);
@@ -42,7 +42,7 @@ async function noisySize(run: Run, prepared: Prepared): Promise<number | undefin
 }
 
 /** Returns the noisy median of the rows per person, or undefined if it has no budget or is lost in the noise. */
-async function medianRows(run: Run, prepared: Prepared): Promise<number | undefined> {
+async function measureMedianRows(run: Run, prepared: Prepared): Promise<number | undefined> {
 	const { medianEpsilon: epsilon } = prepared.shares;
 	if (epsilon === undefined) return undefined;
 	const query = {

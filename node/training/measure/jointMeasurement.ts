@@ -18,10 +18,10 @@ import { coverOf } from "../agree/cover.ts";
 import { abandon } from "../agree/proposing.ts";
 import { compareFile, labelBuckets } from "../member/ownComparison.ts";
 import { changeSchema } from "../member/ownFile.ts";
-import { type JointParts, statusIfKnown } from "../runs/parts.ts";
+import { findJobStatus, type JointParts } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
 import type { Training } from "../train/trainingJob.ts";
-import { listSettledColumns, presentIn, settledSchema } from "./settledSchema.ts";
+import { countPresent, listSettledColumns, settleSchema } from "./settledSchema.ts";
 
 interface Measured {
 	readonly job: Follower & { readonly spec: Measuring; readonly agreement: JobAgreement };
@@ -85,7 +85,7 @@ async function findCompletedJob(
 	const id = run.measurement ?? (await findOwnJob(parts, dataset, "query"));
 	if (id !== undefined && run.measurement === undefined) await runs.update(dataset, { measurement: id });
 
-	const status = id === undefined ? undefined : await statusIfKnown(parts, id);
+	const status = id === undefined ? undefined : await findJobStatus(parts, id);
 	if (status?.state === "completed" && status.decision === "accepted") return id;
 	if (status === undefined || isFinal(status.state) || status.state === "missed") {
 		if (run.isExact || !run.isMeasured) await abandon(parts, dataset, context);
@@ -103,7 +103,7 @@ async function adoptSchema(
 ): Promise<void> {
 	const { runs, datasets } = parts;
 	const { data, followedBy } = job.spec;
-	const schema = settledSchema(data.description, followedBy, answer, isEdition5(job.spec));
+	const schema = settleSchema(data.description, followedBy, answer, isEdition5(job.spec));
 	const dataset = datasets.require(run.dataset);
 	if (run.warnings === undefined) await compareFile(parts, dataset, schema, job, answer);
 	const refined = listSettledColumns(data.description);
@@ -141,7 +141,7 @@ function describeMeasuredTraining(
 
 	const measured = {
 		schema: datasets.require(dataset).description,
-		units: presentIn(labels, answer.standardError),
+		units: countPresent(labels, answer.standardError),
 		// Version 0.4.0 could charge a measurement again after a restart.
 		charges: Math.max(1, ledger.jobs.timesCharged(jobId)),
 	};

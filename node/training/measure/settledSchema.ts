@@ -72,7 +72,7 @@ interface Evidence {
  *   other values. Version 0.4.0 lists the buckets of a category without names, and takes the codes from one with names.
  * @throws AlthingError `train.too_few_records` if that column is the label
  */
-export function settledSchema(
+export function settleSchema(
 	open: DatasetSchema,
 	{ label, epsilon }: TrainingTerms,
 	answer: ColumnsAnswer,
@@ -80,7 +80,7 @@ export function settledSchema(
 ): DatasetSchema {
 	const counted = new Map(answer.columns.map((one) => [one.column, one]));
 	const sigma = answer.standardError;
-	const units = presentIn(counted.get(label)!, sigma) + Math.max(0, counted.get(label)!.missing);
+	const units = countPresent(counted.get(label)!, sigma) + Math.max(0, counted.get(label)!.missing);
 	const signal = units * epsilon;
 
 	const settled = columnsOf(open.features).map((column): Settled => {
@@ -97,11 +97,11 @@ export function settledSchema(
 		)
 			return weighUnnamed(column, counts.buckets, evidence);
 		if (!isOpen(column)) return { column };
-		if (counts.grid === "buckets") return settledCategory(column as CategoryColumn, counts.buckets, evidence);
+		if (counts.grid === "buckets") return settleCategory(column as CategoryColumn, counts.buckets, evidence);
 		const cells = { counts: counts.counts, sigma };
-		if (isDated(column)) return { column: settledDate(column, cells, evidence) };
-		if (column.name === label) return { column: settledLabel(column as NumberColumn, cells) };
-		return { column: settledNumber(column as NumberColumn, cells, evidence), codeRecords: evidence.present };
+		if (isDated(column)) return { column: settleDate(column, cells, evidence) };
+		if (column.name === label) return { column: settleLabel(column as NumberColumn, cells) };
+		return { column: settleNumber(column as NumberColumn, cells, evidence), codeRecords: evidence.present };
 	});
 
 	const candidates = settled.flatMap(({ column, codeRecords: records }) =>
@@ -113,13 +113,13 @@ export function settledSchema(
 	return { ...open, features: { scale: open.features.scale, columns } };
 }
 
-/** Returns the columns of an open schema that {@link settledSchema} can change: their bounds, or whether they keep their codes. */
+/** Returns the columns of an open schema that {@link settleSchema} can change: their bounds, or whether they keep their codes. */
 export function listSettledColumns({ features }: DatasetSchema): string[] {
 	return columnsOf(features).flatMap((column) => (isOpen(column) || "codes" in column ? column.name : []));
 }
 
 /** Returns the noisy number of records or persons in the cells of a column that stand out. */
-export function presentIn(counts: ColumnCounts, sigma: number): number {
+export function countPresent(counts: ColumnCounts, sigma: number): number {
 	if (counts.grid === "buckets") return counts.buckets.reduce((sum, { count }) => sum + count, 0);
 	return (counts.grid === "years" ? dateBulk : numberBulk)({ counts: counts.counts, sigma })?.count ?? 0;
 }
@@ -147,7 +147,7 @@ function countUnlisted(listed: Buckets, { sigma, present }: Evidence): Pick<Sett
 }
 
 /** Lists the frequent buckets of a category, as version 0.4.0 does. */
-function settledCategory(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
+function settleCategory(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
 	const listed = buckets.slice(0, MAX_LISTED);
 	const values = listed.map(({ bucket }) => bucketName(bucket)).sort();
 	const { hashed: _, missingValues: __, ...plain } = column;
@@ -159,8 +159,8 @@ function settledCategory(column: CategoryColumn, buckets: Buckets, evidence: Evi
 	};
 }
 
-function settledDate(column: DatedColumn, cells: NoisyCells, { present, signal }: Evidence): DatedColumn {
-	const bulk = seen(dateBulk(cells), present);
+function settleDate(column: DatedColumn, cells: NoisyCells, { present, signal }: Evidence): DatedColumn {
+	const bulk = keepIfMostlySeen(dateBulk(cells), present);
 	const bounded = bulk ? { ...column, bounds: dateBounds(bulk), missing: typicalDate(bulk) } : column;
 	if (column.kind === "date") return bounded;
 
@@ -176,7 +176,7 @@ function withCycles(column: DatedColumn, parts: CycleName[]): DatedColumn {
 	return parts.length === 0 ? { ...dated, kind: "date" } : { ...dated, kind: "timestamp", parts };
 }
 
-function settledNumber(column: NumberColumn, cells: NoisyCells, { present }: Evidence): NumberColumn {
+function settleNumber(column: NumberColumn, cells: NoisyCells, { present }: Evidence): NumberColumn {
 	const bulk = numberBulk(cells);
 	if (bulk === undefined) return column;
 
@@ -184,12 +184,12 @@ function settledNumber(column: NumberColumn, cells: NoisyCells, { present }: Evi
 	const missing = typicalNumber(bulk);
 	const showsOnlyZeros = bulk.span[0] === 0 && bulk.filledCells === 1;
 	const hidesScale = showsOnlyZeros && present - bulk.count > HIDDEN_SIGMAS * cells.sigma;
-	return seen(bulk, present) && !hidesScale
+	return keepIfMostlySeen(bulk, present) && !hidesScale
 		? { ...even, bounds: numberBounds(bulk, cells), missing }
 		: { ...column, missing };
 }
 
-function settledLabel({ spacing: _, ...column }: NumberColumn, cells: NoisyCells): NumberColumn {
+function settleLabel({ spacing: _, ...column }: NumberColumn, cells: NoisyCells): NumberColumn {
 	const bulk = numberBulk(cells);
 	if (bulk === undefined)
 		throw new AlthingError(
@@ -202,6 +202,6 @@ function settledLabel({ spacing: _, ...column }: NumberColumn, cells: NoisyCells
 	return { ...column, bounds: boundsOf(bulk, cells), missing: typicalNumber(bulk) };
 }
 
-function seen(bulk: Bulk | undefined, present: number): Bulk | undefined {
+function keepIfMostlySeen(bulk: Bulk | undefined, present: number): Bulk | undefined {
 	return bulk !== undefined && bulk.count >= MIN_SEEN_SHARE * present ? bulk : undefined;
 }

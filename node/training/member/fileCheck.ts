@@ -46,7 +46,7 @@ const ERROR_CODES: Readonly<Record<Misfit, string>> = {
 	label: "data.unknown_label",
 	values: "data.mapping_needed",
 };
-const OF_COLUMNS: readonly Mismatch["code"][] = ["renamed_column", "absent_column", "missing_column"];
+const COLUMN_CODES: readonly Mismatch["code"][] = ["renamed_column", "absent_column", "missing_column"];
 
 /** Applies a suggestion only if the operator has accepted it. */
 export function judgeMatch(
@@ -61,7 +61,7 @@ export function judgeMatch(
 		return { mapping: unchanged, unresolved: mismatches };
 
 	const causes = acceptMapping ? blocking : mismatches.filter(({ status }) => status !== "warning");
-	const lacked = causes.filter(({ code }) => OF_COLUMNS.includes(code)).map(({ column }) => column);
+	const lacked = causes.filter(({ code }) => COLUMN_CODES.includes(code)).map(({ column }) => column);
 	const label = causes.find(({ column, code }) => targets.includes(column) && code !== "other_unit");
 	let misfit: Misfit = label === undefined ? "values" : "label";
 	if (lacked.length > 0) misfit = "columns";

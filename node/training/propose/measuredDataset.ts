@@ -3,14 +3,11 @@
  * it without noise for an exact training. Only the final schema reaches the node's store.
  */
 
-import { effectiveSchema, findEvent } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { ColumnFormat } from "../../../src/data/features/columnFormat.ts";
-import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { MAX_DRAFTED_IGNORED_COLUMNS } from "../../../src/data/features/sourceColumns.ts";
 import { type FieldSource, stampFileSchema } from "../../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { isFraction } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
@@ -35,17 +32,11 @@ import { measuredLayout } from "../read/fileFormat.ts";
 import { LUCKY_SIGMAS } from "../read/filePlan.ts";
 import type { CountedFile } from "../read/readFile.ts";
 import { tooFewRecords, undeclaredColumns } from "../read/smallTable.ts";
-import {
-	confirmRows,
-	confirmWarnings,
-	isBySize,
-	type Prepared,
-	paying,
-	type Run,
-	rowWarnings,
-} from "../run.ts";
-import { sharesOf } from "../shares.ts";
-import { prepareEarlyCheck } from "../train/earlyCheck.ts";
+import { type Prepared, paying, type Run } from "../run.ts";
+import { planShares } from "../shares.ts";
+import { isBySize, prepareEarlyCheck } from "../train/earlyCheck.ts";
+import { confirmRows, confirmWarnings, rowWarnings } from "../warnings.ts";
+import { anonymizeSchema } from "./anonymousSchema.ts";
 import { lossWarnings } from "./losses.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
@@ -109,8 +100,8 @@ export async function addMeasured(
 				),
 			);
 			const trained = withCohort(registered, options, refusal);
-			const schema = before.measurement === undefined ? trained : anonymous(trained);
-			const shares = sharesOf(options, trained, size, isMeasured ? [ownMeasurement] : []);
+			const schema = before.measurement === undefined ? trained : anonymizeSchema(trained);
+			const shares = planShares(options, trained, size, isMeasured ? [ownMeasurement] : []);
 			const sized = { dataset: name, schema, publicTrainingRows: size.publicTrainingRows, shares, filter };
 			const checkWith = prepareEarlyCheck(run, sized, before);
 			for (const stream of options.stream ? [true] : [false, true]) {
@@ -199,59 +190,6 @@ function withCohort(registered: DatasetSchema, options: Run["options"], refusal:
 	} catch (error) {
 		throw isCohortError(error) ? (refusal ?? error) : error;
 	}
-}
-
-/** Returns a schema for a model of the same size, without any value or bound from the records. */
-function anonymous(schema: DatasetSchema): DatasetSchema {
-	const { name, label, person, features } = schema;
-	if (label.kind === "survival") {
-		const time = { name: label.column, kind: "number", bounds: [0, 1], missing: 0 } as const;
-		const event = { name: findEvent(schema).column.name, kind: "yes-no" } as const;
-		const named = anonymous({ ...schema, label: { kind: "none" } });
-		const columns = [...columnsOf(named.features), time, event] as FeatureColumn[];
-		const keys = { time: time.name, event: event.name };
-		return effectiveSchema({ ...named, features: { scale: features.scale, columns } }, keys, "model");
-	}
-	const columns = columnsOf(features).map(anonymousColumn);
-	return {
-		name,
-		label:
-			label.kind === "class"
-				? { kind: "class", column: label.column, classes: blank(label.classes) }
-				: { ...label, ...(label.kind === "number" && { bounds: [0, 1] }) },
-		...(person === undefined ? {} : { person }),
-		features: { scale: features.scale, columns },
-	};
-}
-
-function anonymousColumn(column: FeatureColumn): FeatureColumn {
-	const { name } = column;
-	if (column.kind === "category") return { ...column, values: blank(column.values) };
-	if (column.kind === "yes-no" || isEmbedded(column)) return column;
-	if (column.kind === "timestamp") {
-		const { kind, parts } = column;
-		return {
-			name,
-			kind,
-			parts,
-			bounds: ["2000-01-01", "2001-01-01"],
-			missing: "2000-07-01",
-			unreadable: "missing",
-		};
-	}
-	const codes = "codes" in column && { codes: column.codes };
-	return {
-		name,
-		kind: "number",
-		bounds: [0, isFraction(column) ? 1 : 2],
-		missing: 0.5,
-		unreadable: "missing",
-		...codes,
-	};
-}
-
-function blank(values: readonly string[]): string[] {
-	return values.map((value, i) => String(i).padEnd(Buffer.byteLength(value), "x"));
 }
 
 /** Returns the formats used to measure the schema's columns, so that registration reads them the same way. */

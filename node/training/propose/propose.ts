@@ -6,14 +6,15 @@ import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { omittedLabelWarnings, reusedSchema } from "../cohort.ts";
 import { isPrivate } from "../options.ts";
-import { describedLosses } from "../read/describedLosses.ts";
+import { listSchemaLosses } from "../read/describedLosses.ts";
 import { showFormat } from "../read/fileFormat.ts";
 import type { ReadFile } from "../read/readFile.ts";
 import type { Opened } from "../read/reusable.ts";
 import { formatOptionsOf, type Registration } from "../read/reuse.ts";
-import { confirmRows, isBySize, type Prepared, type Run } from "../run.ts";
-import { sharesOf } from "../shares.ts";
-import { checkEarly } from "../train/earlyCheck.ts";
+import type { Prepared, Run } from "../run.ts";
+import { planShares } from "../shares.ts";
+import { checkEarly, isBySize } from "../train/earlyCheck.ts";
+import { confirmRows } from "../warnings.ts";
 import { addMeasured } from "./measuredDataset.ts";
 
 /**
@@ -58,7 +59,7 @@ async function addDescribed(
 			...formatOptionsOf(options),
 			...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 		});
-		run.warnings.push(...(added.warnings ?? []), ...describedLosses(added));
+		run.warnings.push(...(added.warnings ?? []), ...listSchemaLosses(added));
 		await showFormat(run, added.fileFormats);
 		await confirmRows(run, added);
 		const opened = await client.call("train.open", { dataset: name, delta: options.delta });
@@ -90,7 +91,7 @@ async function prepareRegistered(
 		dataset: detail.name,
 		schema,
 		publicTrainingRows: size.publicTrainingRows,
-		shares: sharesOf(options, schema, size, counted),
+		shares: planShares(options, schema, size, counted),
 		filter,
 		stream: detail.streamed ?? false,
 	};

@@ -2,7 +2,7 @@ import { shortList } from "../../../src/data/shortList.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
 
 /** Reports what a given schema loses of a file, because a training shows no table of its cells. */
-export function describedLosses({ name, summary }: Pick<DatasetDetail, "name" | "summary">): string[] {
+export function listSchemaLosses({ name, summary }: Pick<DatasetDetail, "name" | "summary">): string[] {
 	const { rows, columns = [] } = summary ?? {};
 	const items = columns.flatMap(({ name: column, kind, outside, madeMissing = 0 }) => [
 		...(outside > 0 ? [`${outside} ${kind === "category" ? "not listed" : "clamped"} in "${column}"`] : []),

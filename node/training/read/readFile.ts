@@ -21,8 +21,9 @@ import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
-import { type Caller, confirmRows, type FileRequest, type Run, rowWarnings } from "../run.ts";
-import { describedLosses } from "./describedLosses.ts";
+import type { Caller, FileRequest, Run } from "../run.ts";
+import { confirmRows, rowWarnings } from "../warnings.ts";
+import { listSchemaLosses } from "./describedLosses.ts";
 import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from "./fileFormat.ts";
 import { type Planned, planFile } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
@@ -65,15 +66,15 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 	const asked = { ...caller, request, path, options: buildOptions(request), warnings: [] };
 	const { datasets } = await caller.client.call("data.list", {});
 	const registrations = await registrationsOf(asked, datasets);
-	const person = personColumnFor(asked.options, parsed(stated), registrations);
+	const person = personColumnFor(asked.options, parseSchema(stated), registrations);
 	const run: Run = { ...asked, options: { ...asked.options, person } };
 	const { options } = run;
 	const { smallestCell } = await run.node.requireAllowed(options);
 
 	const given = stated === undefined ? undefined : withPerson(stated, person);
-	const wanted = parsed(given);
+	const wanted = parseSchema(given);
 	if (wanted !== undefined) requireFlagsFit(wanted, options);
-	const mapped = mappingFor(request.file.mapping, options, given);
+	const mapped = parseMapping(request.file.mapping, options, given);
 	for (const registration of registrations) {
 		const { detail, schema } = registration;
 		if (mapped.mapping !== undefined && !isDeepStrictEqual(detail.mapping, mapped.mapping)) continue;
@@ -91,7 +92,7 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 			...reuseWarnings(detail, schema, options),
 			...measuredClassWarnings(ofFile, options),
 			...rowWarnings(detail),
-			...(given === undefined ? [] : describedLosses(detail)),
+			...(given === undefined ? [] : listSchemaLosses(detail)),
 		);
 		await showFormat(run, detail.fileFormats);
 		await confirmRows(run, detail);
@@ -105,7 +106,7 @@ export async function read(request: FileRequest, caller: Caller): Promise<{ run:
 		// The members' dataset gets this name.
 		...(options.name === undefined ? [] : [options.name]),
 	];
-	const dataset = freeName(stem ?? path, new Set(taken));
+	const dataset = chooseFreeName(stem ?? path, new Set(taken));
 	await run.show({ kind: "reading", dataset });
 	if (given !== undefined)
 		return { run, file: { kind: "described", dataset, description: given, ...mapped } };
@@ -175,7 +176,7 @@ async function countCells(
 }
 
 /** @throws AlthingError `usage.invalid`, `data.bad_mapping` */
-function mappingFor(
+function parseMapping(
 	text: string | undefined,
 	{ mapping: file = "mapping" }: TrainOptions,
 	given: string | JsonObject | undefined,
@@ -192,7 +193,7 @@ function mappingFor(
 }
 
 /** Returns undefined for an invalid schema, which the node explains when it is registered. */
-function parsed(given: string | JsonObject | undefined): DatasetSchema | undefined {
+function parseSchema(given: string | JsonObject | undefined): DatasetSchema | undefined {
 	return typeof given === "string"
 		? catalog.get(given)?.description
 		: datasetSchemaShape.safeParse(given).data;
@@ -217,7 +218,7 @@ async function listUnattributed({ client }: Run): Promise<string[]> {
 }
 
 /** Returns an unused dataset name derived from the file name. */
-function freeName(path: string, taken: ReadonlySet<string>): string {
+function chooseFreeName(path: string, taken: ReadonlySet<string>): string {
 	const plain = basename(path)
 		.replace(/(?:\.[a-z]+)+$/i, "")
 		.toLowerCase()

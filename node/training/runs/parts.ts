@@ -30,7 +30,7 @@ export interface JointParts {
 }
 
 /** Returns undefined for a job that this node has forgotten, as it does with old proposals that never started. */
-export function statusIfKnown({ jobs }: JointParts, job: string): Promise<JobStatus | undefined> {
+export function findJobStatus({ jobs }: JointParts, job: string): Promise<JobStatus | undefined> {
 	return jobs
 		.status({ job })
 		.catch((error) => (hasCode(error, "job.not_found") ? undefined : Promise.reject(error)));

@@ -9,7 +9,7 @@ import type { Shares } from "../shares.ts";
  * schema comes from. The description states every term of the command, because the node finds them by it
  * (node/models/cost/fileTrainings.ts).
  */
-export function cardText(
+export function buildJobDescription(
 	dataset: string,
 	{ label, person }: DatasetSchema,
 	{ epsilon, delta }: Pick<CommonOptions, "epsilon" | "delta">,

@@ -6,7 +6,7 @@ import type { StartedTraining } from "../../api/jobs/trainings.ts";
 import { balanceOf } from "../balance.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
-import { releasesOf } from "../shares.ts";
+import { listReleases } from "../shares.ts";
 import { planTraining, type Training } from "./trainingJob.ts";
 
 /** @throws AlthingError the node's refusals */
@@ -39,7 +39,7 @@ export async function trainAlone(
 		const terms = { epsilon, delta, sizeEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
 		await node.recordTerms({ dataset, description: String(spec.description), terms });
 		// A job that stands alone has the training's whole epsilon as its part.
-		const part = releasesOf(shares).length === 0 ? epsilon : cost.jobEpsilon;
+		const part = listReleases(shares).length === 0 ? epsilon : cost.jobEpsilon;
 		submitted = await paying(run, { part: "training", epsilon: part }, submit);
 		await node.recordLimit(submitted.id, { epsilon, delta });
 	}

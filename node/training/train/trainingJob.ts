@@ -3,15 +3,15 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { FilterLimits } from "../../../src/privacy/accounting/filter.ts";
-import { type ExactRequest, openExactJob } from "../../../src/techniques/training/job/exactTraining.ts";
+import { buildOpenExactJob, type ExactRequest } from "../../../src/techniques/training/job/exactTraining.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
-import { wishesOf } from "../models.ts";
+import { buildWishes } from "../models.ts";
 import type { CommonOptions } from "../options.ts";
 import type { NodeSteps } from "../run.ts";
-import { releasesOf, type Shares } from "../shares.ts";
-import { cardText } from "./cardText.ts";
+import { listReleases, type Shares } from "../shares.ts";
+import { buildJobDescription } from "./cardText.ts";
 
 /** All that a training's job follows from. */
 export interface Training extends Pick<ExactRequest, "waitFor" | "takesFile"> {
@@ -38,7 +38,7 @@ export async function planTraining(
 ): Promise<TrainingPlanView> {
 	const { options, shares, countedRows, ledgers = [] } = training;
 	const job = buildOpenJob(training);
-	const wishes = { ...wishesOf(options), before: shares && releasesOf(shares), countedRows };
+	const wishes = { ...buildWishes(options), before: shares && listReleases(shares), countedRows };
 
 	let plan = requireAccepted(await planJob(job, wishes));
 	for (const ledger of ledgers) {
@@ -58,7 +58,7 @@ export async function planTraining(
 export function buildOpenJob({ dataset, schema, options, shares, waitFor, takesFile }: Training): JsonObject {
 	const { federation, name = dataset, rounds, epsilon, delta, rowsPerPerson, sitesPerPerson } = options;
 	const job = options.exact
-		? openExactJob({ dataset, schema, federation, name, waitFor, takesFile })
+		? buildOpenExactJob({ dataset, schema, federation, name, waitFor, takesFile })
 		: {
 				name,
 				technique: federation ? "federated_learning" : "differential_privacy",
@@ -67,7 +67,7 @@ export function buildOpenJob({ dataset, schema, options, shares, waitFor, takesF
 				training: { rounds },
 				privacy: { epsilon, delta, rowsPerPerson, sitesPerPerson },
 			};
-	const description = shares && cardText(dataset, schema, options, shares);
+	const description = shares && buildJobDescription(dataset, schema, options, shares);
 	// This drops the keys that were not given.
 	return JSON.parse(JSON.stringify({ ...job, description }));
 }

@@ -231,7 +231,7 @@ export function cardMarkdown(
 		"- Features:",
 		...card.data.features.map((feature) => `  - ${escapeMarkdown(feature)}`),
 		`- Label: ${escapeMarkdown(card.data.label)}`,
-		...sourceLines(card.data.sources),
+		...listSourceLines(card.data.sources),
 		...(card.data.licence === undefined ? [] : [`- Licence: ${escapeMarkdown(card.data.licence)}`]),
 		"",
 		"## Privacy spent",
@@ -259,7 +259,7 @@ export function cardMarkdown(
 	].join("\n")}\n`;
 }
 
-function sourceLines(sources: SchemaSources | undefined): string[] {
+function listSourceLines(sources: SchemaSources | undefined): string[] {
 	if (sources === undefined) return [];
 	const lines = summarizeSources(sources).map(({ origin, fields }) => escapeMarkdown(`${origin}: ${fields}`));
 	return ["- Sources of the schema:", ...lines.map((line) => `  - ${line}`)];

@@ -13,7 +13,7 @@ const PROPOSED_SCHEMA: DisclosedItem = {
 	assumes: [],
 };
 
-export function splinesDisclosure(spec: ResolvedSplineJob): Disclosure {
+export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 	const { privacy, data, takesFile, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
 	const { label } = data.description;
 	const isSurvival = label.kind === "survival";

@@ -17,7 +17,7 @@ import { findOpenSchemaLack } from "../queries/followedBy.ts";
 import { centralForm } from "../training/central/technique.ts";
 import { LOCAL_TRAINING, SPLINE_KIND } from "../training/job/exactTraining.ts";
 import { contributionTimeContradiction } from "../training/job/scheduleChoice.ts";
-import { keepReleasedItems, splinesDisclosure } from "./disclosure.ts";
+import { buildSplineDisclosure, keepReleasedItems } from "./disclosure.ts";
 import { boundParameters, requireSupported } from "./fit/limits.ts";
 import { buildFitSetting } from "./job/setting.ts";
 import { type ResolvedSplineJob, type SplineJob, splineJobSchema } from "./job/splineJob.ts";
@@ -48,7 +48,7 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 	},
 	hash: hashSplineJob,
 	traits: deriveTraits,
-	disclosure: splinesDisclosure,
+	disclosure: buildSplineDisclosure,
 	present: (spec) => ({
 		subject: inWords(SPLINE_KIND),
 		settings: [
@@ -59,14 +59,14 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 	plan: planSplines,
 	jobPlan: completePlan,
 	unfit: schemaMismatch,
-	workerTasks: async (cache) => (await import("./workerTasks.ts")).splineWorkerTasks(cache),
+	workerTasks: async (cache) => (await import("./workerTasks.ts")).createSplineTasks(cache),
 };
 
 export const localSplines = {
 	...centralForm(
 		{
 			...boostedSplines,
-			disclosure: (spec: ResolvedSplineJob) => keepReleasedItems(splinesDisclosure(spec)),
+			disclosure: (spec: ResolvedSplineJob) => keepReleasedItems(buildSplineDisclosure(spec)),
 		},
 		splineJobSchema.omit({ takesFile: true }).extend({
 			technique: z

@@ -13,7 +13,7 @@ import { SplineRounds } from "./rounds/splineRounds.ts";
 
 type Job = LocalJob<ResolvedSplineJob, SplinePlan>;
 
-export function splineWorkerTasks(cache: JobCache): SumTasks {
+export function createSplineTasks(cache: JobCache): SumTasks {
 	const open = async ({ spec, plan }: Job, rows: number) => ({
 		rounds: new SplineRounds(spec, plan.participants),
 		bytes: rows * plan.rowBytes,

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { describeExactTraining } from "../../../node/training/agree/agreedTraining.ts";
 import { buildChoices } from "../../../node/training/agree/allowed.ts";
-import { openColumnText } from "../../../node/training/agree/openSchema.ts";
 import { buildOutline, toFileRequest } from "../../../node/training/agree/outline.ts";
+import { describeOpenColumn } from "../../../node/training/agree/schemaText.ts";
 import type { FileRequest, Publication } from "../../../node/training/run.ts";
 import { buildOpenJob } from "../../../node/training/train/trainingJob.ts";
 import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specification.ts";
@@ -41,7 +41,7 @@ async function publish(text: string, flags: object): Promise<Publication> {
 }
 
 function listColumns({ schema }: Publication): string[] {
-	return columnsOf(schema.features).map((column) => `${column.name}: ${openColumnText(column)}`);
+	return columnsOf(schema.features).map((column) => `${column.name}: ${describeOpenColumn(column)}`);
 }
 
 describe("with noise", { timeout: 60_000 }, () => {

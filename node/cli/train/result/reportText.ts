@@ -19,7 +19,7 @@ export function reportText(trained: Trained): string {
 		...warnings.map((warning) => `warning: ${printable(warning)}`),
 		"",
 		...(isPrivate(trained)
-			? costLines(trained)
+			? formatCostLines(trained)
 			: [
 					"The model was trained without differential privacy, and can reveal individual records. No privacy budget was spent.",
 				]),
@@ -35,7 +35,7 @@ function isPrivate(trained: Trained): trained is PrivatelyTrained {
 	return trained.totalEpsilon !== undefined;
 }
 
-function costLines(trained: PrivatelyTrained): string[] {
+function formatCostLines(trained: PrivatelyTrained): string[] {
 	const { cost, epsilon, totalEpsilon, budget, dataset, unit } = trained;
 	// The training's part is the whole `--epsilon` if nothing precedes it.
 	const exceedsCommand = (cost.epsilon ?? 0) > Math.max(totalEpsilon, epsilon.training);

@@ -58,7 +58,14 @@ export interface ExactRequest {
 }
 
 /** Returns the job file without `model` that asks for a training without noise. */
-export function openExactJob({ dataset, schema, federation, name, waitFor, takesFile }: ExactRequest): Keys {
+export function buildOpenExactJob({
+	dataset,
+	schema,
+	federation,
+	name,
+	waitFor,
+	takesFile,
+}: ExactRequest): Keys {
 	const job = {
 		name: name ?? dataset,
 		technique: federation ? "federated_learning" : LOCAL_TRAINING,

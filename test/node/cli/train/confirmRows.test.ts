@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { askingOnTerminal, isInteractive } from "../../../../node/cli/common/prompt.ts";
 import { answerTo } from "../../../../node/cli/train/fileSteps.ts";
-import { confirmRows } from "../../../../node/training/run.ts";
+import { confirmRows } from "../../../../node/training/warnings.ts";
 
 vi.mock("../../../../node/cli/common/prompt.ts");
 

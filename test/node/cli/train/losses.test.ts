@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ColumnTally } from "../../../../node/data/measuring/columnTally.ts";
 import { lossWarnings } from "../../../../node/training/propose/losses.ts";
-import { describedLosses } from "../../../../node/training/read/describedLosses.ts";
+import { listSchemaLosses } from "../../../../node/training/read/describedLosses.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { RecordSurvey } from "../../../../src/data/survey/recordSurvey.ts";
 
@@ -59,10 +59,10 @@ it("says what a given schema loses", () => {
 		{ name: "crp", kind: "number", outside: 153, madeMissing: 9 },
 		{ name: "age", kind: "number", outside: 0 },
 	];
-	expect(describedLosses({ name: "lab", summary: { rows: 900, columns } } as never)).toEqual([
+	expect(listSchemaLosses({ name: "lab", summary: { rows: 900, columns } } as never)).toEqual([
 		expect.stringContaining('153 clamped in "crp", 9 made missing in "crp".'),
 	]);
-	expect(describedLosses({ name: "lab", summary: { rows: 900, columns: [columns[1]] } } as never)).toEqual(
+	expect(listSchemaLosses({ name: "lab", summary: { rows: 900, columns: [columns[1]] } } as never)).toEqual(
 		[],
 	);
 });

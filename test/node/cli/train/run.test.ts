@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { check, isBySize, type Run } from "../../../../node/training/run.ts";
+import type { Run } from "../../../../node/training/run.ts";
+import { check, isBySize } from "../../../../node/training/train/earlyCheck.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 
 it.each([

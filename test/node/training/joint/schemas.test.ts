@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { jobNameFor } from "../../../../node/training/agree/openSchema.ts";
+import { deriveJobName } from "../../../../node/training/agree/proposing.ts";
 import { matchFile } from "../../../../node/training/match/matchFile.ts";
-import { listSettledColumns, settledSchema } from "../../../../node/training/measure/settledSchema.ts";
+import { listSettledColumns, settleSchema } from "../../../../node/training/measure/settledSchema.ts";
 import { bucketLabelsOf, findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
 import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
@@ -62,7 +62,7 @@ describe("a proposal", () => {
 		["Länge (cm)", "lange-cm"],
 		["dead", "predict-dead"],
 		["結果", "training"],
-	])("names the job for %s %s", (label, name) => expect(jobNameFor(label)).toBe(name));
+	])("names the job for %s %s", (label, name) => expect(deriveJobName(label)).toBe(name));
 });
 
 describe("a member's file for a proposal of version 0.4.0", () => {
@@ -92,7 +92,7 @@ describe("the measured schema", () => {
 
 	// Members with different builds must derive the same schema. If this changes, add a job capability.
 	it("is exactly this for a given answer", () => {
-		const schema = settledSchema(open, TERMS, measured(files, 20).pooled);
+		const schema = settleSchema(open, TERMS, measured(files, 20).pooled);
 		const lenient = { unreadable: "missing" };
 		expect(columnsOf(registeredSchemaShape.parse(schema).features)).toEqual([
 			{ name: "age", kind: "number", bounds: [0, 2048], missing: 48, ...lenient },
@@ -109,7 +109,7 @@ describe("the measured schema", () => {
 
 	it.each(["none", "None", "nil", "Na", "-", "--"])("keeps the category %s, and NA missing", (word) => {
 		const edited = files.map((text) => text.replaceAll("east", word).replaceAll("north", "NA"));
-		const schema = settledSchema(open, TERMS, measured(edited, 20).pooled);
+		const schema = settleSchema(open, TERMS, measured(edited, 20).pooled);
 		const ward = columnsOf(registeredSchemaShape.parse(schema).features)[3]!;
 		const values = bucketsOf(word, "west");
 		expect(ward).toMatchObject({ values });
@@ -135,7 +135,7 @@ describe("the measured schema", () => {
 		const named = (...values: string[]) => ({ kind: "category", values, codes: true });
 		const proposed = buildSchema({ ...COLUMNS, sex: named("female", "male"), ward: named("east", "north") });
 		const settle = (schema: DatasetSchema, keepsNames: boolean, terms = TERMS) =>
-			columnsOf(settledSchema(schema, terms, measured(files, 20, schema).pooled, keepsNames).features).slice(
+			columnsOf(settleSchema(schema, terms, measured(files, 20, schema).pooled, keepsNames).features).slice(
 				2,
 				4,
 			);
@@ -172,7 +172,7 @@ describe("the measured schema", () => {
 			ill: { kind: "category", values: ["sick", "well"] },
 		};
 		const named = registeredSchemaShape.parse({ name: "open", features: { scale: "symmetric", columns } });
-		const settled = settledSchema(named, TERMS, measured(files, 20, named).pooled, true);
+		const settled = settleSchema(named, TERMS, measured(files, 20, named).pooled, true);
 		expect(columnsOf(settled.features).map((column) => "codes" in column)).toEqual([false, true, false]);
 		expect(listSettledColumns(named)).toEqual(["sex", "ward"]);
 	});
@@ -189,7 +189,7 @@ describe("the measured schema", () => {
 	it("keeps codes for a column of many values", () => {
 		let row = 0;
 		const coded = files.map((text) => text.replace(/,(east|north),/g, () => `,code${row++ % 300},`));
-		const [, , , ward] = columnsOf(settledSchema(open, TERMS, measured(coded, 20).pooled).features);
+		const [, , , ward] = columnsOf(settleSchema(open, TERMS, measured(coded, 20).pooled).features);
 		expect(ward).toMatchObject({ values: bucketsOf("west"), hashed: true, codes: true });
 	});
 
@@ -197,20 +197,20 @@ describe("the measured schema", () => {
 		const ageOf = (cell: (row: number) => number) => {
 			let row = 0;
 			const edited = files.map((text) => text.replace(/^(p[\d-]+),\d+/gm, (_, id) => `${id},${cell(row++)}`));
-			return columnsOf(settledSchema(open, TERMS, measured(edited, 60).pooled).features)[0];
+			return columnsOf(settleSchema(open, TERMS, measured(edited, 60).pooled).features)[0];
 		};
 		expect(ageOf((row) => (row % 6 ? 0 : 2 ** (2 + (row % 23))))).toHaveProperty("spacing");
 		expect(ageOf((row) => Number(row % 100 === 0))).not.toHaveProperty("spacing");
 	});
 
 	it("leaves open what the noise hides, but not a label", () => {
-		const [age, , sex] = columnsOf(settledSchema(open, TERMS, measured(files, 2000).pooled).features);
+		const [age, , sex] = columnsOf(settleSchema(open, TERMS, measured(files, 2000).pooled).features);
 		expect([age, sex]).toMatchObject([{ spacing: "logarithmic" }, { values: [], codes: true }]);
 
 		const { weight, ...others } = COLUMNS;
 		const schema = buildSchema({ ...others, weight });
 		const settled = (sigma: number) =>
-			settledSchema(schema, { ...TERMS, label: "weight" }, measured(files, sigma, schema).pooled);
+			settleSchema(schema, { ...TERMS, label: "weight" }, measured(files, sigma, schema).pooled);
 		expect(columnsOf(settled(20).features).at(-1)).not.toHaveProperty("spacing");
 		expect(() => settled(2000)).toThrow("--bounds weight=MIN,MAX");
 	});

@@ -1,0 +1,37 @@
+import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
+import { describeCoarseRange } from "../match/ranges.ts";
+import { isOpen } from "./openSchema.ts";
+
+/** Describes an open schema and its ranges. @param targets the columns to predict */
+export function describeOpenSchema(
+	{ features, person }: DatasetSchema,
+	targets: readonly string[],
+	ranges: readonly ProposedRange[] = [],
+): { name: string; text: string }[] {
+	const roles = targets.length === 1 ? ["label: "] : ["time: ", "event: "];
+	const columns = columnsOf(features).map((column) => {
+		const { name } = column;
+		const range = ranges.find((one) => one.column === name);
+		const usual = range ? `, ${describeCoarseRange(range)}` : "";
+		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${describeOpenColumn(column)}${usual}` };
+	});
+	return person === undefined ? columns : [...columns, { name: person, text: "identifies persons" }];
+}
+
+/** Says in words all that a column of an open schema publishes besides its name. */
+export function describeOpenColumn(column: FeatureColumn): string {
+	const bounds = "bounds" in column && !isOpen(column) ? `, ${column.bounds.join(" to ")}` : "";
+	if (column.kind === "category") {
+		if (isOpen(column)) return "category";
+		return `one of ${column.values.join(", ")}${column.codes ? ", or another category" : ""}`;
+	}
+	if (column.kind === "yes-no") return `${column.yes?.[0] ?? "yes"} or ${column.no?.[0] ?? "no"}`;
+	if (column.kind === "number") {
+		const unit = column.unit ? ` of ${column.unit}` : "";
+		return `${column.codes ? "whole number that repeats" : "number"}${unit}${bounds}`;
+	}
+	const hasTime = column.kind === "timestamp" && column.parts?.includes("hour") !== false;
+	return `${hasTime ? "date and time" : "date"}${bounds}`;
+}
