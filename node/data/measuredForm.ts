@@ -10,7 +10,7 @@ export function listNamedColumns({ features }: DatasetSchema): readonly FeatureC
 	return "columns" in features ? features.columns : [];
 }
 
-/** Whether a number has the bounds and the stand-in for missing values that a measurement gives it, and people rarely do. */
+/** Whether any number has bounds and a replacement for missing values that are typical of a measurement, and not of a person. */
 export function hasEstimatedBounds(schema: DatasetSchema): boolean {
 	return listNamedColumns(schema).some(
 		(one) =>

@@ -44,9 +44,9 @@ export class JointTrainings implements JointTrainingService {
 	readonly #timer: NodeJS.Timeout;
 	/** No step of a run overlaps another, or the naming of a file. */
 	readonly inTurn = oneAtATime();
-	/** The look at all runs that has not begun yet. */
+	/** The queued pass over all runs, until it starts. */
 	#nextAdvance: Promise<void> | undefined;
-	/** By dataset, when a step last failed. */
+	/** The time at which a step last failed, by dataset. */
 	readonly #failedMs = new Map<string, number>();
 
 	constructor({ events, maximumMemoryMiB, report, ...parts }: Options) {
@@ -92,7 +92,7 @@ export class JointTrainings implements JointTrainingService {
 		return { ...(await this.describe(made.dataset)), ...made };
 	}
 
-	/** Returns how far the run on a dataset has come. */
+	/** Returns the progress of the run on a dataset. */
 	describe(dataset: string): Promise<JointProgress> {
 		return this.#buildProgress(this.parts.runs.get(dataset)!);
 	}

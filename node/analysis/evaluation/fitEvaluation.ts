@@ -18,7 +18,7 @@ interface Parts {
 }
 
 const APPARENT =
-	"This is apparent performance. The study was fitted on these records, including the test set, so new records will do worse. For an honest estimate, evaluate on another dataset, or add a `validation` analysis to the study.";
+	"This is apparent performance. The study was fitted on these records, including the test set, so the model will probably perform worse on new records. For an honest estimate, evaluate on another dataset, or add a `validation` analysis to the study.";
 const OTHER_RECORDS =
 	"All records of this dataset were used. If any of them were in the study, this is partly apparent performance.";
 const UNWEIGHTED = "The metrics do not use the analysis's weights.";
@@ -52,7 +52,7 @@ export async function evaluateFit(
 	if (description === undefined || !isSameShape(data.description, description))
 		throw new AlthingError(
 			"evaluation.other_records",
-			`Model ${id} was fitted on other columns than those of dataset ${set.name}. Choose a dataset with the study's schema.`,
+			`Model ${id} was fitted on a schema that differs from that of dataset ${set.name}. Choose a dataset with the study's schema.`,
 			{ model: id },
 		);
 

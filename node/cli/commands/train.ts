@@ -38,7 +38,7 @@ const OF_A_FILE = [
 	...GROUNDS,
 ];
 
-/** The flags that mean nothing without noise, or that choose another model than the exact default. */
+/** The flags that configure differential privacy or choose a model. They conflict with `--exact`. */
 const PRIVATE_OPTIONS = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", "model", "hidden"];
 
 /** The choices that `--again` takes from the earlier training. */

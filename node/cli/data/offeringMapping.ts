@@ -17,7 +17,7 @@ export interface Offer {
 	readonly node: Pick<RpcClient, "call">;
 	readonly out: Output;
 	readonly request: MatchRequest;
-	/** What the mapping's file is named after. */
+	/** The base name of the file to which the suggested mapping is written. */
 	readonly name: string;
 	readonly flags: {
 		readonly acceptMapping?: boolean | undefined;
@@ -120,7 +120,7 @@ function askForChoice(ask: Ask, { message, choices = [] }: Mismatch): Promise<st
 	return until(ask, question, (answer) => (/^\d+$/.test(answer) ? offered[Number(answer)] : undefined));
 }
 
-/** Replaces the node's list of mismatches, which the table has shown, by the ways on. */
+/** Replaces the node's list of mismatches with the remedies, because the table has already shown that list. */
 async function addRemedies(
 	{ code, message, facts }: AlthingError,
 	{ name }: Offer,
@@ -135,14 +135,14 @@ async function addRemedies(
 		"The file was not used, and no budget was spent.",
 		...(facts.isProposerNotified ? ["The proposer learns only that it did not fit."] : []),
 		isBlocked
-			? `To settle what is blocking, repeat the command with --accept-mapping and an --answer for each question, or on a terminal. Or ${edit}.`
+			? `To resolve the blocking mismatches, repeat the command with --accept-mapping and an --answer for each question, or on a terminal. Or ${edit}.`
 			: `To accept the suggested readings, repeat the command with --accept-mapping. To change them, ${edit}.`,
 	];
 	const text = fit.mismatches.every(({ status }) => status === "warning") ? message : lines.join("\n");
 	return new AlthingError(code, text, { ...facts, ...(path && { mappingFile: path }) });
 }
 
-/** Never overwrites a file, which the operator may have edited. Returns undefined if the folder takes none. */
+/** Never overwrites a file, which the operator may have edited. Returns undefined if no file can be written. */
 async function writeDraft(name: string, text: string): Promise<string | undefined> {
 	for (let number = 1; number <= MAX_DRAFTS; number++) {
 		const path = `${name}.mapping${number === 1 ? "" : `-${number}`}.yaml`;

@@ -1,4 +1,4 @@
-/** Starts a training in the node, and shows or asks what each of its steps has to say. */
+/** Starts a training in the node, and shows the messages and questions of its steps. */
 import { hasCode } from "../../../crypto/error.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { TrainingProgress, TrainingStep, TrainStartRequest } from "../../api/jobs/trainings.ts";

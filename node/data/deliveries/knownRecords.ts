@@ -115,7 +115,7 @@ export function requireExactSuccession(
 	if (repeated.length > 0)
 		throw new AlthingError(
 			"data.known_records",
-			`The file repeats earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export it without these. To add it all the same, run \`${command}\`.`,
+			`The file repeats earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Nothing was added. Export it without those records. To add it anyway, run \`${command}\`.`,
 		);
 
 	requireComparable(added, compared);
@@ -128,7 +128,7 @@ export function requireExactSuccession(
 	if (lacked === undefined) return;
 	throw new AlthingError(
 		"data.lacks_records",
-		`The file does not hold most records of ${deliveriesText(lacked)} unchanged. Nothing was added. To replace them all the same, run \`${command} --replace NUMBER\`.`,
+		`The file does not hold most records of ${deliveriesText(lacked)} unchanged. Nothing was added. To replace them anyway, run \`${command} --replace NUMBER\`.`,
 	);
 }
 
@@ -179,7 +179,7 @@ function describeRecoding(
 		const codings = listCodings(earlier);
 		const recoded = columns.filter((_, i) => !isSameValue(own[i], codings[i]));
 		if (recoded.length === 0 || recoded.length < MAX_RECODED_SHARE * columns.length) continue;
-		return `other units or spellings than ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records`;
+		return `different units or spellings from ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records`;
 	}
 	return undefined;
 }

@@ -128,7 +128,7 @@ function listFacts(
 		rounds: { completed: detail.round, planned: detail.round },
 		data: {
 			description: `${job.description ?? `Dataset "${job.data.set}"`}, with schema "${schema.name}"; the records stayed with the ${organizations} participants.`,
-			// A card leaves the federation with its model, so it does not say why a member is lacking.
+			// A card leaves the federation with its model, so it does not say why a member did not take part.
 			coverage: coverage
 				? [
 						coverageSummary(coverage),

@@ -47,7 +47,7 @@ export class StudyFits {
 	async listFits(jobId: string): Promise<FoundFit[]> {
 		const { jobs, self } = this.#options;
 		const job = (await jobs.specOf(jobId)) as ResolvedStudyJob | undefined;
-		// Showing a job that has ended opens it again, which most studies can be spared.
+		// Showing an ended job reopens it, so studies without a fit are skipped first.
 		if (!job?.analyses.some((spec) => kindOf(spec).model !== undefined)) return [];
 
 		const detail = await jobs.show({ job: jobId });
@@ -78,7 +78,7 @@ export class StudyFits {
 		if (study.state !== "completed")
 			throw createNotFoundError(
 				name,
-				`Study ${short} has not completed here, so it has no model. \`althing job show ${short}\` says how far it is.`,
+				`Study ${short} has not completed here, so it has no model. \`althing job show ${short}\` shows its progress.`,
 			);
 		const fits = await this.listFits(study.id);
 		if (fits.length === 0)
@@ -96,7 +96,7 @@ export class StudyFits {
 			throw createNotFoundError(name, `"${name}" matches ${byId.length} studies. Use a longer prefix.`);
 		if (byId.length === 1) return byId[0];
 
-		// Other members choose names, so a name must not pass for an ID, or select one of several studies in silence.
+		// Other members choose names, so a name that looks like an ID is ignored, and an ambiguous one is refused.
 		const named = /^[0-9a-f]{4,}$/.test(name) ? [] : studies.filter((study) => study.name === name);
 		if (named.length > 1)
 			throw createNotFoundError(

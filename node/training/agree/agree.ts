@@ -30,7 +30,7 @@ export async function agree(run: Run, { dataset, schema: trained, shares }: Prep
 		learnsCodes: isForAdditive(options),
 	};
 	const schema = keepOutlined(buildOpenSchema(registered, trained, opening), request.outline);
-	// Every field but the name follows from what the column's kind follows from.
+	// Every field except the name has the same source as the column's kind.
 	const sources = stampSchema(schema, ({ column, field }) =>
 		findSources({ column, field: field === "name" ? field : "kind" }),
 	);

@@ -15,7 +15,7 @@ import { measuringJob } from "./agreedTraining.ts";
 
 type WaitFor = NonNullable<OwnProposal["waitFor"]>;
 
-/** The refusals that say only that the trial's dataset is not a real one. */
+/** These refusals are ignored, because the trial job names a dataset that does not exist. */
 const DATASET_REFUSALS = ["policy.no_data", "policy.data"];
 
 /** Returns the terms that a proposal stores. @throws AlthingError `usage.invalid` for a value out of range */

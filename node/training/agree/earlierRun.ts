@@ -17,7 +17,7 @@ export interface EarlierRun {
 	readonly earlier: "same" | "measured";
 }
 
-/** Returns a digest of all in a request that decides the proposal's columns. */
+/** Returns a digest of the flags that determine the proposal's columns. */
 export function digestColumnFlags({
 	label,
 	time,

@@ -85,7 +85,7 @@ function openTarget(column: FeatureColumn, opening: Opening): FeatureColumn {
 	}
 	if (column.kind !== "category") return column;
 
-	// Records of a class without a name cannot be told from those without a label.
+	// Records of an unnamed class cannot be distinguished from those without a label.
 	const values = column.values.filter((value) => value !== UNNAMED_CLASS || opening.declared.has(name));
 	if (values.length < 2)
 		throw new AlthingError(

@@ -1,4 +1,4 @@
-/** Finds the file's column for each of a schema's that the file does not have under the same name. */
+/** Finds candidates among a file's columns for each column of a schema that the file lacks by name. */
 import { isDated } from "../../../src/data/features/featureColumns.ts";
 import { countCells, type Pair } from "./findings.ts";
 import { translateFlag } from "./flags.ts";
@@ -7,14 +7,14 @@ import { parseName } from "./unitTable.ts";
 import { listValues, matchValues, sortCells } from "./values.ts";
 import { areAbbreviations, differByTypo, splitIntoWords } from "./words.ts";
 
-/** The likeness of two names, from the closest. */
+/** The degrees of similarity between two names, closest first. */
 const LIKENESS = ["same", "abbreviated", "related", "none"] as const;
 type Likeness = (typeof LIKENESS)[number];
 
 export interface Candidates {
 	/** Set if one column is certain enough to be suggested. */
 	readonly sure?: string;
-	/** Otherwise, those to ask about. */
+	/** Otherwise, the columns to ask the operator about. */
 	readonly doubtful: readonly string[];
 	/** Whether one of those has a similar name. */
 	readonly isLikely?: boolean;
@@ -32,7 +32,7 @@ interface Option {
 const MIN_READABLE = 0.7;
 const MAX_CHOICES = 20;
 const MIN_ABBREVIATION_LETTERS = 3;
-/** Beyond this many pairs of unmatched columns, only those with alike names have their values compared. */
+/** Beyond this many pairs of unmatched columns, only those with similar names have their values compared. */
 const MAX_COMPARED_PAIRS = 2000;
 
 /**
@@ -76,7 +76,7 @@ export function findCandidates(
 	const lone = new Set(keepUnique(options.filter(({ values }) => values !== "differing")));
 	for (const [name, own] of Map.groupBy(options, (option) => option.name)) {
 		const pair = buildPair(name, own[0]!.fileColumn);
-		// A file cannot do without its label or its persons, so every column of their kind is worth a question.
+		// The label and the person column are required, so every column of the same kind is offered.
 		const isNeeded = pair === undefined || pair.isTarget;
 		const doubtful = own
 			.filter((option) => isNeeded || option.likeness !== "none" || lone.has(option))

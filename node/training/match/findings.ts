@@ -1,4 +1,4 @@
-/** What the parts of the matcher take and return. */
+/** The types that the parts of the matcher share. */
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";

@@ -1,4 +1,4 @@
-/** Handles flags that a proposal describes as numbers, because a noisy measurement does not tell 0 and 1 from other numbers. */
+/** Handles flags that a proposal describes as numbers, because a noisy measurement cannot show that a column holds only 0 and 1. */
 import { type Answers, type Cells, findAnswer, type Outcome, type Pair } from "./findings.ts";
 import { readNumbers } from "./ranges.ts";
 import { pairOpposites } from "./spellings.ts";

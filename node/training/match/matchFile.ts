@@ -1,6 +1,6 @@
 /**
  * Compares a file with the schema that a job asks for, and drafts the mapping that would read it. It finds all mismatches
- * in one go. The results depend on the records, so they are only for the file's operator.
+ * in one pass. The results depend on the records, so they are only for the file's operator.
  */
 import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
@@ -145,7 +145,7 @@ function placeByName(
 		const column = entry.absent ? undefined : find(entry.column ?? name);
 		const ownName = isInherited ? find(name) : undefined;
 		if (column !== undefined) entries.set(name, { ...entry, column });
-		// A column that has returned, or has got the schema's name, starts afresh.
+		// A column that has returned, or now has the schema's name, loses its inherited entry.
 		else if (ownName !== undefined && !ignored.has(ownName)) entries.set(name, { column: ownName });
 		else if (entry.absent) entries.set(name, entry);
 		else lacked.push(name);

@@ -5,7 +5,7 @@ import { type Cells, countCells, type Range } from "./findings.ts";
 
 export type Numbers = readonly (readonly [value: number, count: number])[];
 
-/** Fewer numbers say too little about their unit. */
+/** A unit cannot be inferred from fewer numbers than this. */
 const MIN_NUMBERS = 20;
 const SHARES = { low: 0.1, median: 0.5, high: 0.9 } as const;
 

@@ -102,7 +102,7 @@ const QUANTITIES = new Map<string, Quantity>([
 	["age", { ...defineQuantity(DURATIONS, "days months years", [0, 100 * 365.25]), customary: "years" }],
 	["gestation", defineQuantity(DURATIONS, "days weeks", [140, 310])],
 	["time", defineQuantity(DURATIONS, "days months years", [0, 50 * 365.25])],
-	// That of a body. The weather differs between seasons as much as between the two scales.
+	// This is body temperature only. Air temperatures differ between seasons as much as between the two scales.
 	["temperature", defineQuantity(TEMPERATURES, "°C °F", [34, 41])],
 	["glucose", defineAnalyte(180.16, "mg/dL mmol/L", [50, 400])],
 	["cholesterol", CHOLESTEROL],

@@ -1,5 +1,5 @@
 /**
- * Finds out whether a column has another unit than the schema's. Populations differ too, so the values alone suggest a
+ * Detects whether a column's unit differs from the schema's. Populations differ too, so the values alone suggest a
  * conversion only if the column's name says what it measures, and one well-known factor explains the whole range.
  */
 import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
@@ -34,7 +34,7 @@ export interface UnitContext {
 	readonly hasOtherAges: boolean;
 }
 
-/** What the two names say. */
+/** The quantity and the units that the names in the file and in the schema state. */
 interface Stated {
 	readonly quantity: Quantity | undefined;
 	readonly from: Unit | undefined;
@@ -42,7 +42,7 @@ interface Stated {
 }
 
 const NO_CONVERSION: Conversion = { factor: 1, offset: 0 };
-/** For a column whose name says nothing. Smaller factors are common between populations. */
+/** The factors to try if a column's name states no quantity. Smaller factors are common between populations. */
 const BARE_FACTORS = [12, 365.25 / 12, 100, 365.25, 1000];
 
 /** All distances are in octaves. Pounds and kilograms are 1.14 apart. */
@@ -131,7 +131,7 @@ function guessConversion(
 	if (stated.from !== undefined && stated.to !== undefined && !isStated) {
 		if (stated.from === stated.to) return undefined;
 		const conversion = buildConversion(stated.from, stated.to);
-		// A header can outlive a change of the unit.
+		// The header may still name a unit that the export no longer uses.
 		const isContradicted = (measure(conversion) ?? 0) > (difference ?? 0) + OCTAVES.minDifference / 2;
 		return { conversion, isSure: !isContradicted };
 	}
@@ -210,7 +210,7 @@ function listConversions({ quantity, from, to }: Stated, numbers: Numbers, expec
 	);
 }
 
-/** Fractions and percentages can be told by their limits, whatever the column's name. */
+/** Fractions and percentages can be recognized by their limits, whatever the column's name. */
 function listShareConversions(numbers: Numbers, expected: Range): Conversion[] {
 	const [fraction, percent] = SHARE.units as [Unit, Unit];
 	const isWithin = (max: number) =>

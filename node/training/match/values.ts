@@ -19,7 +19,7 @@ import { isMisspelling, isShortForm, pairOpposites, simplifyValue } from "./spel
 
 /** The share of unknown cells that is worth a warning. An open list names only the proposer's frequent values. */
 const MANY_UNKNOWN = { closed: 0.1, open: 0.5 };
-/** Only so many of a column's most frequent values are paired, and asked about. */
+/** The limits on how many of a column's most frequent values are paired, asked about and shown. */
 const MAX_VALUES = { paired: 200, asked: 12, shown: 5 };
 
 /** Returns the values that a column lists, or undefined if it has no names for them. */

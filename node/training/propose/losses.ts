@@ -207,7 +207,7 @@ function lostLabels({ plan, tallies, schema: { label }, isLabelOptional }: Estim
 	return warnings;
 }
 
-/** Of a person, the tallies hold one row. */
+/** The tallies hold only one row of each person, so their counts are lower bounds. */
 function atLeastIn({ person }: MeasuringPlan): string {
 	return person === undefined ? "" : "at least ";
 }

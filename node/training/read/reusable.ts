@@ -1,4 +1,4 @@
-/** Decides by where its schema comes from whether a training may reuse a registration of its file. */
+/** Decides whether a training may reuse a registration of its file, based on the sources of the registered schema. */
 import { hasCode } from "../../../crypto/error.ts";
 import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import { leavesRoomForJob } from "../../data/measuring/schemaMeasurements.ts";

@@ -1,4 +1,4 @@
-/** Says what the sources of a registered dataset's schema mean for a private training on it. */
+/** Works out how much of a private training's epsilon the schema of a registered dataset has already used. */
 import type { SchemaSources } from "../../../src/data/fieldSources.ts";
 import { describeExactFields } from "../../../src/data/sourceText.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";

@@ -13,7 +13,7 @@ import type { NodeSteps } from "../run.ts";
 import { listReleases, type Shares } from "../shares.ts";
 import { buildJobDescription } from "./cardText.ts";
 
-/** All that a training's job follows from. */
+/** The inputs from which a training's job is built. */
 export interface Training extends Pick<ExactRequest, "waitFor" | "takesFile"> {
 	readonly dataset: string;
 	/** The schema to train with: the registered one, or an effective one. */

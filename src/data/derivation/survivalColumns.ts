@@ -36,7 +36,7 @@ export function splitEventKey(
 
 /**
  * Builds the function from a code of the event column to 1 for an event, 0 for a censored record, or NaN for neither.
- * @param value marks the event, and every other value is then censored. Without it, the column must speak for itself
+ * @param value marks the event, and every other value is then censored. Without it, the column's coding must be unambiguous
  * @throws AlthingError `data.bad_derivation` if the event would have to be guessed
  */
 export function buildEventReader(column: FeatureColumn, value?: string): (code: number) => number {

@@ -116,7 +116,7 @@ export function describeRisks(form: SurvivalForm, horizons?: readonly number[]):
 
 const ROUND_TIMES = 3;
 
-/** Returns the first multiples of the largest step of 1, 2 or 5 times a power of ten that all fit in the follow-up. */
+/** Returns three multiples of a step of 1, 2 or 5 times a power of ten. The step is the largest with which all fit in the follow-up. */
 function listRoundTimes(end: number): number[] {
 	const [digits, exponent] = (end / ROUND_TIMES).toExponential(12).split("e");
 	const step = [5, 2, 1].find((candidate) => candidate <= Number(digits))!;

@@ -78,7 +78,7 @@ export const localSplines = {
 	title: "Single-organization training without noise",
 };
 
-/** An approver of such a job is told only of the columns, and that the job reads the whole file. */
+/** The request of such a job shows only the columns, so the job must read the whole file as it is. */
 function requireOpenSchema({ data }: ResolvedSplineJob): void {
 	const lack =
 		(data.where ?? data.derive) === undefined

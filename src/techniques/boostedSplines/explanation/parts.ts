@@ -29,7 +29,7 @@ interface Terms {
 }
 
 interface Cells extends Omit<ExplainedBins, "shares"> {
-	/** Stands for the part in captions. */
+	/** The column that represents the part in captions. */
 	readonly column: FeatureColumn;
 	/** One for each cell. The last is NaN, for a missing value. */
 	readonly codes: readonly number[];

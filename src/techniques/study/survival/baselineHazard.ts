@@ -118,9 +118,9 @@ export function* sumHazards(
 	const sum = { name: "baseline hazard", length, span, local };
 	const { total, rounding } = yield* preciseSum(sum, pool.organizations);
 
-	const isVague = (value: number, at: number) =>
+	const isImprecise = (value: number, at: number) =>
 		at % INTERVAL_VALUES === 2 && !(rounding * span <= MAX_ROUNDING * value);
-	if (total.some(isVague)) return undefined;
+	if (total.some(isImprecise)) return undefined;
 	return strata.map((stratum, at) => accumulateHazard(stratum, total.subarray(starts[at])));
 }
 

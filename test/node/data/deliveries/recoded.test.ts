@@ -72,7 +72,9 @@ it("gives a recoded file of `data extend` a budget only with a reason", { timeou
 	const mapping = { ...SPELLED, ...IN_POUNDS, ...IN_MONTHS };
 	const { newAccount, warnings } = await deliver(4, [0, 800], mapping, {});
 	expect(newAccount).toBe(false);
-	expect(warnings.join()).toContain("no budget of its own: it has other units or spellings than delivery 1");
+	expect(warnings.join()).toContain(
+		"no budget of its own: it has different units or spellings from delivery 1",
+	);
 	expect(await deliver(5, [600, 800], mapping, { reason: "all new" })).toMatchObject({ newAccount: true });
 });
 

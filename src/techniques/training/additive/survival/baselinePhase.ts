@@ -93,7 +93,7 @@ export const baselinePhase: PhaseRules = {
 			return last + smoothing * (value / factor - last);
 		});
 
-		// The unknowns are each interval's log hazard and then the slope. A row holds one residual's derivatives by them.
+		// The unknowns are each interval's log hazard and then the slope. A row holds one residual's derivatives with respect to them.
 		const trust = (share: number) =>
 			1 / (1 + (smoothing * noise * noise) / (factor * factor * share * share));
 		const ofIntervals = before.eventShares.map((share, k) => {
