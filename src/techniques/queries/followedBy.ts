@@ -5,8 +5,10 @@
  */
 import { z } from "zod";
 import { listLabelColumns, registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
+import { splitEventKey } from "../../data/derivation/survivalColumns.ts";
 import { horizonsKey } from "../../data/features/derivationKeys.ts";
 import { columnsOf, type FeatureColumn, isDated, isLenient } from "../../data/features/featureColumns.ts";
+import { normalText } from "../../data/features/text.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { isSameValue } from "../../data/schemaDifferences.ts";
 import { aggregated, type StatedPrivacy } from "../../jobs/commonDisclosures.ts";
@@ -84,7 +86,7 @@ function findExactProposal(spec: Specification): Proposal | undefined {
 function listTargets({ features }: DatasetSchema, label: string, event: string | undefined): string[] {
 	if (event === undefined) return [label];
 	const names = columnsOf(features).map(({ name }) => name);
-	return [label, names.includes(event) ? event : event.split("=")[0]!];
+	return [label, splitEventKey(normalText(event), (name) => names.includes(name)).name];
 }
 
 /** Returns the keys of a training job's `data` that choose what these terms predict. */
