@@ -7,8 +7,11 @@ import { namesCodes } from "../../../src/data/identifierNames.ts";
 
 /** The training tests the codes of at most this many columns, and divides one share of its budget among them. */
 const MAX_CODE_COLUMNS = 8;
-/** The least share of a column's records that must repeat a value for it to get codes. Named categories do not count. */
-export const REPEATED_SHARE = { texts: 0.05, numbers: 0.3 };
+/**
+ * The least share of a column's records that must repeat a value for it to get codes. Named categories do not count. A
+ * model without noise discards useless codes by itself, so a number only has to repeat more often than by chance.
+ */
+export const REPEATED_SHARE = { texts: 0.05, numbers: 0.3, exactNumbers: 0.05 };
 /** The product of records and epsilon that one more column of codes needs. */
 const SIGNAL_PER_CODE_COLUMN = 1000;
 /** The product of a code's records and epsilon below which a model learns nothing of it. */

@@ -182,6 +182,14 @@ export class ColumnTally {
 		return new Map(present.map(([cell, { count }]) => [cell, count]));
 	}
 
+	/** The count of each number, by its text as a category, in the same records as {@link firstCells}. */
+	get firstNumbers(): ReadonlyMap<string, number> {
+		const counts = new Map<string, number>();
+		for (const { meaning, count } of this.#meanings.values())
+			if (meaning.kind === "number") counts.set(meaning.text, count + (counts.get(meaning.text) ?? 0));
+		return counts;
+	}
+
 	#isValue({ kind, text, isDoubtful }: Meaning): boolean {
 		if (isDoubtful) return true;
 		return (

@@ -15,8 +15,8 @@ import {
 	recordsIn,
 	TEXT_FORMS,
 } from "./forms.ts";
-import { categoriesAmong, dateCells, type Measured, numberCells, total } from "./measured.ts";
-import type { Declaration, MeasuringPlan } from "./measuringPlan.ts";
+import { type Counted, categoriesAmong, dateCells, type Measured, numberCells, total } from "./measured.ts";
+import { type Declaration, isExactReading, type MeasuringPlan } from "./measuringPlan.ts";
 import {
 	type Bulk,
 	dateBounds,
@@ -61,6 +61,8 @@ export const ROW_NUMBER_PAIRS = 0.3;
 const CLEAR_SIGMAS = { amounts: 3.5, pairs: 3.5, repeats: 2.5 };
 /** If the survey saw a smaller share of a column's numbers or dates, bounds from it could clamp many. */
 const MIN_SEEN_SHARE = 0.75;
+/** Whole numbers are the levels of a scale if at most this many values hold this share of them. */
+const LEVELS = { maxValues: 20, minShare: 0.9 };
 const DAYS_IN_YEAR = 365.25;
 
 /** Whether a column is read as yes and no. In a small table, a curve for each flag would drown the other columns in noise. */
@@ -84,6 +86,13 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 	const isMeasured = recordsIn(forms, ["fraction"]) > 0;
 	const cells = { numbers: numberCount, dates: dateCount, limits, texts: texts - limits, isMeasured };
 	const kind = inferKind(cells, STRAY_SHARES.ofUnlisted);
+	// As a number, a scale such as 1, 2, 3a, 3b or <1, 2, 3, 4+ would lose its other levels.
+	const hasOtherLevels = named > 0 && kind !== "date" && !isMeasured && !plan.operands?.has(name);
+	const levels = hasOtherLevels ? listLevels(measured, numberCount) : [];
+	if (levels.length > 0) {
+		const all = [...values, ...levels].sort(([, one], [, other]) => other - one);
+		return textFinding(plan, { ...measured, values: all });
+	}
 	if (kind === "text") return asText;
 
 	const most = Math.max(numberCount, dateCount);
@@ -103,6 +112,7 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 		numbers.span[0] === 0 &&
 		numbers.span[1] <= 1 &&
 		forms.counts[FORMS.indexOf("whole")]! > (plan.size === "large" ? CLEAR_SIGMAS.amounts : 1) * forms.sigma;
+	const repeatedShare = isExactReading(plan) ? REPEATED_SHARE.exactNumbers : REPEATED_SHARE.numbers;
 	return {
 		kind: "number",
 		...(survey && numbers && seen(numbers) && !hidesAmounts
@@ -113,8 +123,15 @@ export function featureFinding(plan: MeasuringPlan, place: number, measured: Mea
 				}
 			: { bounds: [...WIDE.numbers], isWide: true }),
 		typical: numbers ? typicalNumber(numbers) : 0,
-		...(mayBeCodes && codesIf(measured.repeats, REPEATED_SHARE.numbers * most)),
+		...(mayBeCodes && codesIf(measured.repeats, repeatedShare * most)),
 	};
+}
+
+/** Returns a column's numbers with their counts if they are few and were counted, and otherwise none. */
+function listLevels({ numberValues = [] }: Measured, numberCount: number): Counted {
+	const areFew =
+		numberValues.length <= LEVELS.maxValues && total(numberValues) >= LEVELS.minShare * numberCount;
+	return areFew ? numberValues : [];
 }
 
 function textFinding({ publicRows, repeatFloor, isShared }: MeasuringPlan, measured: Measured): Finding {
@@ -171,12 +188,13 @@ function dateFinding(
 	};
 }
 
-/** Leaves codes on as many columns as the training can serve. */
-export function withFewCodes({ maxCodeColumns }: MeasuringPlan, findings: Findings): Findings {
+/** Leaves codes on as many columns as the training can serve. Without noise, there is no budget to divide among them. */
+export function withFewCodes(plan: MeasuringPlan, findings: Findings): Findings {
+	if (isExactReading(plan)) return findings;
 	const candidates = [...findings].flatMap(([name, { kind, codeRecords: records }]) =>
 		records === undefined ? [] : { name, isText: kind === "category", records },
 	);
-	const kept = codeColumnsAmong(candidates, maxCodeColumns);
+	const kept = codeColumnsAmong(candidates, plan.maxCodeColumns);
 	return new Map([...findings].map(([name, found]) => [name, kept.has(name) ? found : withoutCodes(found)]));
 }
 

@@ -97,6 +97,7 @@ export function readColumnsExactly(plan: MeasuringPlan, tallies: FileTallies): F
 			survey: surveyOf({ counts: cells, sigma }),
 			values: selectedValues({ cells: suppress(tally.values.cells), keys }, sigma),
 			valueSigma: sigma,
+			numberValues: [...tally.firstNumbers].filter(([, count]) => count >= minimumCount),
 			pairs: { count: tally.consecutivePairs, sigma },
 			repeats: mayHoldCodes(name, hasSerials) ? { count: tally.repeats, sigma } : undefined,
 		};

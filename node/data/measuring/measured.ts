@@ -26,6 +26,8 @@ export interface Measured {
 	readonly survey: Survey | undefined;
 	readonly values: Counted;
 	readonly valueSigma: number;
+	/** The frequent numbers of a feature. Only an exact reading counts them. */
+	readonly numberValues?: Counted;
 	/** See `ColumnTally.consecutivePairs` and `ColumnTally.repeats`. */
 	readonly pairs: NoisyCount | undefined;
 	readonly repeats: NoisyCount | undefined;

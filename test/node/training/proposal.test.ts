@@ -188,6 +188,36 @@ describe("without noise", () => {
 		]);
 	});
 
+	it("gives codes to every column of repeating whole numbers, also if each value is rare here", async () => {
+		const scales = ["a", "b", "c", "d", "e", "f", "g", "h", "i"];
+		const rows = Array.from({ length: 1200 }, (_, row) => [
+			7 * (row % 300) + 2,
+			3 * row + 2,
+			...scales.map((_, i) => 2 + ((row + i) % 7)),
+			row % 2,
+		]);
+		const text = [["ward", "reading", ...scales, "ill"], ...rows].join("\n");
+		const columns = columnsOf((await publish(text, EXACT)).schema.features);
+		expect(columns.filter((column) => "codes" in column).map(({ name }) => name)).toEqual([
+			"ward",
+			...scales,
+		]);
+	});
+
+	it.each([
+		[9, "stage: number"],
+		[10, "stage: one of 1, 2, 3a, 4, or another category"],
+	])("reads few whole numbers beside %d records of a text as %s", async (texts, expected) => {
+		const rows = Array.from({ length: 300 }, (_, row) => [
+			row < texts ? "3a" : ["1", "2.0", "4"][row % 3],
+			row < texts ? ">89" : 20 + (row % 25),
+			row % 2,
+		]);
+		const [stage, age] = listColumns(await publish([["stage", "age", "ill"], ...rows].join("\n"), EXACT));
+		expect(stage).toContain(expected);
+		expect(age).toContain("age: number");
+	});
+
 	it("counts persons toward those ten, however many records each has", async () => {
 		const withRare = async (persons: number) => {
 			const visits = Array.from({ length: 6 * persons }, (_, row) =>

@@ -110,11 +110,13 @@ function joinCounts(lower: KeyCounts, upper: KeyCounts): KeyCounts {
 	return { ...lower, keys: [...lower.keys, ...upper.keys], weights: [...lower.weights, ...upper.weights] };
 }
 
-/** Drops the rarest keys until at most `most` remain. */
+/** Drops the rarest keys until at most `most` remain. The buckets of numbers go first, because a number also has its curve. */
 function keepMost(frequent: KeyCounts[], most: number): KeyCounts[] {
 	const all = frequent.flatMap(({ weights }, source) => weights.map((weight, i) => ({ source, i, weight })));
 	if (all.length <= most) return frequent;
-	const kept = Map.groupBy(all.sort((a, b) => b.weight - a.weight).slice(0, most), ({ source }) => source);
+	const rank = ({ source }: { source: number }) => Number(frequent[source]!.reads === "bucket");
+	all.sort((a, b) => rank(a) - rank(b) || b.weight - a.weight);
+	const kept = Map.groupBy(all.slice(0, most), ({ source }) => source);
 	return frequent.map((counts, source) => {
 		const indices = (kept.get(source) ?? []).map(({ i }) => i).sort((a, b) => a - b);
 		return {
