@@ -14,11 +14,16 @@ import { SplineRounds } from "./rounds/splineRounds.ts";
 type Job = LocalJob<ResolvedSplineJob, SplinePlan>;
 
 export function createSplineTasks(cache: JobCache): SumTasks {
-	const open = async ({ spec, plan }: Job, rows: number) => ({
-		rounds: new SplineRounds(spec, plan.participants),
-		bytes: rows * plan.rowBytes,
-		close: async () => {},
-	});
+	const open = async ({ spec, plan }: Job) => {
+		const rounds = new SplineRounds(spec, plan.participants);
+		return {
+			rounds,
+			get bytes() {
+				return rounds.estimateBytes(plan.rowBytes);
+			},
+			close: async () => {},
+		};
+	};
 	return {
 		contribute(job: Job, { state }) {
 			const records = recordsOf(job);
@@ -26,20 +31,24 @@ export function createSplineTasks(cache: JobCache): SumTasks {
 				throw new AlthingError("workers.protocol", "boosted splines need all records of a participant");
 			return cache.use(
 				job,
-				() => open(job, records.dataset.rows),
+				() => open(job),
 				async ({ rounds }) => {
 					const vector = rounds.contribute(state, records.dataset as CodedRecords);
 					return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
 				},
 			);
 		},
-		async apply({ spec, plan }: Job, { state, sum, survivors }) {
-			if (survivors !== plan.participants)
+		async apply(job: Job, { state, sum, survivors }) {
+			if (survivors !== job.plan.participants)
 				throw new AlthingError(
 					"training.incomplete_sum",
 					"A sum lacks one of the job's participants. Submit the job again.",
 				);
-			return { result: new SplineRounds(spec, plan.participants).apply(state, sum) };
+			return cache.use(
+				job,
+				() => open(job),
+				async ({ rounds }) => ({ result: rounds.apply(state, sum) }),
+			);
 		},
 	};
 }

@@ -44,7 +44,8 @@ export function advanceFit(setting: FitSetting, state: FitState, totals: Float64
 			"training.bad_state",
 			"The totals do not belong to this step of the training. Start the job again.",
 		);
-	const limited = totals.map((total) => limitSize(total, MAX_TOTAL));
+	const limited = new Float64Array(totals.length);
+	for (let i = 0; i < totals.length; i++) limited[i] = limitSize(totals[i]!, MAX_TOTAL);
 	return { ...findStage(state).advance(setting, state, limited), sums: state.sums + 1 };
 }
 

@@ -49,7 +49,9 @@ export function requireSupported({ columns, outputs }: FitSetting): void {
 			`cannot learn from text or images. Leave out the column "${embedded.name}", or train with differential privacy.`,
 		);
 	if (outputs > MAX_CLASSES)
-		throw refuse(`supports at most ${MAX_CLASSES} classes, but the label has ${outputs}. Join some classes.`);
+		throw refuse(
+			`supports at most ${MAX_CLASSES} classes, but the label has ${outputs}. Merge some classes.`,
+		);
 	const most = Math.min(MAX_COLUMNS, Math.floor(MAX_COLUMNS_TIMES_CLASSES / outputs));
 	if (columns.length > most)
 		throw refuse(

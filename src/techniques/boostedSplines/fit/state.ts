@@ -167,8 +167,10 @@ export function decodeFitState(encoded: Uint8Array): FitState {
 }
 
 function replaceDoubles(value: unknown): Encodable {
-	if (value instanceof Float64Array) return float64ToBytes(value);
-	if (Array.isArray(value)) return value.map(replaceDoubles);
 	if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value as Encodable;
-	return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, replaceDoubles(one)]));
+	if (value instanceof Float64Array) return float64ToBytes(value);
+	if (Array.isArray(value)) return typeof value[0] === "number" ? value : value.map(replaceDoubles);
+	const replaced: Record<string, unknown> = { ...value };
+	for (const key in replaced) replaced[key] = replaceDoubles(replaced[key]);
+	return replaced as Encodable;
 }

@@ -30,7 +30,9 @@ export function decodeTotals(
 ): Float64Array | undefined {
 	if (words.subarray(wordCount(sum.length, WIDE_BITS)).some((word) => word !== 0)) return undefined;
 	const grid = buildGrid(sum, participants);
-	return new Float64Array(sum.length).map((_, i) => grid.totalOf(words, i));
+	const totals = new Float64Array(sum.length);
+	for (let i = 0; i < totals.length; i++) totals[i] = grid.totalOf(words, i);
+	return totals;
 }
 
 function buildGrid({ span, length }: FitSum, participants: number): Grid {

@@ -1,4 +1,5 @@
 /** Both ends of a job's rounds: a participant's vector, and the next state from the sum of all vectors. */
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { CodedRecords } from "../../../data/dataset.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
@@ -17,6 +18,8 @@ import { buildTestStep, countTestValues, type TestStep } from "./testStep.ts";
 /** The factor by which a repetition widens a sum's range. */
 const WIDENING = 16;
 const MAX_WIDENINGS = 8;
+/** A state is kept as bytes and decoded, which takes about three times as much. */
+const KEPT_STATE_COPIES = 4;
 
 /** Returns the global state before the first round. */
 export function buildInitialState(spec: ResolvedSplineJob): Uint8Array {
@@ -30,11 +33,19 @@ export class SplineRounds {
 	readonly #participants: number;
 	/** Keeps the bins and scores of the records between rounds. */
 	#site: FitSite | undefined;
+	#rows = 0;
+	/** The latest state of the fit. Both ends of a round need it, and decoding it would cost more than their own work. */
+	#latest: { readonly encoded: Uint8Array; readonly fit: FitState } | undefined;
 
 	constructor(spec: ResolvedSplineJob, participants: number) {
 		this.#schema = spec.data.description;
 		this.#setting = buildFitSetting(spec);
 		this.#participants = participants;
+	}
+
+	/** Estimates the memory that this object keeps between rounds. */
+	estimateBytes(rowBytes: number): number {
+		return this.#rows * rowBytes + KEPT_STATE_COPIES * (this.#latest?.encoded.length ?? 0);
 	}
 
 	/**
@@ -49,7 +60,8 @@ export class SplineRounds {
 		}
 
 		this.#site ??= new FitSite(this.#setting, buildSiteRecords(this.#setting, records));
-		const fit = decodeFitState(state.fit);
+		this.#rows = records.rows;
+		const fit = this.#decodeFit(state.fit);
 		return encodeValues(this.#planSum(fit, state), this.#site.computeValues(fit), this.#participants);
 	}
 
@@ -66,13 +78,23 @@ export class SplineRounds {
 			return { state: encoded, metrics: { ...step.deriveMetrics(totals), stoppedEarly: 1 }, finished: true };
 		}
 
-		const fit = decodeFitState(state.fit);
+		const fit = this.#decodeFit(state.fit);
 		const totals = decodeTotals(this.#planSum(fit, state), words, this.#participants);
 		if (totals === undefined) return widenRange(state);
-		const next = wrapFit(this.#schema, this.#setting, advanceFit(this.#setting, fit, totals));
+		const advanced = advanceFit(this.#setting, fit, totals);
+		const next = wrapFit(this.#schema, this.#setting, advanced);
+		// A restarted node decodes the state, and must get the same bits. Encoding turns -0 into 0, so a state is kept only
+		// after a step of the trees, which adds no -0 that arithmetic uses.
+		if (fit.stage === "trees" && next.phase === "trees") this.#latest = { encoded: next.fit, fit: advanced };
 		// The record that exceeded a range would do so again in the next sum of its phase.
 		const widenings = next.phase === state.phase ? state.widenings : 0;
 		return { state: encodeJobState({ ...next, widenings }), metrics: {} };
+	}
+
+	#decodeFit(encoded: Uint8Array): FitState {
+		if (this.#latest === undefined || !equalBytes(this.#latest.encoded, encoded))
+			this.#latest = { encoded, fit: decodeFitState(encoded) };
+		return this.#latest.fit;
 	}
 
 	#planSum(fit: FitState, { widenings }: JobState): FitSum {
@@ -114,6 +136,6 @@ function widenRange(state: JobState): AppliedSum {
 		return { state: encodeJobState({ ...state, widenings: state.widenings + 1 }), metrics: {} };
 	throw new AlthingError(
 		"training.overflow",
-		"A participant's sums are far beyond the range that all records together suggest. Check the label for extreme values, such as codes for missing data, and exclude them with data.where.",
+		"A participant's sums are much larger than expected from the distribution of all records. Check the label for extreme values, such as codes for missing data, and exclude them with data.where.",
 	);
 }

@@ -1,5 +1,5 @@
 /** The encodings of exact sums. None of them lets a total wrap around unnoticed. */
-import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
+import { toWide } from "../../../../crypto/masking/wideRing.ts";
 import type { FillWords } from "../../../privacy/samplers/randomWords.ts";
 
 export interface Grid {
@@ -14,7 +14,7 @@ export function wideCountGrid(participants: number): Grid {
 	const largest = Math.floor(Number.MAX_SAFE_INTEGER / participants);
 	return {
 		write(values, words) {
-			words.set(toWide(values));
+			toWide(values, words);
 			return areCounts(values, largest);
 		},
 		totalOf: wideAt,
@@ -29,7 +29,10 @@ export function wideGrid(spans: Float64Array, participants: number): Grid {
 	const largest = Math.min(2 ** 50, Math.floor(2 ** 62 / participants));
 	return {
 		write(values, words) {
-			words.set(toWide(values.map((value, i) => Math.round(fractionOf(value, spans[i]!) * largest))));
+			const steps = new Float64Array(values.length);
+			for (let i = 0; i < values.length; i++)
+				steps[i] = Math.round(fractionOf(values[i]!, spans[i]!) * largest);
+			toWide(steps, words);
 			return fits(values, spans);
 		},
 		totalOf: (words, i) => (wideAt(words, i) / largest) * spans[i]!,
@@ -37,7 +40,7 @@ export function wideGrid(spans: Float64Array, participants: number): Grid {
 }
 
 function wideAt(words: Uint32Array, coordinate: number): number {
-	return fromWide(words.subarray(2 * coordinate, 2 * coordinate + 2))[0]!;
+	return (words[2 * coordinate + 1]! | 0) * 2 ** 32 + words[2 * coordinate]!;
 }
 
 /** Counts in the 32-bit ring. */
@@ -107,5 +110,6 @@ function areCounts(values: Float64Array, largest: number): boolean {
 }
 
 function fits(values: Float64Array, spans: Float64Array): boolean {
-	return values.every((value, i) => Math.abs(value) <= spans[i]!);
+	for (let i = 0; i < values.length; i++) if (!(Math.abs(values[i]!) <= spans[i]!)) return false;
+	return true;
 }

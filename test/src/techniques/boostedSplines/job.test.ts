@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
 import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
@@ -70,7 +71,7 @@ async function loadSites(spec: ResolvedSplineJob, schema: object = buildClinicSc
 function train(spec: ResolvedSplineJob, sites: readonly CodedRecords[]) {
 	const plan = planSplines(spec, WHO);
 	const members = sites.map(() => new SplineRounds(spec, sites.length));
-	for (let state = buildInitialState(spec); ; ) {
+	for (let round = 0, state = buildInitialState(spec); ; round++) {
 		const { length, widenings } = decodeJobState(state);
 		expect(length).toBeLessThanOrEqual(plan.length);
 		expect(state.length).toBeLessThanOrEqual(plan.stateBytes);
@@ -78,6 +79,11 @@ function train(spec: ResolvedSplineJob, sites: readonly CodedRecords[]) {
 		for (const [i, member] of members.entries()) addInRing(sum, member.contribute(state, sites[i]!), 64);
 
 		const applied = members[0]!.apply(state, sum);
+		// A member that keeps the state between rounds agrees with one that has just restarted.
+		if (round % 10 === 9)
+			expect(equalBytes(applied.state, new SplineRounds(spec, sites.length).apply(state, sum).state)).toBe(
+				true,
+			);
 		if (applied.finished) {
 			expect(applied.state).toEqual(state);
 			return { metrics: applied.metrics, widenings, tested: listTested(state, sites) };

@@ -2,6 +2,7 @@
  * Which histograms a sum of the trees' stage holds. Each open node gets a sample of the inputs, and an ordered input gets
  * a few cells that start at a random bin. That keeps the sum small and coarse, and still lets the ensemble use every bin.
  */
+import { scramble } from "../../../../data/hashing/scramble.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
 import { isSplit, sendsLeft } from "../../model/packedTree.ts";
 import type { FitSetting } from "../contract.ts";
@@ -95,9 +96,7 @@ export function createDraws(seed: number): () => number {
 	let counter = Math.imul(seed + 1, 0x632be5ab);
 	return () => {
 		counter = (counter + 0x9e3779b9) | 0;
-		let mixed = Math.imul(counter ^ (counter >>> 16), 0x85ebca6b);
-		mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
-		return ((mixed ^ (mixed >>> 16)) >>> 0) / 2 ** 32;
+		return (scramble(counter) >>> 0) / 2 ** 32;
 	};
 }
 
@@ -154,15 +153,25 @@ function cutInput(
 	draw: () => number,
 ): number[] {
 	const { kind, shares } = design.bins[input]!;
-	const turns = path.filter(({ split }) => split.input === input);
-	const isReached = (bin: number) => turns.every(({ split, isLeft }) => sendsLeft(split, bin) === isLeft);
+	// The bins that reach the node, as the mask of a split.
+	const reached = { low: -1, high: -1 };
+	for (const { split, isLeft } of path) {
+		if (split.input !== input) continue;
+		reached.low &= isLeft ? split.low : ~split.low;
+		reached.high &= isLeft ? split.high : ~split.high;
+	}
 	const missing = shares.length - 1;
-	const bins: number[] = [];
-	for (let bin = 0; bin < missing; bin++) if (turns.length === 0 || isReached(bin)) bins.push(bin);
-	if (bins.length + Number(shares[missing]! > 0 && isReached(missing)) < 2) return [];
-	if (kind === "category" || bins.length <= cells) return bins;
+	let count = 0;
+	for (let bin = 0; bin < missing; bin++) if (sendsLeft(reached, bin)) count++;
+	if (count + Number(shares[missing]! > 0 && sendsLeft(reached, missing)) < 2) return [];
 
-	const stride = Math.ceil(bins.length / cells);
-	const offset = Math.floor(draw() * stride);
-	return bins.filter((_, i) => i === 0 || i % stride === offset);
+	const stride = kind === "category" ? 1 : Math.ceil(count / cells);
+	const offset = stride > 1 ? Math.floor(draw() * stride) : 0;
+	const starts: number[] = [];
+	for (let bin = 0, rank = 0; bin < missing; bin++) {
+		if (!sendsLeft(reached, bin)) continue;
+		if (rank === 0 || rank % stride === offset) starts.push(bin);
+		rank++;
+	}
+	return starts;
 }

@@ -61,20 +61,26 @@ export function findSplit(
 	}
 	if (best === undefined) return undefined;
 
-	const isLeft = new Set(best.left);
-	const last = bins.shares.length - 1;
-	const left = [...bins.shares.keys()].filter((bin) => {
-		if (bin === last) return isLeft.has(missing);
-		if (bins.kind === "ordered")
-			return isLeft.has(
-				Math.max(
-					0,
-					starts.findLastIndex((start) => start <= bin),
-				),
-			);
-		return isLeft.has(starts.indexOf(bin));
-	});
-	return { input, ...maskBins(left), gain: best.gain - chance, weights: best.weights };
+	const { low, high } = maskBins(listBins(bins, starts, best.left));
+	return { input, low, high, gain: best.gain - chance, weights: best.weights };
+}
+
+/** Returns the bins that some cells of a histogram hold. */
+function listBins(
+	{ kind, shares }: ColumnBins,
+	starts: readonly number[],
+	cells: readonly number[],
+): number[] {
+	const missingBin = shares.length - 1;
+	const bins: number[] = [];
+	for (const cell of cells) {
+		if (cell === starts.length) bins.push(missingBin);
+		else if (kind === "category") bins.push(starts[cell]!);
+		else
+			for (let bin = cell === 0 ? 0 : starts[cell]!; bin < (starts[cell + 1] ?? missingBin); bin++)
+				bins.push(bin);
+	}
+	return bins;
 }
 
 interface Order {
@@ -138,7 +144,11 @@ function scanOrder(
 			gain += (right * right) / (rightHessian + regularization);
 			gain -= (total[k]! * total[k]!) / (total[channels]! + regularization);
 		}
-		if (gain > bestGain + TIE * noise) [bestGain, bestTaken, bestWeight] = [gain, taken, weight];
+		if (gain > bestGain + TIE * noise) {
+			bestGain = gain;
+			bestTaken = taken;
+			bestWeight = weight;
+		}
 	}
 	if (bestTaken === 0) return undefined;
 
