@@ -33,6 +33,7 @@ export interface InboxParts {
 		needsFile(job: WaitingJob): boolean;
 		explain(job: WaitingJob): string[];
 		findOrigin(job: WaitingJob): JobCircumstances["origin"];
+		findLimit(job: WaitingJob): Promise<JobCircumstances["limit"]>;
 	};
 	readonly jointTrainings: Pick<JointTrainingService, "findings">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
@@ -56,9 +57,12 @@ export class Inbox implements InboxService {
 	/** Returns the pending requests, oldest first. */
 	async list(context: CallContext): Promise<InboxItem[]> {
 		const nameOf = this.#names();
-		const jobs = this.#parts.jobs
-			.waitingForPerson()
-			.map((job) => this.#marked(jobItem(job, nameOf), job, context));
+		const jobs = await Promise.all(
+			this.#parts.jobs.waitingForPerson().map(async (job) => {
+				const limit = await this.#parts.files.findLimit(job);
+				return this.#marked(jobItem(job, nameOf, limit), job, context);
+			}),
+		);
 		const code = this.#parts.trainers.requests().map((request) => codeItem(request, nameOf));
 		const items = [...code, ...jobs, ...(await this.#ofMembers(context))];
 		return items.sort((a, b) => (a.askedAt ?? "").localeCompare(b.askedAt ?? ""));
@@ -82,6 +86,7 @@ export class Inbox implements InboxService {
 			nameOf: this.#names(),
 			own,
 			origin: files.findOrigin(found),
+			limit: await files.findLimit(found),
 			statement: own === undefined ? {} : await registers.statement(own.name),
 			today: new Date().toISOString().slice(0, 10),
 		});

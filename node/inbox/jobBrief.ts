@@ -40,6 +40,8 @@ export interface BriefSetting extends Pick<InboxDetail, "budget"> {
 	readonly disclosure: StatedDisclosure;
 	/** Set for a training on a dataset that a proposal has made, with or without a measurement. */
 	readonly origin?: "measured" | "exact" | undefined;
+	/** Set if this node has verified that a training and its dataset's measurement stay within this together. */
+	readonly limit?: { readonly epsilon: number; readonly delta: number } | undefined;
 }
 
 interface Filter {
@@ -203,11 +205,12 @@ function filtersRows(spec: ResolvedSpecification): boolean {
 	);
 }
 
-function costText(spec: ResolvedSpecification, { bringsRecords, budget, origin }: BriefSetting): string {
+function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
+	const { bringsRecords, budget, origin, limit } = setting;
 	if (!bringsRecords) return "No privacy budget is spent.";
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return "No privacy budget is spent, and none limits exact results.";
-	const { epsilon } = isMeasuring(spec) ? spec.followedBy : promise;
+	const { epsilon } = isMeasuring(spec) ? spec.followedBy : (limit ?? promise);
 	const uncovered = exactItems(disclosureOf(spec)).length > 0 ? " No budget limits exact results." : "";
 	if (budget === undefined) return `Privacy budget, for a job with epsilon ${epsilon}.${uncovered}`;
 
@@ -218,5 +221,7 @@ function costText(spec: ResolvedSpecification, { bringsRecords, budget, origin }
 	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
 	const rest = `leaving ${left}% before other jobs.${uncovered}`;
 	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
+	if (limit !== undefined)
+		return `${share}, ${rest} The model's epsilon is ${epsilon}. It includes the measurement of the columns, which is already paid.`;
 	return `${share}, ${rest} This training's part of the model's epsilon is ${epsilon}. The whole also includes the measurement of the columns, which is already paid.`;
 }

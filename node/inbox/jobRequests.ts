@@ -44,7 +44,7 @@ export interface WaitingJob {
 
 type OwnColumns = Pick<OwnRecords, "description" | "columns"> & Pick<RegisteredDataset, "columnDescriptions">;
 
-export interface JobCircumstances extends Pick<BriefSetting, "origin"> {
+export interface JobCircumstances extends Pick<BriefSetting, "origin" | "limit"> {
 	readonly detail: Pick<
 		JobDetail,
 		| "participants"
@@ -66,9 +66,9 @@ export interface JobCircumstances extends Pick<BriefSetting, "origin"> {
 	readonly today: string;
 }
 
-export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): InboxItem {
+export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string, limit?: BriefSetting["limit"]): InboxItem {
 	const { jobId, spec, proposal, awaitsAgreement } = job;
-	const { summary } = stateDisclosure(spec, { nameOf });
+	const summary = summarizePrivacy(spec, stateDisclosure(spec, { nameOf }), limit);
 	const expiryMs = awaitsAgreement ? undefined : expiryMsOf(spec.expires, proposal.createdAt);
 	return {
 		id: jobId,
@@ -81,13 +81,19 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string): Inbo
 	};
 }
 
+/** The statement's own summary has only the job's part of a training's limit. */
+function summarizePrivacy(spec: ResolvedSpecification, disclosure: StatedDisclosure, limit: BriefSetting["limit"]): string {
+	if (limit === undefined || exactStated(disclosure).length > 0) return disclosure.summary;
+	return `epsilon ${limit.epsilon}${traitsOf(spec).promise?.person ? " per person" : ""}`;
+}
+
 export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDetail {
 	const { detail, statement, self, nameOf, own } = around;
 	const { submitter } = job.proposal;
 	const corruption = detail.assumedCorrupt ?? 0;
 	const disclosure = stateDisclosure(job.spec, { self, submitter, corruption, nameOf });
 	return {
-		...jobItem(job, nameOf),
+		...jobItem(job, nameOf, around.limit),
 		...detail.here,
 		brief: jobBrief(job.spec, {
 			submitter: distinctName(detail.participants, submitter),
@@ -97,6 +103,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 			ownColumns: own ? columnsRead(job.spec, own, schemaHere(job, around)) : [],
 			budget: detail.here?.budget,
 			origin: around.origin,
+			limit: around.limit,
 			disclosure,
 		}),
 		...explainedColumns(job, around),
@@ -172,7 +179,7 @@ function jobFacts(
 			parameters: detail.parameters,
 		}),
 		Arguments: code?.arguments && argumentsText(code.arguments),
-		Privacy: privacyText(spec, disclosure),
+		Privacy: privacyText(spec, disclosure, around.limit),
 		"Rows per person": promise?.person && `at most ${promise.person.rowsPerPerson}`,
 		"Records from": data.from?.map(nameOf).join(", "),
 		Result: settingsText(result),
@@ -185,14 +192,15 @@ function jobFacts(
 	});
 }
 
-/** A measurement's approval also covers its training, so it states the epsilon of both. */
-function privacyText(spec: ResolvedSpecification, disclosure: StatedDisclosure): string {
+/** A measurement, and a training with a verified limit, state the epsilon of both. */
+function privacyText(spec: ResolvedSpecification, disclosure: StatedDisclosure, limit: BriefSetting["limit"]): string {
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return EXACT_TEXT;
 
-	const { epsilon, delta } = isMeasuring(spec) ? spec.followedBy : promise;
+	const total = isMeasuring(spec) ? spec.followedBy : limit;
+	const { epsilon, delta } = total ?? promise;
 	const partly = exactStated(disclosure).length > 0 ? `partly ${EXACT_TEXT}; for the rest ` : "";
-	const extent = isMeasuring(spec) ? "for the measurement and one training together" : "over all rounds";
+	const extent = total ? "for the measurement and one training together" : "over all rounds";
 	return `${partly}epsilon ${epsilon}, delta ${delta.toExponential()} ${unitText(unitOf(promise))} ${extent} (${words(promise.mechanism)})`;
 }
 

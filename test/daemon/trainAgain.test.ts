@@ -149,6 +149,10 @@ it("maps a member's file before anything is spent, and trains again on new deliv
 	// The proposer has a new file, one member's file has grown, and the other's new export has changed its unit.
 	const again = start(a, `train --again deaths ${await write(a, "march.csv", PLAIN, drawPatients(5, 600))}`);
 	await again.noted("Added 600 records as delivery 2");
+	const request = await b.until("the request", async () => (await b.call("inbox.list", {})).requests[0]);
+	const { summary, brief } = await b.call("inbox.show", { request: request.id });
+	expect(summary).toMatch(/epsilon 4$/);
+	expect(brief!.find(({ name }) => name === "Cost")!.text).toContain("The model's epsilon is 4.");
 	await write(b, "b.csv", PLAIN, [...drawPatients(2, 2500), ...drawPatients(6, 600)]);
 	expect(await succeed(b, "job approve deaths --wait 60 --file b.csv")).toContain(
 		"3100 records replace delivery 1",

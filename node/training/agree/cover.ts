@@ -25,14 +25,15 @@ import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
-import type { FileTrainings } from "../../models/cost/fileTrainings.ts";
+import type { FileTrainings, TrainingLimit } from "../../models/cost/fileTrainings.ts";
 import type { Cover, JointRun, JointRuns } from "../runs/runs.ts";
+import { cardText } from "../train/cardText.ts";
 
 interface Parts {
 	readonly runs: JointRuns;
 	readonly datasets: Pick<Datasets, "get">;
 	readonly ledger: BudgetLedger;
-	readonly limits: Pick<FileTrainings, "recordLimit">;
+	readonly limits: Pick<FileTrainings, "recordLimit" | "findLimit">;
 }
 
 /** Returns what the approval of a completed measurement covers. @param dataset with its measured schema */
@@ -95,7 +96,11 @@ export class FileApprovals implements FollowUps {
 		const run = this.#parts.runs.get(spec.data.set);
 		if (run?.cover === undefined || planned === undefined || !isTraining(spec)) return undefined;
 		// An approval covers one training. A further one is an ordinary request, which needs no explanation.
-		if ((run.training ?? jobId) !== jobId) return undefined;
+		if ((run.training ?? jobId) !== jobId) {
+			if (this.#repeatsWithinLimit(job, run, run.cover, planned))
+				await this.#parts.limits.recordLimit(jobId, run.cover);
+			return undefined;
+		}
 
 		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run, run.cover, planned);
 		if (why !== undefined) {
@@ -131,12 +136,30 @@ export class FileApprovals implements FollowUps {
 		return run?.isExact ? "exact" : undefined;
 	}
 
+	/** Returns the limit that this node has verified for a training, together with its dataset's measurement. */
+	findLimit({ jobId }: Pick<Follower, "jobId">): Promise<TrainingLimit | undefined> {
+		return this.#parts.limits.findLimit(jobId);
+	}
+
 	/** Tells an approver why a training waits. */
 	explain({ jobId, spec }: Pick<Follower, "jobId" | "spec">): string[] {
 		const missed = this.#missed.get(spec.data.set);
 		return missed?.jobId === jobId
 			? [`Your approval of the proposal does not extend to this training: ${missed.why}.`]
 			: [];
+	}
+
+	/**
+	 * Whether a further training was asked for with the approved epsilon and delta, and stays within them. Its description
+	 * is only the submitter's claim, which keeps a training with a smaller epsilon from being shown with the approved one.
+	 */
+	#repeatsWithinLimit(job: Follower, run: JointRun, cover: Cover, planned: PlannedJob): boolean {
+		const { data, description } = job.spec;
+		const dataset = this.#parts.datasets.get(run.dataset);
+		// The proposer has also measured its own file, which the cost below leaves out.
+		if (run.proposal !== undefined || dataset === undefined || data.description === undefined) return false;
+		if (description !== cardText(run.dataset, data.description, cover, {})) return false;
+		return (termsMiss(job, cover, dataset.description) ?? this.#costMiss(run, cover, planned)) === undefined;
 	}
 
 	#missOf(job: Follower, run: JointRun, cover: Cover, inForce: Charter): string | undefined {

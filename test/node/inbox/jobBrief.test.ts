@@ -140,7 +140,12 @@ describe("a brief", () => {
 		});
 	});
 
-	it("says that the epsilon of a repeated training is a part of the model's", () => {
+	it("states only the model's epsilon for a training whose limit is verified", () => {
+		const { Cost } = briefOf(job("digits-8x8"), { origin: "measured", limit: { epsilon: 2.5, delta: 1e-6 } });
+		expect(Cost?.match(/epsilon\D*[\d.]*\d/g)).toEqual(["epsilon is 2.5"]);
+	});
+
+	it("says that the epsilon of a training without a verified limit is a part of the model's", () => {
 		expect(briefOf(job("digits-8x8"), { origin: "measured" }).Cost).toMatch(
 			/^23% of the dataset's privacy budget, leaving 67%.* training's part of the model's epsilon is .* already paid/,
 		);

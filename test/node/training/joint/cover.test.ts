@@ -7,6 +7,7 @@ import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
 import { measuringJob } from "../../../../node/training/agree/agreedTraining.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/agree/cover.ts";
 import { type JointRun, JointRuns } from "../../../../node/training/runs/runs.ts";
+import { cardText } from "../../../../node/training/train/cardText.ts";
 import { SPOKEN } from "../../../../protocols/version.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";
@@ -122,6 +123,22 @@ describe("an approval with a file", () => {
 			(await member({}, LEDGER, [first, "released"])).answer(planned);
 		expect(await answerAfter("held")).toContain("which was charged 2 times");
 		expect(await answerAfter("refunded")).toBe("measurement");
+	});
+
+	it("states its epsilon for a repeated training only if that claims it and fits it", async () => {
+		const claiming = (epsilon: number) => ({
+			...planned,
+			description: cardText("set", schema, { epsilon, delta: 1e-6 }, {}),
+		});
+		const { answer, limits } = await member({ training: "earlier" });
+		await answer({ ...claiming(2), privacy: { ...planned.privacy, epsilon: 2 } }, { jobId: "costly" });
+		await answer(claiming(1.9), { jobId: "smaller" });
+		expect(await answer(claiming(2), { jobId: "again" })).toBeUndefined();
+		expect([...limits]).toEqual([["again", 2]]);
+
+		const proposer = await member({ training: "earlier", proposal: {} as never });
+		await proposer.answer(claiming(2));
+		expect(proposer.limits.size).toBe(0);
 	});
 
 	it.each([false, true])(
