@@ -152,7 +152,7 @@ export async function openData(
 		tuning,
 		localStates,
 		curves,
-		models: createModels(node, { store, pool, datasets, localStates, budgets }),
+		models: createModels(node, { store, pool, datasets, localStates, budgets, jointRuns }),
 		formerJobs: await FormerJobs.open(store),
 		forecastThread,
 		async stop() {
@@ -218,7 +218,14 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 
 function createModels(
 	{ config, later, directory }: NodeContext,
-	parts: { store: Store; pool: Pool; datasets: Datasets; localStates: LocalStates; budgets: Budgets },
+	parts: {
+		store: Store;
+		pool: Pool;
+		datasets: Datasets;
+		localStates: LocalStates;
+		budgets: Budgets;
+		jointRuns: JointRuns;
+	},
 ): Models {
 	const { store, pool, datasets, localStates, budgets } = parts;
 	const encodersFolder = encodersFolderOf(directory);
@@ -252,6 +259,7 @@ function createModels(
 		predict: async (spec, parameters, features, form = "predict") =>
 			answerOf(await pool.run({ kind: "predict", form, spec, parameters, features }), "predictions").outputs,
 		onModel: async (task) => answerOf(await pool.run({ kind: "model", task }), "model").answer,
+		bucketLabels: (dataset) => parts.jointRuns.get(dataset)?.bucketLabels,
 		header: ({ set, description }) => {
 			const own = datasets.get(set);
 			return own?.description.name === description.name ? own.columns : [];

@@ -175,7 +175,7 @@ export function servicesOf(
 		},
 		jobReports: () => {
 			jobReports ??= import("../jobs/reporting/jobReports.ts").then(
-				({ JobReports }) => new JobReports((job) => models.figures(job)),
+				({ JobReports }) => new JobReports((job, hasOwnNames) => models.figures(job, hasOwnNames)),
 			);
 			return jobReports;
 		},

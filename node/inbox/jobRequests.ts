@@ -66,7 +66,11 @@ export interface JobCircumstances extends Pick<BriefSetting, "origin" | "limit">
 	readonly today: string;
 }
 
-export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string, limit?: BriefSetting["limit"]): InboxItem {
+export function jobItem(
+	job: WaitingJob,
+	nameOf: (peer: PeerId) => string,
+	limit?: BriefSetting["limit"],
+): InboxItem {
 	const { jobId, spec, proposal, awaitsAgreement } = job;
 	const summary = summarizePrivacy(spec, stateDisclosure(spec, { nameOf }), limit);
 	const expiryMs = awaitsAgreement ? undefined : expiryMsOf(spec.expires, proposal.createdAt);
@@ -82,7 +86,11 @@ export function jobItem(job: WaitingJob, nameOf: (peer: PeerId) => string, limit
 }
 
 /** The statement's own summary has only the job's part of a training's limit. */
-function summarizePrivacy(spec: ResolvedSpecification, disclosure: StatedDisclosure, limit: BriefSetting["limit"]): string {
+function summarizePrivacy(
+	spec: ResolvedSpecification,
+	disclosure: StatedDisclosure,
+	limit: BriefSetting["limit"],
+): string {
 	if (limit === undefined || exactStated(disclosure).length > 0) return disclosure.summary;
 	return `epsilon ${limit.epsilon}${traitsOf(spec).promise?.person ? " per person" : ""}`;
 }
@@ -193,7 +201,11 @@ function jobFacts(
 }
 
 /** A measurement, and a training with a verified limit, state the epsilon of both. */
-function privacyText(spec: ResolvedSpecification, disclosure: StatedDisclosure, limit: BriefSetting["limit"]): string {
+function privacyText(
+	spec: ResolvedSpecification,
+	disclosure: StatedDisclosure,
+	limit: BriefSetting["limit"],
+): string {
 	const { promise } = traitsOf(spec);
 	if (promise === undefined) return EXACT_TEXT;
 

@@ -473,7 +473,13 @@ export class JobDecisions {
 		// The others would take the result for one over all records.
 		const isPartial = (rangeField(dataset).deliveries?.first ?? 1) > 1;
 		const absentColumns = dataset && findAbsentColumns(job.spec, mappingOf(dataset));
-		const facts = { budgetLimits, absentColumns, ...(isPartial && { omitsDeliveries: isPartial }) };
+		const namedCategories = dataset && this.#options.followUps?.nameCategories(job);
+		const facts = {
+			budgetLimits,
+			absentColumns,
+			namedCategories,
+			...(isPartial && { omitsDeliveries: isPartial }),
+		};
 		job.respond(accepts, reason, this.#ownSize(job.spec, dataset), facts);
 		await entered;
 	}

@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { Figure } from "../../src/charts/figure.ts";
+import type { CategoryName } from "../../src/data/features/codeNames.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { ResolvedSplineJob } from "../../src/techniques/boostedSplines/job/splineJob.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
@@ -42,7 +43,8 @@ export interface ModelIdentity {
 
 /**
  * Methods with a `personal` argument use this organization's personal model, and throw `model.no_personal` if
- * there is none. Without it, they throw `model.clustered` if the job has several global models.
+ * there is none. Without it, they throw `model.clustered` if the job has several global models. `names` are those of the
+ * categories that the model knows by their buckets. They appear in the card and the figures, and never in a signed file.
  */
 export interface JobModel {
 	readonly formats: readonly ModelFormat[];
@@ -53,9 +55,9 @@ export interface JobModel {
 	/** Returns the model's identity. @param hash if it is known, which saves reading and hashing a large model */
 	identity(hash?: Uint8Array): Promise<ModelIdentity>;
 	/** Renders the model card as Markdown. */
-	card(facts: ModelCardFacts): Promise<string>;
+	card(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<string>;
 	/** Draws each column's effect. */
-	figures(): Promise<Figure[]>;
+	figures(names?: readonly CategoryName[]): Promise<Figure[]>;
 	/** Returns the personal model's evaluation, or undefined if there is no personal model. */
 	personalEvaluation(): Promise<Partial<PersonalEvaluation> | undefined>;
 	/**
@@ -68,6 +70,7 @@ export interface JobModel {
 		personal: boolean,
 		showsOwnMetrics: boolean,
 		horizons?: readonly number[],
+		names?: readonly CategoryName[],
 	): Promise<ModelArtifact[]>;
 	/**
 	 * Returns the hex SHA-256 of the files of all formats, at the default horizons, which the federation signs. Undefined if the job has

@@ -14,6 +14,7 @@ import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { FederationSignature } from "../api/federation/membership.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
+import type { OwnFindings } from "../api/jobs/jointTraining.ts";
 import type {
 	ImportedModel,
 	ModelDetail,
@@ -25,6 +26,7 @@ import type {
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/released/statements.ts";
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
+import { listOwnNames, listSharedNames, OWN_NAMES_SUFFIX, requireOwnNames } from "./categoryNames.ts";
 import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { type FamilyOptions, findFamily } from "./families.ts";
@@ -55,6 +57,8 @@ export interface ModelsOptions extends RecordedModelsOptions, CostOptions, Famil
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
 	/** Returns whom a job covers and how far it is, if the node still knows the job. */
 	readonly job?: (jobId: string) => Promise<KnownJob | undefined>;
+	/** Returns this organization's own texts for the buckets of a dataset's categories. */
+	readonly bucketLabels?: (dataset: string) => OwnFindings["bucketLabels"];
 	/** Called when a job starts from a model of another. This node may have missed the round that made a best model. */
 	readonly onContinued?: (model: LoadedModel) => void;
 	/** Looks up an attached trainer's initial parameters by hash, so that a job can start from them. */
@@ -83,6 +87,7 @@ export class Models implements ModelService {
 	readonly #kept: KeptModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
 	readonly #job: ModelsOptions["job"];
+	readonly #bucketLabels: ModelsOptions["bucketLabels"];
 	/**
 	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
 	 * consistent even if the job advances in between.
@@ -119,6 +124,7 @@ export class Models implements ModelService {
 		});
 		this.#signature = signature;
 		this.#job = options.job;
+		this.#bucketLabels = options.bucketLabels;
 		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, (source) => findFamily(source.spec).open(source, options));
 		this.#kept = new KeptModels(this.#recorded);
@@ -187,7 +193,7 @@ export class Models implements ModelService {
 			...summaryOf(loaded, cost),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
-			card: await model.card({ ...facts, ...signed }),
+			card: await model.card({ ...facts, ...signed }, listSharedNames(known?.participants)),
 			formats: [...model.formats],
 			...(qualityWarnings.length > 0 && { qualityWarnings }),
 			...(keepsModels(spec) && { checkpoints: (await this.#kept.list(record.jobId)).map(checkpointOf) }),
@@ -213,20 +219,23 @@ export class Models implements ModelService {
 	/**
 	 * Returns a model's exported files.
 	 * @param params.model a model id, job id or unambiguous job id prefix; append `-personal` for the personal
-	 *   model, or use `appendHorizons`
+	 *   model or `-own-names` for this organization's names of categories, and then use `appendHorizons`
 	 * @throws AlthingError `model.not_found`, `model.no_personal`, `model.clustered`, `model.wrong_format`,
-	 *   `model.removed`, `job.not_disclosed`
+	 *   `model.removed`, `job.not_disclosed`, `rpc.forbidden`
 	 */
 	async artifacts(
 		params: { model: string; format: ModelFormat },
 		asker = LEAST,
 	): Promise<readonly ModelFile[]> {
 		const { format } = params;
-		const { model, horizons } = splitHorizons(params.model);
-		const asked = model.endsWith(PERSONAL_SUFFIX);
+		const { model: name, horizons } = splitHorizons(params.model);
 		const { role } = asker.caller;
+		const hasOwnNames = name.endsWith(OWN_NAMES_SUFFIX);
+		if (hasOwnNames) requireOwnNames(role);
+		const model = hasOwnNames ? name.slice(0, -OWN_NAMES_SUFFIX.length) : name;
+		const asked = model.endsWith(PERSONAL_SUFFIX);
 		// A personal model is cached only for the role that it was disclosed to.
-		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}`;
+		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}/${hasOwnNames}`;
 		if (this.#latest?.key === `${model}/${variant}`) {
 			const { jobId, artifacts } = this.#latest;
 			await this.#recorded.refuseRemoved(jobId);
@@ -243,13 +252,15 @@ export class Models implements ModelService {
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
 		const cost = await this.costs.compute(loaded);
 		const sources = await this.costs.findSchemaSources(loaded);
-		const members = await this.#findMembers(await this.#job?.(loaded.record.jobId), cost);
+		const known = await this.#job?.(loaded.record.jobId);
+		const members = await this.#findMembers(known, cost);
 		// The federation signed the files with the default horizons.
 		const facts = {
 			...cardFacts(loaded, cost, members, sources),
 			...(horizons === undefined && signed),
 		};
-		const files = await source.artifacts(format, facts, asked, showsOwnMetrics, horizons);
+		const names = this.#listNames(loaded, known, hasOwnNames);
+		const files = await source.artifacts(format, facts, asked, showsOwnMetrics, horizons, names);
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
@@ -281,10 +292,16 @@ export class Models implements ModelService {
 	}
 
 	/** Returns the figures that explain a job's model. There are none without a model. */
-	async figures(jobId: string): Promise<Figure[]> {
+	async figures(jobId: string, hasOwnNames = false): Promise<Figure[]> {
 		if (await this.#recorded.isRemoved(jobId)) return [];
-		const model = (await this.#recorded.ofJob(jobId))?.model;
-		return (await model?.figures()) ?? [];
+		const loaded = await this.#recorded.ofJob(jobId);
+		if (loaded === undefined) return [];
+		return await loaded.model.figures(this.#listNames(loaded, await this.#job?.(jobId), hasOwnNames));
+	}
+
+	#listNames({ spec }: LoadedModel, known: KnownJob | undefined, hasOwnNames: boolean) {
+		const own = hasOwnNames ? this.#bucketLabels?.(spec.data.set) : undefined;
+		return [...listSharedNames(known?.participants), ...listOwnNames(own)];
 	}
 
 	/**

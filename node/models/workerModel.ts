@@ -4,6 +4,7 @@
  */
 
 import type { Figure } from "../../src/charts/figure.ts";
+import type { CategoryName } from "../../src/data/features/codeNames.ts";
 import type { ModelCardFacts } from "../../src/learning/formats/modelCard.ts";
 import type { SurvivalForm } from "../../src/learning/survival/survivalForm.ts";
 import type { EncodedModel, PortableModel } from "../../src/techniques/evaluation/predictor.ts";
@@ -53,6 +54,7 @@ export interface ModelTask<Spec extends ModelSpec = ModelSpec> {
 	 * file.
 	 */
 	readonly header: readonly string[];
+	readonly names?: readonly CategoryName[] | undefined;
 	readonly question: ModelRequest;
 }
 
@@ -90,12 +92,12 @@ export class WorkerModel implements JobModel {
 		return this.#family.identify(await this.#source.state());
 	}
 
-	card(facts: ModelCardFacts): Promise<string> {
-		return this.#ask({ kind: "card", facts });
+	card(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<string> {
+		return this.#ask({ kind: "card", facts }, names);
 	}
 
-	figures(): Promise<Figure[]> {
-		return this.#ask({ kind: "figures" });
+	figures(names?: readonly CategoryName[]): Promise<Figure[]> {
+		return this.#ask({ kind: "figures" }, names);
 	}
 
 	async personalEvaluation(): Promise<undefined> {
@@ -108,14 +110,18 @@ export class WorkerModel implements JobModel {
 		personal: boolean,
 		_showsOwnMetrics?: boolean,
 		horizons?: readonly number[],
+		names?: readonly CategoryName[],
 	): Promise<ModelArtifact[]> {
 		if (personal) throw this.#noPersonal();
-		return await this.#ask({
-			kind: "artifacts",
-			format: fittingFormat(format, this.formats),
-			facts,
-			horizons,
-		});
+		return await this.#ask(
+			{
+				kind: "artifacts",
+				format: fittingFormat(format, this.formats),
+				facts,
+				horizons,
+			},
+			names,
+		);
 	}
 
 	fileHashes(): Promise<Record<string, string>> {
@@ -140,12 +146,16 @@ export class WorkerModel implements JobModel {
 		return namedPredictions(outputs, rows.length, description);
 	}
 
-	async #ask<Question extends ModelRequest>(question: Question): Promise<ModelAnswers[Question["kind"]]> {
+	async #ask<Question extends ModelRequest>(
+		question: Question,
+		names?: readonly CategoryName[],
+	): Promise<ModelAnswers[Question["kind"]]> {
 		const { spec } = this.#source;
 		const task = {
 			spec,
 			state: await this.#source.state(),
 			header: this.#options.header(spec.data),
+			names,
 			question,
 		};
 		return (await this.#options.onModel(task)) as ModelAnswers[Question["kind"]];

@@ -18,6 +18,7 @@ export {
 	type AcceptanceFacts,
 	acceptanceFactsSchema,
 	type BudgetLimits,
+	fitNamedCategories,
 	pickFacts,
 } from "./acceptanceFacts.ts";
 export { type AgreementOutput, JobAgreement, type JobAgreementOptions } from "./agreement.ts";

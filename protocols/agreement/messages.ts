@@ -256,6 +256,7 @@ function responseBytes(scope: Scope, r: Omit<JobResponse, "signature">): Uint8Ar
 		...(r.budgetLimits === undefined ? [] : [["budgetLimits", { ...r.budgetLimits }]]),
 		...(r.omitsDeliveries === undefined ? [] : [["omitsDeliveries"]]),
 		...(r.absentColumns === undefined ? [] : [["absentColumns", [...r.absentColumns]]]),
+		...(r.namedCategories === undefined ? [] : [["namedCategories", r.namedCategories]]),
 	]);
 }
 

@@ -1,6 +1,6 @@
 /** Members whose files differ from the proposal, and trainings that are repeated on new exports. */
 import { existsSync } from "node:fs";
-import { rm, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { seededRandomForTests } from "../../testnet/simulate/seededRandom.ts";
@@ -201,7 +201,14 @@ it("converts the time and the event of an exact survival model, and repeats it",
 		`train --again survival ${await write(a, "later.csv", PLAIN, drawPatients(14, 100))} --output second`,
 	);
 	await again.noted("Submitted job");
-	await succeed(b, "job approve survival --wait 60");
+	const withNewValue = {
+		...PLAIN,
+		sex: ({ age }: Patient) => (age > 70 ? "diverse" : PLAIN.sex!({ isFemale: age > 50 } as Patient)),
+	};
+	const later = await write(b, "later.csv", withNewValue, drawPatients(16, 100));
+	expect(await succeed(b, `job approve survival --wait 60 --file ${later}`)).toMatch(
+		/"diverse"\. Taking part shares/,
+	);
 	await succeed(
 		c,
 		`job approve survival --wait 60 --file ${await write(c, "later.csv", OTHER, drawPatients(15, 100))}`,
@@ -213,6 +220,7 @@ it("converts the time and the event of an exact survival model, and repeats it",
 		horizons: [365],
 	});
 	expect(await listDeliveries(c, "survival")).toHaveLength(2);
+	expect(await readFile(join(a.directory, "second", "effects.json"), "utf8")).toContain('"diverse"');
 });
 
 it("keeps the budget right for each form of export, alone", TEST, async () => {

@@ -68,6 +68,20 @@ async function trainTogether(name: string, seed: number, ...flags: string[]) {
 	return { ...trained, path: own };
 }
 
+/** Returns the text of all files that explain a model in its export. */
+async function exportAt(node: FleetNode, job: string, ...flags: string[]): Promise<string> {
+	await node.untilCompleted((await node.call("job.status", { job })).id);
+	const output = join(node.directory, `${job}${flags.join("")}`);
+	const { code, stderr } = await althing(node, "model", "export", job, "--output", output, ...flags);
+	expect(code, stderr).toBe(0);
+	const files = (await readdir(output)).filter((one) => /\.(?:md|json|svg)$/.test(one));
+	return (await Promise.all(files.map((file) => readFile(join(output, file), "utf8")))).join("\n");
+}
+
+async function drawAt(node: FleetNode, job: string, ownNames?: boolean): Promise<string> {
+	return JSON.stringify(await node.call("job.figures", { job, ownNames }));
+}
+
 /** Returns the first risk, or the probability of death, of a patient of 60 in each ward. */
 async function predictByWard(job: string, ...wards: string[]): Promise<number[]> {
 	const { outputs } = await a.call("model.predict", { job, rows: wards.map((ward) => ({ age: 60, ward })) });
@@ -110,6 +124,15 @@ it(
 				features: { columns: { length: 2 } },
 			},
 		});
+
+		// Only the member that holds the ward can name it, and only when it asks to.
+		expect(await exportAt(b, job, "--own-names")).toMatch(/west \(local\).*Do not share them/s);
+		expect(await drawAt(b, job, true)).toContain("west (local)");
+		for (const text of [card, await exportAt(b, job), await drawAt(b, job), await drawAt(a, job, true)]) {
+			expect(text).toContain("unnamed category");
+			expect(text).not.toMatch(/\bwest\b/);
+		}
+		expect(JSON.stringify(await a.call("job.show", { job }))).not.toMatch(/\bwest\b/);
 	},
 );
 
@@ -144,7 +167,17 @@ it("trains without noise together once the charter allows it, and only once", TE
 	expect(stderr).toMatch(/WITHOUT NOISE.*one of east, north, or another category/s);
 	const [south, west] = await predictByWard(job, "south", "west");
 	expect(west).toBeGreaterThan(south! + 0.2);
-	expect(card).not.toMatch(/#\d{4}/);
+	expect(card).toContain("one of east, north, south, west, or another value");
+	for (const text of [await exportAt(a, job), await exportAt(b, job), await drawAt(a, job)]) {
+		expect(text).toMatch(/\bwest\b/);
+		expect(text).not.toMatch(/unnamed|\(local\)/);
+	}
+	expect(await readFile(join(a.directory, "exact", "model.onnx"), "latin1")).toMatch(
+		/althing\.privacy..none/s,
+	);
+	expect((await a.call("job.show", { job })).disclosure?.items.map(({ id }) => id)).toContain(
+		"category_names",
+	);
 
 	expect((await trainAt("exact", path, "--federation", ...flags)).job).toBe(job);
 });

@@ -26,8 +26,8 @@ export const jobReportFile = z.object({
 
 /** Both methods take the job as the caller's role sees it. */
 export interface JobReportService {
-	/** Returns no figures for a job without a result. */
-	figures(job: JobDetail, context: CallContext): Promise<z.infer<typeof jobFigure>[]>;
+	/** Returns no figures for a job without a result. Only an admin gets this organization's own names of categories. */
+	figures(job: JobDetail, context: CallContext, ownNames?: boolean): Promise<z.infer<typeof jobFigure>[]>;
 	/** Throws `job.not_finished`. */
 	file(job: JobDetail, format: JobReportFormat, context: CallContext): Promise<z.infer<typeof jobReportFile>>;
 }

@@ -160,6 +160,10 @@ export const jobDetail = jobSummary.extend({
 			decision: z.enum(["pending", "accepted", "rejected"]),
 			reason: z.string().optional(),
 			absentColumns: z.array(z.string()).optional().describe("The proposal's columns that its file lacks."),
+			namedCategories: z
+				.array(z.object({ column: z.string(), values: z.array(z.string()) }))
+				.optional()
+				.describe("In a training without noise: its frequent categories that the schema does not list."),
 			upgrade: upgradeNeeded.optional(),
 		}),
 	),

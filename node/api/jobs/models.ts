@@ -196,6 +196,13 @@ export interface ModelArtifact {
 	readonly bytes: Uint8Array;
 }
 
+export const ownNamesChoice = z
+	.boolean()
+	.optional()
+	.describe(
+		"For an admin: name the model's unnamed categories that this organization's file holds. The names are read without noise, so do not share the result",
+	);
+
 /** A file with the full IDs of its model and of the job that trained it. */
 export interface ModelFile extends ModelArtifact {
 	readonly model: string;
@@ -217,7 +224,7 @@ export interface ModelService {
 	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
-	 * model ID, optionally followed by `-personal`, or by horizons as in `-at-365_1825`.
+	 * model ID, optionally followed by `-personal` or `-own-names`, or by horizons as in `-at-365_1825`.
 	 */
 	artifacts(
 		params: { model: string; format: ModelFormat },

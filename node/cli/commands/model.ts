@@ -102,6 +102,7 @@ export function registerModel(program: Command, bind: Bind): void {
 		output: string;
 		force?: boolean;
 		personal?: boolean;
+		ownNames?: boolean;
 		round?: Round;
 		horizons?: number[];
 		analysis?: string;
@@ -115,11 +116,15 @@ export function registerModel(program: Command, bind: Bind): void {
 			.addOption(createAnalysisOption())
 			.option("--output <directory>", "output directory", ".")
 			.option("--personal", "use this organization's personalized model instead of the global model")
+			.option(
+				"--own-names",
+				"name the unnamed categories that this organization holds; such an export must not be shared",
+			)
 			.option("--force", "overwrite existing files"),
 		async (
 			{ client, out },
 			[named = ""],
-			{ format: given, output, force, personal, round, horizons, analysis },
+			{ format: given, output, force, personal, ownNames, round, horizons, analysis },
 		) => {
 			const { defaultFormatOf, exportModel } = await import("../models/modelExport.ts");
 			const { exportWarnings } = await import("../models/exportWarnings.ts");
@@ -134,6 +139,7 @@ export function registerModel(program: Command, bind: Bind): void {
 				replace: force === true,
 				personal: personal === true,
 				...(horizons && { horizons }),
+				...(ownNames && { ownNames }),
 			});
 			const isDefault = personal !== true && horizons === undefined;
 			const warnings = await exportWarnings(node, job, format, isDefault ? written : []);

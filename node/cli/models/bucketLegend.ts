@@ -6,10 +6,13 @@ import { bucketOfText } from "../../../src/data/features/buckets.ts";
 import { nameUnnamedCategory } from "../../../src/data/features/codeNames.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import { datasetOf } from "./predictionFormats.ts";
+
+const MAX_LISTED = 30;
 
 /** Returns no lines for a model that names all its categories, or for a role that may not see the names. */
 export async function bucketLegend(node: RpcClient, { job, records }: ModelDetail): Promise<string[]> {
@@ -26,9 +29,12 @@ export async function bucketLegend(node: RpcClient, { job, records }: ModelDetai
 			.map(({ bucket, text }) =>
 				hashed ? `${bucket} (${text})` : `${nameUnnamedCategory(bucketOfText(bucket))} is ${text}`,
 			);
-		return names.length === 0 ? [] : printable(`${name}: ${names.join(", ")}`);
+		return names.length === 0 ? [] : printable(`${name}: ${shortList(names, MAX_LISTED)}`);
 	});
 	return lines.length === 0
 		? []
-		: ["This organization's names for the hashes, which are not in the card or its figures:", ...lines];
+		: [
+				"This organization's names for the hashes. They were read without noise, so an export has them only with --own-names:",
+				...lines,
+			];
 }

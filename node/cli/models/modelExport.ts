@@ -32,6 +32,7 @@ export async function exportModel(
 		replace: boolean;
 		personal: boolean;
 		horizons?: number[];
+		ownNames?: boolean;
 	},
 ): Promise<WrittenFile[]> {
 	const { directory, replace, ...params } = request;

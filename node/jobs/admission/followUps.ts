@@ -3,7 +3,7 @@
  * the approvals that were given with a file (node/training/agree/cover.ts).
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { BudgetLimits } from "../../../protocols/agreement/index.ts";
+import type { AcceptanceFacts, BudgetLimits } from "../../../protocols/agreement/index.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
@@ -33,6 +33,8 @@ export interface FollowUps {
 	claim(job: Follower, planned: PlannedJob | undefined, inForce: Charter): Promise<string | undefined>;
 	/** Uses up the approval of a measurement, if a person decides on the training that it was for. Takes effect at once. */
 	noteDecision(job: Follower): Promise<void>;
+	/** Returns the names of categories that this organization shares by accepting a job, if its statement covers any. */
+	nameCategories(job: Follower): AcceptanceFacts["namedCategories"];
 }
 
 const TRAINING = "federated_learning";

@@ -11,6 +11,7 @@ import type { CallContext } from "../../api/call.ts";
 import type { JobReportService } from "../../api/jobs/jobReports.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
+import { maySeeOwnNames } from "../../models/categoryNames.ts";
 import { qualityFigure } from "../../models/qualityFigure.ts";
 import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows, withCoverageRows } from "./fieldRows.ts";
@@ -28,19 +29,21 @@ const THREAD_MEMORY_MIB = 1024;
 /** A model's curves are the model, so they are for the roles that may export it. */
 const MODEL_ROLES = ["admin", "data_scientist"];
 
+type ModelFigures = (model: string, hasOwnNames: boolean) => Promise<Figure[]>;
+
 export class JobReports implements JobReportService {
-	readonly #modelFigures: (model: string) => Promise<Figure[]>;
+	readonly #modelFigures: ModelFigures;
 	readonly #inTurn = oneAtATime();
 
-	constructor(modelFigures: (model: string) => Promise<Figure[]>) {
+	constructor(modelFigures: ModelFigures) {
 		this.#modelFigures = modelFigures;
 	}
 
-	async figures(job: JobDetail, { caller }: CallContext): Promise<Figure[]> {
+	async figures(job: JobDetail, { caller }: CallContext, ownNames = false): Promise<Figure[]> {
 		const quality = job.finalEvaluation && qualityFigure(job.finalEvaluation, labelOfJob(job));
 		const own = [...((await reportingOf(job))?.figures() ?? []), ...(quality ? [quality] : [])];
 		if (job.model === undefined || !MODEL_ROLES.includes(caller.role)) return own;
-		return [...own, ...(await this.#modelFigures(job.model))];
+		return [...own, ...(await this.#modelFigures(job.model, ownNames && maySeeOwnNames(caller.role)))];
 	}
 
 	async file(job: JobDetail, format: JobReportFormat, context: CallContext) {

@@ -1,9 +1,10 @@
-/** Describes what members have said about their files: that one did not fit, and which columns it lacks. */
+/** Describes what members have said about their files: that one did not fit, which columns it lacks, and its further categories. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { AcceptanceFacts, Misfit } from "../../../protocols/agreement/index.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
+import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
 import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -39,6 +40,19 @@ export function nameAbsentColumns(
 	if (proposal === undefined) return [];
 	const columns = columnsOf(proposal.schema.features);
 	return [...new Set(absentColumns)].flatMap((index) => columns[index]?.name ?? []);
+}
+
+/** Names for a job or a column that takes none are a peer's mistake, and are left out. */
+export function listNamedCategories(
+	spec: Specification,
+	{ namedCategories = [] }: AcceptanceFacts = {},
+): { column: string; values: string[] }[] {
+	if (namedCategories.length === 0 || findNamingThreshold(spec) === undefined) return [];
+	const columns = columnsOf(spec.data.description!.features);
+	return namedCategories.flatMap(({ column: index, values }) => {
+		const column = columns[index];
+		return column?.kind === "category" && column.codes ? { column: column.name, values } : [];
+	});
 }
 
 export function describeAbsentColumns(names: readonly string[]): string | undefined {

@@ -25,7 +25,12 @@ import { assumedCorruptIn, jobDisclosure } from "../runtime/jobDisclosure.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { JobStates } from "../state/jobStates.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
-import { describeAbsentColumns, describeMisfit, nameAbsentColumns } from "./fileNotices.ts";
+import {
+	describeAbsentColumns,
+	describeMisfit,
+	listNamedCategories,
+	nameAbsentColumns,
+} from "./fileNotices.ts";
 import { coverageOf } from "./jobCoverage.ts";
 
 /** @param roundsOver the number of stored rounds, used if the job has no run */
@@ -115,6 +120,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 			const upgrade = upgrades.get(peer);
 			const isPlain = response?.accept && !response.omitsDeliveries && !isMeasuring(job.spec);
 			const absentColumns = nameAbsentColumns(job.spec, response);
+			const namedCategories = listNamedCategories(job.spec, response);
 			const reason = [
 				response === undefined || isPlain ? undefined : describeAnswer(response),
 				describeAbsentColumns(absentColumns),
@@ -126,6 +132,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 				decision: response === undefined ? "pending" : response.accept ? "accepted" : "rejected",
 				...(reason.length > 0 && { reason: reason.join("; ") }),
 				...(absentColumns.length > 0 && { absentColumns }),
+				...(namedCategories.length > 0 && { namedCategories }),
 				...(upgrade === undefined ? {} : { upgrade }),
 			};
 		}),

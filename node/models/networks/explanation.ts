@@ -1,6 +1,7 @@
 /** The effects of a network's columns, as figures and as a part of its export. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
+import type { CategoryName } from "../../../src/data/features/codeNames.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import {
 	canExplainCodes,
@@ -26,6 +27,7 @@ export interface ExplainedNetwork {
 	readonly state: GlobalState;
 	/** Column names for a schema that gives only a count. */
 	readonly header: readonly string[];
+	readonly names?: readonly CategoryName[] | undefined;
 	readonly logits: (features: Float32Array) => Promise<Float32Array>;
 }
 
@@ -55,7 +57,7 @@ export async function exportedExplanation(
 }
 
 /** Returns the effects, or why there are none. */
-async function explained({ spec, state, header, logits }: ExplainedNetwork) {
+async function explained({ spec, state, header, names, logits }: ExplainedNetwork) {
 	const { data, personalization } = spec;
 	if (keepsOwnLayers(personalization) || clustersOf(personalization) > 1)
 		return "each organization uses its own version of the model";
@@ -69,8 +71,14 @@ async function explained({ spec, state, header, logits }: ExplainedNetwork) {
 		const isLinear = modelOf(spec).layers.length === 1;
 		const withCodes = canExplainCodes(modelOf(spec), data.description);
 		return (
-			(await networkEffects(named, typicalInputs(data.description, state), outputs, isLinear, withCodes)) ??
-			"the model's outputs are not finite"
+			(await networkEffects(
+				named,
+				typicalInputs(data.description, state),
+				outputs,
+				isLinear,
+				withCodes,
+				names,
+			)) ?? "the model's outputs are not finite"
 		);
 	} catch (error) {
 		// A model that this node cannot run can still be exported.

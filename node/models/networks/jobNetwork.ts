@@ -6,6 +6,7 @@
 import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
+import type { CategoryName } from "../../../src/data/features/codeNames.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
@@ -105,6 +106,7 @@ export class JobNetwork implements JobModel {
 		personal: boolean,
 		showsOwnMetrics: boolean,
 		horizons?: readonly number[],
+		names?: readonly CategoryName[],
 	): Promise<ModelArtifact[]> {
 		const risks = await this.#readRisks(horizons);
 		const fitting = fittingFormat(format, risks ? survivalFormats : networkFormats);
@@ -117,7 +119,7 @@ export class JobNetwork implements JobModel {
 			return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, shown));
 
 		const { exportedExplanation } = await import("./explanation.ts");
-		const { section: explanation, files: effects } = await exportedExplanation(await this.#explained());
+		const { section: explanation, files: effects } = await exportedExplanation(await this.#explained(names));
 		const pictures = [...qualityFiles(facts), ...effects];
 		const all = artifactsOf(
 			trained,
@@ -134,12 +136,12 @@ export class JobNetwork implements JobModel {
 		);
 	}
 
-	async figures(): Promise<Figure[]> {
+	async figures(names?: readonly CategoryName[]): Promise<Figure[]> {
 		const { networkFigures } = await import("./explanation.ts");
-		return await networkFigures(await this.#explained());
+		return await networkFigures(await this.#explained(names));
 	}
 
-	async #explained(): Promise<ExplainedNetwork> {
+	async #explained(names: ExplainedNetwork["names"]): Promise<ExplainedNetwork> {
 		const { spec } = this.#source;
 		const state = await this.#state();
 		const header = this.#options.header(spec.data);
@@ -147,6 +149,7 @@ export class JobNetwork implements JobModel {
 			spec,
 			state,
 			header,
+			names,
 			logits: (features) => this.#options.predict(spec, state.parameters, features, "logits"),
 		};
 	}

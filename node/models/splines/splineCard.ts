@@ -3,6 +3,7 @@
 import { dateText, numberText } from "../../../src/charts/scales.ts";
 import { counted } from "../../../src/compliance/sentences.ts";
 import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
+import { type CategoryName, nameBuckets } from "../../../src/data/features/codeNames.ts";
 import {
 	columnsOf,
 	type FeatureColumn,
@@ -71,6 +72,7 @@ export function restateFacts(
 	model: BoostedSplinesModel,
 	schema: DatasetSchema,
 	horizons: readonly number[] | undefined,
+	names: readonly CategoryName[] = [],
 ): ModelCardFacts {
 	const form = findSurvivalForm(model, schema);
 	const hashed = listHashedInputs(model, schema);
@@ -82,7 +84,7 @@ export function restateFacts(
 		backend: "built in",
 		data: {
 			...facts.data,
-			features: describeFeatures(model, schema),
+			features: describeFeatures(model, schema, names),
 			...(label.kind === "number" && { label: `${label.column}, a number; the output is in its own unit` }),
 		},
 		limits: [
@@ -113,25 +115,38 @@ function describeCoarseBaseline({ baseline }: BoostedSplinesModel): string[] {
 	];
 }
 
-function describeFeatures(model: BoostedSplinesModel, { features }: DatasetSchema): string[] {
+function describeFeatures(
+	model: BoostedSplinesModel,
+	{ features }: DatasetSchema,
+	names: readonly CategoryName[],
+): string[] {
 	const read = new Set([...model.curves, ...model.tables, ...model.inputs].map(({ column }) => column));
 	return columnsOf(features).map((column, place) => {
 		const unit = column.kind === "number" && column.unit !== undefined ? ` (${column.unit})` : "";
 		const gaps = column.kind === "category" || mayBeMissing(column) ? "" : "; it must not be missing";
-		const use = read.has(place) ? describeValues(model, column, place) : "not used, but still an input";
+		const use = read.has(place)
+			? describeValues(model, column, place, names)
+			: "not used, but still an input";
 		return `${column.name}${unit}: ${use}${gaps}`;
 	});
 }
 
-function describeValues(model: BoostedSplinesModel, column: FeatureColumn, place: number): string {
+function describeValues(
+	model: BoostedSplinesModel,
+	column: FeatureColumn,
+	place: number,
+	names: readonly CategoryName[],
+): string {
 	if (column.kind === "yes-no") return "yes or no";
 	const tables = model.tables.filter((table) => table.column === place);
 	if (column.kind === "category") {
-		const listed = column.values.map((value) => (value.includes(",") ? `"${value}"` : value));
-		const unlisted = tables.flatMap(({ keys }) => keys.filter((key) => bucketOfUnlisted(key) !== undefined));
+		const texts = nameBuckets(column.name, names);
+		const buckets = tables.flatMap(({ keys }) => keys.flatMap((key) => bucketOfUnlisted(key) ?? []));
+		const named = buckets.flatMap((bucket) => texts.get(bucket) ?? []).sort();
+		const listed = [...column.values, ...named].map((value) => (value.includes(",") ? `"${value}"` : value));
+		const unnamed = buckets.length - named.length;
 		const known = listed.length === 0 ? "any code" : `one of ${listed.join(", ")}, or another value`;
-		const codes =
-			unlisted.length === 0 ? "" : `; ${counted(unlisted.length, "unlisted code")} told apart by hash`;
+		const codes = unnamed === 0 ? "" : `; ${counted(unnamed, "unnamed value")} told apart by hash`;
 		return `${known}${codes}; rare and unknown values share one effect`;
 	}
 

@@ -31,6 +31,7 @@ export function performOnSplines({
 	spec,
 	state,
 	header,
+	names,
 	question,
 }: ModelTask<ResolvedSplineJob>): ModelAnswer {
 	const model = decodeModel(readModels(state).final);
@@ -42,7 +43,7 @@ export function performOnSplines({
 	if (question.kind === "fileHashes") return hashesOf([buildModelFile(model, spec)]);
 
 	const named = { ...description, features: withNames(description.features, header) };
-	const { explanation, captions } = explainSplines(model, named);
+	const { explanation, captions } = explainSplines(model, named, names);
 	if (question.kind === "figures") return figuresOf(explanation.effects, captions);
 
 	const isExported = question.kind === "artifacts";
@@ -56,7 +57,7 @@ export function performOnSplines({
 		: [];
 	const card = {
 		...withGeneralLimits({
-			...restateFacts(question.facts, model, description, horizons),
+			...restateFacts(question.facts, model, description, horizons, names),
 			files: hashesOf(files),
 		}),
 		...summarizeModel(model, state),

@@ -24,13 +24,13 @@ import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 
 /** @throws AlthingError `training.bad_state`, `learning.not_finite` */
 export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
-	const { spec, state, header, question } = task;
+	const { spec, state, header, names, question } = task;
 	const model = modelIn(state, spec);
 	if (question.kind === "predict") return predict(model, question.codes);
 	if (question.kind === "fileHashes")
 		return hashesOf(treeFormats.map((format) => modelFile(model, spec, format)));
 	const { features, label } = spec.data.description;
-	const captions = new Captions(model, { features: withNames(features, header), label });
+	const captions = new Captions(model, { features: withNames(features, header), label }, names);
 	const explanation = explain(model);
 	if (question.kind === "figures") return figuresOf(explanation.effects, captions);
 	const isExported = question.kind === "artifacts";

@@ -22,6 +22,7 @@ import {
 	roundView,
 	submittedJob,
 } from "../../api/jobs/jobs.ts";
+import { ownNamesChoice } from "../../api/jobs/models.ts";
 import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { bundleFile } from "../../api/jobs/trainers.ts";
 import type { Services } from "../../api/services.ts";
@@ -166,12 +167,16 @@ export const jobMethods = [
 		name: "job.figures",
 		summary: "Draw the figures of a job's result as SVG; a model's curves need the role that may export it",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: one,
+		params: z.strictObject({ job, ownNames: ownNamesChoice }),
 		result: z.object({ figures: z.array(jobFigure) }),
 		errors: ["job.not_found"],
 		timeoutMs: 120_000,
-		handler: async (context, { job }) => ({
-			figures: await (await context.services.jobReports()).figures(await visibleJob(job, context), context),
+		handler: async (context, { job, ownNames }) => ({
+			figures: await (await context.services.jobReports()).figures(
+				await visibleJob(job, context),
+				context,
+				ownNames,
+			),
 		}),
 	}),
 	defineMethod({

@@ -13,9 +13,11 @@ import {
 	modelFormat,
 	modelSummary,
 	modelWarnings,
+	ownNamesChoice as ownNames,
 	predictedRow,
 	predictions,
 } from "../../api/jobs/models.ts";
+import { OWN_NAMES_SUFFIX } from "../../models/categoryNames.ts";
 import { appendHorizons } from "../../models/horizons.ts";
 import { defineMethod } from "../registry.ts";
 import { warningsAbout } from "./modelWarnings.ts";
@@ -120,7 +122,7 @@ export const modelMethods = [
 		name: "model.export",
 		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
 		roles: ["data_scientist"],
-		params: z.strictObject({ job, format: modelFormat, personal, round, horizons, analysis }),
+		params: z.strictObject({ job, format: modelFormat, personal, round, horizons, analysis, ownNames }),
 		result: z.object({
 			model: z.string(),
 			format: modelFormat,
@@ -137,12 +139,14 @@ export const modelMethods = [
 			"model.bad_horizon",
 			"job.not_disclosed",
 		],
-		handler: async (context, { format, personal = false, horizons, ...params }) => {
+		handler: async (context, { format, personal = false, horizons, ownNames, ...params }) => {
 			const job = modelNamed(params);
 			const warnings = await warningsAbout(job, context.services);
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;
-			const served = appendHorizons(id, horizons);
+			// A study's fit and a personal model have no figures of categories.
+			const hasOwnNames = ownNames && !personal && shown.analysis === undefined;
+			const served = appendHorizons(hasOwnNames ? `${id}${OWN_NAMES_SUFFIX}` : id, horizons);
 			const artifacts = await context.services.models.artifacts({ model: served, format }, context);
 			const files = artifacts.map(({ name, mediaType, bytes }, index) => ({
 				name,

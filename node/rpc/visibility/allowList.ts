@@ -202,7 +202,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		megabitsPerSecond protocols{ protocol seconds cpuSeconds bytes rounds refused }`,
 	"job.list": `jobs{ ${JOB} } omitted{ completed stopped }`,
 	"job.show": `${JOB} submittedBy decidedBy -fileWarnings -bucketNames *spec term coordinator neighbours{ peer weight } spectralGap
-		participants{ ${MEMBER} decision reason absentColumns ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
+		participants{ ${MEMBER} decision reason absentColumns namedCategories{ column values } ${UPGRADE} } promise{ mechanism ${COST} unit sitesPerPerson }
 		${DISCLOSURE} disclosureCorrection{ message changes ${DISCLOSURE} }
 		assumedCorrupt keysQueried parameters ${RANGE} notices here{ refusal ${BUDGET} } ${ROUNDS} localMetrics
 		codedNotices{ ${MESSAGE} } limit{ ${COST} }

@@ -22,6 +22,7 @@ import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import { describeUnresolved, type FileMatch, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
 import { buildNamedFile, type GivenFile } from "../member/ownFile.ts";
+import { describeSharedNames, mergeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import { hasChangedFiles, type JointParts } from "../runs/parts.ts";
 
 export type Delivered = Omit<NamedFileResult, "dataset">;
@@ -106,9 +107,19 @@ export async function deliverFile(
 	const mapping = (verdict?.mapping ?? given.mapping) as JsonObject | undefined;
 	const stated = { decimal, dateFormat, missingValues, formats, encoding, layout };
 	const extension = { name, path, sheet, stream, ...stated, mapping, isAutomatic: true };
+	const run = parts.runs.get(name);
+	const file = { ...given, ...overriding(dataset.stated ?? {}, given) };
+	const names =
+		run?.isExact && verdict ? await readSharedNames(parts, file, dataset.description, verdict.mapping) : [];
 	const extended = await placeFile(parts, dataset, extension, context);
+	if (names.length > 0)
+		await parts.runs.update(name, { sharedNames: mergeSharedNames(run!.sharedNames ?? [], names) });
 	return {
-		warnings: [...describeUnresolved(verdict?.unresolved ?? []), ...(extended?.warnings ?? [])],
+		warnings: [
+			...describeUnresolved(verdict?.unresolved ?? []),
+			...describeSharedNames(names),
+			...(extended?.warnings ?? []),
+		],
 		...(match && { mismatches: match.mismatches, mapping }),
 		...(extended && { delivery: summarize(extended, dataset) }),
 	};

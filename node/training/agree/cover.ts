@@ -26,8 +26,9 @@ import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
 import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
 import type { FileTrainings, TrainingLimit } from "../../models/cost/fileTrainings.ts";
+import { selectSharedNames } from "../member/sharedNames.ts";
 import type { Cover, JointRun, JointRuns } from "../runs/runs.ts";
-import { cardText } from "../train/cardText.ts";
+import { buildJobDescription } from "../train/cardText.ts";
 
 interface Parts {
 	readonly runs: JointRuns;
@@ -129,6 +130,11 @@ export class FileApprovals implements FollowUps {
 		if (isTraining(spec) && isOfProposer) await runs.update(run.dataset, { training: jobId });
 	}
 
+	nameCategories({ spec }: Follower): ReturnType<FollowUps["nameCategories"]> {
+		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
+		return run?.sharedNames && selectSharedNames(spec, run.sharedNames);
+	}
+
 	/** Returns how a proposal made the dataset of a training, or undefined for any other job or dataset. */
 	findOrigin({ spec }: Pick<Follower, "spec">): "measured" | "exact" | undefined {
 		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
@@ -158,7 +164,7 @@ export class FileApprovals implements FollowUps {
 		const dataset = this.#parts.datasets.get(run.dataset);
 		// The proposer has also measured its own file, which the cost below leaves out.
 		if (run.proposal !== undefined || dataset === undefined || data.description === undefined) return false;
-		if (description !== cardText(run.dataset, data.description, cover, {})) return false;
+		if (description !== buildJobDescription(run.dataset, data.description, cover, {})) return false;
 		return (termsMiss(job, cover, dataset.description) ?? this.#costMiss(run, cover, planned)) === undefined;
 	}
 

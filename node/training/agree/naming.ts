@@ -22,6 +22,7 @@ import { deliverFile, findProposal, matchDelivery, requireUnused } from "../agai
 import { describeUnresolved, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
 import { labelBuckets } from "../member/ownComparison.ts";
 import { prepareRegistration, registerFile } from "../member/ownFile.ts";
+import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
 import { isOpen } from "./openSchema.ts";
@@ -64,6 +65,11 @@ export async function nameFile(
 	const { expected } = purpose;
 	const match = await matchGivenFile(parts, request, expected, inherit(parts, dataset, purpose));
 	const verdict = judgeMatch(match, request, expected.targets);
+	const isExact = purpose.kind === "proposal" && !isMeasuring(purpose.job.spec);
+	const sharedNames =
+		isExact && "mapping" in verdict
+			? await readSharedNames(parts, given, expected.schema, verdict.mapping)
+			: undefined;
 	// An approval may have come while the file was read.
 	await findPurpose(parts, id, dataset);
 	const notified =
@@ -82,6 +88,7 @@ export async function nameFile(
 		caller,
 		review,
 		fitWarnings,
+		sharedNames,
 		...changes,
 	} as JointRun);
 	const sources = purpose.kind === "proposal" ? { sources: stampProposal(purpose.job, expected) } : {};
@@ -93,7 +100,11 @@ export async function nameFile(
 	if (purpose.kind === "correction") await labelBuckets(parts, dataset);
 	return {
 		dataset,
-		warnings: [...describeUnresolved(verdict.unresolved), ...warnings],
+		warnings: [
+			...describeUnresolved(verdict.unresolved),
+			...describeSharedNames(sharedNames ?? []),
+			...warnings,
+		],
 		mismatches: match.mismatches,
 		mapping: verdict.mapping as JsonObject,
 	};

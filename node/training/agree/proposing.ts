@@ -12,6 +12,7 @@ import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
 import type { CallContext } from "../../api/call.ts";
 import { registerFile } from "../member/ownFile.ts";
+import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import type { Publication } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
@@ -57,11 +58,17 @@ export async function publish(
 	const kind = job
 		? { measurementEpsilon: job.query.privacy.epsilon }
 		: { measurementEpsilon: 0, isExact: true, isMeasured: true };
-	const run = { dataset, name, caller: storedCaller(context.caller), proposal, ...kind };
+	const { path, sheet } = request.file;
+	const file = { ...overriding({}, request.file), path, sheet };
+	const sharedNames = job ? undefined : await readSharedNames(parts, file, schema);
+	const run = { dataset, name, caller: storedCaller(context.caller), proposal, sharedNames, ...kind };
 	await runs.put(run);
 	try {
 		await registerOwnFile(parts, { ...publication, schema }, context);
-		return { dataset, notices: job ? await submitMeasurement(parts, run, job, context) : [] };
+		const notices = job
+			? await submitMeasurement(parts, run, job, context)
+			: describeSharedNames(sharedNames!);
+		return { dataset, notices };
 	} catch (error) {
 		if (runs.get(dataset)?.measurement === undefined) await abandon(parts, dataset, context);
 		throw error;

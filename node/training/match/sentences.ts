@@ -42,7 +42,7 @@ export function describeFinding(
 			if (offer)
 				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " Without an answer, such cells count as missing." : ""}`;
 			if (!isTarget && columnsOf(features).some((one) => one.name === column && "codes" in one))
-				return `In ${ownName}, ${percent(share)} of the cells hold categories that the job does not name, such as ${quoted(values)}. They need no change, because the default model learns from them without their names. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
+				return `In ${ownName}, ${percent(share)} of the cells hold categories that the job does not name, such as ${quoted(values)}. They need no change, because the default model learns from them too. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
 			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
 			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;

@@ -16,7 +16,7 @@ import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
 import { coverOf } from "../agree/cover.ts";
 import { abandon } from "../agree/proposing.ts";
-import { compareFile, labelBuckets } from "../member/ownComparison.ts";
+import { compareFile } from "../member/ownComparison.ts";
 import { changeSchema } from "../member/ownFile.ts";
 import { findJobStatus, type JointParts } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
@@ -55,15 +55,7 @@ export async function measureTogether(
 		return describeExactTraining(run, datasets.require(dataset).description);
 	const id = await findCompletedJob(parts, run, context);
 	if (id === undefined) return undefined;
-	if (run.isExact) {
-		await labelBuckets(parts, dataset).catch((error: unknown) =>
-			parts.log.warn(
-				{ dataset, err: error },
-				"could not read the names of this organization's unlisted categories",
-			),
-		);
-		return void (await runs.update(dataset, { hasCompleted: true }));
-	}
+	if (run.isExact) return void (await runs.update(dataset, { hasCompleted: true }));
 
 	const detail = await parts.jobs.show({ job: id });
 	// A job's state may be stored a moment before its answer can be shown.

@@ -37,7 +37,6 @@ const PECULIAR_RATIO = 4;
 const PECULIAR_SHARE = { range: 0.5, spelling: 0.15 };
 /** Counts are compared with this many standard errors of benefit of the doubt. */
 const DOUBT = 2.5;
-const MAX_UNLISTED_LABELS = 30;
 
 interface Compared {
 	/** By cell: this organization's exact count, and the others' noisy one. */
@@ -66,7 +65,7 @@ export function ownTextsOf(
 	);
 }
 
-/** Returns the own texts of a hashed category's buckets, and of the most frequent categories that a column with `codes` does not list. */
+/** Returns the own texts of a hashed category's buckets, and of the categories that a column with `codes` does not list, the most frequent first. */
 export function bucketLabelsOf(
 	schema: DatasetSchema,
 	texts: OwnTexts,
@@ -76,7 +75,7 @@ export function bucketLabelsOf(
 		const own = texts.get(column.name) ?? new Map<number, string>();
 		const listed = column.values.map(bucketOfText);
 		const unlisted = column.codes ? [...own.keys()].filter((bucket) => !listed.includes(bucket)) : [];
-		const buckets = column.hashed ? listed : unlisted.slice(-MAX_UNLISTED_LABELS).reverse();
+		const buckets = column.hashed ? listed : unlisted.reverse();
 		return buckets.flatMap((bucket) => {
 			const text = own.get(bucket);
 			return text === undefined ? [] : { column: column.name, bucket: bucketName(bucket), text };

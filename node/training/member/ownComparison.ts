@@ -64,7 +64,7 @@ export function describeUnits(others: Proposal, cells: SeenFile["cells"], mappin
 	});
 }
 
-/** Labels the buckets of a dataset that is not measured, or that has since got another file or mapping. */
+/** Labels the buckets of a dataset that has got another file or mapping. */
 export async function labelBuckets(parts: JointParts, name: string): Promise<void> {
 	const dataset = parts.datasets.require(name);
 	const schema = dataset.description;

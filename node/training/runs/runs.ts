@@ -78,6 +78,8 @@ const runSchema = z.strictObject({
 	bucketLabels: z
 		.array(z.strictObject({ column: z.string(), bucket: z.string(), text: z.string() }))
 		.optional(),
+	/** Without noise: the unlisted categories that at least the smallest cell holds here. Acceptances name them. */
+	sharedNames: z.array(z.strictObject({ column: z.string(), text: z.string(), holders: z.int() })).optional(),
 });
 
 export type JointRun = z.infer<typeof runSchema>;

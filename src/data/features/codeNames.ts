@@ -1,9 +1,64 @@
-/** Names the codes that a model has learned, for its figures and tables. Their texts were never published. */
+/** Names the codes that a model has learned, for its figures and tables. The schema does not have their texts. */
+import type { DatasetSchema } from "../schema.ts";
 import { bucketName } from "./bucketName.ts";
 import { bucketOfText, NUMBER_MODULUS } from "./buckets.ts";
-import type { FeatureColumn } from "./featureColumns.ts";
+import { categoryKey } from "./categories.ts";
+import { type CategoryColumn, columnsOf, type FeatureColumn } from "./featureColumns.ts";
 
 const UNNAMED = "(unnamed category ";
+/** Follows a name that only this organization knows. */
+export const OWN_MARK = "(local)";
+
+/** The text of a category that a model knows by its bucket. */
+export interface CategoryName {
+	readonly column: string;
+	readonly bucket: number;
+	readonly text: string;
+	/** Whether it was read from this organization's file without noise, and no other member has it. */
+	readonly isOwn?: boolean;
+}
+
+/** Returns the categories in which a model can learn values that the schema does not list. */
+export function listOpenCategories({ features }: Pick<DatasetSchema, "features">): CategoryColumn[] {
+	return columnsOf(features).flatMap((column) =>
+		column.kind === "category" && column.codes && !column.hashed ? column : [],
+	);
+}
+
+/**
+ * Returns what to call each of a column's buckets. Categories that share a bucket also share its score, so it gets all
+ * their names. The result does not depend on the order of the names.
+ */
+export function nameBuckets(column: string, names: readonly CategoryName[]): Map<number, string> {
+	const ofColumn = names.filter((name) => name.column === column);
+	return new Map(
+		[...Map.groupBy(ofColumn, ({ bucket }) => bucket)].map(([bucket, all]) => {
+			const shared = all.filter(({ isOwn }) => !isOwn);
+			const texts = (shared.length > 0 ? shared : all).map(({ text }) => text).sort();
+			const spellings = [...Map.groupBy(texts, categoryKey).values()].map(([first]) => first);
+			return [bucket, `${spellings.join(" or ")}${shared.length > 0 ? "" : ` ${OWN_MARK}`}`];
+		}),
+	);
+}
+
+/** Returns the columns of an explanation with these names in place of their buckets. */
+export function withCategoryNames(
+	columns: readonly FeatureColumn[],
+	names: readonly CategoryName[],
+): readonly FeatureColumn[] {
+	const byPart = new Map<string, Map<string, string>>();
+	for (const [column, own] of Map.groupBy(names, (name) => name.column)) {
+		const texts = new Map<string, string>();
+		for (const [bucket, text] of nameBuckets(column, own))
+			texts.set(nameUnnamedCategory(bucket), text).set(bucketName(bucket), text);
+		byPart.set(column, texts).set(nameCodesPart(column), texts);
+	}
+	return columns.map((column) => {
+		const texts = byPart.get(column.name);
+		if (texts === undefined || column.kind !== "category") return column;
+		return { ...column, values: column.values.map((value) => texts.get(value) ?? value) };
+	});
+}
 
 /** Returns what a figure calls the buckets of a column's codes. Only a hashed category is known by its buckets. */
 export function nameCodes(column: FeatureColumn | undefined, buckets: readonly number[]): string[] {

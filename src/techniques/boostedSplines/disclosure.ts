@@ -1,8 +1,11 @@
 /** The disclosure statement of a job that trains boosted splines. */
+import { listOpenCategories } from "../../data/features/codeNames.ts";
 import { aggregated, assuming, PUBLIC_SIZE, statementOf, summedOver } from "../../jobs/commonDisclosures.ts";
 import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
+import type { Specification } from "../../jobs/specification.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../jobs/traits.ts";
 import { finalTotals } from "../training/disclosure.ts";
+import { SPLINE_KIND } from "../training/job/exactTraining.ts";
 import type { ResolvedSplineJob } from "./job/splineJob.ts";
 
 const PROPOSED_SCHEMA: DisclosedItem = {
@@ -12,6 +15,16 @@ const PROPOSED_SCHEMA: DisclosedItem = {
 	protection: { kind: "declared" },
 	assumes: [],
 };
+
+/**
+ * Returns how many of a member's records or persons must hold an unlisted category before it may share the name, or
+ * undefined if the job's statement does not cover such names.
+ */
+export function findNamingThreshold(spec: Specification): number | undefined {
+	const { model, data, smallestCell = DEFAULT_SMALLEST_CELL } = spec as Partial<ResolvedSplineJob>;
+	const schema = model?.kind === SPLINE_KIND ? data?.description : undefined;
+	return schema && listOpenCategories(schema).length > 0 ? smallestCell : undefined;
+}
 
 export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 	const { privacy, data, takesFile, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
@@ -60,6 +73,14 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 	);
 	const evaluated = { ...spec, training: { ...spec.training, evaluateEveryRounds: spec.training.rounds } };
 	const rounds = item("round_count", "the number of rounds, which shows how many trees improve the model");
+	const names: DisclosedItem = {
+		id: "category_names",
+		what: `if your dataset was made from a file that you gave for a training without noise, the names of its categories that the schema does not list and that at least ${smallestCell} of your ${units} hold`,
+		details: ["they are part of your acceptance, so the members see that your organization holds them"],
+		to: { kind: "members" },
+		protection: { kind: "exact" },
+		assumes: [],
+	};
 	return statementOf(
 		[
 			takesFile !== undefined && PROPOSED_SCHEMA,
@@ -67,6 +88,7 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 			assuming(model, ASSUMPTIONS.noFalseTotals),
 			item("held_out_metrics", `the number of test ${units}, ${summedOver({})}${finalTotals(evaluated)}`),
 			indirect,
+			findNamingThreshold(spec as Specification) !== undefined && names,
 			{ ...rounds, to: { kind: "members" } },
 			PUBLIC_SIZE,
 		],
@@ -76,7 +98,7 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 
 /** No sum leaves a single organization, but its model and its metrics do. */
 export function keepReleasedItems({ items, ...status }: Disclosure): Disclosure {
-	const released = items.filter(({ id }) => id !== "training_sums" && id !== "indirect");
+	const released = items.filter(({ id }) => !["training_sums", "indirect", "category_names"].includes(id));
 	return {
 		...status,
 		items: released.map(({ id, assumes, ...item }) => ({

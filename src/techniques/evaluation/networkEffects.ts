@@ -4,7 +4,7 @@
  */
 
 import type { Interval } from "../../charts/scales.ts";
-import { nameCodes } from "../../data/features/codeNames.ts";
+import { type CategoryName, nameCodes } from "../../data/features/codeNames.ts";
 import {
 	type ColumnInputs,
 	codeAt,
@@ -82,6 +82,7 @@ function partCells(parts: readonly ProbedPart[]): number {
  * @param score returns what {@link scoresOf} does
  * @param isLinear whether every curve is a straight line, so that any two of its points describe it
  * @param withCodes see {@link canExplainCodes}
+ * @param names of the categories that the network knows by their buckets
  * @returns undefined if the network's outputs are not finite
  * @throws what `score` throws
  */
@@ -91,6 +92,7 @@ export async function networkEffects(
 	score: (features: Float32Array) => Promise<Float64Array>,
 	isLinear = false,
 	withCodes = true,
+	names: readonly CategoryName[] = [],
 ): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
 	const encoder = new FeatureEncoder(description.features);
 	const leastMissing = leastClearShare(encoder, typical);
@@ -131,13 +133,17 @@ export async function networkEffects(
 	} as const;
 	return {
 		explanation: { baseline: [], effects: effects.sort((a, b) => b.importance - a.importance) },
-		captions: new Captions(model, {
-			...description,
-			features: {
-				scale: encoder.scale,
-				columns: [...encoder.columns, ...ofParts.map(({ column }) => column)],
+		captions: new Captions(
+			model,
+			{
+				...description,
+				features: {
+					scale: encoder.scale,
+					columns: [...encoder.columns, ...ofParts.map(({ column }) => column)],
+				},
 			},
-		}),
+			names,
+		),
 	};
 }
 

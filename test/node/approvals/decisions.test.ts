@@ -72,6 +72,7 @@ it.each([
 
 function withFileApproval(options: object = {}) {
 	const followUps = {
+		nameCategories: () => undefined,
 		...{ isEarly: () => false, isReviewed: () => false, requireFile() {} },
 		claim: vi.fn(async () => "measurement"),
 		noteDecision: vi.fn(async () => {}),

@@ -76,6 +76,7 @@ describe("the fields", () => {
 		for (const change of [
 			{ omitsDeliveries: undefined },
 			{ budgetLimits: undefined },
+			{ namedCategories: [{ column: 0, values: ["west"] }] },
 			{ budgetLimits: { ...LIMITS, epsilonLimit: 3 } },
 		])
 			expect(verifyResponse(job.proposal, { ...response, ...change })).toBe(false);

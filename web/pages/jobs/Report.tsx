@@ -18,7 +18,9 @@ const OPEN_FIGURES = 2;
 export function Report({ job, appendices }: { readonly job: Job; readonly appendices: readonly Part[] }) {
 	// While a study holds analyses back, it has only the tables of the others.
 	const isCompleted = job.state === "completed";
-	const query = useQuery("job.figures", isCompleted ? { job: job.id } : undefined, { once: true });
+	const query = useQuery("job.figures", isCompleted ? { job: job.id, ownNames: true } : undefined, {
+		once: true,
+	});
 	const { sections = [], methods } = withBucketNames(job.presentation?.result ?? {}, job.bucketNames);
 	const figuresOf = (section: number | undefined) =>
 		(query.data?.figures ?? []).flatMap((figure, at) =>

@@ -129,7 +129,7 @@ export function ModelPage({ job }: { readonly job: string }) {
 const OPEN_FIGURES = 3;
 
 function Curves({ job, name }: { readonly job: string; readonly name: string }) {
-	const { data, error } = useQuery("job.figures", { job }, { once: true });
+	const { data, error } = useQuery("job.figures", { job, ownNames: true }, { once: true });
 	const figures = (data?.figures ?? []).map((figure, at) => (
 		<Figure key={figure.title} figure={figure} name={`${name}-figure-${at + 1}`} />
 	));

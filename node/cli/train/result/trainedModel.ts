@@ -17,6 +17,7 @@ import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
 import type { Spent, StartedTraining } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
+import { bucketLegend } from "../../models/bucketLegend.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import { qualityWarnings } from "../baseline.ts";
 import type { ExportOptions } from "../options.ts";
@@ -82,7 +83,7 @@ const POLL_MS = 250;
  * @throws AlthingError `train.not_exported`
  */
 export async function reportModel(
-	{ client, spent }: Follower,
+	{ client, out, spent }: Follower,
 	started: StartedTraining,
 	options: ExportOptions & { readonly federation?: boolean | undefined },
 ): Promise<Trained> {
@@ -90,6 +91,9 @@ export async function reportModel(
 	const isUnsigned = options.federation && !(await isSigned(client, job));
 	const model = await exportTrainedModel(client, started, options);
 	const detail = await client.call("job.show", { job });
+	if (detail.bucketNames !== undefined && !out.json)
+		for (const line of await bucketLegend(client, await client.call("model.show", { job }))) out.note(line);
+
 	const coverage = options.federation ? detail.coverage : undefined;
 	const warnings = [
 		...plan.warnings,

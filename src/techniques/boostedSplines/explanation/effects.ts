@@ -2,6 +2,7 @@
  * Each column's effect on the scores of boosted splines: its curve or table, plus the trees' partial dependence on it.
  * It is computed from the model and the shares of records that the model holds, so it reads no record.
  */
+import type { CategoryName } from "../../../data/features/codeNames.ts";
 import { columnsOf } from "../../../data/features/featureColumns.ts";
 import type { DescribedRecords } from "../../../learning/formats/describedRecords.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -18,6 +19,7 @@ import { type Part, splitIntoParts } from "./parts.ts";
 export function explainSplines(
 	model: BoostedSplinesModel,
 	records: DescribedRecords,
+	names: readonly CategoryName[] = [],
 ): { readonly explanation: Explanation; readonly captions: Captions } {
 	const { intercept } = model;
 	const outputs = intercept.length;
@@ -52,7 +54,7 @@ export function explainSplines(
 	const features = { scale: records.features.scale, columns: parts.map(({ column }) => column) };
 	return {
 		explanation: { baseline, effects },
-		captions: new Captions(explained, { features, label: records.label }),
+		captions: new Captions(explained, { features, label: records.label }, names),
 	};
 }
 

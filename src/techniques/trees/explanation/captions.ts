@@ -1,6 +1,7 @@
 /** Labels for columns, cells and scores, in the names and units of the schema. */
 
 import { dateText, type Interval, numberText } from "../../../charts/scales.ts";
+import { type CategoryName, withCategoryNames } from "../../../data/features/codeNames.ts";
 import {
 	columnsOf,
 	dayOf,
@@ -38,16 +39,20 @@ export class Captions<Model extends ExplainedModel = ExplainedModel> {
 	/** Whether effects add to a log hazard ratio. */
 	readonly isSurvival: boolean;
 	readonly columns: readonly FeatureColumn[];
+	/** Whether any label may be a name that this organization has read from its file, and has not shared. */
+	readonly hasOwnNames: boolean;
 	/** The subject of each output: a class, or the label. */
 	readonly outputs: readonly string[];
 	/** The quantity that effects add to, such as "the log-odds of outcome = died". */
 	readonly score: string;
 
-	constructor(model: Model, { features, label }: DescribedRecords) {
+	/** @param names of the categories that the model knows by their buckets */
+	constructor(model: Model, { features, label }: DescribedRecords, names: readonly CategoryName[] = []) {
 		this.model = model;
 		this.isNetwork = model.kind === "network" || model.kind === "unmeasured_network";
 		this.isSurvival = label.kind === "survival";
-		this.columns = columnsOf(features);
+		this.columns = withCategoryNames(columnsOf(features), names);
+		this.hasOwnNames = names.some(({ isOwn }) => isOwn);
 		const name = label.kind === "none" ? "value" : label.column;
 		this.outputs = label.kind === "class" ? label.classes.slice(-model.intercept.length) : [name];
 		this.score = {

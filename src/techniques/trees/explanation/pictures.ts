@@ -4,6 +4,7 @@ import { MUTED, SERIES } from "../../../charts/colors.ts";
 import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "../../../charts/figure.ts";
 import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
 import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
+import { hasUnnamedCategory, OWN_MARK } from "../../../data/features/codeNames.ts";
 import type { Captions, ExplainedModel } from "./captions.ts";
 import type { Effect } from "./effects.ts";
 import { PANEL, panelOf } from "./panels.ts";
@@ -16,6 +17,10 @@ const MARGIN_PX = 24;
 const REPORT = { columns: 2, panels: 6, effects: 60 };
 const DENSITY_NOTE =
 	"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.";
+
+const UNNAMED_NOTE =
+	"An unnamed category is a frequent value whose text no organization has shared. The model knows it only by a hash.";
+const OWN_NAMES_NOTE = `Names marked "${OWN_MARK}" were read from this organization's file without noise. Do not share them.`;
 
 const PROBED = "Each effect varies one column while the others stay typical, so it hides interactions.";
 const METHODS: Record<ExplainedModel["kind"], readonly string[]> = {
@@ -91,6 +96,10 @@ export function readingNotes(captions: Captions): string[] {
 	return [
 		...METHODS[captions.model.kind],
 		`Zero is the average record.${describeScale(captions)} Effects show associations, not causes.`,
+		...(captions.columns.some((one) => one.kind === "category" && hasUnnamedCategory(one.values))
+			? [UNNAMED_NOTE]
+			: []),
+		...(captions.hasOwnNames ? [OWN_NAMES_NOTE] : []),
 	];
 }
 

@@ -18,8 +18,12 @@ const OTHERS_NOTE =
 	'"Other or missing" includes every category that the schema does not list, and some of those can be frequent.';
 const CODES_NOTE =
 	'A row or panel named "COLUMN: codes" shows what single frequent values add to that column\'s own effect. For a number, this matters if its values are identifiers, such as those of wards.';
-const UNNAMED_NOTE =
-	"An unnamed category is a frequent value that the schema does not list. Its text was never shared, and the model recognizes it by a hash. After a training on the members' files, althing model show can name it for an admin or privacy officer whose own file holds it.";
+const UNNAMED_NOTES = {
+	exact:
+		"In a training on the members' files, a category stays unnamed if no single organization holds enough records of it, or if its name did not fit in that organization's approval.",
+	private:
+		"An organization that holds an unnamed category can see its name in the dashboard, with althing model show, or with althing model export --own-names.",
+};
 
 /**
  * Returns a section of the model card, as lines of Markdown.
@@ -90,7 +94,8 @@ function explainLabels(effects: readonly Effect[], { columns, model }: Captions)
 	return [
 		categories.some(({ codes, lastLabel }) => codes && lastLabel === undefined) && OTHERS_NOTE,
 		categories.some(isCodes) && CODES_NOTE,
-		categories.some(({ values }) => hasUnnamedCategory(values)) && UNNAMED_NOTE,
+		categories.some(({ values }) => hasUnnamedCategory(values)) &&
+			UNNAMED_NOTES[model.kind === "boosted_splines" ? "exact" : "private"],
 	].filter((note) => note !== false);
 }
 

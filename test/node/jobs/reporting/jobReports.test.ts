@@ -67,6 +67,11 @@ test("only roles that may export a model get its curves", async () => {
 	const trained = { ...job, answer: undefined, model: job.id };
 	expect(await reports.figures(trained, as("data_scientist"))).toEqual([curve]);
 	expect(await reports.figures(trained, as("auditor"))).toEqual([]);
+
+	const naming = new JobReports(async (_, hasOwnNames) => (hasOwnNames ? [curve] : []));
+	expect(await naming.figures(trained, as("admin"), true)).toEqual([curve]);
+	expect(await naming.figures(trained, as("admin"))).toEqual([]);
+	expect(await naming.figures(trained, as("data_scientist"), true)).toEqual([]);
 });
 
 test("another job's CSV lists its answer and its metrics, except those that are mostly noise", () => {

@@ -7,7 +7,7 @@ import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
 import { measuringJob } from "../../../../node/training/agree/agreedTraining.ts";
 import { coverOf, FileApprovals } from "../../../../node/training/agree/cover.ts";
 import { type JointRun, JointRuns } from "../../../../node/training/runs/runs.ts";
-import { cardText } from "../../../../node/training/train/cardText.ts";
+import { buildJobDescription } from "../../../../node/training/train/cardText.ts";
 import { SPOKEN } from "../../../../protocols/version.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, techniqueOf, traitsOf } from "../../../../src/catalog/techniques.ts";
@@ -128,7 +128,7 @@ describe("an approval with a file", () => {
 	it("states its epsilon for a repeated training only if that claims it and fits it", async () => {
 		const claiming = (epsilon: number) => ({
 			...planned,
-			description: cardText("set", schema, { epsilon, delta: 1e-6 }, {}),
+			description: buildJobDescription("set", schema, { epsilon, delta: 1e-6 }, {}),
 		});
 		const { answer, limits } = await member({ training: "earlier" });
 		await answer({ ...claiming(2), privacy: { ...planned.privacy, epsilon: 2 } }, { jobId: "costly" });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { BUCKETS } from "../../../../../src/data/features/buckets.ts";
 import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { explainSplines } from "../../../../../src/techniques/boostedSplines/explanation/effects.ts";
 import type { BoostedSplinesModel } from "../../../../../src/techniques/boostedSplines/model/model.ts";
@@ -145,6 +146,31 @@ test("categories, cycles and numeric codes have their names", () => {
 	expect(listCells("seen: weekday").slice(0, 2)).toEqual(["Monday", "Tuesday"]);
 	expect(listCells("item: codes")).toContain("250");
 	expect(listCells("born")[0]).toBe("at 1968-11-27");
+});
+
+test("an unlisted category has the name that a member has shared, or else the marked one of this organization", () => {
+	const schema = buildSchema("binary");
+	const model = drawModel(schema, "binary", 1);
+	const nameAll = (text: string, isOwn = false, column = "diagnosis") =>
+		Array.from({ length: BUCKETS }, (_, bucket) => ({ column, bucket, text, isOwn }));
+	const render = (...names: ReturnType<typeof nameAll>[]) => {
+		const { explanation, captions } = explainSplines(model, schema, names.flat());
+		const figures = figuresOf(explanation.effects, captions).map(({ caption, svg }) => caption + svg);
+		return [
+			effectsJson(explanation, captions),
+			...cardSection(explanation, captions, true),
+			...figures,
+		].join();
+	};
+
+	expect(render(nameAll("J45", false, "ward"))).toMatch(
+		/\(unnamed category \d+\).*no organization has shared/s,
+	);
+	const shared = render(nameAll("j45"), nameAll("K21"), nameAll("J45"));
+	expect(shared).toContain('"J45 or K21"');
+	expect(shared).not.toMatch(/unnamed|local/);
+	expect(render(nameAll("J45", true))).toMatch(/"J45 \(local\)".*Do not share them/s);
+	expect(render(nameAll("K21", true), nameAll("J45"))).not.toContain("K21");
 });
 
 test("each place of a cycle shows its own score", () => {
