@@ -52,7 +52,11 @@ export function exportSplinesOnnx(
 		initializers: writer.initializers,
 		inputs,
 		outputs: [output],
-		metadata: { ...recordMetadata(task, records, graphColumns(records)), ...risks?.metadata },
+		metadata: {
+			...recordMetadata(task, records, graphColumns(records)),
+			...risks?.metadata,
+			"althing.privacy": "none",
+		},
 		operatorSet: writer.operatorSet,
 	});
 }
