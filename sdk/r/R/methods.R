@@ -62,7 +62,7 @@ methods_of <- function(call) {
       plan = function(spec, records = NULL, roundTripMs = NULL, megabitsPerSecond = NULL, standIn = NULL, ceiling = NULL) call("job.plan", list(spec = as_object(spec), records = records, roundTripMs = roundTripMs, megabitsPerSecond = megabitsPerSecond, standIn = standIn, ceiling = ceiling)),
       list = function(endedLimit = NULL) call("job.list", list(endedLimit = endedLimit)),
       show = function(job) call("job.show", list(job = job)),
-      figures = function(job) call("job.figures", list(job = job)),
+      figures = function(job, ownNames = NULL) call("job.figures", list(job = job, ownNames = ownNames)),
       report = function(job, format = NULL) call("job.report", list(job = job, format = format)),
       status = function(job) call("job.status", list(job = job)),
       rounds = function(job, first = NULL) call("job.rounds", list(job = job, first = first)),
@@ -84,7 +84,7 @@ methods_of <- function(call) {
       list = function() call("model.list", list()),
       show = function(job, round = NULL, analysis = NULL) call("model.show", list(job = job, round = round, analysis = analysis)),
       import = function(path) call("model.import", list(path = path)),
-      export = function(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL) call("model.export", list(job = job, format = format, personal = personal, round = round, horizons = as_array(horizons), analysis = analysis)),
+      export = function(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL, ownNames = NULL) call("model.export", list(job = job, format = format, personal = personal, round = round, horizons = as_array(horizons), analysis = analysis, ownNames = ownNames)),
       predict = function(job, rows, personal = NULL, horizons = NULL, analysis = NULL, allowMissing = NULL) call("model.predict", list(job = job, rows = as_array(rows), personal = personal, horizons = as_array(horizons), analysis = analysis, allowMissing = allowMissing)),
       evaluate = function(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, personal = NULL) call("model.evaluate", list(job = job, dataset = dataset, by = by, where = where, against = against, analysis = analysis, againstColumn = againstColumn, personal = personal)),
       proposeEvaluation = function(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL) call("model.proposeEvaluation", list(job = job, epsilon = epsilon, delta = delta, dataset = dataset, by = by, where = where, against = against, unit = unit, rowsPerPerson = rowsPerPerson, sitesPerPerson = sitesPerPerson, sites = sites, maximumRecordsPerSite = maximumRecordsPerSite))

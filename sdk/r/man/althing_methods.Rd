@@ -246,8 +246,9 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$figures(job)}}{Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
+  \item{\code{node$job$figures(job, ownNames = NULL)}}{Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
     \code{job}: text.
+    \code{ownNames}: TRUE or FALSE.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
   \item{\code{node$job$report(job, format = NULL)}}{Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
@@ -348,13 +349,14 @@ error of the class that is named here.
     \code{path}: text.
     Roles: admin.
     Errors: \code{model.unreadable}, \code{learning.invalid_onnx}, \code{learning.invalid_safetensors}, \code{learning.invalid_layers_model}, \code{learning.invalid_model}, \code{learning.not_finite}.}
-  \item{\code{node$model$export(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
+  \item{\code{node$model$export(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL, ownNames = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
     \code{job}: text.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
     \code{round}: whole number or "best".
     \code{horizons}: several: number.
     \code{analysis}: whole number or text.
+    \code{ownNames}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.no_personal}, \code{model.clustered}, \code{model.wrong_format}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{job.not_disclosed}.}
   \item{\code{node$model$predict(job, rows, personal = NULL, horizons = NULL, analysis = NULL, allowMissing = NULL)}}{Apply a job's latest model to rows of features.

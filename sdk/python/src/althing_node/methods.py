@@ -1016,12 +1016,18 @@ class JobDetailNeighbours(TypedDict):
     weight: float
 
 
+class JobDetailParticipantsNamedCategories(TypedDict):
+    column: str
+    values: List[str]
+
+
 class JobDetailParticipants(TypedDict):
     peer: str
     organization: str
     decision: Literal["pending", "accepted", "rejected"]
     reason: NotRequired[str]
     absentColumns: NotRequired[List[str]]
+    namedCategories: NotRequired[List[JobDetailParticipantsNamedCategories]]
     upgrade: NotRequired[PeerViewUpgrade]
 
 
@@ -3752,13 +3758,13 @@ class JobMethods(Group):
         """
         return self._call("job.show", {"job": job})
 
-    def figures(self, *, job: str) -> JobFiguresResult:
+    def figures(self, *, job: str, ownNames: bool | None = None) -> JobFiguresResult:
         """Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found.
         """
-        return self._call("job.figures", {"job": job})
+        return self._call("job.figures", {"job": job, "ownNames": ownNames})
 
     def report(self, *, job: str, format: Literal["html", "pdf", "docx", "csv"] | None = None) -> JobReportResult:
         """Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
@@ -3898,13 +3904,13 @@ class ModelMethods(Group):
         """
         return self._call("model.import", {"path": path})
 
-    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None, horizons: List[float] | None = None, analysis: int | str | None = None) -> ModelExportResult:
+    def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, ownNames: bool | None = None) -> ModelExportResult:
         """List the files of a job's latest model in a given format, with their hashes and download paths.
 
         Roles: admin, data_scientist.
         Errors: model.not_found, model.removed, model.no_personal, model.clustered, model.wrong_format, model.several_fits, model.cannot_predict, model.bad_horizon, job.not_disclosed.
         """
-        return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round, "horizons": horizons, "analysis": analysis})
+        return self._call("model.export", {"job": job, "format": format, "personal": personal, "round": round, "horizons": horizons, "analysis": analysis, "ownNames": ownNames})
 
     def predict(self, *, job: str, rows: List[List[Any] | dict[str, Any]], personal: bool | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, allowMissing: bool | None = None) -> ModelPredictResult:
         """Apply a job's latest model to rows of features.
