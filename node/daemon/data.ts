@@ -33,7 +33,7 @@ import { FileTrainings } from "../models/cost/fileTrainings.ts";
 import { Models } from "../models/models.ts";
 import type { JournalState, Store } from "../store/index.ts";
 import { Trainers } from "../trainers/trainers.ts";
-import { FileApprovals } from "../training/agree/cover.ts";
+import { FileApprovals } from "../training/agree/fileApprovals.ts";
 import { JointRuns } from "../training/runs/runs.ts";
 import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";

@@ -18,7 +18,8 @@ import { exactItems } from "../../src/jobs/disclosure.ts";
 import { listText } from "../../src/jobs/results/methods.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
-import { isMeasuring, type Proposal, proposalIn } from "../../src/techniques/queries/followedBy.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "../../src/techniques/queries/proposal.ts";
 import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
@@ -115,7 +116,7 @@ function argumentsOf(spec: ResolvedSpecification): Brief {
 
 /** Lists what a file must hold, also when its training is repeated. No registered dataset vouches for these names. */
 function askedColumnsOf(spec: ResolvedSpecification, { origin }: BriefSetting): Brief {
-	const proposal = proposalIn(spec) ?? (origin && restateProposal(spec));
+	const proposal = readProposal(spec) ?? (origin && restateProposal(spec));
 	if (proposal === undefined) return [];
 	const { features, person } = proposal.schema;
 	const columns = columnsOf(features);
@@ -170,7 +171,7 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 }
 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
-	if (proposalIn(spec) && columns === undefined) return "A file with these columns, which you name.";
+	if (readProposal(spec) && columns === undefined) return "A file with these columns, which you name.";
 	const chosen = dataChoicesOf(spec);
 	const selectsRows = filtersRows(spec) || chosen.some(({ where }) => where !== undefined);
 	const choosesLabel = chosen.some(({ label }) => label !== undefined);

@@ -20,7 +20,8 @@ import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
 import { capitalized } from "../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../src/privacy/budget/units.ts";
 import { unitText } from "../../src/privacy/budget/unitText.ts";
-import { isMeasuring, proposalIn } from "../../src/techniques/queries/followedBy.ts";
+import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
+import { readProposal } from "../../src/techniques/queries/proposal.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { JobDetail } from "../api/jobs/jobs.ts";
 import type { InboxDetail, InboxItem } from "../api/operations/inbox.ts";
@@ -81,7 +82,7 @@ export function jobItem(
 		askedBy: nameOf(proposal.submitter),
 		askedAt: proposal.createdAt,
 		...(expiryMs !== undefined && { expiresAt: new Date(expiryMs).toISOString() }),
-		summary: `${proposalIn(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
+		summary: `${readProposal(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
 	};
 }
 
@@ -140,7 +141,7 @@ function explainedColumns(
 	const { spec } = job;
 	const { own, self } = around;
 	// A file that is named for a training is registered with the submitter's schema, which the brief quotes.
-	if (own === undefined || proposalIn(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
+	if (own === undefined || readProposal(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
 	// The node cannot tell which columns a trainer reads.
 	if ("heldBy" in own.description.features) return {};
 

@@ -157,7 +157,7 @@ export class JobDecisions {
 		const isWaiting = () => this.isLeftToPerson(job) && !job.paused && !job.needsRestart;
 		if (!isWaiting()) return;
 		if (holdOf(job).occasion !== undefined) return this.#retry(job, isWaiting);
-		if (this.#coverOf(job) === undefined) return;
+		if (this.#buildCover(job) === undefined) return;
 
 		const judged = await this.#applyPolicy(job).catch((error: unknown) => this.#refusalFor(job, error));
 		if (isWaiting()) await this.#acceptIfAllowed(job, this.#recounted(job, judged));
@@ -191,7 +191,7 @@ export class JobDecisions {
 	/** @returns whether it has accepted the job. It answers before it awaits anything, so that no two jobs get one share */
 	async #acceptIfAllowed(job: JobRuntime, verdict: Verdict): Promise<boolean> {
 		const { follows } = verdict;
-		const standingApproval = verdict.decision === "accept" && !follows ? this.#coverOf(job) : undefined;
+		const standingApproval = verdict.decision === "accept" && !follows ? this.#buildCover(job) : undefined;
 		if (verdict.decision !== "accept" || (verdict.isRoutine && standingApproval === undefined)) return false;
 
 		// Other members are not told whether there is an approval.
@@ -237,7 +237,7 @@ export class JobDecisions {
 		return share && { jobId, spec, federationId, submitter, isFromMember, share };
 	}
 
-	#coverOf(job: JobRuntime): StandingUse | undefined {
+	#buildCover(job: JobRuntime): StandingUse | undefined {
 		const { approvals, self } = this.#options;
 		const claim = this.claimOf(job);
 		return claim && !isUnforeseeable({ spec: job.spec, self: self.peer })
@@ -251,7 +251,7 @@ export class JobDecisions {
 		if (approvals === undefined || verdict.decision === "refuse") return verdict;
 
 		this.#shares.set(job, shareOf(job.spec, self.peer, verdict.planned, budgets.ledger));
-		return verdict.isRoutine && this.#coverOf(job) ? { ...verdict, decision: "accept" } : verdict;
+		return verdict.isRoutine && this.#buildCover(job) ? { ...verdict, decision: "accept" } : verdict;
 	}
 
 	async #applyPolicy(job: JobRuntime): Promise<Verdict> {

@@ -11,7 +11,7 @@ import { requireEnoughUpgraded } from "../../node/jobs/admission/upgrades.ts";
 import { requireWaitable } from "../../node/jobs/admission/waiting.ts";
 import { proposedJob } from "../../node/jobs/proposedJob.ts";
 import { decodeFrame, FRAME } from "../../node/network/libp2p/wire/frames.ts";
-import { measuringJob } from "../../node/training/agree/agreedTraining.ts";
+import { buildMeasuringJob } from "../../node/training/agree/agreedTraining.ts";
 import { CharterChain, parseTicket } from "../../protocols/federation/index.ts";
 import { lackedBy, newestOf, SPOKEN, type Spoken } from "../../protocols/version.ts";
 import { type Example, surface } from "../../scripts/surface.ts";
@@ -112,7 +112,7 @@ const columns = {
 	ill: { kind: "category", values: ["no", "yes"] },
 };
 const openSchema = datasetSchemaShape.parse({ name: "set", features: { scale: "symmetric", columns } });
-const MEASUREMENT = measuringJob("ill", openSchema, {
+const MEASUREMENT = buildMeasuringJob("ill", openSchema, {
 	choices: { label: "ill", epsilon: 2, delta: 1e-6 },
 	ranges: [{ column: "age", low: 30, median: 50, high: 80 }],
 });

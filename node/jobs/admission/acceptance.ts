@@ -8,7 +8,7 @@ import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
-import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { readProposal } from "../../../src/techniques/queries/proposal.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
 import { plannedJob, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
@@ -30,7 +30,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const bringsRecords = traitsOf(spec).bringsRecords?.(input.self) ?? true;
 	// The approver names the file, and the job is then judged again.
 	const awaitsFile =
-		proposalIn(spec) !== undefined &&
+		readProposal(spec) !== undefined &&
 		input.submitter !== input.self &&
 		input.dataset(spec.data.set) === undefined;
 	let plan: JobPlan;
@@ -98,7 +98,7 @@ export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">
 	const isCrafted = start !== undefined && !start.noised;
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	return isCrafted || testsPersons || identifying.length > 0 || proposalIn(spec) !== undefined;
+	return isCrafted || testsPersons || identifying.length > 0 || readProposal(spec) !== undefined;
 }
 
 function refusalByData({

@@ -1,6 +1,6 @@
 /**
  * Admits a measurement that a training follows (src/techniques/queries/followedBy.ts), and says what admission needs of
- * the approvals that were given with a file (node/training/agree/cover.ts).
+ * the approvals that were given with a file (node/training/agree/fileApprovals.ts).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { AcceptanceFacts, BudgetLimits } from "../../../protocols/agreement/index.ts";

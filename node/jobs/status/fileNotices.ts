@@ -5,7 +5,7 @@ import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
-import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { readProposal } from "../../../src/techniques/queries/proposal.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 
@@ -36,7 +36,7 @@ export function nameAbsentColumns(
 	spec: Specification,
 	{ absentColumns = [] }: AcceptanceFacts = {},
 ): string[] {
-	const proposal = absentColumns.length > 0 ? proposalIn(spec) : undefined;
+	const proposal = absentColumns.length > 0 ? readProposal(spec) : undefined;
 	if (proposal === undefined) return [];
 	const columns = columnsOf(proposal.schema.features);
 	return [...new Set(absentColumns)].flatMap((index) => columns[index]?.name ?? []);

@@ -7,7 +7,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { statesOrder } from "../../../src/data/columnOrder.ts";
 import { labelName } from "../../../src/data/derivation/effectiveSchema.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
-import { type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Extended } from "../../api/data/deliveries.ts";
@@ -31,7 +31,7 @@ export type Delivered = Omit<NamedFileResult, "dataset">;
 export async function findProposal({ runs, jobs }: JointParts, name: string): Promise<Proposal | undefined> {
 	const measurement = runs.get(name)?.measurement;
 	const job = measurement === undefined ? undefined : await jobs.runtimeOf(measurement);
-	return job && proposalIn(job.spec);
+	return job && readProposal(job.spec);
 }
 
 /** `data.match` for a new delivery. */
@@ -224,7 +224,7 @@ function findSheet({ location }: Delivery): string | undefined {
 	return location.kind === "csv" ? location.format?.sheet?.name : undefined;
 }
 
-/** A table in a database or a remote file has none. */
+/** Returns an empty list for a database table or a remote file, which cannot be extended. */
 function listDeliveries(dataset: RegisteredDataset): readonly Delivery[] {
 	try {
 		return deliveriesIn(dataset);

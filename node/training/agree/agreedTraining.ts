@@ -24,7 +24,7 @@ const MEASUREMENT_SHARE = { epsilon: 0.3, epsilonAfterOwn: 0.25, delta: 0.1 };
  * @param leastSites the charter's minimum of `sitesPerPerson`
  * @throws AlthingError `usage.invalid`
  */
-export function measuringJob(
+export function buildMeasuringJob(
 	name: string,
 	description: DatasetSchema,
 	{ choices, measurements = [], ranges = [] }: Pick<OwnProposal, "choices" | "measurements" | "ranges">,

@@ -11,7 +11,7 @@ import type { CommonOptions, TrainOptions } from "../options.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { choicesSchema, type OwnProposal } from "../runs/runs.ts";
 import { buildOpenJob } from "../train/trainingJob.ts";
-import { measuringJob } from "./agreedTraining.ts";
+import { buildMeasuringJob } from "./agreedTraining.ts";
 
 type WaitFor = NonNullable<OwnProposal["waitFor"]>;
 
@@ -71,7 +71,7 @@ export async function requireAllowed(
 	} else {
 		const choices = { ...buildChoices(options), horizons: undefined, ...target };
 		const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
-		job = { ...measuringJob(schema.name, schema, { choices }, leastSites), waitFor };
+		job = { ...buildMeasuringJob(schema.name, schema, { choices }, leastSites), waitFor };
 	}
 	const { problems } = await parts.jobs.check({ file: JSON.stringify(job) }, context);
 	requireProposable(problems.filter(({ code }) => !DATASET_REFUSALS.includes(code)));

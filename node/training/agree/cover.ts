@@ -3,7 +3,6 @@
  * schema that this node derived itself, reveal only what the measurement's statement lists, and stay within its epsilon.
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../crypto/error.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -20,25 +19,15 @@ import { PARTITIONS } from "../../../src/privacy/budget/records.ts";
 import { filterFor } from "../../../src/privacy/budget/statement.ts";
 import { partitionsOf } from "../../../src/privacy/budget/units.ts";
 import { DELTA_RESERVE } from "../../../src/privacy/slack.ts";
-import { buildTargetKeys, type Measuring, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { buildTargetKeys, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { multiplierOf } from "../../../src/techniques/queries/plan.ts";
-import type { Datasets, RegisteredDataset } from "../../data/datasets.ts";
-import { type Follower, type FollowUps, filterOf } from "../../jobs/admission/followUps.ts";
+import type { RegisteredDataset } from "../../data/datasets.ts";
+import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { hasHardLimit } from "../../jobs/tasks/hardLimit.ts";
-import type { FileTrainings, TrainingLimit } from "../../models/cost/fileTrainings.ts";
-import { selectSharedNames } from "../member/sharedNames.ts";
-import type { Cover, JointRun, JointRuns } from "../runs/runs.ts";
-import { buildJobDescription } from "../train/cardText.ts";
-
-interface Parts {
-	readonly runs: JointRuns;
-	readonly datasets: Pick<Datasets, "get">;
-	readonly ledger: BudgetLedger;
-	readonly limits: Pick<FileTrainings, "recordLimit" | "findLimit">;
-}
+import type { Cover, JointRun } from "../runs/runs.ts";
 
 /** Returns what the approval of a completed measurement covers. @param dataset with its measured schema */
-export function coverOf(
+export function buildCover(
 	measurement: Follower & { readonly spec: Measuring },
 	dataset: RegisteredDataset,
 ): Cover {
@@ -46,171 +35,69 @@ export function coverOf(
 	return {
 		...spec.followedBy,
 		submitter: proposal.submitter,
-		members: membersOf(charter),
+		members: digestMembers(charter),
 		datasetAddedAt: dataset.addedAt,
 		noiseMultiplier: multiplierOf(spec.query),
 		sitesPerPerson: traitsOf(spec).promise?.person?.sitesPerPerson,
 		items: disclosureOf(spec).items.map(({ id }) => id),
-		assumptions: assumptionsOf(disclosureOf(spec)),
+		assumptions: listAssumptions(disclosureOf(spec)),
 	};
 }
 
-export class FileApprovals implements FollowUps {
-	readonly #parts: Parts;
-	/** By dataset: the last job that its approval did not cover, and why. */
-	readonly #missed = new Map<string, { readonly jobId: string; readonly why: string }>();
-
-	constructor(parts: Parts) {
-		this.#parts = parts;
-	}
-
-	needsFile({ jobId, spec }: Pick<Follower, "jobId" | "spec">): boolean {
-		const { runs, datasets } = this.#parts;
-		const { set } = spec.data;
-		return (
-			proposalIn(spec) !== undefined &&
-			(runs.get(set)?.measurement !== jobId || datasets.get(set) === undefined)
-		);
-	}
-
-	requireFile(job: Follower): void {
-		if (!this.needsFile(job)) return;
-		const id = job.jobId.slice(0, 12);
-		throw new AlthingError(
-			"job.needs_file",
-			`Job ${id} needs this organization's file. Run \`althing job approve ${id} --file FILE\`. Only an administrator can name a file, and can do so beforehand with \`althing job file ${id} FILE\`.`,
-			{ job: job.jobId },
-		);
-	}
-
-	isEarly({ spec }: Follower): boolean {
-		const run = this.#parts.runs.get(spec.data.set);
-		return isTraining(spec) && run !== undefined && !run.isMeasured && run.problem === undefined;
-	}
-
-	isReviewed({ spec }: Follower): boolean {
-		return isTraining(spec) && this.#parts.runs.get(spec.data.set)?.review === true;
-	}
-
-	async claim(job: Follower, planned: PlannedJob | undefined, inForce: Charter): Promise<string | undefined> {
-		const { jobId, spec } = job;
-		const run = this.#parts.runs.get(spec.data.set);
-		if (run?.cover === undefined || planned === undefined || !isTraining(spec)) return undefined;
-		// An approval covers one training. A further one is an ordinary request, which needs no explanation.
-		if ((run.training ?? jobId) !== jobId) {
-			if (this.#repeatsWithinLimit(job, run, run.cover, planned))
-				await this.#parts.limits.recordLimit(jobId, run.cover);
-			return undefined;
-		}
-
-		const why = this.#missOf(job, run, run.cover, inForce) ?? this.#costMiss(run, run.cover, planned);
-		if (why !== undefined) {
-			this.#missed.set(run.dataset, { jobId, why });
-			return undefined;
-		}
-
-		const { runs, limits } = this.#parts;
-		if (run.review) {
-			const why = `you asked to review the training. With the measurement, it stays within the approved epsilon ${run.cover.epsilon}`;
-			this.#missed.set(run.dataset, { jobId, why });
-			await limits.recordLimit(jobId, run.cover);
-			return undefined;
-		}
-		// Nothing is awaited between the check and this, so no two trainings get one approval.
-		await Promise.all([runs.update(run.dataset, { training: jobId }), limits.recordLimit(jobId, run.cover)]);
-		return run.measurement;
-	}
-
-	async noteDecision({ jobId, spec, proposal: { submitter } }: Follower): Promise<void> {
-		const { runs } = this.#parts;
-		const run = runs.get(spec.data.set);
-		if (run === undefined || run.proposal !== undefined || run.training !== undefined) return;
-
-		const isOfProposer = submitter === (run.cover?.submitter ?? submitter);
-		if (isTraining(spec) && isOfProposer) await runs.update(run.dataset, { training: jobId });
-	}
-
-	nameCategories({ spec }: Follower): ReturnType<FollowUps["nameCategories"]> {
-		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
-		return run?.sharedNames && selectSharedNames(spec, run.sharedNames);
-	}
-
-	/** Returns how a proposal made the dataset of a training, or undefined for any other job or dataset. */
-	findOrigin({ spec }: Pick<Follower, "spec">): "measured" | "exact" | undefined {
-		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
-		if (run?.cover !== undefined) return "measured";
-		return run?.isExact ? "exact" : undefined;
-	}
-
-	/** Returns the limit that this node has verified for a training, together with its dataset's measurement. */
-	findLimit({ jobId }: Pick<Follower, "jobId">): Promise<TrainingLimit | undefined> {
-		return this.#parts.limits.findLimit(jobId);
-	}
-
-	/** Tells an approver why a training waits. */
-	explain({ jobId, spec }: Pick<Follower, "jobId" | "spec">): string[] {
-		const missed = this.#missed.get(spec.data.set);
-		return missed?.jobId === jobId
-			? [`Your approval of the proposal does not extend to this training: ${missed.why}.`]
-			: [];
-	}
-
-	/**
-	 * Whether a further training was asked for with the approved epsilon and delta, and stays within them. Its description
-	 * is only the submitter's claim, which keeps a training with a smaller epsilon from being shown with the approved one.
-	 */
-	#repeatsWithinLimit(job: Follower, run: JointRun, cover: Cover, planned: PlannedJob): boolean {
-		const { data, description } = job.spec;
-		const dataset = this.#parts.datasets.get(run.dataset);
-		// The proposer has also measured its own file, which the cost below leaves out.
-		if (run.proposal !== undefined || dataset === undefined || data.description === undefined) return false;
-		if (description !== buildJobDescription(run.dataset, data.description, cover, {})) return false;
-		return (termsMiss(job, cover, dataset.description) ?? this.#costMiss(run, cover, planned)) === undefined;
-	}
-
-	#missOf(job: Follower, run: JointRun, cover: Cover, inForce: Charter): string | undefined {
-		const dataset = this.#parts.datasets.get(run.dataset);
-		if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
-			return "the dataset has changed since";
-		if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";
-		if ([job.charter, inForce].some((charter) => membersOf(charter) !== cover.members))
-			return "the federation's members have changed since";
-		return termsMiss(job, cover, dataset.description);
-	}
-
-	/** The plan's total is enough, because the node never charges more (node/jobs/tasks/hardLimit.ts). */
-	#costMiss(
-		{ measurement }: JointRun,
-		{ epsilon, delta, noiseMultiplier }: Cover,
-		{ dataset, costs }: PlannedJob,
-	): string | undefined {
-		const times = this.#parts.ledger.jobs.timesCharged(measurement!);
-		const measured = selfComposed(gaussian(noiseMultiplier), times);
-		// A person at several organizations pays for the training and for the evaluation.
-		const curves = PARTITIONS.map((partition) => {
-			const paid = costs.filter((cost) => partitionsOf(cost).includes(partition));
-			return rdpOf(composed(measured, ...paid.map(({ event }) => event)));
-		});
-		// The first filter proves the approved guarantee, however the proposer chose the job from the measurement.
-		const approved = { epsilonLimit: epsilon, deltaLimit: delta * (1 - 2 * DELTA_RESERVE) };
-		const filters = [approved, filterOf(this.#parts.ledger, dataset)].map(filterFor);
-		const total = Math.max(...filters.flatMap((filter) => curves.map((curve) => filter.epsilonOf(curve))));
-		const repeated = times === 1 ? "" : `, which was charged ${times} times`;
-		return total <= epsilon
-			? undefined
-			: `with the measurement${repeated}, it would cost epsilon ${Number(total.toPrecision(3))} here, and ${epsilon} was approved`;
-	}
+/**
+ * Returns why a training is not the one that was approved, or undefined if it is.
+ * @param inForce the federation's current charter
+ */
+export function explainMismatch(
+	job: Follower,
+	cover: Cover,
+	dataset: RegisteredDataset | undefined,
+	inForce: Charter,
+): string | undefined {
+	if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
+		return "the dataset has changed since";
+	if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";
+	if ([job.charter, inForce].some((charter) => digestMembers(charter) !== cover.members))
+		return "the federation's members have changed since";
+	return explainOtherTerms(job, cover, dataset.description);
 }
 
-function isTraining({ technique }: Follower["spec"]): boolean {
-	return technique === "federated_learning";
+/**
+ * Returns why a training and its measurement would exceed the approved epsilon, or undefined if they would not. The plan's
+ * total is enough to decide this, because the node never charges more (node/jobs/tasks/hardLimit.ts).
+ */
+export function explainExcessCost(
+	ledger: BudgetLedger,
+	{ measurement }: JointRun,
+	{ epsilon, delta, noiseMultiplier }: Cover,
+	{ dataset, costs }: PlannedJob,
+): string | undefined {
+	const times = ledger.jobs.timesCharged(measurement!);
+	const measured = selfComposed(gaussian(noiseMultiplier), times);
+	// A person at several organizations pays for the training and for the evaluation.
+	const curves = PARTITIONS.map((partition) => {
+		const paid = costs.filter((cost) => partitionsOf(cost).includes(partition));
+		return rdpOf(composed(measured, ...paid.map(({ event }) => event)));
+	});
+	// The first filter proves the approved guarantee, however the proposer chose the job from the measurement.
+	const approved = { epsilonLimit: epsilon, deltaLimit: delta * (1 - 2 * DELTA_RESERVE) };
+	const filters = [approved, filterOf(ledger, dataset)].map(filterFor);
+	const total = Math.max(...filters.flatMap((filter) => curves.map((curve) => filter.epsilonOf(curve))));
+	const repeated = times === 1 ? "" : `, which was charged ${times} times`;
+	return total <= epsilon
+		? undefined
+		: `with the measurement${repeated}, it would cost epsilon ${Number(total.toPrecision(3))} here, and ${epsilon} was approved`;
 }
 
 /** @param measured this organization's registered schema */
-function termsMiss({ spec }: Follower, cover: Cover, measured: DatasetSchema): string | undefined {
+export function explainOtherTerms(
+	{ spec }: Follower,
+	cover: Cover,
+	measured: DatasetSchema,
+): string | undefined {
 	const { promise, start, code, selection, cohortSize, sums, personalizes, recorded } = traitsOf(spec);
 	if (!isSameValue(spec.data.description, effectiveSchema(measured, buildTargetKeys(cover), "model")))
-		return "it has another label, other features or a cohort";
+		return "it has a different label, different features or a cohort";
 
 	const isBuiltIn = MODEL_KINDS.some((kind) => kind === Reflect.get(recorded.model, "kind"));
 	if (!isBuiltIn || (start ?? code) !== undefined) return "it does not train a built-in model from scratch";
@@ -221,7 +108,7 @@ function termsMiss({ spec }: Follower, cover: Cover, measured: DatasetSchema): s
 		rowsPerPerson === cover.rowsPerPerson &&
 		sitesPerPerson === cover.sitesPerPerson;
 	if (promise?.mechanism !== "distributed_gaussian" || !hasUnit || promise.delta > cover.delta)
-		return "it has another mechanism, unit of privacy or delta";
+		return "it has a different mechanism, unit of privacy or delta";
 
 	const statement = disclosureOf(spec);
 	const isListed = statement.items.every(
@@ -231,16 +118,16 @@ function termsMiss({ spec }: Follower, cover: Cover, measured: DatasetSchema): s
 				(protection.kind === "differential_privacy" && to.kind === "participants")),
 	);
 	const isOfAll = sums === "synchronous" && (selection ?? cohortSize) === undefined && !personalizes;
-	const isAssumed = assumptionsOf(statement).every((one) => cover.assumptions.includes(one));
+	const isAssumed = listAssumptions(statement).every((one) => cover.assumptions.includes(one));
 	if (!isListed || !isOfAll || !isAssumed) return "it reveals or assumes more than the approved statement";
 	return hasHardLimit(spec) ? undefined : "a restart could make it cost more than the approved epsilon";
 }
 
-function assumptionsOf({ items }: Disclosure): string[] {
+function listAssumptions({ items }: Disclosure): string[] {
 	return [...new Set(items.flatMap(({ assumes }) => assumes))];
 }
 
-function membersOf({ members }: Charter): string {
+function digestMembers({ members }: Charter): string {
 	const peers = members.map(({ peer }) => peer).sort();
 	return toHex(hashFields("althing/approved-members/1", Buffer.from(peers.join(" "))));
 }

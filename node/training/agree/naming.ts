@@ -9,7 +9,8 @@ import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.t
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { stampFileSchema } from "../../../src/data/fieldSources.ts";
 import { allowsFileNotices } from "../../../src/techniques/queries/fileNotices.ts";
-import { isMeasuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
@@ -32,7 +33,7 @@ type Purpose =
 	| { readonly kind: "correction"; readonly expected: Proposal }
 	| { readonly kind: "delivery"; readonly targets: readonly string[] };
 
-/** `data.match` for a job. @throws AlthingError as {@link nameFile}, but for the mismatches */
+/** `data.match` for a job. @throws AlthingError as {@link nameFile}, except that a mismatch is not an error */
 export async function matchForJob(parts: JointParts, job: string, given: MatchRequest): Promise<FileFit> {
 	const { id, dataset = "" } = await parts.jobs.status({ job });
 	const purpose = await findPurpose(parts, id, dataset);
@@ -41,7 +42,7 @@ export async function matchForJob(parts: JointParts, job: string, given: MatchRe
 		parts,
 		given,
 		purpose.expected,
-		inherit(parts, dataset, purpose),
+		findInheritedMapping(parts, dataset, purpose),
 	);
 	return { mismatches, mapping: mapping as JsonObject };
 }
@@ -63,7 +64,7 @@ export async function nameFile(
 
 	const { acceptMapping, answers, strict, ...given } = request;
 	const { expected } = purpose;
-	const match = await matchGivenFile(parts, request, expected, inherit(parts, dataset, purpose));
+	const match = await matchGivenFile(parts, request, expected, findInheritedMapping(parts, dataset, purpose));
 	const verdict = judgeMatch(match, request, expected.targets);
 	const isExact = purpose.kind === "proposal" && !isMeasuring(purpose.job.spec);
 	const sharedNames =
@@ -110,7 +111,7 @@ export async function nameFile(
 	};
 }
 
-/** Nobody has approved a corrected reading of the file, and the earlier comparison is not about it. */
+/** Nobody has approved a corrected reading of the file, and the earlier comparison no longer applies. */
 const REVIEWED_AGAIN = { review: true, warnings: [], bucketLabels: [] };
 
 function startRun({ jobId, spec }: JobRuntime): Partial<JointRun> {
@@ -134,7 +135,7 @@ function stampProposal({ spec, charter, proposal }: JobRuntime, { schema }: Prop
 	);
 }
 
-function inherit({ datasets }: JointParts, dataset: string, { kind }: Purpose) {
+function findInheritedMapping({ datasets }: JointParts, dataset: string, { kind }: Purpose) {
 	return kind === "correction" ? mappingOf(datasets.require(dataset)) : undefined;
 }
 
@@ -151,10 +152,10 @@ function summarizeUnresolved(unresolved: readonly Mismatch[]): string[] {
 	const sentences = unresolved.flatMap(({ code, column, status }) => {
 		const name = JSON.stringify(column);
 		if (code === "other_unit" || code === "other_range")
-			return `Column ${name} may have another unit than the proposer's, and no mapping converts it.`;
+			return `Column ${name} may have a different unit from the proposer's, and no mapping converts it.`;
 		const isSpelling = code === "other_spelling" || (code === "unknown_values" && status === "question");
 		return isSpelling
-			? `Column ${name} has values that the proposer may spell otherwise, and no mapping translates them.`
+			? `Column ${name} has values that the proposer may spell differently, and no mapping translates them.`
 			: [];
 	});
 	return [...new Set(sentences)];
@@ -184,7 +185,7 @@ async function findPurpose(parts: JointParts, jobId: string, set: string): Promi
 		};
 	}
 
-	const expected = job && proposalIn(job.spec);
+	const expected = job && readProposal(job.spec);
 	if (job !== undefined && expected !== undefined && isWaiting) {
 		// The proposer chose the name, and must not get a dataset replaced.
 		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)

@@ -17,7 +17,7 @@ import type { Publication } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
 import { planTraining } from "../train/trainingJob.ts";
-import { describeTraining, measuringJob } from "./agreedTraining.ts";
+import { buildMeasuringJob, describeTraining } from "./agreedTraining.ts";
 import { buildChoices, chooseWaitFor, requireProposable } from "./allowed.ts";
 import { digestColumnFlags } from "./earlierRun.ts";
 import { isOpen } from "./openSchema.ts";
@@ -54,7 +54,7 @@ export async function publish(
 		waitFor: chooseWaitFor(parts, request.waitFor),
 	};
 	const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
-	const job = request.exact ? undefined : measuringJob(name, schema, proposal, leastSites);
+	const job = request.exact ? undefined : buildMeasuringJob(name, schema, proposal, leastSites);
 	const kind = job
 		? { measurementEpsilon: job.query.privacy.epsilon }
 		: { measurementEpsilon: 0, isExact: true, isMeasured: true };
@@ -134,7 +134,7 @@ function listColumnNames({ features, person }: DatasetSchema): string[] {
 async function submitMeasurement(
 	parts: JointParts,
 	{ dataset, proposal }: JointRun,
-	job: ReturnType<typeof measuringJob>,
+	job: ReturnType<typeof buildMeasuringJob>,
 	context: CallContext,
 ): Promise<string[]> {
 	const { runs, jobs } = parts;

@@ -1,3 +1,4 @@
+/** Describes an open schema in words, so that a proposer sees what it is about to publish. */
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";

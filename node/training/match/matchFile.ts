@@ -10,7 +10,7 @@ import { caseless, normalText } from "../../../src/data/features/text.ts";
 import { mayBeAbsent } from "../../../src/data/mapping/check.ts";
 import { type ColumnMapping, entriesOf, ignoredBy, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
+import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
 import { addCounts } from "../../data/describing/columnLook.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";

@@ -4,7 +4,7 @@ import { entriesOf, fileNamer, ignoredBy, type Mapping } from "../../../src/data
 import { inSchemaUnit } from "../../../src/data/mapping/units.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
-import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
+import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import { lookInto } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "./matchFile.ts";

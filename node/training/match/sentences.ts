@@ -23,7 +23,7 @@ export function describeFinding(
 		case "absent_column":
 			return `The file lacks ${name}, which counts as missing${offer ? ` unless it is your ${offer}` : ""}.`;
 		case "missing_column":
-			return `The file lacks the column ${name}, which the job cannot do without.${offer ? ` It may be your ${offer}.` : ""}`;
+			return `The file lacks the column ${name}, which the job requires.${offer ? ` It may be your ${offer}.` : ""}`;
 		case "other_spelling": {
 			const pairs = finding.translations!.map(({ from, to }) => `${quoted([from])} means ${quoted([to])}`);
 			return `In ${ownName}, ${pairs.join(", ")}.`;

@@ -14,7 +14,7 @@ import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
 import { describeExactTraining, describeTraining } from "../agree/agreedTraining.ts";
-import { coverOf } from "../agree/cover.ts";
+import { buildCover } from "../agree/cover.ts";
 import { abandon } from "../agree/proposing.ts";
 import { compareFile } from "../member/ownComparison.ts";
 import { changeSchema } from "../member/ownFile.ts";
@@ -30,7 +30,7 @@ interface Measured {
 }
 
 /**
- * Returns the training, if this node is the proposer and must submit it now. A run whose job has come to nothing is removed.
+ * Returns the training, if this node is the proposer and must submit it now. A run whose job ended without a result is removed.
  * @throws AlthingError `train.failed`, `train.too_few_records`, `data.changed`
  */
 export async function measureTogether(
@@ -109,7 +109,7 @@ async function adoptSchema(
 		await changeSchema(parts, dataset, schema, context, sources);
 	}
 
-	const cover = coverOf(job, datasets.require(run.dataset));
+	const cover = buildCover(job, datasets.require(run.dataset));
 	await runs.update(run.dataset, { isMeasured: true, cover, problem: undefined });
 }
 

@@ -20,7 +20,7 @@ import {
 	EDGES,
 	FILLED_BUCKET,
 } from "../../../src/techniques/queries/columnGrids.ts";
-import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
+import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import type { OwnFindings } from "../../api/jobs/jointTraining.ts";
 import { PUBLIC_WORDS } from "../../data/describing/publicWords.ts";
 import type { SeenFile } from "../match/matchFile.ts";
@@ -46,7 +46,7 @@ interface Compared {
 }
 
 /** Returns the most frequent text of each bucket that enough of the file's first records hold, after its mapping. */
-export function ownTextsOf(
+export function collectOwnTexts(
 	schema: DatasetSchema,
 	mapping: Mapping,
 	{ cells }: Pick<SeenFile, "cells">,
@@ -66,7 +66,7 @@ export function ownTextsOf(
 }
 
 /** Returns the own texts of a hashed category's buckets, and of the categories that a column with `codes` does not list, the most frequent first. */
-export function bucketLabelsOf(
+export function listBucketLabels(
 	schema: DatasetSchema,
 	texts: OwnTexts,
 ): NonNullable<OwnFindings["bucketLabels"]> {
@@ -102,13 +102,13 @@ export function findDifferences(
 	const hashed = columnsOf(schema.features).flatMap((one) => ("hashed" in one && one.hashed ? one.name : []));
 	const found: Differences = { warnings: [], ranges: [] };
 	for (const [place, here] of own.columns.entries()) {
-		const compared = comparedCells(here, pooled.columns[place]!, sigma);
+		const compared = compareCells(here, pooled.columns[place]!, sigma);
 		if (compared.own < MIN_NAMED_UNITS || compared.others < 2 * FILLED_BUCKET * sigma) continue;
 
 		const { column, grid } = here;
-		if (grid === "years") found.warnings.push(...periodDifference(column, compared, sigma));
+		if (grid === "years") found.warnings.push(...describePeriodDifference(column, compared, sigma));
 		else if (hashed.includes(column))
-			found.warnings.push(...spellingDifference(column, compared, sigma, texts.get(column)));
+			found.warnings.push(...describeSpellingDifference(column, compared, sigma, texts.get(column)));
 		else if (grid === "magnitudes" && !proposed.some((range) => range.column === column))
 			found.ranges.push({ column, ...findOthersRange(compared, sigma) });
 	}
@@ -124,7 +124,7 @@ function findOthersRange({ cells }: Compared, sigma: number) {
 	return findCoarseRange(clear.map(({ cell, others }) => [findOuterEdge(cell), others]));
 }
 
-function comparedCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number): Compared {
+function compareCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number): Compared {
 	const countsOf = (one: ColumnCounts) =>
 		new Map(
 			one.grid === "buckets" ? one.buckets.map(({ bucket, count }) => [bucket, count]) : one.counts.entries(),
@@ -141,12 +141,12 @@ function comparedCells(here: ColumnCounts, pooled: ColumnCounts, sigma: number):
 }
 
 /** Returns the cells that are clearly more common here than at the other members. */
-function peculiarCells({ cells, own, others }: Compared, sigma: number): Compared["cells"] {
+function findPeculiarCells({ cells, own, others }: Compared, sigma: number): Compared["cells"] {
 	return cells.filter((one) => one.own / own > (PECULIAR_RATIO * (one.others + DOUBT * sigma)) / others);
 }
 
-function periodDifference(column: string, compared: Compared, sigma: number): string[] {
-	const share = sumOf(peculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
+function describePeriodDifference(column: string, compared: Compared, sigma: number): string[] {
+	const share = sumOf(findPeculiarCells(compared, sigma).map(({ own }) => own)) / compared.own;
 	if (share < PECULIAR_SHARE.range) return [];
 
 	const here = describeYears(compared.cells.map(({ own }) => own));
@@ -170,7 +170,7 @@ function describeYears(counts: readonly number[]): string {
 }
 
 /** Another spelling leaves buckets that only this organization fills, and buckets that only the others fill. */
-function spellingDifference(
+function describeSpellingDifference(
 	column: string,
 	compared: Compared,
 	sigma: number,

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Misfit } from "../../../protocols/agreement/index.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
-import type { Proposal } from "../../../src/techniques/queries/followedBy.ts";
+import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import type { FitChoices, Mismatch } from "../../api/jobs/fileFit.ts";
 import { mappingFrom } from "../../data/declarations.ts";
 import type { Match } from "../match/matchFile.ts";

@@ -3,13 +3,14 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { VALUE_STEPS } from "../../../src/privacy/kernel/cells.ts";
 import { type ColumnsAnswer, columnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
-import { type Measuring, type Proposal, proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
+import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
 import { mappingOf, type RegisteredDataset } from "../../data/registered.ts";
 import { matchFile, type SeenFile } from "../match/matchFile.ts";
 import { describeCoarseRange } from "../match/ranges.ts";
 import type { JointParts } from "../runs/parts.ts";
-import { bucketLabelsOf, findDifferences, ownTextsOf } from "./differences.ts";
-import { firstCellsOf } from "./ownFile.ts";
+import { collectOwnTexts, findDifferences, listBucketLabels } from "./differences.ts";
+import { countFirstCells } from "./ownFile.ts";
 
 /** Its outcome must not decide whether the run continues, because the other members would see that. */
 export async function compareFile(
@@ -28,13 +29,13 @@ export async function compareFile(
 			totals.map((sum) => sum / VALUE_STEPS),
 		);
 		const mapping = mappingOf(dataset) ?? {};
-		const cells = await firstCellsOf(parts, dataset);
-		const texts = ownTextsOf(schema, mapping, { cells });
-		const proposal = proposalIn(spec)!;
+		const cells = await countFirstCells(parts, dataset);
+		const texts = collectOwnTexts(schema, mapping, { cells });
+		const proposal = readProposal(spec)!;
 		const { ranges, warnings: others } = findDifferences(own, answer, proposal, texts);
 		const warnings = [...describeUnits({ ...proposal, ranges }, cells, mapping), ...others];
 
-		await runs.update(dataset.name, { warnings, bucketLabels: bucketLabelsOf(schema, texts) });
+		await runs.update(dataset.name, { warnings, bucketLabels: listBucketLabels(schema, texts) });
 		if (warnings.length > 0)
 			log.warn(
 				{ job: jobId, dataset: dataset.name },
@@ -60,14 +61,16 @@ export function describeUnits(others: Proposal, cells: SeenFile["cells"], mappin
 		const name = JSON.stringify(column);
 		const { factor = "F", offset = 0 } = (code === "other_unit" && conversion) || {};
 		const entry = `factor: ${factor}${offset === 0 ? "" : `, offset: ${offset}`}`;
-		return `Column ${name} has another range here than at the other members, where it is ${describeCoarseRange(expectedRange)}. If its unit differs, convert it with the mapping \`${name}: { ${entry} }\`.`;
+		return `Column ${name} has a different range here than at the other members, where it is ${describeCoarseRange(expectedRange)}. If its unit differs, convert it with the mapping \`${name}: { ${entry} }\`.`;
 	});
 }
 
-/** Labels the buckets of a dataset that has got another file or mapping. */
+/** Labels the buckets of a dataset whose file or mapping has changed. */
 export async function labelBuckets(parts: JointParts, name: string): Promise<void> {
 	const dataset = parts.datasets.require(name);
 	const schema = dataset.description;
-	const texts = ownTextsOf(schema, mappingOf(dataset) ?? {}, { cells: await firstCellsOf(parts, dataset) });
-	await parts.runs.update(name, { bucketLabels: bucketLabelsOf(schema, texts) });
+	const texts = collectOwnTexts(schema, mappingOf(dataset) ?? {}, {
+		cells: await countFirstCells(parts, dataset),
+	});
+	await parts.runs.update(name, { bucketLabels: listBucketLabels(schema, texts) });
 }

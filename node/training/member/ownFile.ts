@@ -50,11 +50,11 @@ export async function prepareRegistration(
 
 	// Until its measurement has run, a dataset's own person column may be corrected.
 	const isSettled = ({ name }: RegisteredDataset) => name !== schema.name || runs.get(name)?.isMeasured;
-	const ofFile = (await registeredIn(datasets)).filter((other) => {
-		const { path, sheet } = givenFileOf(other);
+	const ofFile = (await listRegistered(datasets)).filter((other) => {
+		const { path, sheet } = restateGivenFile(other);
 		return path === given.path && sheet === given.sheet && isSettled(other);
 	});
-	const refusal = refusalByPersons(schema.person && fileNamer(mapping)(schema.person), header, ofFile);
+	const refusal = findPersonConflict(schema.person && fileNamer(mapping)(schema.person), header, ofFile);
 	if (refusal !== undefined) throw refusal;
 
 	const mapped = { mapping: Object.keys(mapping).length === 0 ? undefined : mapping };
@@ -77,15 +77,15 @@ export async function registerFile(
 
 	// Only the registration finds that a file at another path has the same records.
 	const dataset = datasets.require(registration.name);
-	const sharing = (await registeredIn(datasets)).filter((other) => accountOf(other) === accountOf(dataset));
-	const refusal = refusalByPersons(personColumnOf(dataset), header, sharing);
+	const sharing = (await listRegistered(datasets)).filter((other) => accountOf(other) === accountOf(dataset));
+	const refusal = findPersonConflict(personColumnOf(dataset), header, sharing);
 	if (refusal === undefined) return added.warnings ?? [];
 
 	await datasets.remove({ name: dataset.name }, context);
 	throw refusal;
 }
 
-async function registeredIn(datasets: JointParts["datasets"]): Promise<RegisteredDataset[]> {
+async function listRegistered(datasets: JointParts["datasets"]): Promise<RegisteredDataset[]> {
 	return (await datasets.list()).flatMap(({ name }) => datasets.get(name) ?? []);
 }
 
@@ -95,7 +95,7 @@ async function registeredIn(datasets: JointParts["datasets"]): Promise<Registere
  * @param person its name in the file
  * @param others the datasets that pay from the file's budget
  */
-function refusalByPersons(
+function findPersonConflict(
 	person: string | undefined,
 	header: readonly string[],
 	others: readonly RegisteredDataset[],
@@ -134,15 +134,15 @@ export async function changeSchema(
 		stream: streamed !== undefined,
 		accept: true,
 	};
-	await datasets.put({ ...givenFileOf(dataset), ...again }, context);
+	await datasets.put({ ...restateGivenFile(dataset), ...again }, context);
 }
 
 /** Returns the count of each distinct cell in a dataset's first records. */
-export function firstCellsOf({ run }: JointParts, dataset: RegisteredDataset) {
-	return run("cells", buildNamedFile(givenFileOf(dataset), dataset.description, mappingOf(dataset)));
+export function countFirstCells({ run }: JointParts, dataset: RegisteredDataset) {
+	return run("cells", buildNamedFile(restateGivenFile(dataset), dataset.description, mappingOf(dataset)));
 }
 
-function givenFileOf(dataset: RegisteredDataset): GivenFile {
+function restateGivenFile(dataset: RegisteredDataset): GivenFile {
 	const location = locationOf(dataset);
 	const sheet = location?.kind === "csv" ? location.format?.sheet?.name : undefined;
 	return {

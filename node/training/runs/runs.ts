@@ -15,7 +15,7 @@ const coverSchema = followedBySchema.extend({
 	/** A digest of the members' peer ids. */
 	members: z.string(),
 	datasetAddedAt: z.string(),
-	/** Of the measurement. */
+	/** The measurement's noise multiplier. */
 	noiseMultiplier: z.number(),
 	sitesPerPerson: z.int().optional(),
 	/** The ids of the approved statement's items, and what they assume. */
@@ -48,7 +48,7 @@ const runSchema = z.strictObject({
 	/** The id of the measuring job. Absent while this node is about to submit it. */
 	measurement: z.string().optional(),
 	measurementEpsilon: z.number(),
-	/** Who named the file. */
+	/** The caller who named the file. */
 	caller: z.strictObject({
 		tokenId: z.string(),
 		tokenName: z.string(),

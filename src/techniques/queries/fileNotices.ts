@@ -4,7 +4,8 @@ import { listAbsentColumns, type Mapping } from "../../data/mapping/keys.ts";
 import type { Disclosure } from "../../jobs/disclosure.ts";
 import { isEdition5, type WithEdition } from "../../jobs/edition.ts";
 import type { Specification } from "../../jobs/specification.ts";
-import { isMeasuring, proposalIn } from "./followedBy.ts";
+import { isMeasuring } from "./followedBy.ts";
+import { readProposal } from "./proposal.ts";
 
 const FIT =
 	"if you name a file that does not fit, whether that is due to its columns, its label or its values; and by approving, which of the requested columns it lacks";
@@ -13,7 +14,7 @@ const FORMAT =
 
 /** Whether a job's disclosure statement names these notices. None may be sent for any other job. */
 export function allowsFileNotices(spec: Specification): boolean {
-	return proposalIn(spec) !== undefined && isEdition5(spec as WithEdition);
+	return readProposal(spec) !== undefined && isEdition5(spec as WithEdition);
 }
 
 export function addFileNotices(spec: Specification, statement: Disclosure): Disclosure {
@@ -32,7 +33,7 @@ export function addFileNotices(spec: Specification, statement: Disclosure): Disc
 export function findAbsentColumns(spec: Specification, mapping: Mapping | undefined): number[] | undefined {
 	if (!allowsFileNotices(spec)) return undefined;
 	const absent = new Set(listAbsentColumns(mapping));
-	const columns = columnsOf(proposalIn(spec)!.schema.features);
+	const columns = columnsOf(readProposal(spec)!.schema.features);
 	const indices = columns.flatMap(({ name }, index) => (absent.has(name) ? index : []));
 	return indices.length === 0 ? undefined : indices;
 }

@@ -13,7 +13,7 @@ import { checkAnyJob, resolveSpecification } from "../../../src/catalog/specific
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape, registeredSchemaShape } from "../../../src/data/schema.ts";
-import { proposalIn } from "../../../src/techniques/queries/followedBy.ts";
+import { readProposal } from "../../../src/techniques/queries/proposal.ts";
 import { buildTable, ODD_CELLS, writeRecord } from "./neighbors.ts";
 import { OPENED, ScriptedNode } from "./scriptedNode.ts";
 
@@ -174,7 +174,7 @@ describe("without noise", () => {
 			const run = { dataset: schema.name, name: "exact", proposal };
 			const open = buildOpenJob(describeExactTraining(run as never, schema));
 			const job = checkAnyJob({ ...open, model: { kind: "boosted_splines" } });
-			expect(proposalIn(resolveSpecification(job, schema))?.schema).toEqual(schema);
+			expect(readProposal(resolveSpecification(job, schema))?.schema).toEqual(schema);
 		},
 	);
 

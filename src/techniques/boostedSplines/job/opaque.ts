@@ -1,3 +1,4 @@
+/** Recognizes a job that trains boosted splines. */
 import { SPLINE_KIND } from "../../training/job/exactTraining.ts";
 import type { SplineJob } from "./splineJob.ts";
 

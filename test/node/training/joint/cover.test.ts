@@ -4,8 +4,9 @@ import { describe, expect, it } from "vitest";
 import { costsOf } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import type { Follower } from "../../../../node/jobs/admission/followUps.ts";
 import { requireWaitable } from "../../../../node/jobs/admission/waiting.ts";
-import { measuringJob } from "../../../../node/training/agree/agreedTraining.ts";
-import { coverOf, FileApprovals } from "../../../../node/training/agree/cover.ts";
+import { buildMeasuringJob } from "../../../../node/training/agree/agreedTraining.ts";
+import { buildCover } from "../../../../node/training/agree/cover.ts";
+import { FileApprovals } from "../../../../node/training/agree/fileApprovals.ts";
 import { type JointRun, JointRuns } from "../../../../node/training/runs/runs.ts";
 import { buildJobDescription } from "../../../../node/training/train/cardText.ts";
 import { SPOKEN } from "../../../../protocols/version.ts";
@@ -32,7 +33,7 @@ const resolved = (job: object) => resolveSpecification(asProposed(checkAnyJob(jo
 const charterOf = (...peers: string[]) =>
 	({ members: peers.map((peer) => ({ peer })) }) as unknown as Follower["charter"];
 const proposed = { charter: charterOf("a", "b", "c"), proposal: { submitter: "a" } };
-const proposal = measuringJob("ill", schema, { choices: { label: "ill", epsilon: 2, delta: 1e-6 } });
+const proposal = buildMeasuringJob("ill", schema, { choices: { label: "ill", epsilon: 2, delta: 1e-6 } });
 const measurement = { ...proposed, jobId: "measurement", spec: resolved(proposal) as Measuring };
 
 function plannedFor(kind: string, ledger: FilterLimits = LEDGER) {
@@ -59,7 +60,7 @@ async function member(
 		collection: () => ({ list: async () => [], put: async () => {} }),
 	} as never);
 	const dataset = { addedAt: "then", description: schema };
-	const cover = coverOf(measurement, dataset as never);
+	const cover = buildCover(measurement, dataset as never);
 	await runs.put({
 		dataset: "set",
 		measurement: "measurement",
@@ -167,7 +168,7 @@ describe("an approval with a file", () => {
 		["would cost epsilon 2.0", withPrivacy({ epsilon: 1.02 * planned.privacy.epsilon })],
 		["unit of privacy or delta", withPrivacy({ delta: 1e-5 })],
 		["or a cohort", { ...planned, data: { ...planned.data, where: "age > 90" } }],
-		["another label", { ...planned, data: { set: "set", label: "age" } }],
+		["a different label", { ...planned, data: { set: "set", label: "age" } }],
 		["more than the approved statement", { ...linear, aggregation: { minimumSurvivors: 2 } }],
 		["another member", planned, { proposal: { submitter: "b" } }],
 		["members have changed", planned, { charter: charterOf("a", "b", "c", "d") }],

@@ -2,7 +2,11 @@ import { describe, expect, it } from "vitest";
 import { deriveJobName } from "../../../../node/training/agree/proposing.ts";
 import { matchFile } from "../../../../node/training/match/matchFile.ts";
 import { listSettledColumns, settleSchema } from "../../../../node/training/measure/settledSchema.ts";
-import { bucketLabelsOf, findDifferences, ownTextsOf } from "../../../../node/training/member/differences.ts";
+import {
+	collectOwnTexts,
+	findDifferences,
+	listBucketLabels,
+} from "../../../../node/training/member/differences.ts";
 import { describeUnits } from "../../../../node/training/member/ownComparison.ts";
 import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { codeOf } from "../../../../src/data/features/cellCodes.ts";
@@ -119,14 +123,17 @@ describe("the measured schema", () => {
 			NaN,
 			NaN,
 		]);
-		expect(ownTextsOf(schema, {}, cellsOf(edited[0]!)).get("ward")?.get(bucketOfText(word))).toBe(word);
+		expect(collectOwnTexts(schema, {}, cellsOf(edited[0]!)).get("ward")?.get(bucketOfText(word))).toBe(word);
 	});
 
 	it("labels the frequent categories that a column with codes does not list", () => {
 		const columns = [{ name: "ward", kind: "category", values: ["east"], codes: true }];
 		const schema = { features: { scale: "unit", columns } } as never;
 		const counts = new Map(Object.entries({ east: 500, west: 40, north: 90, rare: 3 }));
-		const labels = bucketLabelsOf(schema, ownTextsOf(schema, {}, { cells: new Map([["ward", counts]]) }));
+		const labels = listBucketLabels(
+			schema,
+			collectOwnTexts(schema, {}, { cells: new Map([["ward", counts]]) }),
+		);
 		expect(labels.map(({ text }) => text)).toEqual(["north", "west"]);
 		expect(bucketOfText(labels[0]!.bucket)).toBe(bucketOfText("north"));
 	});
@@ -226,7 +233,7 @@ describe("the comparison with the other members", () => {
 		const { own, pooled } = measured(files, sigma);
 		return own.map((one, at) => {
 			const seen = cellsOf(files[at]!);
-			const { ranges, warnings } = findDifferences(one, pooled, PROPOSAL, ownTextsOf(open, {}, seen));
+			const { ranges, warnings } = findDifferences(one, pooled, PROPOSAL, collectOwnTexts(open, {}, seen));
 			return [...describeUnits({ ...PROPOSAL, ranges }, seen.cells, {}), ...warnings];
 		});
 	}
@@ -236,7 +243,7 @@ describe("the comparison with the other members", () => {
 	});
 
 	it.each<[string, Partial<Habits>, RegExp, ((text: string) => string)?]>([
-		["pounds", { pounds: true }, /"weight" has another range.*factor: 0\.4535/],
+		["pounds", { pounds: true }, /"weight" has a different range.*factor: 0\.4535/],
 		[
 			"grams",
 			{},

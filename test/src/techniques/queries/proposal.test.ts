@@ -1,7 +1,7 @@
 /** The columns that a proposal requires of every member's file. */
 import { expect, it } from "vitest";
 import type { Specification } from "../../../../src/jobs/specification.ts";
-import { proposalIn } from "../../../../src/techniques/queries/followedBy.ts";
+import { readProposal } from "../../../../src/techniques/queries/proposal.ts";
 
 it.each([
 	["status", "status"],
@@ -20,5 +20,5 @@ it.each([
 		data: { description: { features: { scale: "symmetric", columns } } },
 		followedBy: { label: "days", event, epsilon: 2, delta: 1e-6 },
 	};
-	expect(proposalIn(spec as unknown as Specification)?.targets).toEqual(["days", column]);
+	expect(readProposal(spec as unknown as Specification)?.targets).toEqual(["days", column]);
 });
