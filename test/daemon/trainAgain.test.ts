@@ -203,7 +203,7 @@ it("converts the time and the event of an exact survival model, and repeats it",
 	await again.noted("Submitted job");
 	const withNewValue = {
 		...PLAIN,
-		sex: ({ age }: Patient) => (age > 70 ? "diverse" : PLAIN.sex!({ isFemale: age > 50 } as Patient)),
+		sex: ({ age, isFemale }: Patient) => (age > 70 ? "diverse" : ["male", "female"][Number(isFemale)]!),
 	};
 	const later = await write(b, "later.csv", withNewValue, drawPatients(16, 100));
 	expect(await succeed(b, `job approve survival --wait 60 --file ${later}`)).toMatch(

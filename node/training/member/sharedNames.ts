@@ -10,10 +10,10 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
 import type { Follower } from "../../jobs/admission/followUps.ts";
+import type { HeldCategory } from "../match/unlistedCategories.ts";
 import { quoted } from "../match/warningText.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { buildNamedFile, type GivenFile } from "./ownFile.ts";
-import type { HeldCategory } from "./unlistedCategories.ts";
 
 /** @throws AlthingError `data.*` */
 export async function readSharedNames(

@@ -5,7 +5,7 @@ import type { NamedFile } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
 import { matchFileAt, measureRanges, readHeader } from "../match/readings.ts";
-import { findUnlistedCategories } from "../member/unlistedCategories.ts";
+import { findUnlistedCategories } from "../match/unlistedCategories.ts";
 import { createDoubtfulHeaderError } from "../read/fileFormat.ts";
 
 export const TASKS = {

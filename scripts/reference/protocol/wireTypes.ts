@@ -73,7 +73,7 @@ export class WireTypes {
 		if (!(schema instanceof z.ZodArray)) return describeScalar(schema);
 
 		const { minItems = 0, maxItems } = jsonOf(schema);
-		const item = this.#describe(schema.element, field.replace(/s$/, ""), scope);
+		const item = this.#describe(schema.element, field.replace(/ies$/, "y").replace(/s$/, ""), scope);
 		return `list${range(minItems, maxItems)}${checkedMark(schema)} of ${item}`;
 	}
 

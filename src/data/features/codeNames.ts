@@ -1,9 +1,8 @@
 /** Names the codes that a model has learned, for its figures and tables. The schema does not have their texts. */
-import type { DatasetSchema } from "../schema.ts";
 import { bucketName } from "./bucketName.ts";
 import { bucketOfText, NUMBER_MODULUS } from "./buckets.ts";
 import { categoryKey } from "./categories.ts";
-import { type CategoryColumn, columnsOf, type FeatureColumn } from "./featureColumns.ts";
+import { type CategoryColumn, columnsOf, type FeatureColumn, type Features } from "./featureColumns.ts";
 
 const UNNAMED = "(unnamed category ";
 /** Follows a name that only this organization knows. */
@@ -19,7 +18,7 @@ export interface CategoryName {
 }
 
 /** Returns the categories in which a model can learn values that the schema does not list. */
-export function listOpenCategories({ features }: Pick<DatasetSchema, "features">): CategoryColumn[] {
+export function listOpenCategories({ features }: { readonly features: Features }): CategoryColumn[] {
 	return columnsOf(features).flatMap((column) =>
 		column.kind === "category" && column.codes && !column.hashed ? column : [],
 	);
