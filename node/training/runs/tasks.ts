@@ -1,3 +1,4 @@
+/** The file inspections of a federated training. They run on a worker thread. */
 import { normalText } from "../../../src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
