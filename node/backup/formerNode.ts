@@ -142,6 +142,7 @@ async function readJobs(
 			jobs.push({
 				...(await readJob(runner, listed, local)),
 				self: node.self.peer,
+				...(scope.of === "federation" && { federation: scope.charter().federation }),
 				knownSince: states.knownSince(listed.id),
 			});
 	}

@@ -87,11 +87,14 @@ export function servicesOf(
 		resources: () => resources.read(),
 		peers: () => peersOf(federation),
 	});
-	const allModels = new ModelsWithFits(
-		models,
-		new StudyFits({ self: self.peer, jobs }),
-		() => federation.chain?.head.federation ?? "",
-	);
+	const findMembership = (jobId: string) => {
+		const former = parts.data.formerJobs.findMembership(jobId);
+		return {
+			organization: former?.self ?? self.peer,
+			federation: former?.federation ?? federation.chain?.head.federation ?? "unknown",
+		};
+	};
+	const allModels = new ModelsWithFits(models, new StudyFits({ findMembership, jobs }));
 	const services: RpcServices = {
 		node: {
 			status,

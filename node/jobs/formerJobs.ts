@@ -20,6 +20,8 @@ import { showsMetrics } from "./status/jobViews.ts";
 const storedSchema = z.object({
 	/** The identity that took part. */
 	self: z.string(),
+	/** The name of the job's federation. Absent for a local job, and if an earlier release made the restore. */
+	federation: z.string().optional(),
 	summary: jobSummary,
 	/** The signed specification and the blob of the details, as JSON. Both are absent if the job was unreadable. */
 	spec: z.custom<Uint8Array>((value) => value instanceof Uint8Array).optional(),
@@ -145,6 +147,11 @@ export class FormerJobs {
 
 	specOf(jobId: string): ResolvedSpecification | undefined {
 		return this.#jobs.get(jobId)?.resolved;
+	}
+
+	/** Returns the identity with which this node took part in a job, and its federation's name. */
+	findMembership(jobId: string): Pick<Stored, "self" | "federation"> | undefined {
+		return this.#jobs.get(jobId);
 	}
 
 	knownSince(jobId: string): string | undefined {

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
+import { addDataset } from "../../node/rpc/addDataset.ts";
 import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import { CASES } from "../released/studies/cases.ts";
 import { describeTable, generateRows, type Layout } from "../released/studies/tables.ts";
@@ -55,7 +56,7 @@ async function addGeneratedTable({ nodes }: Fleet, name: string, layout: Layout)
 		const path = join(node.directory, `${name}.csv`);
 		const lines = rows.map((row) => header.map((column) => formatCell(column, row[column]!)));
 		await writeFile(path, [header, ...lines].join("\n"));
-		await node.call("data.add", { name, path, description: description as never });
+		await addDataset(node.client, { name, path, description: description as never });
 	});
 	await Promise.all(added);
 }

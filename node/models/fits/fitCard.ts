@@ -72,7 +72,7 @@ export function buildFitCard(
 	fit: FoundFit,
 	model: FitModel,
 	outputs: FitOutputs,
-	{ federation, files }: { readonly federation: string; readonly files: ModelCardFacts["files"] },
+	files: ModelCardFacts["files"],
 ) {
 	const { result, index } = fit;
 	const task = findTask(model, outputs);
@@ -90,7 +90,7 @@ export function buildFitCard(
 		})),
 		...("baselineHazard" in result && { baselineHazard: result.baselineHazard }),
 	};
-	const facts = { ...listFacts(fit, model, outputs, federation), task, files };
+	const facts = { ...listFacts(fit, model, outputs), task, files };
 	const card = {
 		...withGeneralLimits(outputs.risks ? addSurvivalFacts(facts, outputs.risks) : facts),
 		model: { ...described, task: task === "survival" ? ("regression" as const) : task },
@@ -112,13 +112,8 @@ function findTask({ outcome }: FitModel, { classes }: FitOutputs) {
 	return classes === undefined ? ("regression" as const) : ("binary" as const);
 }
 
-function listFacts(
-	fit: FoundFit,
-	model: FitModel,
-	outputs: FitOutputs,
-	federation: string,
-): Omit<ModelCardFacts, "files"> {
-	const { job, detail, index } = fit;
+function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<ModelCardFacts, "files"> {
+	const { job, detail, index, federation } = fit;
 	const { coverage, disclosure, disclosureCorrection } = detail;
 	const organizations = Number(detail.answer!.organizations);
 	const { design, schema } = model;

@@ -36,20 +36,20 @@ export function summarizeFit(fit: FoundFit): ModelSummary {
 		round: detail.round,
 		parameterCount: result.coefficients.length,
 		hash: hashParameters(fit),
-		createdAt: detail.history.at(-1)?.finishedAt ?? detail.createdAt,
+		createdAt: detail.createdAt,
 		...(promise && { epsilon: promise.epsilon, delta: promise.delta, ...unitOf(promise) }),
 		cost: computeFitCost(fit),
 	};
 }
 
 /** @throws AlthingError `model.cannot_predict` */
-export function showFit(fit: FoundFit, federation: string): ModelDetail {
+export function showFit(fit: FoundFit): ModelDetail {
 	const model = buildFitModel(fit);
 	return {
 		...summarizeFit(fit),
 		architecture: fit.job.analyses[fit.index] as unknown as JsonObject,
 		records: JSON.parse(JSON.stringify(model.schema)),
-		card: buildFitCard(fit, model, describeOutputs(model), { federation, files: {} }).markdown,
+		card: buildFitCard(fit, model, describeOutputs(model), {}).markdown,
 		formats: ["onnx"],
 	};
 }
@@ -57,7 +57,6 @@ export function showFit(fit: FoundFit, federation: string): ModelDetail {
 /** Returns the ONNX file, and then the card. @throws AlthingError `model.cannot_predict`, `model.wrong_format`, `model.bad_horizon` */
 export function exportFit(
 	fit: FoundFit,
-	federation: string,
 	{ format, horizons }: { readonly format: ModelFormat; readonly horizons: readonly number[] | undefined },
 ): ModelArtifact[] {
 	if (format !== "onnx")
@@ -66,7 +65,7 @@ export function exportFit(
 	const model = buildFitModel(fit);
 	const outputs = describeOutputs(model, horizons);
 	const file = { name: "model.onnx", mediaType: BINARY, bytes: exportFitOnnx(model, outputs) };
-	const { card, markdown } = buildFitCard(fit, model, outputs, { federation, files: hashesOf([file]) });
+	const { card, markdown } = buildFitCard(fit, model, outputs, hashesOf([file]));
 	return [file, ...cardFiles(card, markdown)];
 }
 

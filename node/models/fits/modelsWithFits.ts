@@ -22,14 +22,12 @@ const loadUses = () => import("./fitUses.ts");
 export class ModelsWithFits implements ModelService {
 	readonly #trained: ModelService;
 	readonly #fits: StudyFits;
-	readonly #federationName: () => string;
 	/** By job id. A completed study's answer never changes, and reading it opens the job. */
 	readonly #summaries = new Map<string, ModelSummary[]>();
 
-	constructor(trained: ModelService, fits: StudyFits, federationName: () => string) {
+	constructor(trained: ModelService, fits: StudyFits) {
 		this.#trained = trained;
 		this.#fits = fits;
-		this.#federationName = federationName;
 	}
 
 	/**
@@ -97,7 +95,7 @@ export class ModelsWithFits implements ModelService {
 		return this.#route(
 			params.job,
 			() => this.#trained.show(params, context),
-			async (fit) => (await loadUses()).showFit(fit, this.#federationName()),
+			async (fit) => (await loadUses()).showFit(fit),
 		);
 	}
 
@@ -120,7 +118,7 @@ export class ModelsWithFits implements ModelService {
 			() => this.#trained.artifacts(params, context),
 			async (fit) => {
 				if (isPersonal) throw refusePersonal(fit);
-				const files = (await loadUses()).exportFit(fit, this.#federationName(), {
+				const files = (await loadUses()).exportFit(fit, {
 					format: params.format,
 					horizons,
 				});

@@ -12,8 +12,8 @@ import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import { SHORTEST_PREFIX } from "../recordedModels.ts";
 
 export interface StudyFitsOptions {
-	/** This node's peer id. */
-	readonly self: string;
+	/** A restored node has a new peer id, but its earlier studies name the former one. */
+	findMembership(jobId: string): Pick<FoundFit, "organization" | "federation">;
 	readonly jobs: {
 		list(): Promise<JobSummary[]>;
 		show(params: { job: string }): Promise<JobDetail>;
@@ -25,6 +25,8 @@ export interface FoundFit extends StudyFit {
 	/** The model's ID: the start of the job's, and the analysis's number, as in `0123456789ab-a2`. */
 	readonly id: string;
 	readonly detail: JobDetail;
+	/** The name of the federation that ran the study. */
+	readonly federation: string;
 }
 
 export class StudyFits {
@@ -45,7 +47,7 @@ export class StudyFits {
 
 	/** Returns a completed study's fits, also those that cannot predict. */
 	async listFits(jobId: string): Promise<FoundFit[]> {
-		const { jobs, self } = this.#options;
+		const { jobs, findMembership } = this.#options;
 		const job = (await jobs.specOf(jobId)) as ResolvedStudyJob | undefined;
 		// Showing an ended job reopens it, so studies without a fit are skipped first.
 		if (!job?.analyses.some((spec) => kindOf(spec).model !== undefined)) return [];
@@ -55,7 +57,9 @@ export class StudyFits {
 		const { analyses = [] } = (detail.answer ?? {}) as Partial<StudyAnswer>;
 		return analyses.flatMap((result, index) => {
 			const id = `${jobId.slice(0, 12)}-a${index + 1}`;
-			return isModelResult(result) ? [{ id, detail, job, index, result, members, organization: self }] : [];
+			return isModelResult(result)
+				? [{ id, detail, job, index, result, members, ...findMembership(jobId) }]
+				: [];
 		});
 	}
 

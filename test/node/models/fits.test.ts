@@ -11,7 +11,7 @@ const GLM = { kind: "glm", family: "binomial", formula: "cens ~ age + horTh" };
 function openFits(study: ReturnType<typeof finishedStudy>, state: "completed" | "running" = "completed") {
 	const detail = { ...detailOfStudy(study), state };
 	const jobs = { list: async () => [detail], show: async () => detail, specOf: async () => study.job };
-	return new StudyFits({ self: "site-0", jobs });
+	return new StudyFits({ findMembership: () => ({ organization: "site-0", federation: "trial" }), jobs });
 }
 
 it("needs no choice for a study's only fit, and finds none before it has completed", async () => {
@@ -30,18 +30,18 @@ it("hides on the card and in the export the counts that the report hides", async
 	expect(fit.result).toMatchObject({ baselineHazard: { strata: [{ times: expect.any(Array) }] } });
 	expect(686 - fit.result.records).toBeLessThan(10);
 
-	const { card } = showFit(fit, "trial");
+	const { card } = showFit(fit);
 	expect(card).toContain("age \\> 25");
-	const [, ...cards] = exportFit(fit, "trial", { format: "onnx", horizons: [365] });
+	const [, ...cards] = exportFit(fit, { format: "onnx", horizons: [365] });
 	const text = cards.map(({ bytes }) => new TextDecoder().decode(bytes)).join();
 	expect(text).toContain("risk of cens by time=365");
 	expect(card + text).not.toMatch(new RegExp(`(?<![\\d.a-f])${fit.result.records}(?![\\d.a-f])`));
-	expect(() => exportFit(fit, "trial", { format: "tfjs", horizons: undefined })).toThrow(/only as onnx/);
+	expect(() => exportFit(fit, { format: "tfjs", horizons: undefined })).toThrow(/only as onnx/);
 });
 
 it("states the epsilon of the whole study, and keeps exact metrics from an auditor", async () => {
 	const fit = (await openFits(finishedStudy([GLM, GLM], 8)).find("0f0f#1"))!;
-	const shown = showFit(fit, "trial");
+	const shown = showFit(fit);
 	expect(shown).toMatchObject({ epsilon: 8, unit: "record", cost: { status: "known", epsilon: 8 } });
 	expect(shown.card).toContain("| one record added or removed | 8.000 |");
 	expect(shown.card).toContain("age: a number, clamped to");
