@@ -1,4 +1,5 @@
 /** Handles flags that a proposal describes as numbers, because a noisy measurement cannot show that a column holds only 0 and 1. */
+import type { ColumnMapping } from "../../../src/data/mapping/keys.ts";
 import { type Answers, type Cells, findAnswer, type Outcome, type Pair } from "./findings.ts";
 import { readNumbers } from "./ranges.ts";
 import { pairOpposites } from "./spellings.ts";
@@ -12,6 +13,11 @@ const RECODINGS = {
 	"1 means 0, and 2 means 1": { factor: 1, offset: -1 },
 	"1 means 1, and 2 means 0": { factor: -1, offset: 2 },
 };
+
+/** Whether an entry converts the codes 1 and 2 to 0 and 1. */
+export function isFlagRecoding({ factor = 1, offset = 0 }: ColumnMapping): boolean {
+	return Object.values(RECODINGS).some((one) => one.factor === factor && one.offset === offset);
+}
 
 function isWithinFlag({ expectedRange }: Pair): boolean | undefined {
 	return expectedRange && expectedRange.low >= 0 && expectedRange.high <= 1;

@@ -18,6 +18,7 @@ import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import { findCandidates } from "./columns.ts";
 import { type Answers, type Cells, type Finding, findAnswer, type Pair } from "./findings.ts";
 import { matchFlagCodes } from "./flags.ts";
+import { withdrawRecoding } from "./outdatedCodes.ts";
 import { describeFinding } from "./sentences.ts";
 import { holdsOtherAges, matchUnit } from "./units.ts";
 import { isUsableTarget, matchValues } from "./values.ts";
@@ -90,6 +91,14 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 				...question,
 			});
 		} else findings.push({ ...facts, code: "missing_column", status: "blocking", ...question });
+	}
+
+	for (const [name, entry] of options.isInherited ? entries : []) {
+		const asWritten = entry.absent ? undefined : buildPair(name, entry.column ?? name, {});
+		const withdrawn = asWritten && withdrawRecoding(asWritten, entry);
+		if (withdrawn === undefined) continue;
+		findings.push(...withdrawn.findings);
+		entries.set(name, withdrawn.entry);
 	}
 
 	const pairs = new Map([...entries.keys()].map((name) => [name, findPair(name)]));

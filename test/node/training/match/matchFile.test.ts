@@ -411,3 +411,27 @@ describe("values", () => {
 		expect(match(ILL, { ill: cycle("NA") }).summary).toEqual(["ill empty_label blocking"]);
 	});
 });
+
+describe("a delivery after one with the codes 1 and 2 for 0 and 1", () => {
+	const [flag, shifted] = [cycle("0", "1"), cycle("1", "2")];
+	const asNumber = cycle("0.0", "1.0");
+
+	it.each([
+		["ill", flag, { values: { 1: "0", 2: "1" } }],
+		["smoker", flag, { values: { 1: "no", 2: "yes" } }],
+		["smoker", flag, { missingValues: ["1", "2"] }],
+		["smoker", asNumber, { offset: -1 }],
+		["smoker", asNumber, { factor: -1, offset: 2 }],
+		["smoker", asNumber, { missingValues: ["1", "2"] }],
+	])("loses the recoding of %s only if it has the job's codes (%#)", (name, theirs, entry) => {
+		const mapping = { [name]: entry };
+		const deliver = (own: string[], isInherited = true) =>
+			match({ ...ILL, [name]: theirs }, { ...ILL, [name]: own }, { mapping, isInherited });
+
+		const fit = deliver(flag);
+		expect([fit.mapping, fit.summary]).toEqual([{}, [`${name} other_spelling suggested`]]);
+		expect(judgeMatch(fit, { strict: true }, ["ill"])).toHaveProperty("misfit");
+		for (const kept of [deliver(shifted), deliver(cycle("0", "1", "2")), deliver(flag, false)])
+			expect(kept.mapping).toEqual(mapping);
+	});
+});
