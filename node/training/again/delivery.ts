@@ -20,9 +20,10 @@ import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/del
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
+import type { HeldCategory } from "../match/unlistedCategories.ts";
 import { describeUnresolved, type FileMatch, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
 import { buildNamedFile, type GivenFile } from "../member/ownFile.ts";
-import { describeSharedNames, mergeSharedNames, readSharedNames } from "../member/sharedNames.ts";
+import { describeSharedNames, keepCurrentNames, readSharedNames } from "../member/sharedNames.ts";
 import { hasChangedFiles, type JointParts } from "../runs/parts.ts";
 
 export type Delivered = Omit<NamedFileResult, "dataset">;
@@ -112,17 +113,34 @@ export async function deliverFile(
 	const names =
 		run?.isExact && verdict ? await readSharedNames(parts, file, dataset.description, verdict.mapping) : [];
 	const extended = await placeFile(parts, dataset, extension, context);
-	if (names.length > 0)
-		await parts.runs.update(name, { sharedNames: mergeSharedNames(run!.sharedNames ?? [], names) });
+	const shared = run?.isExact ? await storeSharedNames(parts, name, given, names) : [];
 	return {
 		warnings: [
 			...describeUnresolved(verdict?.unresolved ?? []),
-			...describeSharedNames(names),
+			...describeSharedNames(shared),
 			...(extended?.warnings ?? []),
 		],
 		...(match && { mismatches: match.mismatches, mapping }),
 		...(extended && { delivery: summarize(extended, dataset) }),
 	};
+}
+
+/** Stores a file's names with its delivery, and returns them. Returns none if the file has not become a delivery. */
+async function storeSharedNames(
+	{ datasets, runs }: JointParts,
+	name: string,
+	given: GivenFile,
+	names: readonly HeldCategory[],
+): Promise<readonly HeldCategory[]> {
+	const dataset = datasets.require(name);
+	const serial = findHolder(deliveriesIn(dataset), given)?.serial;
+	if (serial === undefined) return [];
+
+	const others = keepCurrentNames(runs.get(name)?.sharedNames ?? [], dataset).filter(
+		(one) => (one.serial ?? 0) !== serial,
+	);
+	await runs.update(name, { sharedNames: [...others, ...names.map((one) => ({ ...one, serial }))] });
+	return names;
 }
 
 /** Adds the new files of a dataset's folder, or reads its one changed file again. */

@@ -7,7 +7,7 @@ import { readProposal } from "../../../src/techniques/queries/proposal.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Follower, FollowUps } from "../../jobs/admission/followUps.ts";
 import type { FileTrainings, TrainingLimit } from "../../models/cost/fileTrainings.ts";
-import { selectSharedNames } from "../member/sharedNames.ts";
+import { keepCurrentNames, selectSharedNames } from "../member/sharedNames.ts";
 import type { Cover, JointRun, JointRuns } from "../runs/runs.ts";
 import { buildJobDescription } from "../train/cardText.ts";
 import { explainExcessCost, explainMismatch, explainOtherTerms } from "./cover.ts";
@@ -96,9 +96,11 @@ export class FileApprovals implements FollowUps {
 		if (isTraining(spec) && isOfProposer) await runs.update(run.dataset, { training: jobId });
 	}
 
-	nameCategories({ spec }: Follower): ReturnType<FollowUps["nameCategories"]> {
+	nameCategories({ jobId, spec }: Follower): ReturnType<FollowUps["nameCategories"]> {
 		const run = isTraining(spec) ? this.#parts.runs.get(spec.data.set) : undefined;
-		return run?.sharedNames && selectSharedNames(spec, run.sharedNames);
+		if (run?.sharedNames === undefined) return undefined;
+		const dataset = this.#parts.datasets.get(run.dataset, jobId);
+		return dataset && selectSharedNames(spec, keepCurrentNames(run.sharedNames, dataset));
 	}
 
 	/** Returns how a proposal made the dataset of a training, or undefined for any other job or dataset. */

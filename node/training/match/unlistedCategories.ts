@@ -4,6 +4,7 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
 import type { CategoryColumn } from "../../../src/data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../src/data/features/text.ts";
+import { isRecordKeyName } from "../../../src/data/identifierNames.ts";
 import { entriesOf, fileNamer, listAbsentColumns, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";
@@ -45,8 +46,10 @@ export async function findUnlistedCategories(search: Search): Promise<HeldCatego
 		header.includes(inFile(name))
 			? header.indexOf(inFile(name))
 			: header.map(caseless).indexOf(caseless(inFile(name)));
+	// The proposer chooses the columns, and one patient's visits would be enough to share that patient's identifier.
+	const isIdentifier = (name: string) => [name, inFile(name)].some(isRecordKeyName);
 	const columns = listOpenCategories(schema).filter(
-		({ name }) => !absent.includes(name) && locate(name) >= 0,
+		({ name }) => !absent.includes(name) && locate(name) >= 0 && !isIdentifier(name),
 	);
 	const person = schema.person === undefined ? [] : [locate(schema.person)];
 	// A file without its person column is refused when it is registered.

@@ -9,10 +9,12 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 import { findNamingThreshold } from "../../../src/techniques/boostedSplines/disclosure.ts";
+import type { RegisteredDataset } from "../../data/registered.ts";
 import type { Follower } from "../../jobs/admission/followUps.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
 import { quoted } from "../match/warningText.ts";
 import type { JointParts } from "../runs/parts.ts";
+import type { JointRun } from "../runs/runs.ts";
 import { buildNamedFile, type GivenFile } from "./ownFile.ts";
 
 /** @throws AlthingError `data.*` */
@@ -28,10 +30,16 @@ export async function readSharedNames(
 	return parts.run("unlistedCategories", { file, schema, mapping, minHolders });
 }
 
-/** Deliveries can hold the same records or persons, so a category keeps its largest count instead of their sum. */
-export function mergeSharedNames(...lists: (readonly HeldCategory[])[]): HeldCategory[] {
-	const ascending = lists.flat().sort((a, b) => a.holders - b.holders);
-	return [...new Map(ascending.map((one) => [JSON.stringify([one.column, one.text]), one])).values()];
+/**
+ * Returns the names that a dataset's present deliveries hold. Those of a replaced file are no longer its to share. The counts
+ * of deliveries are never added up, because these can hold the same records or persons.
+ */
+export function keepCurrentNames(
+	names: NonNullable<JointRun["sharedNames"]>,
+	{ deliveries }: Pick<RegisteredDataset, "deliveries">,
+): NonNullable<JointRun["sharedNames"]> {
+	const serials = new Set(deliveries?.map(({ serial }) => serial) ?? [0]);
+	return names.filter(({ serial = 0 }) => serials.has(serial));
 }
 
 /** Tells the operator which names an approval shares. */

@@ -41,6 +41,14 @@ const proposalSchema = z.strictObject({
 	waitFor: z.union([z.string(), z.array(z.string())]).optional(),
 });
 
+const sharedNameSchema = z.strictObject({
+	column: z.string(),
+	text: z.string(),
+	holders: z.int(),
+	/** The serial of the delivery that holds it. Absent for the registered file. */
+	serial: z.int().optional(),
+});
+
 const runSchema = z.strictObject({
 	dataset: z.string(),
 	/** The name of both jobs. */
@@ -79,7 +87,7 @@ const runSchema = z.strictObject({
 		.array(z.strictObject({ column: z.string(), bucket: z.string(), text: z.string() }))
 		.optional(),
 	/** Without noise: the unlisted categories that at least the smallest cell holds here. Acceptances name them. */
-	sharedNames: z.array(z.strictObject({ column: z.string(), text: z.string(), holders: z.int() })).optional(),
+	sharedNames: z.array(sharedNameSchema).optional(),
 });
 
 export type JointRun = z.infer<typeof runSchema>;

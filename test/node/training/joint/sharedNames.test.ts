@@ -2,17 +2,22 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { listNamedCategories } from "../../../../node/jobs/status/fileNotices.ts";
 import { requireOwnNames } from "../../../../node/models/categoryNames.ts";
+import { deliverFile } from "../../../../node/training/again/delivery.ts";
+import { FileApprovals } from "../../../../node/training/agree/fileApprovals.ts";
 import { findUnlistedCategories } from "../../../../node/training/match/unlistedCategories.ts";
 import { buildNamedFile } from "../../../../node/training/member/ownFile.ts";
-import { mergeSharedNames, selectSharedNames } from "../../../../node/training/member/sharedNames.ts";
+import { selectSharedNames } from "../../../../node/training/member/sharedNames.ts";
+import { JointRuns } from "../../../../node/training/runs/runs.ts";
+import { TASKS } from "../../../../node/training/runs/tasks.ts";
 import { acceptanceFactsSchema } from "../../../../protocols/agreement/index.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, disclosureOf } from "../../../../src/catalog/techniques.ts";
 import type { Mapping } from "../../../../src/data/mapping/keys.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { Site } from "../../data/deliveries/site.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "althing-names-"));
 afterAll(() => rm(folder, { recursive: true }));
@@ -48,6 +53,11 @@ describe("a file's unlisted categories", () => {
 		const ward = { column: "unit", values: { O: "east", W: "west" }, missingValues: ["closed"] };
 		const lines = ["O", "W", "closed"].flatMap((text) => repeat(text, 10));
 		expect(await find(lines, { ward })).toEqual(["ward west 10"]);
+	});
+
+	it("are not read from a column of identifiers", async () => {
+		const visits = Array.from({ length: 10 }, () => "P-4711,x,east,no");
+		expect(await find(visits, { ward: "id" })).toEqual([]);
 	});
 
 	it("count persons if the schema names them", async () => {
@@ -87,7 +97,34 @@ describe("an acceptance", () => {
 	});
 
 	it("does not add up the counts of deliveries", () => {
-		expect(mergeSharedNames([hold("west", 15)], [hold("west", 12)])).toEqual([hold("west", 15)]);
+		expect(selectSharedNames(exact, [hold("west", 15), hold("west", 12)])).toBeUndefined();
+	});
+
+	it("names nothing of a file that was replaced", async () => {
+		const site = new Site();
+		await site.start();
+		onTestFinished(() => site.end());
+		const write = async (name: string, ward: string) => {
+			await writeFile(site.path(name), ["sex,ward,ill", ...Array(20).fill(`f,${ward},no`)].join("\n"));
+			return site.path(name);
+		};
+		await site.add("set", { path: await write("first.csv", "west"), description: buildSchema() });
+
+		const runs = await JointRuns.open({
+			collection: () => ({ list: async () => [], put: async () => {} }),
+		} as never);
+		await runs.put({ dataset: "set", isExact: true, sharedNames: [hold("west", 20)] } as never);
+		const run = (task: keyof typeof TASKS, input: never) => TASKS[task](input);
+		const parts = { datasets: site.datasets, runs, run, rules: () => undefined } as never;
+		const deliver = async (name: string, ward: string) => {
+			await deliverFile(parts, "set", { path: await write(name, ward) }, ["ill"], undefined as never);
+			const datasets = { get: (set: string) => site.datasets.get(set) };
+			return new FileApprovals({ runs, datasets } as never).nameCategories({ spec: exact } as never);
+		};
+
+		expect(await deliver("second.csv", "hospice")).toEqual([{ column: 1, values: ["hospice", "west"] }]);
+		expect(await deliver("second.csv", "south")).toEqual([{ column: 1, values: ["south", "west"] }]);
+		expect(await deliver("first.csv", "east")).toEqual([{ column: 1, values: ["south"] }]);
 	});
 
 	it("keeps the most frequent names that members accept", () => {
