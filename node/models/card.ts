@@ -4,6 +4,7 @@ import { correctionText } from "../../src/audit/disclosureCorrection.ts";
 import { stateDisclosure, withExactItem } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
+import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { BUCKETS } from "../../src/data/features/buckets.ts";
 import { embeddingText, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
 import {
@@ -13,7 +14,7 @@ import {
 	isDated,
 } from "../../src/data/features/featureColumns.ts";
 import { cyclesOf } from "../../src/data/features/timestamps.ts";
-import type { SchemaSources } from "../../src/data/fieldSources.ts";
+import { omitIgnoredColumns, type SchemaSources } from "../../src/data/fieldSources.ts";
 import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { describeExactFields } from "../../src/data/sourceText.ts";
@@ -80,7 +81,7 @@ export function cardFacts(
 			...derivationLines(description),
 			features: featureLines(description, isBinned),
 			label: labelLine(description, { task }),
-			...(schemaSources && { sources: schemaSources }),
+			...(schemaSources && { sources: omitIgnoredColumns(schemaSources, registeredSchemaOf(description)) }),
 		},
 		privacy: privacyOf(spec, cost),
 		cost,

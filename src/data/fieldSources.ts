@@ -135,6 +135,14 @@ export function stampRefinedSchema(
 	});
 }
 
+/** Removes the columns that a schema ignores, such as identifiers, which a model's card would otherwise seem to use. */
+export function omitIgnoredColumns(sources: SchemaSources, { ignore = [] }: RegisteredSchema): SchemaSources {
+	const ignored = new Set(ignore.map(normalText));
+	return sources
+		.map((group) => ({ ...group, columns: group.columns.filter((column) => !ignored.has(column)) }))
+		.filter(({ columns }) => columns.length > 0);
+}
+
 /** Returns a function that looks up the sources of a field. */
 export function indexSources(
 	sources: SchemaSources,

@@ -179,10 +179,12 @@ const measuredBy = (release: string) => () => ({ kind: "measured" as const, rele
 describe("a schema with sources", () => {
 	it("costs the release that it names, whatever its form and whatever was measured later", async () => {
 		await release("schema-first", 0.3);
-		await register("visits", DECLARED, measuredBy("schema-first"));
+		const schema = { ...DECLARED, ignore: ["patient id"] };
+		await register("visits", schema, measuredBy("schema-first"));
 		await release("schema-second", 0.4);
-		const { cost, card, job } = await train(1, { schema: DECLARED });
+		const { cost, card, job } = await train(1, { schema });
 
+		expect(card).not.toContain("patient id");
 		expect(cost.parts.slice(1)).toMatchObject([{ id: "schema-first", epsilon: expect.closeTo(0.3, 6) }]);
 		expect(cost.epsilon).toBeGreaterThan(composeExactly(DELTA, noiseFor(0.3, 1e-7), noiseFor(1)));
 		expect(card).toMatch(
