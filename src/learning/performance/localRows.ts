@@ -1,0 +1,81 @@
+/** Predictions and outcomes that are held in memory, and the passes over them. */
+import type { Row, Statistic } from "./passes.ts";
+
+/** One array for each field of a {@link Row}, all of the same length. */
+export interface ScoredRows {
+	/** One array for each output. */
+	readonly predictions: readonly Float64Array[];
+	readonly outcomes: Float64Array;
+	readonly times?: Float64Array | undefined;
+	readonly entries?: Float64Array | undefined;
+	readonly scores?: Float64Array | undefined;
+	/** Without them, each row has the weight 1. */
+	readonly weights?: Float64Array | undefined;
+	/** Consecutive rows with the same value are one unit. Without them, the rows are independent. */
+	readonly units?: Float64Array | undefined;
+}
+
+/** Returns a copy of the rows with these indices, in that order. */
+export function selectRows(rows: ScoredRows, indices: Uint32Array): ScoredRows {
+	const select = (values: Float64Array) => {
+		const selected = new Float64Array(indices.length);
+		for (let i = 0; i < indices.length; i++) selected[i] = values[indices[i]!]!;
+		return selected;
+	};
+	const { times, entries, scores, weights, units } = rows;
+	return {
+		predictions: rows.predictions.map(select),
+		outcomes: select(rows.outcomes),
+		times: times && select(times),
+		entries: entries && select(entries),
+		scores: scores && select(scores),
+		weights: weights && select(weights),
+		units: units && select(units),
+	};
+}
+
+/** Returns weights with which each unit counts once: each of its k consecutive rows gets 1 / k. */
+export function weighUnitsEqually(units: Float64Array): Float64Array {
+	const weights = new Float64Array(units.length);
+	for (let start = 0, end = 1; end <= units.length; end++) {
+		if (units[end] === units[start]) continue;
+		weights.fill(1 / (end - start), start, end);
+		start = end;
+	}
+	return weights;
+}
+
+/** Makes every pass that a statistic asks for. */
+export function runOnRows<Result>(rows: ScoredRows, statistic: Statistic<Result>): Result {
+	let step = statistic.next();
+	while (!step.done) {
+		const sums = new Float64Array(step.value.length);
+		visitRows(rows, step.value.open(sums));
+		step = statistic.next(sums);
+	}
+	return step.value;
+}
+
+function visitRows(rows: ScoredRows, visit: (row: Row) => void): void {
+	const { predictions, outcomes, times, entries, scores, weights, units } = rows;
+	const row: Row = {
+		predictions: new Float64Array(predictions.length),
+		outcome: Number.NaN,
+		time: Number.NaN,
+		entry: Number.NEGATIVE_INFINITY,
+		score: Number.NaN,
+		weight: 1,
+		endsUnit: true,
+	};
+	for (let i = 0; i < outcomes.length; i++) {
+		for (let output = 0; output < predictions.length; output++)
+			row.predictions[output] = predictions[output]![i]!;
+		row.outcome = outcomes[i]!;
+		if (times !== undefined) row.time = times[i]!;
+		if (entries !== undefined) row.entry = entries[i]!;
+		if (scores !== undefined) row.score = scores[i]!;
+		if (weights !== undefined) row.weight = weights[i]!;
+		if (units !== undefined) row.endsUnit = units[i] !== units[i + 1];
+		visit(row);
+	}
+}

@@ -1,0 +1,85 @@
+/**
+ * How a statistic is computed from sums. It is a generator that yields a {@link Pass} over the rows and receives the
+ * totals, so it never holds a row and does not know who added them up. The length of each vector follows from the plan.
+ */
+
+/** One prediction with its outcome. A pass reuses this object, so do not keep it. */
+export interface Row {
+	/** The probability of the second of two classes or of each of more, a number, or the risk at each horizon. */
+	readonly predictions: Float64Array;
+	/** The index of the class, the number, or 1 for an event and 0 for a censored row. */
+	outcome: number;
+	/** For survival: the time of the event or of censoring. */
+	time: number;
+	/** For survival: the row is at risk only after this time. It is -Infinity without delayed entry. */
+	entry: number;
+	/** For survival: a higher score predicts an earlier event. */
+	score: number;
+	weight: number;
+	/** Whether this is the last row of an independent unit, such as a person. A unit's rows are consecutive. */
+	endsUnit: boolean;
+}
+
+export type AddRow = (sums: Float64Array, row: Row) => void;
+
+export interface Pass {
+	readonly length: number;
+	/** Returns the function that adds each row to these sums. Sums over disjoint units add up. */
+	open(sums: Float64Array): (row: Row) => void;
+}
+
+export type Statistic<Result> = Generator<Pass, Result, Float64Array>;
+
+/** Sums a vector over all rows. */
+export function* sumRows(length: number, add: AddRow): Statistic<Float64Array> {
+	return yield { length, open: (sums) => (row) => add(sums, row) };
+}
+
+/**
+ * Returns the variances of some estimates by the infinitesimal jackknife: each is the sum over units of the squared
+ * influence. For units with several rows, this is the cluster-robust variance.
+ * @param addInfluences adds the row's influence on each estimate, times its weight
+ */
+export function* sumSquaredInfluences(length: number, addInfluences: AddRow): Statistic<Float64Array> {
+	const open = (sums: Float64Array) => {
+		const ofUnit = new Float64Array(length);
+		return (row: Row) => {
+			addInfluences(ofUnit, row);
+			if (!row.endsUnit) return;
+			for (let i = 0; i < length; i++) {
+				sums[i]! += ofUnit[i]! * ofUnit[i]!;
+				ofUnit[i] = 0;
+			}
+		};
+	};
+	return yield { length, open };
+}
+
+type Results<All> = { -readonly [Index in keyof All]: All[Index] extends Statistic<infer One> ? One : never };
+
+/** Computes statistics side by side, in as many passes as the longest of them needs. */
+export function* combineStatistics<const All extends readonly Statistic<unknown>[]>(
+	statistics: All,
+): Statistic<Results<All>> {
+	const steps = statistics.map((statistic) => statistic.next());
+	for (;;) {
+		let length = 0;
+		const parts = steps.flatMap((step, index) => {
+			if (step.done) return [];
+			const start = length;
+			length += step.value.length;
+			return [{ index, pass: step.value, start, end: length }];
+		});
+		if (parts.length === 0) return steps.map(({ value }) => value) as Results<All>;
+
+		const open = (sums: Float64Array) => {
+			const adders = parts.map(({ pass, start, end }) => pass.open(sums.subarray(start, end)));
+			return (row: Row) => {
+				for (let i = 0; i < adders.length; i++) adders[i]!(row);
+			};
+		};
+		const totals = yield { length, open };
+		for (const { index, start, end } of parts)
+			steps[index] = statistics[index]!.next(totals.subarray(start, end));
+	}
+}

@@ -1,0 +1,55 @@
+/** The plan of an evaluation. It fixes which sums each row adds to, and so the length of every vector. */
+
+/** Ascending values at which bins begin. Bin 0 holds the values below the first, so there is one more bin than edges. */
+export type Edges = Float64Array;
+
+/** The bins of one predicted probability. */
+export interface ProbabilityBins {
+	/** Narrow bins, from which the AUC and the calibration intercept and slope are computed. */
+	readonly fine: Edges;
+	/** The groups of the calibration curve. */
+	readonly curve: Edges;
+}
+
+export interface ClassificationPlan {
+	readonly task: "classification";
+	/** One entry for two classes, and otherwise one for each class. */
+	readonly outputs: readonly ProbabilityBins[];
+	/** The probabilities of the table of thresholds, strictly between 0 and 1. */
+	readonly thresholds: Edges;
+	/** The probabilities of the decision curve, which only a model of two classes has. */
+	readonly decisionThresholds: Edges;
+}
+
+export interface RegressionPlan {
+	readonly task: "regression";
+	readonly curve: Edges;
+}
+
+export interface ConcordanceBins {
+	/** Each edge should be the time of an event, because the rows of a bin count as having the time of its edge. */
+	readonly times: Edges;
+	readonly scores: Edges;
+}
+
+export interface SurvivalPlan {
+	readonly task: "survival";
+	readonly concordance: ConcordanceBins;
+	/** The time bins of the Kaplan-Meier estimates. Each horizon must have a bin that holds no other time. */
+	readonly times: Edges;
+	readonly horizons: readonly (ProbabilityBins & { readonly time: number })[];
+}
+
+export type EvaluationPlan = ClassificationPlan | RegressionPlan | SurvivalPlan;
+
+/** Returns the bin of a value, which is the number of edges that do not exceed it. */
+export function findBin(edges: Edges, value: number): number {
+	let low = 0;
+	let high = edges.length;
+	while (low < high) {
+		const middle = (low + high) >>> 1;
+		if (edges[middle]! <= value) low = middle + 1;
+		else high = middle;
+	}
+	return low;
+}

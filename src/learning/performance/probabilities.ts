@@ -1,0 +1,133 @@
+/** The AUC and the calibration intercept and slope of predicted probabilities, from sums over narrow bins. */
+import { sumOf } from "../../statistics/sumOf.ts";
+import {
+	buildLogitInterval,
+	buildWaldInterval,
+	buildWilsonIntervalOfSize,
+	fromLogit,
+	type Measured,
+	toLogit,
+} from "./intervals.ts";
+import { fitCalibration } from "./logisticCalibration.ts";
+import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
+import { type Edges, findBin } from "./plan.ts";
+import type { Estimate, Measures } from "./report.ts";
+
+/** A yes-or-no outcome that one of the predictions is the probability of. */
+export interface Target {
+	/** The index among a row's predictions. */
+	readonly output: number;
+	readonly edges: Edges;
+	isCase(row: Row): boolean;
+	/** Returns the row's weight, which is 0 if its outcome is unknown. */
+	weigh(row: Row): number;
+}
+
+/** With fewer cases or controls, DeLong's variance is unreliable, and the largest possible variance takes its place. */
+const MIN_DELONG_SIZE = 5;
+/** For each target: the influences on its AUC, calibration intercept and calibration slope. */
+const INFLUENCES = 3;
+
+/** Keeps a probability away from 0 and 1 by the machine epsilon, as scikit-learn's log loss does. */
+export function clipProbability(probability: number): number {
+	return Math.max(Number.EPSILON, Math.min(1 - Number.EPSILON, probability));
+}
+
+/**
+ * Measures each target in two passes. A target without a case or without a control has no measures.
+ * @returns also the mean of the AUCs that exist
+ */
+export function* measureProbabilities(
+	targets: readonly Target[],
+): Statistic<{ readonly each: Measures[]; readonly meanAuc: Estimate | undefined }> {
+	const fits = yield* combineStatistics(targets.map(fitTarget));
+	const known = fits.filter((fit) => fit !== undefined);
+	const meanAt = INFLUENCES * fits.length;
+
+	const variances = yield* sumSquaredInfluences(meanAt + 1, (influences, row) => {
+		for (let i = 0; i < fits.length; i++) {
+			const fit = fits[i];
+			if (fit !== undefined) influences[meanAt]! += fit.addInfluences(influences, INFLUENCES * i, row);
+		}
+	});
+
+	const each = fits.map((fit, i): Measures => {
+		if (fit === undefined) return {};
+		const measured = (value: number, at: number) => ({ value, variance: variances[INFLUENCES * i + at]! });
+		const { intercept, slope } = fit.calibration;
+		return {
+			auc: buildAucInterval(measured(fit.auc, 0), fit.size),
+			calibrationIntercept: intercept && buildWaldInterval(measured(intercept.value, 1)),
+			calibrationSlope: slope && buildWaldInterval(measured(slope.value, 2)),
+		};
+	});
+	if (known.length === 0) return { each, meanAuc: undefined };
+
+	const value = sumOf(known.map(({ auc }) => auc)) / known.length;
+	const variance = variances[meanAt]! / (known.length * known.length);
+	// This is the size at which the mean of independent AUCs has its largest possible variance.
+	const size = (known.length * known.length) / sumOf(known.map((fit) => 1 / fit.size));
+	return { each, meanAuc: buildAucInterval({ value, variance }, size) };
+}
+
+/** The variance of an AUC is at most AUC (1 - AUC) / size (Birnbaum and Klose 1957). */
+function buildAucInterval(auc: Measured, size: number): Estimate {
+	return size < MIN_DELONG_SIZE ? buildWilsonIntervalOfSize(auc, size) : buildLogitInterval(auc, size);
+}
+
+function* fitTarget({ output, edges, isCase, weigh }: Target) {
+	const bins = edges.length + 1;
+	const table = yield* sumRows(3 * bins, (sums, row) => {
+		const weight = weigh(row);
+		const probability = row.predictions[output]!;
+		const bin = findBin(edges, probability);
+		sums[isCase(row) ? bin : bins + bin]! += weight;
+		sums[2 * bins + bin]! += weight * toLogit(clipProbability(probability));
+	});
+	const [cases, controls] = [table.subarray(0, bins), table.subarray(bins, 2 * bins)];
+	const [caseWeight, controlWeight] = [sumOf(cases), sumOf(controls)];
+	if (!(caseWeight > 0 && controlWeight > 0)) return undefined;
+
+	// The placement values of DeLong, DeLong and Clarke-Pearson (1988).
+	const [controlsBelow, casesBelow] = [listSharesBelow(controls), listSharesBelow(cases)];
+	const auc = sumOf(cases.map((weight, bin) => weight * controlsBelow[bin]!)) / caseWeight;
+	const [caseScale, controlScale] = [scaleInfluence(caseWeight), scaleInfluence(controlWeight)];
+	const calibration = fitCalibration(cases, controls, table.subarray(2 * bins));
+	const { intercept, slope } = calibration;
+
+	/** @returns the influence on the AUC */
+	function addInfluences(influences: Float64Array, at: number, row: Row): number {
+		const weight = weigh(row);
+		const probability = row.predictions[output]!;
+		const bin = findBin(edges, probability);
+		const outcome = Number(isCase(row));
+		const onAuc =
+			outcome === 1 ? (controlsBelow[bin]! - auc) * caseScale : (1 - casesBelow[bin]! - auc) * controlScale;
+		influences[at]! += weight * onAuc;
+
+		const logit = toLogit(clipProbability(probability));
+		if (intercept !== undefined)
+			influences[at + 1]! += (weight * (outcome - fromLogit(intercept.value + logit))) / intercept.information;
+		if (slope !== undefined) {
+			const residual = outcome - fromLogit(slope.intercept + slope.value * logit);
+			influences[at + 2]! += (weight * residual * (logit - slope.center)) / slope.information;
+		}
+		return weight * onAuc;
+	}
+	return { auc, size: Math.min(caseWeight, controlWeight), calibration, addInfluences };
+}
+
+/** DeLong's variance divides by n (n - 1). */
+function scaleInfluence(size: number): number {
+	return 1 / Math.sqrt(size * Math.max(1, size - 1));
+}
+
+/** Returns for each bin the share of the weight in lower bins, plus half of its own. */
+function listSharesBelow(weights: Float64Array): Float64Array {
+	const total = sumOf(weights);
+	let below = 0;
+	return weights.map((weight) => {
+		below += weight;
+		return (below - weight / 2) / total;
+	});
+}
