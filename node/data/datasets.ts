@@ -21,6 +21,7 @@ import type { Trainers } from "../trainers/trainers.ts";
 import { assignBudget, type OpenAccount } from "./accounts/budgetAssignment.ts";
 import { type BudgetOverride, type Match, requireValidOverride } from "./accounts/budgetChoice.ts";
 import { RecordIndex } from "./accounts/recordIndex.ts";
+import { UnusedAccounts } from "./accounts/unusedAccounts.ts";
 import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { deliveryViews, detailOf, viewOf, withDurations } from "./datasetViews.ts";
@@ -36,6 +37,7 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
+import type { TrainingSketches } from "./overlap/trainingOverlap.ts";
 import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
@@ -97,6 +99,7 @@ export class Datasets implements DataService {
 	/** Results of the first pass. They are exact, so only the operator may see them. */
 	readonly #summaries = new Map<string, DataSummary>();
 	readonly #index: RecordIndex;
+	readonly #unused: UnusedAccounts;
 	readonly #removalListeners: RemovalListener[] = [];
 	/** Jobs on the same dataset share one copy of its records. */
 	readonly #shared = new SharedWhileHeld<SplitDataset>();
@@ -129,6 +132,17 @@ export class Datasets implements DataService {
 			grown: this.#grown,
 			partsOf,
 			sourceOf,
+		});
+		this.#unused = new UnusedAccounts({
+			budgets,
+			audit: store.audit,
+			index: this.#index,
+			registered: () => this.#registered().map((one) => this.deliveries.whole(one)),
+			isLive: (name) => this.#known.has(name) || jobsOf(name).length > 0,
+			deleteRemoved: async (name) => {
+				await this.#collection.delete(keyName(name));
+				this.#removed.delete(name);
+			},
 		});
 	}
 
@@ -276,6 +290,7 @@ export class Datasets implements DataService {
 				streams: this.streams,
 				settings: this.#streaming,
 				index: this.#index,
+				unused: this.#unused,
 				registered: this.#registered,
 				budgets,
 				audit: this.#audit,
@@ -420,6 +435,7 @@ export class Datasets implements DataService {
 			const dataset = await assignBudget(read, override, {
 				index: this.#index,
 				lookup: this.#latest,
+				unused: this.#unused,
 				openAccount: this.#openAccount,
 				deliveriesOf: (account) => deliveriesOf(this.#budgets?.ledger.account(account) ?? {}),
 				audit: this.#audit,
@@ -448,6 +464,17 @@ export class Datasets implements DataService {
 	async findSources(name: string): Promise<SchemaSources | undefined> {
 		const { description, addedAt } = this.require(name);
 		return (await this.#schemas.find(name, description, addedAt))?.sources;
+	}
+
+	/** Returns the sketches of the records that a dataset has had up to a time, or undefined if there are none. */
+	async findSketches(name: string, time: string): Promise<TrainingSketches | undefined> {
+		const sketches = await this.#index.listSketchesUpTo(name, time);
+		return sketches.length === 0 ? undefined : { key: await this.#index.key(), sketches };
+	}
+
+	/** The limits under which the node reads any source. */
+	get settings(): StreamingConfig {
+		return this.#streaming;
 	}
 
 	/** The job interface of the trainers that hold datasets. */

@@ -9,6 +9,7 @@ import type { ModelName } from "../../src/jobs/traits.ts";
 import type { PortableModel } from "../../src/techniques/evaluation/predictor.ts";
 import type { ResolvedEvaluationJob } from "../../src/techniques/evaluation/technique.ts";
 import { findFamily } from "./families.ts";
+import { KeptModels } from "./keptModels.ts";
 import { isReleased, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
 import { factsOf } from "./records.ts";
 
@@ -22,6 +23,11 @@ export class EvaluatedModels {
 	/** Finds any model, for local use. See {@link RecordedModels.find}. */
 	find(name: string): Promise<LoadedModel> {
 		return this.#recorded.find(name);
+	}
+
+	/** Also finds a checkpoint or a job's best model, as a prediction does. See {@link KeptModels.find}. */
+	findKept(name: string): Promise<LoadedModel> {
+		return new KeptModels(this.#recorded).find(name);
 	}
 
 	/**

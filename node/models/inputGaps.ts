@@ -1,7 +1,7 @@
 /** Counts the cells for which a prediction has no value that the model knows. */
 
+import { strictColumn } from "../../src/data/derivation/inputSchemas.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
-import { type FeatureColumn, isLenient } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { Tally } from "../../src/data/survey/cellTally.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
@@ -11,11 +11,6 @@ export type InputGaps = NonNullable<Predictions["inputGaps"]>;
 
 const KINDS = ["unknown", "unreadable", "missing"] as const;
 const UNBOUNDED = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY] as const;
-
-/** Returns the column without `unreadable: missing`, so that its codes tell unreadable cells from missing ones. */
-export function strictColumn<Column extends FeatureColumn>(column: Column): Column {
-	return isLenient(column) ? { ...column, unreadable: undefined } : column;
-}
 
 export class GapCounter {
 	readonly #columns;

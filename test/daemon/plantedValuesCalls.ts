@@ -81,6 +81,11 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 			{ job, againstColumn: "dose" },
 			{ job, againstColumn: "name" },
 		],
+		"model.validate": [
+			{ job, by: "origin" },
+			{ job, by: "name" },
+			{ job, path: "/absent.csv" },
+		],
 		"model.proposeEvaluation": [{ job, by: "origin", ...gaussian }],
 		"query.ask": [
 			{ dataset, query: { kind: "count", privacy: { epsilon: 1 } }, where: oneRecord },

@@ -14,7 +14,6 @@ import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
 import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
-import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type {
 	EvaluationService,
 	FederatedEvaluationRequest,
@@ -24,29 +23,19 @@ import type {
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
+import type { Validation, ValidationRequest } from "../../api/jobs/validation.ts";
 import { ownsData } from "../../api/roles.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
-import type { Datasets } from "../../data/datasets.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
-import {
-	type EvaluatedModels,
-	markTestedFit,
-	modelName,
-	requireSameRecords,
-} from "../../models/evaluatedModels.ts";
-import type { FoundFit } from "../../models/fits/studyFits.ts";
+import { markTestedFit, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
 import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
+import { type ValidationParts, validate } from "./validation.ts";
 
-interface EvaluationParts {
-	readonly audit: Pick<AuditLog, "append">;
-	readonly models: EvaluatedModels;
-	/** Returns the study's fit that a name stands for, or undefined for a trained model. */
-	readonly findFit?: (name: string) => Promise<FoundFit | undefined>;
-	readonly datasets: Pick<Datasets, "get" | "require" | "source" | "streams">;
+interface EvaluationParts extends ValidationParts {
 	readonly budgets: Pick<Budgets, "ledger">;
 	readonly jobs: Pick<JobService, "submit">;
 	/** The members under the current charter. */
@@ -101,6 +90,10 @@ export class Evaluations implements EvaluationService {
 			comparison: compared && { ...compared, notes: [...compared.notes, ...notes] },
 			...(rival === undefined && notes.length > 0 && { notes }),
 		};
+	}
+
+	validate(request: ValidationRequest, context: CallContext): Promise<Validation> {
+		return validate(request, context, this.#parts);
 	}
 
 	/** Two jobs may have split the records in two ways, so their models are compared on the dataset's own test set. */

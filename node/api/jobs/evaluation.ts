@@ -11,6 +11,7 @@ import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
 import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";
+import type { Validation, ValidationRequest } from "./validation.ts";
 
 const job = z.string().min(4).max(128);
 
@@ -164,6 +165,8 @@ export interface EvaluationService {
 	 * @throws AlthingError `rpc.forbidden` if another role asks for more than the job released
 	 */
 	evaluate(params: LocalEvaluationRequest, context: CallContext): Promise<LocalEvaluation>;
+	/** Returns exact metrics on all rows of a file or a dataset. @throws AlthingError `rpc.forbidden` */
+	validate(params: ValidationRequest, context: CallContext): Promise<Validation>;
 	/** Proposes a job whose result is the noisy metrics over all participants. */
 	propose(params: FederatedEvaluationRequest, context: CallContext): Promise<JobSummary>;
 }

@@ -1,6 +1,7 @@
-/** `althing model evaluate`: evaluates a model on the local test set or across the federation. */
+/** `althing model evaluate`: evaluates a model on a file, on the local test set or across the federation. */
 
-import { type Command, Option } from "commander";
+import { existsSync } from "node:fs";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
@@ -12,20 +13,25 @@ import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
+import { FORMAT_KEYS, spellFlag, withInputOptions } from "../data/formatOptions.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
 import { jobResultText, resultText } from "../jobs/resultText.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
-import { chooseFit, createAnalysisOption } from "./predict.ts";
+import type { FileOptions } from "../models/predictions.ts";
+import { chooseFit, createAnalysisOption, createHorizonsOption } from "./predict.ts";
 
 /** Matches the node's own timeout for this method. */
 const LONGEST_PASS_MS = 3_600_000;
 
-interface EvaluateOptions extends BoundOptions {
+interface EvaluateOptions extends BoundOptions, FileOptions {
 	readonly analysis?: string;
 	readonly data?: string;
+	readonly allRecords?: boolean;
+	readonly horizons?: number[];
+	readonly thresholds?: number[];
 	readonly by?: string;
 	readonly where?: string;
 	readonly against?: string;
@@ -41,56 +47,77 @@ interface EvaluateOptions extends BoundOptions {
 
 export function registerEvaluate(model: Command, bind: Bind): void {
 	bind<EvaluateOptions>(
-		model
-			.command("evaluate <job>")
-			.description(
-				"evaluate a model on this node's test set without noise, or on all test sets with differential privacy",
-			)
-			.addOption(createAnalysisOption())
-			.option("--data <set>", "evaluate on another dataset with the same schema")
-			.option(
-				"--by <groups>",
-				"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
-			)
-			.option("--where <condition>", "SQL condition that narrows the model's cohort")
-			.option(
-				"--against <job>",
-				"compare with this job's model or, with `own`, with one fitted to your own records without privacy",
-			)
-			.addOption(
-				new Option(
-					"--against-column <name>",
-					"compare with the scores of your current model, from this column",
-				).conflicts(["against", "federation"]),
-			)
-			.addOption(
-				new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
-			)
-			.option("--federation", "evaluate on all members' test sets and charge their budgets")
-			.option("--sites", "compare organizations; all of them learn each one's noisy metrics")
-			.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
-			.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
-			.option(
-				"--rows-per-person <count>",
-				"average at most this many rows of each person (default: 1024)",
-				parseInteger,
-			)
-			.addOption(sitesPerPersonOption())
-			.option(
-				"--maximum-records <count>",
-				"public bound on one organization's test records (default: the largest public size)",
-				parseInteger,
-			)
-			.option(
-				"--timeout <seconds>",
-				"stop waiting for the federation after this long, with exit code 7",
-				parsePositive,
-			),
+		withInputOptions(
+			model
+				.command("evaluate <job>")
+				.description(
+					"evaluate a model on a file or on this node's test set, or on all test sets with differential privacy",
+				)
+				.addOption(createAnalysisOption())
+				.option(
+					"--data <file-or-set>",
+					"evaluate on every row of this file, or on the test set of this dataset",
+				)
+				.option("--all-records", "evaluate on every record of the dataset, as on a file")
+				.addOption(createHorizonsOption())
+				.option(
+					"--thresholds <probabilities>",
+					"for a classifier on a file: the thresholds to tabulate, such as 0.05,0.1",
+					parseThresholds,
+				)
+				.option(
+					"--by <groups>",
+					"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
+				)
+				.option("--where <condition>", "SQL condition that narrows the model's cohort")
+				.option(
+					"--against <job>",
+					"compare with this job's model or, with `own`, with one fitted to your own records without privacy",
+				)
+				.addOption(
+					new Option(
+						"--against-column <name>",
+						"compare with the scores of your current model, from this column",
+					).conflicts(["against", "federation"]),
+				)
+				.addOption(
+					new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
+				)
+				.option("--federation", "evaluate on all members' test sets and charge their budgets")
+				.option("--sites", "compare organizations; all of them learn each one's noisy metrics")
+				.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
+				.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
+				.option(
+					"--rows-per-person <count>",
+					"average at most this many rows of each person (default: 1024)",
+					parseInteger,
+				)
+				.addOption(sitesPerPersonOption())
+				.option(
+					"--maximum-records <count>",
+					"public bound on one organization's test records (default: the largest public size)",
+					parseInteger,
+				)
+				.option(
+					"--timeout <seconds>",
+					"stop waiting for the federation after this long, with exit code 7",
+					parsePositive,
+				),
+		),
 		async (session, [named = ""], options) => {
 			const job =
 				options.analysis === undefined
 					? named
 					: await chooseFit(await session.client(), named, options.analysis);
+			const isFile = await namesFile(session, options.data);
+			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
+			requireNone(
+				options,
+				["horizons", "thresholds"],
+				"applies only to a file in --data, or with --all-records",
+			);
+			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+
 			const against =
 				options.against === OWN_MODEL
 					? OWN_MODEL
@@ -99,6 +126,79 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			return evaluate(session, job, against ? { ...options, against } : options);
 		},
 	);
+}
+
+function parseThresholds(text: string): number[] {
+	const thresholds = text.split(",").map(Number);
+	if (thresholds.every((threshold) => threshold > 0 && threshold < 1)) return thresholds;
+	throw new InvalidArgumentError(
+		"It must be numbers between 0 and 1 with commas between them, such as 0.05,0.1.",
+	);
+}
+
+/** A registered dataset takes precedence over a file of the same name, as it did before files were accepted. */
+async function namesFile(session: Session, data: string | undefined): Promise<boolean> {
+	if (data === undefined) return false;
+	if (data === "-")
+		throw new AlthingError(
+			"usage.invalid",
+			"The node reads the file itself, so it cannot come from standard input. Save it, and pass its path to --data.",
+		);
+	if (/[/\\]/.test(data)) return true;
+	if (!existsSync(data)) return false;
+	const { datasets } = await (await session.client()).call("data.list", {});
+	return !datasets.some(({ name }) => name === data);
+}
+
+function requireNone(
+	options: EvaluateOptions,
+	keys: readonly (keyof EvaluateOptions)[],
+	problem: string,
+): void {
+	const given = keys.find((key) => options[key] !== undefined);
+	if (given !== undefined)
+		throw new AlthingError("usage.invalid", `${spellFlag(given)} ${problem}. Leave it out.`);
+}
+
+async function onAllRows(
+	session: Session,
+	job: string,
+	options: EvaluateOptions,
+	isFile: boolean,
+): Promise<Outcome> {
+	requireNone(
+		options,
+		[
+			"against",
+			"againstColumn",
+			"federation",
+			"sites",
+			"epsilon",
+			"delta",
+			"rowsPerPerson",
+			"sitesPerPerson",
+			"maximumRecords",
+			"timeout",
+		],
+		"works on test sets, and cannot be used with a file or with --all-records",
+	);
+	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+
+	const { describeFile, formatValidation } = await import("../models/validation.ts");
+	const { out } = session;
+	const client = await session.client();
+	const { dataset, by, where } = await questionOf(client, job, options);
+	const { horizons, thresholds, personal } = options;
+	const records = isFile
+		? await describeFile(dataset!, options, () => modelSchema(client, job), out)
+		: { dataset };
+	const request = { job, ...records, by, where, horizons, thresholds, personal };
+	const found = await client.call("model.validate", request, { timeoutMs: LONGEST_PASS_MS });
+
+	warnAboutModel(out, found);
+	for (const warning of found.warnings) out.note(`warning: ${printable(warning)}`);
+	out.result(found, () => formatValidation(found, out));
+	return exitCodes.ok;
 }
 
 async function here(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
@@ -124,7 +224,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	};
 	const asked = client
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
-		.catch((error) => suggestRegistration(error, options))
+		.catch((error) => explainUnknownData(error, options))
 		.catch(suggestFederation);
 	const found = await withPassProgress(client, session.out, {}, asked);
 	warnAboutModel(session.out, found);
@@ -166,12 +266,12 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	return exitCodes.ok;
 }
 
-/** Throws the error, with the way to evaluate on a file if `--data` names no dataset. */
-function suggestRegistration(error: unknown, { data }: EvaluateOptions): never {
+/** Throws the error, and says that `--data` names no file either. */
+function explainUnknownData(error: unknown, { data }: EvaluateOptions): never {
 	if (data === undefined || !hasCode(error, "data.not_found")) throw error;
 	throw new AlthingError(
 		error.code,
-		`${error.message}\nTo evaluate on a file, register it with the schema of the job's dataset: \`althing data add NAME FILE --schema DATASET\`. Then pass --data NAME.`,
+		`${error.message}\nThere is no file of that name either. To evaluate on a file, pass its path to --data.`,
 		error.facts,
 		{ cause: error },
 	);

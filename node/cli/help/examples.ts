@@ -71,6 +71,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	"schedule add": ["schedule add readmission job.yaml --every month --yearly-epsilon 12"],
 
 	"model evaluate": [
+		"model evaluate JOB --data new-patients.csv --by sex",
 		"model evaluate JOB --against own",
 		"model evaluate JOB --against-column current_score",
 		"model evaluate JOB --by sex",

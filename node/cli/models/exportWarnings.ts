@@ -8,11 +8,12 @@ import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema
 import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
+import { convertsFile } from "../../models/inputFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";
 import { modelWarnings } from "./modelWarnings.ts";
-import { convertsFile, datasetOf } from "./predictionFormats.ts";
+import { datasetOf } from "./predictionFormats.ts";
 
 /** @param signedFiles the written files that the federation's signature should cover */
 export async function exportWarnings(

@@ -5,6 +5,13 @@ import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
+import {
+	cohortSchema,
+	formatsFor,
+	inputSchema,
+	strictColumn,
+	strictSchema,
+} from "../../../src/data/derivation/inputSchemas.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
@@ -17,12 +24,11 @@ import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { type Cell, cellWriter } from "../../models/cells.ts";
-import { GapCounter, type InputGaps, strictColumn } from "../../models/inputGaps.ts";
+import { GapCounter, type InputGaps } from "../../models/inputGaps.ts";
 import { inputCodesOf, outsideCohort } from "../../models/rows.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
-import { cohortSchema, formatsFor, inputSchema } from "./inputSchemas.ts";
 
 /** The name of the copy made of a file that has no header. */
 const WITH_HEADER = "rows";
@@ -216,13 +222,6 @@ async function tablePass(
 			await source.close();
 		}
 	};
-}
-
-/** Keeps unreadable cells apart from missing ones until they are counted. */
-function strictSchema(schema: DatasetSchema): DatasetSchema {
-	const { features } = schema;
-	if (!("columns" in features)) return schema;
-	return { ...schema, features: { ...features, columns: features.columns.map(strictColumn) } };
 }
 
 async function jsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {

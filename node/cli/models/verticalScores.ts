@@ -9,6 +9,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
 import { collectRecords } from "../../../src/data/collect.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
+import { formatsFor, inputSchema } from "../../../src/data/derivation/inputSchemas.ts";
 import { featureCodesOf } from "../../../src/data/derivation/modelInputs.ts";
 import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
 import { normalizedKey } from "../../../src/data/keys/keyForms.ts";
@@ -19,7 +20,6 @@ import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
 import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
-import { formatsFor, inputSchema } from "./inputSchemas.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated" | "mapping"> {
 	/** Returns the formats and the mapping declared for a file with the part's schema. */

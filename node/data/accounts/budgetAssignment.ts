@@ -4,8 +4,9 @@ import type { SplitRecords } from "../../budget/budgets.ts";
 import type { ReadDataset } from "../firstReading.ts";
 import { accountOf, personColumnOf, type RegisteredDataset, splitIdOf } from "../registered.ts";
 import { hasSameRecords } from "../splitChoice.ts";
-import { type BudgetOverride, chooseBudget, type Lookup } from "./budgetChoice.ts";
+import { type BudgetOverride, chooseBudget, type Lookup, type Match } from "./budgetChoice.ts";
 import type { Found, RecordIndex } from "./recordIndex.ts";
+import type { UnusedAccounts } from "./unusedAccounts.ts";
 
 /**
  * Finds or opens a dataset's budget account.
@@ -16,6 +17,7 @@ export type OpenAccount = (dataset: string, records: SplitRecords) => Promise<st
 export interface AssignmentContext {
 	readonly index: RecordIndex;
 	readonly lookup: Lookup;
+	readonly unused: UnusedAccounts;
 	readonly openAccount: OpenAccount;
 	/** Returns the delivery accounts within an account. */
 	readonly deliveriesOf: (account: string) => readonly number[];
@@ -31,24 +33,29 @@ export interface AssignmentContext {
 export async function assignBudget(
 	read: ReadDataset,
 	override: BudgetOverride,
-	{ index, lookup, openAccount, deliveriesOf, audit, actor }: AssignmentContext,
+	{ index, lookup, unused, openAccount, deliveriesOf, audit, actor }: AssignmentContext,
 ): Promise<RegisteredDataset> {
 	const { name } = read.dataset;
 	const { budgetOf, reason } = override;
 	const before = lookup(name);
+	// The twin was found before this turn, and may have been forgotten since.
+	const twin = lookup(read.twin?.name ?? "")?.addedAt === read.twin?.addedAt ? read.twin : undefined;
 	const isUnchanged = before !== undefined && hasSameRecords(before, read.dataset);
 	// The operator has moved these records to another account under a new name.
-	const hasMoved = before?.uncompared !== undefined && read.twin?.budgetChosen === true;
+	const hasMoved = before?.uncompared !== undefined && twin?.budgetChosen === true;
 	// Records that are already registered expose nothing new, even if they overlap other datasets.
-	const original = isUnchanged && !hasMoved ? before : read.twin;
+	const original = isUnchanged && !hasMoved ? before : twin;
 	const person = personColumnOf(read.dataset);
 	// The same records under a new person column may have persons that another account covers.
 	const hasNewPersons = person !== undefined && person !== (original && personColumnOf(original));
-	const { matches, uncompared }: Found =
+	const { matches: found, uncompared }: Found =
 		original === undefined || budgetOf !== undefined || hasNewPersons
 			? await index.find(read.dataset, read.sketch)
 			: { matches: [{ dataset: original.name, account: accountOf(original) }], uncompared: [] };
-	const sameAs = chooseBudget(name, { matches, twin: read.twin }, override, lookup);
+	const dropped = budgetOf === undefined ? await selectDropped(found, before, unused) : new Set<string>();
+	const matches = found.filter(({ account }) => !dropped.has(account));
+	const sameAs = chooseBudget(name, { matches, twin }, override, lookup);
+	await unused.forget(dropped);
 	const dealing = splitIdOf(read.dataset);
 	const account = await openAccount(name, {
 		dealing,
@@ -84,4 +91,19 @@ export async function assignBudget(
 		await audit.append({ type: "data.budget_assigned", actor, dataset: name, facts });
 	await index.add(dataset, read.sketch);
 	return dataset;
+}
+
+/** Returns the unused accounts that would make the records belong to several budgets. One account always remains. */
+async function selectDropped(
+	matches: readonly Match[],
+	before: RegisteredDataset | undefined,
+	unused: UnusedAccounts,
+): Promise<Set<string>> {
+	const own = before && accountOf(before);
+	const others = matches.map(({ account }) => account).filter((account) => account !== own);
+	if (others.length + Number(own !== undefined) < 2) return new Set();
+
+	const dropped = await unused.select(others);
+	if (own === undefined && dropped.size === others.length) dropped.delete(others[0]!);
+	return dropped;
 }

@@ -197,6 +197,28 @@ export class RecordIndex {
 		});
 	}
 
+	/** Returns the sketches of every version of a dataset, but for the deliveries that were added after a time. */
+	async listSketchesUpTo(name: string, time: string): Promise<Sketch[]> {
+		const grown = this.#options.grown().find((one) => one.name === name);
+		const later = new Set(
+			grown?.deliveries?.flatMap(({ addedAt, content }) => (addedAt > time ? content : [])),
+		);
+		const sketches: Sketch[] = [];
+		for await (const { content, union, sketch } of this.#sketches.all(name))
+			if (union === undefined ? !later.has(content) : later.size === 0) sketches.push(sketch);
+		return sketches;
+	}
+
+	/** See {@link SketchStore.list}. */
+	listSketched(account: string): ReturnType<SketchStore["list"]> {
+		return this.#sketches.list(account);
+	}
+
+	/** Only for an account that has released nothing (unusedAccounts.ts). */
+	forget(account: string): Promise<void> {
+		return this.#write(() => this.#sketches.forget(account));
+	}
+
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
 	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
 		const matches: SketchedRecords[] = [];

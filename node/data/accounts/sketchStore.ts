@@ -116,9 +116,13 @@ export class SketchStore {
 		return "lacks_detail";
 	}
 
-	/** Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns. */
-	async *all(): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
+	/**
+	 * Yields the sketches one at a time. Each takes up to 1.2 MiB, or more with hundreds of columns.
+	 * @param name selects those of one dataset
+	 */
+	async *all(name?: string): AsyncGenerator<SketchedRecords & { readonly sketch: Sketch }> {
 		for await (const [id, stored] of this.#sketches.entries()) {
+			if (name !== undefined && stored.dataset !== name) continue;
 			const { dataset, account, deliveryAccounts, content, fingerprint, union } = stored;
 			const sketch = await this.#decoded(id, stored);
 			yield { dataset, account, deliveryAccounts, content, fingerprint, union, sketch };
@@ -161,6 +165,24 @@ export class SketchStore {
 			if (stored.account !== account && stored.dataset !== dataset) continue;
 			if (!stored.erased) await this.#sketches.put(id, { ...stored, erased: true });
 			await this.#details.delete(id);
+		}
+	}
+
+	/** Returns the versions of datasets that were sketched under an account. */
+	async list(account: string): Promise<{ readonly dataset: string; readonly erased: boolean }[]> {
+		const listed = [];
+		for await (const [, stored] of this.#sketches.entries())
+			if (stored.account === account)
+				listed.push({ dataset: stored.dataset, erased: stored.erased === true });
+		return listed;
+	}
+
+	/** Deletes an account's sketches, so that its budget no longer follows the records. Safe to repeat. */
+	async forget(account: string): Promise<void> {
+		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries())) {
+			if (stored.account !== account) continue;
+			await this.#details.delete(id);
+			await this.#sketches.delete(id);
 		}
 	}
 

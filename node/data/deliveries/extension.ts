@@ -10,6 +10,7 @@ import type { Extended, Extension } from "../../api/data/deliveries.ts";
 import { deliveriesText } from "../../api/data/deliveriesText.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { RecordIndex } from "../accounts/recordIndex.ts";
+import type { UnusedAccounts } from "../accounts/unusedAccounts.ts";
 import { dataExtended } from "../auditEntries.ts";
 import { deliveryViews } from "../datasetViews.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange, isWithin } from "../delivery.ts";
@@ -25,6 +26,7 @@ import { deliveriesIn, digestsOf, filesOf, joined, joinedLocation, latestOf } fr
 import {
 	correctionWarnings,
 	knownRecords,
+	listForeignRecords,
 	notDisjoint,
 	requireExactSuccession,
 	sharedByHand,
@@ -47,6 +49,7 @@ export interface ExtensionContext {
 	readonly streams: DataStreams;
 	readonly settings: StreamingConfig;
 	readonly index: RecordIndex;
+	readonly unused: UnusedAccounts;
 	readonly budgets: Budgets;
 	readonly audit: Pick<AuditLog, "append">;
 	readonly actor: string | undefined;
@@ -189,7 +192,11 @@ async function commitDelivery(
 ): Promise<Extended> {
 	const { dataset, index, budgets, audit, actor } = context;
 	const { change, delivery: read, kept, sketch, summary } = draft;
-	const related = await index.related(joined(dataset, [read]), sketch);
+	const found = await index.related(joined(dataset, [read]), sketch);
+	const isVouched = reason !== undefined;
+	const foreign = change === "compacted" ? [] : listForeignRecords({ dataset, related: found, isVouched });
+	const unused = await context.unused.select(foreign.map(({ account }) => account));
+	const related = found.filter(({ account }) => !unused.has(account));
 	if (!context.isCurrent())
 		throw new AlthingError(
 			"data.changed",
@@ -206,9 +213,10 @@ async function commitDelivery(
 		mayReturn || shared.length > 0
 			? { ...read, accounts: deliveriesOf(budgets.ledger.account(account)!) }
 			: read;
-	const compared = { dataset, kept, related, isVouched: reason !== undefined };
+	const compared = { dataset, kept, related, isVouched };
 	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
 	if (isAutomatic && known !== undefined) requireExactSuccession(read, draft.replaced, compared);
+	const forgotten = await context.unused.forget(unused);
 	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";
@@ -239,6 +247,10 @@ async function commitDelivery(
 			...report.warnings,
 			...(hasNewAccount ? budgets.missed.deliveryNotices(account, accounts[0]!) : []),
 			...shared,
+			...forgotten.map(
+				(name) =>
+					`The delivery has records of the removed dataset ${name}, which released nothing. The node has forgotten it.`,
+			),
 			...(known?.warnings ?? []),
 			...(change === "corrected" ? correctionWarnings(draft.replaced, related) : []),
 		],

@@ -38,17 +38,15 @@ const VOUCH = "If the match is false, repeat the command with `--reason TEXT`.";
 export function knownRecords(added: Delivery, compared: Compared): KnownRecords {
 	const { dataset, related, isVouched } = compared;
 	requireNewToDataset(added, compared);
-	const hasRows = ({ rows }: Related) => rows === "same" || (rows === "overlaps" && !isVouched);
-	const mayHaveRows = (one: Related) => hasRows(one) || (isAlike(one) && !isVouched);
-	const isSuspected = ({ rows, persons }: Related) => persons === "many" || rows === "lostIds";
+	const mayHaveRows = (one: Related) => hasRows(one, isVouched) || (isAlike(one) && !isVouched);
 	const isOwn = ({ account }: Related) => account === accountOf(dataset);
-	const foreign = related.filter((one) => !isOwn(one) && (hasRows(one) || (isSuspected(one) && !isVouched)));
+	const foreign = listForeignRecords(compared);
 	if (foreign.length > 0) {
 		const isExact = foreign.some(({ rows }) => rows === "same");
 		const has = foreign.every((one) => isAlike(one) && one.persons !== "many") ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
-			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
+			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name. If no job or query has used that dataset, remove it with \`althing data rm\` and deliver them again.${isExact ? "" : ` ${VOUCH}`}`,
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}
@@ -71,6 +69,19 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 			...returningWarning(compared),
 		],
 	};
+}
+
+/** Returns the records of other budget accounts that a delivery has, or probably has. */
+export function listForeignRecords({ dataset, related, isVouched }: Omit<Compared, "kept">): Related[] {
+	const isSuspected = ({ rows, persons }: Related) => persons === "many" || rows === "lostIds";
+	return related.filter(
+		(one) =>
+			one.account !== accountOf(dataset) && (hasRows(one, isVouched) || (isSuspected(one) && !isVouched)),
+	);
+}
+
+function hasRows({ rows }: Related, isVouched: boolean): boolean {
+	return rows === "same" || (rows === "overlaps" && !isVouched);
 }
 
 function isAlike({ rows }: Related): boolean {

@@ -23,8 +23,6 @@ import type { EvaluationRequest } from "../../../src/techniques/evaluation/reque
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
-import type { FitPerformance } from "../../../src/techniques/study/models/performance.ts";
 import type { StudyProgress, StudyQuestion, Tallies } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -45,6 +43,7 @@ import type { FileLocation, StreamedLocation, StreamSettings, UnreadFile } from 
 import type { EarlierSplit } from "./earlierSplit.ts";
 import type { EmbeddingRequest } from "./embeddingPass.ts";
 import type { StreamedRecords } from "./jobRecords.ts";
+import type { ValidationResult, ValidationTask } from "./validationTask.ts";
 
 /** A dataset's location, schema and split, with the limits for reading it. */
 export interface StreamedSet {
@@ -218,8 +217,8 @@ export type StreamTask =
 	| ({ readonly kind: "histograms"; readonly set: RegisteredStream } & TreeRound)
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "testMetrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
-	/** Evaluates a study's fit on all records. */
-	| { readonly kind: "fitPerformance"; readonly set: RegisteredStream; readonly fit: StudyFit }
+	/** Evaluates a model on all rows of a file or a dataset. */
+	| ({ readonly kind: "validation" } & ValidationTask)
 	| ({ readonly kind: "comparison" } & ComparisonTask)
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
@@ -283,7 +282,7 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
-	| { readonly kind: "fitPerformance"; readonly performance: FitPerformance }
+	| { readonly kind: "validation"; readonly validation: ValidationResult }
 	| { readonly kind: "comparison"; readonly comparison: LocalComparison }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies; readonly rowsDigest?: string }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }

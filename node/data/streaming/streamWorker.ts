@@ -5,7 +5,6 @@ import { collectParts, collectRecords, collectWithSides } from "../../../src/dat
 import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
@@ -14,14 +13,7 @@ import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
 import { durationsAt } from "../sources/openLocation.ts";
-import {
-	groupingOf,
-	reading,
-	readingHeldOut,
-	readingWithSplit,
-	recordsOf,
-	withCohortSizes,
-} from "./cohortSet.ts";
+import { reading, readingHeldOut, readingWithSplit, recordsOf, withCohortSizes } from "./cohortSet.ts";
 import { mapThrough } from "./executorPort.ts";
 import type { HistogramStream } from "./histogramStream.ts";
 import { splitIn } from "./jobRecords.ts";
@@ -148,11 +140,9 @@ async function run(
 				: await readingHeldOut(set, (records) => exactMetrics(records, question), signal);
 			return { result: { kind: "testMetrics", testMetrics } };
 		}
-		case "fitPerformance": {
-			const { measureFit } = await import("../../../src/techniques/study/models/performance.ts");
-			const set = { ...task.set, description: withClusterColumns(task.set.description) };
-			const measure = (source: RecordSource) => measureFit(task.fit, source, { ...groupingOf(set), signal });
-			return { result: { kind: "fitPerformance", performance: await reading(set, measure, { signal }) } };
+		case "validation": {
+			const { validateModel } = await import("./validationPass.ts");
+			return { result: { kind: "validation", validation: await validateModel(task, signal) } };
 		}
 		case "comparison": {
 			const { comparisonOn } = await import("./comparisonPass.ts");

@@ -14,8 +14,6 @@ import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOu
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import type { QuerySpec } from "../../../src/techniques/queries/spec.ts";
-import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
-import type { FitPerformance } from "../../../src/techniques/study/models/performance.ts";
 import type { Known, StudyRound } from "../../../src/techniques/study/passes/question.ts";
 import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import type { Relation } from "../overlap/evidence.ts";
@@ -39,6 +37,7 @@ import { StreamThread } from "./streamThread.ts";
 import { type RowsCheck, talliesOf } from "./studyPasses.ts";
 import { IDLE_MS, ThreadPool } from "./threadPool.ts";
 import { TrialThread } from "./trialThread.ts";
+import type { ValidationResult, ValidationTask } from "./validationTask.ts";
 
 type Location = StreamedSet["location"];
 type TaskOf<Kind> = Omit<Extract<StreamTask, { kind: Kind }>, "kind">;
@@ -208,9 +207,9 @@ export class DataStreams {
 		return answer(await this.#once({ kind: "testMetrics", set, question }), "testMetrics").testMetrics;
 	}
 
-	/** Returns the exact metrics of a study's fit on all records. @throws AlthingError as `measureFit` */
-	async measureFit(set: RegisteredStream, fit: StudyFit): Promise<FitPerformance> {
-		return answer(await this.#once({ kind: "fitPerformance", set, fit }), "fitPerformance").performance;
+	/** Returns a model's exact metrics on all rows of a file or a dataset. @throws AlthingError as `validateModel` */
+	async validate(task: ValidationTask): Promise<ValidationResult> {
+		return answer(await this.#once({ kind: "validation", ...task }), "validation").validation;
 	}
 
 	/** Returns an exact comparison of two models. @throws AlthingError as `comparisonOn` */

@@ -1,4 +1,4 @@
-/** Methods that evaluate a trained model on test sets. */
+/** Methods that evaluate a model on test sets or on a file. */
 
 import { COHORT_ERRORS } from "../../api/data/queries.ts";
 import {
@@ -10,6 +10,7 @@ import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
+import { validation, validationRequest } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
 import { warningsAbout } from "./modelWarnings.ts";
 
@@ -58,6 +59,37 @@ export const evaluationMethods = [
 					: await warningsAbout(params.against, services);
 			const found = await services.evaluations.evaluate(params, context);
 			return { ...found, ...warnings, ...(against && { against }) };
+		},
+	}),
+	defineMethod({
+		name: "model.validate",
+		summary:
+			"Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged",
+		// The service requires an admin for a path, which the daemon reads.
+		roles: ["privacy_officer"],
+		params: validationRequest,
+		result: validation.extend(modelWarnings.shape),
+		errors: [
+			...errors.filter((code) => code !== "evaluation.not_for_fits"),
+			"model.removed",
+			"model.no_personal",
+			"model.not_finite",
+			"model.cannot_predict",
+			"model.bad_input",
+			"model.bad_horizon",
+			"data.unreadable",
+			"data.wrong_columns",
+			"data.unknown_label",
+			"data.bad_mapping",
+			"evaluation.no_records",
+			"evaluation.too_large",
+		],
+		timeoutMs: 3_600_000,
+		handler: async (context, { analysis, ...asked }) => {
+			const { services } = context;
+			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
+			const warnings = await warningsAbout(params.job, services);
+			return { ...(await services.evaluations.validate(params, context)), ...warnings };
 		},
 	}),
 	defineMethod({

@@ -72,7 +72,8 @@ type CodeColumns = Pick<ColumnChunk, "rows" | "columns" | "labels">;
 
 type LabelReader = (codesOf: (column: string) => Float64Array, rows: number) => Float64Array;
 
-function buildLabelReader(schema: EffectiveSchema): LabelReader {
+/** Builds the function that computes the labels of some rows from their columns. */
+export function buildLabelReader(schema: DatasetSchema): LabelReader {
 	const { label } = schema;
 	if (label.kind === "none") return (_, rows) => new Float64Array(rows);
 	const name = labelName(schema)!;

@@ -19,7 +19,9 @@ export function* measureClassifier(plan: ClassificationPlan): Statistic<Performa
 		measureProbabilities(targets),
 		measureErrors(plan.outputs.length),
 		estimateDecisionCurve(plan.decisionThresholds, targets[0]!),
-		combineStatistics(targets.map((target, i) => describeClass(target, plan.outputs[i]!.curve, plan.thresholds))),
+		combineStatistics(
+			targets.map((target, i) => describeClass(target, plan.outputs[i]!.curve, plan.thresholds)),
+		),
 	]);
 	const classes = described.map((one, i) => ({ ...one, measures: { ...each[i], ...one.measures } }));
 	if (!isBinary) return { measures: { auc: meanAuc, ...errors }, classes };

@@ -39,7 +39,10 @@ export function buildLogInterval({ value, variance }: Measured): Estimate {
  */
 export function buildWilsonInterval(measured: Measured, size: number): Estimate {
 	const { value, variance } = measured;
-	return buildWilsonIntervalOfSize(measured, isDegenerate(measured) ? size : (value * (1 - value)) / variance);
+	return buildWilsonIntervalOfSize(
+		measured,
+		isDegenerate(measured) ? size : (value * (1 - value)) / variance,
+	);
 }
 
 export function buildWilsonIntervalOfSize({ value, variance }: Measured, size: number): Estimate {

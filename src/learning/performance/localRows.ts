@@ -1,4 +1,5 @@
 /** Predictions and outcomes that are held in memory, and the passes over them. */
+import { sumOf } from "../../statistics/sumOf.ts";
 import type { Row, Statistic } from "./passes.ts";
 
 /** One array for each field of a {@link Row}, all of the same length. */
@@ -15,22 +16,43 @@ export interface ScoredRows {
 	readonly units?: Float64Array | undefined;
 }
 
+export function selectValues(values: Float64Array, indices: Uint32Array): Float64Array {
+	const selected = new Float64Array(indices.length);
+	for (let i = 0; i < indices.length; i++) selected[i] = values[indices[i]!]!;
+	return selected;
+}
+
 /** Returns a copy of the rows with these indices, in that order. */
 export function selectRows(rows: ScoredRows, indices: Uint32Array): ScoredRows {
-	const select = (values: Float64Array) => {
-		const selected = new Float64Array(indices.length);
-		for (let i = 0; i < indices.length; i++) selected[i] = values[indices[i]!]!;
-		return selected;
-	};
-	const { times, entries, scores, weights, units } = rows;
+	return buildRows(rows, (read) => selectValues(read(rows)!, indices));
+}
+
+/** @param parts at least one, all with the same fields */
+export function concatenateRows(parts: readonly ScoredRows[]): ScoredRows {
+	return buildRows(parts[0]!, (read) => {
+		const all = new Float64Array(sumOf(parts.map(({ outcomes }) => outcomes.length)));
+		let start = 0;
+		for (const part of parts) {
+			all.set(read(part)!, start);
+			start += part.outcomes.length;
+		}
+		return all;
+	});
+}
+
+type ReadField = (rows: ScoredRows) => Float64Array | undefined;
+
+/** Builds each array that `like` has. */
+function buildRows(like: ScoredRows, build: (read: ReadField) => Float64Array): ScoredRows {
+	const buildOptional = (read: ReadField) => read(like) && build(read);
 	return {
-		predictions: rows.predictions.map(select),
-		outcomes: select(rows.outcomes),
-		times: times && select(times),
-		entries: entries && select(entries),
-		scores: scores && select(scores),
-		weights: weights && select(weights),
-		units: units && select(units),
+		predictions: like.predictions.map((_, output) => build((rows) => rows.predictions[output])),
+		outcomes: build((rows) => rows.outcomes),
+		times: buildOptional((rows) => rows.times),
+		entries: buildOptional((rows) => rows.entries),
+		scores: buildOptional((rows) => rows.scores),
+		weights: buildOptional((rows) => rows.weights),
+		units: buildOptional((rows) => rows.units),
 	};
 }
 

@@ -107,7 +107,8 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 
 		const logit = toLogit(clipProbability(probability));
 		if (intercept !== undefined)
-			influences[at + 1]! += (weight * (outcome - fromLogit(intercept.value + logit))) / intercept.information;
+			influences[at + 1]! +=
+				(weight * (outcome - fromLogit(intercept.value + logit))) / intercept.information;
 		if (slope !== undefined) {
 			const residual = outcome - fromLogit(slope.intercept + slope.value * logit);
 			influences[at + 2]! += (weight * residual * (logit - slope.center)) / slope.information;

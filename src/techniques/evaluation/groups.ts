@@ -12,7 +12,7 @@ import { formatOption } from "../../shell.ts";
 import { cellOf, listedValues, outerCodes, type QueryRecords } from "../queries/records.ts";
 import { cellCount, type Dimension, dimensionSchema } from "../queries/spec.ts";
 
-const MAX_GROUPS = 64;
+export const MAX_GROUPS = 64;
 
 export const groupsSchema = dimensionSchema.refine(
 	(by) => cellCount(by) <= MAX_GROUPS,

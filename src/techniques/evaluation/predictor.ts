@@ -1,5 +1,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
+import type { SurvivalForm } from "../../learning/survival/survivalForm.ts";
 import { type BackendName, createTrainer } from "../../learning/trainer.ts";
+import { findSurvivalForm } from "../boostedSplines/formats/onnx.ts";
 import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../boostedSplines/model/encoding.ts";
 import { predict as predictWithSplines } from "../boostedSplines/model/model.ts";
@@ -12,18 +14,26 @@ import { predict } from "../trees/model/treeModel.ts";
 import { modelIn } from "../trees/state/treeState.ts";
 
 /** Computes the outputs of a {@link Predictor} from a row-major [rows, columns] matrix of codes. */
-type CodePredictor = (codes: Float64Array) => Float64Array;
+interface CodePredictor {
+	run(codes: Float64Array): Float64Array;
+	readonly form?: SurvivalForm | undefined;
+}
+
+/** Boosted splines have two fits: the `final` one that predicts and is exported, and one that left out the test set. */
+type Fit = "final" | "tested";
 
 /** For each family that stores its model as an encoded state, the function that decodes it. */
 const READERS = {
 	trees(state: Uint8Array, spec: ResolvedTreeJob): CodePredictor {
 		const trees = modelIn(state, spec);
-		return (codes) => predict(trees, codes);
+		return { run: (codes) => predict(trees, codes) };
 	},
-	/** The model that is exported has seen the test set, so evaluations use the fit that has not. */
-	boosted_splines(state: Uint8Array, _spec: ResolvedSplineJob): CodePredictor {
-		const splines = decodeModel(readModels(state).tested);
-		return (codes) => predictWithSplines(splines, codes);
+	boosted_splines(state: Uint8Array, spec: ResolvedSplineJob, fit: Fit): CodePredictor {
+		const splines = decodeModel(readModels(state)[fit]);
+		return {
+			run: (codes) => predictWithSplines(splines, codes),
+			form: findSurvivalForm(splines, spec.data.description),
+		};
 	},
 };
 
@@ -39,7 +49,12 @@ export type EncodedModel = {
 
 /** A model as plain data for a worker thread: a network's parameters or an encoded state. */
 export type PortableModel =
-	| { readonly spec: ResolvedJobSpec; readonly parameters: Float32Array; readonly backend?: BackendName }
+	| {
+			readonly spec: ResolvedJobSpec;
+			readonly parameters: Float32Array;
+			readonly backend?: BackendName;
+			readonly form?: SurvivalForm;
+	  }
 	| EncodedModel;
 
 /** Whether a model was fitted to the labels as they are, so that it also predicts beyond the schema's bounds. */
@@ -48,21 +63,23 @@ export function ignoresBounds(model: PortableModel): boolean {
 }
 
 export interface Predictor {
+	/** For a survival model, what turns its outputs into risks. */
+	readonly form?: SurvivalForm | undefined;
 	/** @returns outputs laid out as in `Predictions`, with values in the label's unit */
 	outputs(records: { readonly codes: Float64Array; readonly features: Float32Array }): Promise<Float64Array>;
 	dispose(): Promise<void>;
 }
 
 /** @throws AlthingError `training.bad_state`, `learning.*` */
-export async function predictorOf(portable: PortableModel): Promise<Predictor> {
+export async function predictorOf(portable: PortableModel, fit: Fit = "tested"): Promise<Predictor> {
 	if ("state" in portable) {
-		const run = READERS[portable.family](portable.state, portable.spec as never);
-		return { outputs: async ({ codes }) => run(codes), dispose: async () => {} };
+		const { run, form } = READERS[portable.family](portable.state, portable.spec as never, fit);
+		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
-	const { spec, parameters, backend = "onnx" } = portable;
+	const { spec, parameters, backend = "onnx", form } = portable;
 	const trainer = await createTrainer({ model: modelOf(spec), backend });
 	const outputs = networkOutputs(spec, trainer, parameters);
-	return { outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
+	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }
 
 /** Only exact metrics may fail like this. In a job, the error would tell of a record. */

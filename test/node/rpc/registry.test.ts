@@ -40,6 +40,7 @@ const sample: Record<string, unknown> = {
 	"model.show": { job: "job-0001" },
 	"model.export": { job: "job-0001", format: "tfjs" },
 	"model.evaluate": { job: "abcd", by: "sex" },
+	"model.validate": { job: "abcd", path: "/srv/spring.csv" },
 	"model.predict": { job: "job-0001", rows: [[1, 2]] },
 	"train.start": { data: "digits", epsilon: 1 },
 	"data.match": { job: "job-0001", path: "/data/visits.csv" },

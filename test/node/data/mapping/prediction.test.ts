@@ -1,7 +1,8 @@
 import { expect, it } from "vitest";
 import { mappingParam } from "../../../../node/cli/data/mappingFile.ts";
-import { convertsFile, predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
+import { predictionFormats } from "../../../../node/cli/models/predictionFormats.ts";
 import { withRows } from "../../../../node/cli/models/rowsFile.ts";
+import { convertsFile } from "../../../../node/models/inputFormats.ts";
 import type { RpcClient } from "../../../../node/rpc/client.ts";
 import { effectiveSchema } from "../../../../src/data/derivation/effectiveSchema.ts";
 import { refusal, scratch } from "../files/tables.ts";

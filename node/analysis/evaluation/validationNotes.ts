@@ -1,0 +1,85 @@
+/** The warnings and notes that go with a validation. */
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import type { Validation } from "../../api/jobs/validation.ts";
+import type { TrainingOverlap } from "../../data/overlap/trainingOverlap.ts";
+import type { ValidationResult, ValidationTask } from "../../data/streaming/validationTask.ts";
+import { gapsWarning } from "../../models/inputGaps.ts";
+
+/** Fewer events than this give imprecise estimates of calibration (Collins, Ogundimu and Altman 2016). */
+const MIN_EVENTS = 100;
+/** With fewer independent units than this, the large-sample intervals are too narrow. */
+const MIN_UNITS = 50;
+
+interface Described {
+	readonly model: ValidationTask["model"];
+	readonly data: { readonly set: string; readonly description: DatasetSchema };
+}
+
+export function describeValidation(
+	result: ValidationResult,
+	{ model, data }: Described,
+): Pick<Validation, "overlapsTraining" | "warnings" | "notes"> {
+	const { overlap, gaps, rows, performance } = result;
+	const overlapWarning = overlap && describeOverlap(overlap, data.set);
+	const warnings = [
+		overlapWarning,
+		overlap === undefined &&
+			`This node has no record of the training data (dataset ${data.set}), so it cannot tell whether these rows were in it.`,
+		...result.warnings,
+		...describeExclusions(result),
+		gaps.length > 0 && "trained" in model && gapsWarning(gaps, rows, data.description),
+		...(performance.horizons ?? []).map(
+			({ time, eventFree }) =>
+				eventFree === 0 &&
+				`No row was followed without an event up to time ${time}, so that horizon has no metrics. Choose earlier --horizons.`,
+		),
+	];
+
+	const { records, persons = records, ungrouped = 0 } = performance;
+	const notes = [
+		describePrecision(result),
+		persons < records &&
+			"Some persons have several rows. Each person counts once, and the intervals allow for the correlation of their rows.",
+		ungrouped > 0 && `Rows that are in no subgroup: ${ungrouped}. They count in the overall metrics.`,
+		...result.notes,
+	];
+	const keepSentences = (all: readonly unknown[]) => all.filter((one) => typeof one === "string");
+	return {
+		...(overlap && { overlapsTraining: overlapWarning !== undefined }),
+		warnings: keepSentences(warnings),
+		notes: keepSentences(notes),
+	};
+}
+
+function describeOverlap({ isLarge, rows, persons }: TrainingOverlap, dataset: string): string | undefined {
+	const shared = [rows > 0 && `about ${rows} of the rows`, persons > 0 && `about ${persons} of the persons`];
+	const found = shared.filter(Boolean).join(" and ") || (isLarge && "many of the rows");
+	if (!found) return undefined;
+	return `The model's training data (dataset ${dataset}) has ${found}. The metrics are therefore too optimistic for new records.`;
+}
+
+function describeExclusions({ rows, excluded, gaps }: ValidationResult): string[] {
+	const columns = gaps.map(({ column }) => `"${column}"`).join(", ");
+	const reasons = [
+		[excluded.outsideCohort, "they are outside the cohort that the model was trained on"],
+		[excluded.noPrediction, `the model cannot predict them${columns && ` (columns with gaps: ${columns})`}`],
+		[excluded.noLabel, "they have no usable label"],
+	] as const;
+	return reasons.flatMap(([count, reason]) =>
+		count > 0 ? `${count} of ${rows} rows are left out, because ${reason}.` : [],
+	);
+}
+
+function describePrecision({ predicts, performance }: ValidationResult): string | undefined {
+	const { records, persons = records, events, classes = [] } = performance;
+	const counts = classes.map((one) => one.events);
+	if (events !== undefined) counts.push(events, ...(predicts.task === "survival" ? [] : [records - events]));
+	const fewest = Math.min(...counts);
+	if (fewest < MIN_EVENTS) {
+		const counted =
+			predicts.task === "survival" ? "The number of events" : "The number of rows in the rarest class";
+		return `${counted} is ${fewest}. With fewer than ${MIN_EVENTS}, the estimates are imprecise and the intervals approximate.`;
+	}
+	if (persons >= MIN_UNITS) return undefined;
+	return `With fewer than ${MIN_UNITS} independent records, the intervals are too narrow.`;
+}

@@ -1,0 +1,52 @@
+/** The task and the result of a validation, as plain data. */
+import type { MeasuredRecords } from "../../../src/analysis/validation/measureRecords.ts";
+import type { ColumnGaps, Exclusions } from "../../../src/analysis/validation/scoreRecords.ts";
+import type { PredictionTask } from "../../../src/analysis/validation/scorer.ts";
+import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { Mapping } from "../../../src/data/mapping/keys.ts";
+import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
+import type { Dimension } from "../../../src/techniques/queries/spec.ts";
+import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
+import type { OpenedRecords, TrainingOverlap, TrainingSketches } from "../overlap/trainingOverlap.ts";
+import type { DurationReading } from "../sources/durationUnits.ts";
+import type { StreamSettings } from "../sources/location.ts";
+
+export interface UnregisteredFile {
+	readonly path: string;
+	readonly sheet?: string | undefined;
+	readonly stated?: StatedFormats | undefined;
+	readonly mapping?: Mapping | undefined;
+	/** Set if the file is that of the model's dataset. */
+	readonly isRegistered?: boolean | undefined;
+	/** How the model's dataset reads durations, as far as that is known. */
+	readonly trainedOn?: readonly DurationReading[] | undefined;
+	readonly settings: StreamSettings;
+}
+
+/** A dataset must have the schema that the model's dataset was registered with. */
+export type ValidatedRecords =
+	| { readonly file: UnregisteredFile; readonly set?: undefined }
+	| { readonly set: OpenedRecords; readonly file?: undefined };
+
+export type ValidationTask = ValidatedRecords & {
+	readonly model: { readonly trained: PortableModel } | { readonly fit: StudyFit };
+	readonly by?: Dimension | string | undefined;
+	readonly where?: string | undefined;
+	readonly horizons?: readonly number[] | undefined;
+	/** Ascending. */
+	readonly thresholds?: readonly number[] | undefined;
+	/** Without them, no overlap is sought. */
+	readonly training?: TrainingSketches | undefined;
+};
+
+export interface ValidationResult {
+	readonly predicts: PredictionTask;
+	readonly rows: number;
+	readonly excluded: Exclusions;
+	readonly gaps: ColumnGaps[];
+	readonly performance: MeasuredRecords;
+	readonly overlap: TrainingOverlap | undefined;
+	/** Sentences about how the file was read. */
+	readonly warnings: readonly string[];
+	readonly notes: readonly string[];
+}
