@@ -83,7 +83,7 @@ export class UnusedAccounts {
 
 		// A file that is reserved for a training is stored like a removed dataset, but is about to be charged.
 		const [last] = await audit.latest(1, { types: ["data.added", "data.removed"], dataset: name });
-		if (last?.type !== "data.removed" || addedAt > last.time) return false;
+		if (last?.type !== "data.removed" || addedAt >= last.time) return false;
 
 		// The ledger knows nothing of a job without noise, nor of a release that has not been charged yet.
 		for await (const entry of audit.entries({ types: ["data.added", "data.used"], dataset: name })) {

@@ -188,7 +188,8 @@ export class JobNetwork implements JobModel {
 		const { parameters } = personal
 			? (await this.#requirePersonal()).trained
 			: await this.#requireOnlyCommon();
-		return { spec: this.#source.spec, parameters };
+		const risks = await this.#readRisks();
+		return { spec: this.#source.spec, parameters, ...(risks && { form: risks.form }) };
 	}
 
 	async predict(
@@ -202,11 +203,10 @@ export class JobNetwork implements JobModel {
 		const features = encoders
 			? await embeddedFeatures(rows, description, encoders)
 			: featuresOf(rows, description);
-		const { parameters } = await this.portable(personal);
+		const { parameters, form } = await this.portable(personal);
 		const outputs = await this.#options.predict(spec, parameters, features);
-		const risks = await this.#readRisks();
-		return risks
-			? buildRiskPredictions(risks.form, outputs, horizons)
+		return form
+			? buildRiskPredictions(form, outputs, horizons)
 			: predictionsOf(outputs, rows.length, description);
 	}
 

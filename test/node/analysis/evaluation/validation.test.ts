@@ -1,0 +1,248 @@
+/** `model.validate` on a node's real datasets and threads, with models whose predictions are known. */
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { evaluateFit } from "../../../../node/analysis/evaluation/fitEvaluation.ts";
+import { validate } from "../../../../node/analysis/evaluation/validation.ts";
+import type { CallContext } from "../../../../node/api/call.ts";
+import { type ValidationRequest, validation } from "../../../../node/api/jobs/validation.ts";
+import { formatValidation } from "../../../../node/cli/models/validation.ts";
+import type { FoundFit } from "../../../../node/models/fits/studyFits.ts";
+import { datasetSchemaShape } from "../../../../src/data/schema.ts";
+import { parameterCount } from "../../../../src/learning/model.ts";
+import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
+import {
+	EXPECTED,
+	fitAll,
+	predictBoth,
+	ROWS,
+	SCHEMA,
+} from "../../../src/techniques/study/models/rotterdam.ts";
+import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { Site } from "../../data/deliveries/site.ts";
+import { numbers, PLAIN, VISITS, visits } from "../../data/deliveries/visits.ts";
+import {
+	addTiny,
+	COLORS,
+	IMAGE_MODEL,
+	plainPng,
+	TEXT_MODEL,
+	writeFiles,
+} from "../../encoders/tinyEncoders.ts";
+
+const site = new Site();
+beforeAll(() => site.start());
+afterAll(() => site.end());
+
+const as = (role: string) => ({ caller: { role, tokenName: "ada" } }) as CallContext;
+type Asked = Omit<ValidationRequest, "job">;
+
+/** Validates a logistic regression whose first weights are these, and whose other parameters are 0. */
+function withLogisticModel(set: string, schema: object, weights = [1]) {
+	const spec = digitsJob({
+		data: { set, description: datasetSchemaShape.parse(schema) },
+		model: { kind: "logistic_regression" },
+	});
+	const parameters = new Float32Array(parameterCount(modelOf(spec)));
+	parameters.set(weights);
+	const model = { portable: async () => ({ spec, parameters }) };
+	const record = { id: "m-r1", createdAt: new Date().toISOString() };
+	const models = { findKept: async () => ({ record, spec, model }) } as never;
+	return async (asked: Asked, role = "admin") =>
+		validation.parse(
+			await validate({ job: "m-r1", ...asked }, as(role), {
+				audit: site.store.audit,
+				datasets: site.datasets,
+				models,
+			}),
+		);
+}
+
+/** The mean of the model's predictions, which are the logistic function of x / 1000. */
+function predictMean(text: string): number {
+	const lines = text.trim().split("\n").slice(1);
+	return (
+		lines.reduce((sum, line) => sum + 1 / (1 + Math.exp(-Number(line.split(",")[1]) / 1000)), 0) /
+		lines.length
+	);
+}
+
+describe("a trained model", () => {
+	let run: ReturnType<typeof withLogisticModel>;
+	const onText = async (text: string, asked: Asked = {}) =>
+		run({ path: await site.write("new.csv", text), ...asked });
+	beforeAll(async () => {
+		await site.add("visits", { path: await site.write("visits.csv", visits(numbers(0, 500))) });
+		run = withLogisticModel("visits", VISITS);
+	});
+
+	it("is measured on every row of a file, which can then be delivered", async () => {
+		const text = visits(numbers(500, 300));
+		const accounts = site.budgets.ledger.accounts().length;
+		const found = await onText(text, { by: { column: "x", edges: [0, 300, 600] }, thresholds: [0.6, 0.55] });
+		expect(found).toMatchObject({ rows: 300, records: 300, events: 150, positiveClass: "yes", warnings: [] });
+		expect(found.measures.meanPredicted!.value).toBeCloseTo(predictMean(text), 6);
+		expect(found.thresholds!.map(({ threshold }) => threshold)).toEqual([0.55, 0.6]);
+		expect(found.groups![0]!.records + found.groups![1]!.records + found.ungrouped!).toBe(300);
+		expect(formatValidation(found, { colors: { bold: String } } as never)).toMatch(
+			/on all 300 rows, of which 150[\s\S]*AUC.*\ncalibration intercept[\s\S]*Decision curve[\s\S]*x 300 to 600/,
+		);
+		expect([site.budgets.ledger.accounts().length, (await site.datasets.list()).length]).toEqual([
+			accounts,
+			1,
+		]);
+
+		// The model has not seen a later delivery.
+		await site.extend("visits", { path: await site.write("spring.csv", text) });
+		expect((await onText(text)).overlapsTraining).toBe(false);
+	});
+
+	it("warns of training rows, also if they are few or the file has another column", async () => {
+		const few = await onText(visits([...numbers(480, 20), ...numbers(1000, 280)]));
+		expect(few.warnings).toEqual([expect.stringContaining("has about 20 of the rows")]);
+
+		const lines = visits(numbers(0, 300)).trim().split("\n");
+		const wards = lines.map((line, row) => `${line},${row === 0 ? "ward" : ["10", "9", "NA"][row % 3]}`);
+		const found = await onText(wards.join("\n"), { by: "ward" });
+		expect(found).toMatchObject({
+			overlapsTraining: true,
+			groups: [
+				{ name: "ward = 9", records: 100 },
+				{ name: "ward = 10", records: 100 },
+			],
+			ungrouped: 100,
+		});
+		await expect(onText(lines.join("\n"), { by: "id" })).rejects.toMatchObject({
+			code: "evaluation.bad_groups",
+		});
+	});
+
+	it("counts rows without a label, and refuses bad cells without quoting them", async () => {
+		const text = visits(numbers(2000));
+		const found = await onText(`${text}q1,5,5,\nq2,5,5,NA\nq3,5,900,yes\n`, { where: "y < 800" });
+		expect(found).toMatchObject({ rows: 103, records: 100, excluded: { noLabel: 2, notSelected: 1 } });
+		expect(found.warnings).toEqual(["2 of 103 rows are left out, because they have no usable label."]);
+
+		for (const [line, code] of [
+			["q1,5,5,secret", "data.unknown_label"],
+			["q1,secret,5,yes", "model.bad_input"],
+			["q1,,5,yes", "model.bad_input"],
+		]) {
+			const error = await onText(`${text}${line}\n`).catch((thrown) => thrown);
+			expect(error).toMatchObject({ code, message: expect.stringContaining("Row 101") });
+			expect(error.message).not.toContain("secret");
+		}
+		await expect(onText("x,y\n1,2\n3,4\n")).rejects.toThrow('"ill" is missing');
+		await expect(onText(text, { where: "x < 0" })).rejects.toMatchObject({ code: "evaluation.no_records" });
+		await expect(onText(text, { horizons: [1] })).rejects.toMatchObject({ code: "model.bad_horizon" });
+	});
+
+	it("lets only an admin name a file, and only the data's owner a dataset", async () => {
+		const path = site.path("visits.csv");
+		for (const role of ["privacy_officer", "data_scientist", "auditor"])
+			await expect(run({ path }, role)).rejects.toMatchObject({ code: "rpc.forbidden" });
+		await expect(run({}, "auditor")).rejects.toMatchObject({ code: "rpc.forbidden" });
+
+		expect(await run({}, "privacy_officer")).toMatchObject({ records: 800, overlapsTraining: true });
+		expect(await site.store.audit.latest(1)).toMatchObject([
+			{ type: "data.used", dataset: "visits", facts: { use: "evaluation" } },
+		]);
+	});
+
+	it("reads a file through the mapping of its dataset", async () => {
+		const rename = (text: string) => text.replace("id,x,y,ill", "id,dose,y,krank").replaceAll("yes", "ja");
+		const mapping = { x: "dose", ill: { column: "krank", values: { ja: "yes" } } };
+		await site.add("mapped", {
+			path: await site.write("mapped.csv", rename(visits(numbers(3000)))),
+			mapping,
+		});
+		const ofMapped = withLogisticModel("mapped", VISITS);
+
+		const text = visits(numbers(3100));
+		const found = await ofMapped({ path: await site.write("local.csv", rename(text)) });
+		expect(found).toMatchObject({ events: 50, warnings: [expect.stringContaining("through the mapping")] });
+		const plain = await ofMapped({ path: await site.write("plain.csv", text), mapping: {} });
+		expect(plain.measures).toEqual(found.measures);
+	});
+
+	it("keeps a person's rows together, and says so if it cannot", async () => {
+		const description = { ...PLAIN, person: "id" };
+		const training = visits(numbers(4000), (row) => 4000 + (row % 50));
+		await site.add("persons", { path: await site.write("persons.csv", training), description });
+		const ofPersons = withLogisticModel("persons", description);
+
+		const text = visits(numbers(4100, 300), (row) => 4040 + (row % 100));
+		const found = await ofPersons({ path: await site.write("later.csv", text) });
+		expect(found).toMatchObject({
+			records: 300,
+			persons: 100,
+			warnings: [expect.stringContaining("10 of the persons")],
+		});
+		// All three rows of a person have the same label.
+		expect(found.measures.meanObserved!.standardError).toBeCloseTo(0.05, 9);
+
+		const anonymous = await ofPersons({ path: await site.write("bare.csv", text.replace(/^\w+,/gm, "")) });
+		expect(anonymous.warnings).toEqual([expect.stringContaining("treated as independent")]);
+	});
+
+	it.each([
+		["text", TEXT_MODEL, ["calm", "pain"], [0, 5]],
+		["image", IMAGE_MODEL, ["blue.png", "red.png"], [5]],
+	])("embeds the %s column of a file", async (name, encoder, cells, weights) => {
+		const column = await addTiny(site.path("encoders"), encoder);
+		await writeFiles(site.root, { "red.png": plainPng(COLORS.red), "blue.png": plainPng(COLORS.blue) });
+		const schema = { ...PLAIN, features: { scale: "unit", columns: { seen: column } } };
+		const lines = numbers(0, 40).map(
+			(row) => `${cells[row % 2]},${["no", "yes"][row % 2]},${"ab"[(row >> 1) % 2]}`,
+		);
+		const path = await site.write(`${name}.csv`, ["seen,ill,ward", ...lines].join("\n"));
+		const found = await withLogisticModel("absent", schema, weights)({ path, by: "ward" });
+		expect(found.groups!.map(({ measures }) => measures.auc!.value)).toEqual([1, 1]);
+		expect(found.warnings).toEqual([expect.stringContaining("no record of the training data")]);
+	});
+});
+
+it("measures a study's fits as they predict, on a file and on a dataset", { timeout: 120_000 }, async () => {
+	const fitted = await fitAll([
+		{ kind: "glm", formula: "death ~ age + size", where: "age < 70" },
+		{ kind: "glm", family: "gaussian", formula: "log(dtime) ~ age + nodes" },
+		{ kind: "cox", formula: "Surv(dtime, death) ~ age + size + log1p(nodes)" },
+		{ kind: "cox", formula: "Surv(entry, dtime, death) ~ age + strata(meno)" },
+	]);
+	const detail = { id: "s", history: [], createdAt: "2999" };
+	const fits = fitted.map((fit) => ({ ...fit, id: "s-a1", detail }) as unknown as FoundFit);
+	const parts = { audit: site.store.audit, datasets: site.datasets, models: undefined as never };
+	const rows = ROWS.slice(0, 745);
+	const write = (name: string, some: typeof rows, columns = Object.keys(rows[0]!)) =>
+		site.write(name, [columns, ...some.map((row) => columns.map((column) => row[column]))].join("\n"));
+	const path = await write("rotterdam.csv", rows);
+	await site.add("rotterdam", { path, description: JSON.parse(JSON.stringify(SCHEMA)) });
+	const run = async (index: number, asked: Asked) =>
+		validation.parse(
+			await validate({ job: "s", ...asked }, as("admin"), { ...parts, findFit: async () => fits[index] }),
+		);
+	const average = (values: number[]) => values.reduce((sum, value) => sum + value) / values.length;
+
+	const young = rows.filter(({ age }) => Number(age) < 70);
+	const gaps = await write("gaps.csv", [...rows, { ...young[0], size: "huge" }], ["size", "death", "age"]);
+	const logistic = await run(0, { path: gaps });
+	expect(logistic.excluded).toMatchObject({ outsideCohort: rows.length - young.length, noPrediction: 1 });
+	const { node: predicted } = await predictBoth(fitted[0]!, young);
+	expect(logistic.measures.meanPredicted!.value).toBeCloseTo(average(predicted), 9);
+
+	const linear = await run(1, { path, by: "size" });
+	expect(linear.measures.meanObserved!.value).toBeCloseTo(
+		average(rows.map(({ dtime }) => Math.log(Number(dtime)))),
+		9,
+	);
+	expect(linear.groups![0]).toMatchObject({ name: "size = none", records: 0, measures: {} });
+
+	const cox = await run(2, { path, horizons: [1825] });
+	expect(cox.measures.concordance!.value).toBeCloseTo(EXPECTED.concordance, 8);
+	expect(cox.horizons).toMatchObject([{ time: 1825, measures: { auc: { value: expect.any(Number) } } }]);
+	const apparent = await evaluateFit(fits[2]!, { job: "s" }, as("privacy_officer"), parts);
+	expect(apparent).toMatchObject({ apparent: true, records: 745 });
+	expect(apparent.measures.concordance!.value).toBe(cox.measures.concordance!.value);
+
+	const intervals = await run(3, { path });
+	expect(intervals).toMatchObject({ records: 745, horizons: [], measures: { concordance: {} } });
+	expect(intervals.notes.join()).toMatch(/intervals of follow-up.*different strata/);
+});
