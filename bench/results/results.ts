@@ -37,6 +37,7 @@ const SECTIONS = {
 	members: ["members"],
 	peers: ["peers"],
 	clinical: ["clinical"],
+	validation: ["validation"],
 	folders: ["registration", "query", "evaluation"],
 	steady: ["steady"],
 	exploring: ["exploring"],
@@ -48,7 +49,15 @@ const SECTIONS = {
 } as const;
 /** The sections of each page, by its path in the repository. */
 const PAGES = {
-	"docs/reference/benchmarks.md": ["sustained", "peers", "defaults", "steady", "clinical", "exploring"],
+	"docs/reference/benchmarks.md": [
+		"sustained",
+		"peers",
+		"defaults",
+		"steady",
+		"clinical",
+		"validation",
+		"exploring",
+	],
 	"docs/reference/benchmarks-at-scale.md": ["members", "folders", "history"],
 	"docs/reference/model-accuracy.md": ["goals", "tables", "survival"],
 } as const satisfies Record<string, readonly (keyof typeof SECTIONS)[]>;

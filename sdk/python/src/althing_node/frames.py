@@ -29,6 +29,7 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
     >>> frame(node.job.show(job="3f2a"))            # the result, or one row per round of training
     >>> frame(node.job.show(job="3f2a"), "history") # one row per round of any job
     >>> frame(node.model.evaluate(job="3f2a", against="own"))  # one row per measure; the verdict is in `attrs`
+    >>> frame(node.model.validate(job="3f2a", path="/srv/new.csv"))  # one row per measure, group, class and horizon
 
     Args:
         key: the list to convert, in place of the default.
@@ -42,6 +43,8 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
 
     if not isinstance(answer, Mapping):
         return answer.frame() if key is None else frame(answer.answer, key)
+    if key is None and "measures" in answer and "excluded" in answer:
+        return _validation_frame(answer)
     if key is None and "comparison" in answer:
         return _comparison_frame(answer["comparison"])
     result = result_of(answer) if key is None else None
@@ -67,6 +70,30 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
         if name.endswith("At"):
             rows[name] = pandas.to_datetime(rows[name], utc=True)
     return rows
+
+
+def _validation_frame(answer: Mapping[str, Any]) -> pandas.DataFrame:
+    """Returns every measure of a validation. `group`, `class` and `horizon` are empty where a row is about all."""
+    import pandas
+
+    rows = [
+        {
+            "group": group.get("name"),
+            "class": None if part is group else part.get("name"),
+            "horizon": part.get("time"),
+            "measure": measure,
+            "value": estimate["value"],
+            "standardError": estimate["standardError"],
+            "low": estimate["interval"][0],
+            "high": estimate["interval"][1],
+        }
+        for group in [answer, *answer.get("groups", [])]
+        for part in [group, *group.get("classes", []), *group.get("horizons", [])]
+        for measure, estimate in part["measures"].items()
+    ]
+    table = pandas.DataFrame(rows)
+    table.attrs.update({name: answer[name] for name in ("model", "records", "excluded", "warnings", "notes")})
+    return table
 
 
 def _comparison_frame(comparison: Mapping[str, Any]) -> pandas.DataFrame:

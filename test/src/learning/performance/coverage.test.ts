@@ -56,7 +56,7 @@ function listEstimates({ measures, thresholds, decisionCurve, horizons }: Perfor
 	const { threshold: _, ...proportions } = thresholds?.[0] ?? {};
 	const all = {
 		...measures,
-		...horizons?.[0]!.measures,
+		...horizons?.[0]?.measures,
 		...proportions,
 		netBenefit: decisionCurve?.[29]?.netBenefit,
 	};

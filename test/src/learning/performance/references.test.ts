@@ -121,8 +121,8 @@ describe.each([
 		const [once, twice] = [measure(rows, question), measure(doubled, question)];
 		expect([twice.records, twice.units]).toEqual([2 * length, length]);
 		expect(twice.measures).toMatchObject(approximate(once.measures));
-		expect(twice.horizons?.[0]!.measures ?? {}).toMatchObject(
-			approximate(once.horizons?.[0]!.measures ?? {}),
+		expect(twice.horizons?.[0]?.measures ?? {}).toMatchObject(
+			approximate(once.horizons?.[0]?.measures ?? {}),
 		);
 	});
 
@@ -184,7 +184,10 @@ describe("with more distinct values than bins", { tags: "slow" }, () => {
 		const probabilities = Float64Array.from({ length: 200_000 }, () => uniform() ** 8).sort();
 		const outcomes = probabilities.map((probability) => Number(uniform() < probability));
 		let [controls, pairs] = [0, 0];
-		for (const outcome of outcomes) outcome === 1 ? (pairs += controls) : controls++;
+		for (const outcome of outcomes) {
+			pairs += outcome * controls;
+			controls += 1 - outcome;
+		}
 		const { auc } = measure({ predictions: [probabilities], outcomes }, CLASSIFIER).measures;
 		expect(Math.abs(auc!.value - pairs / controls / (outcomes.length - controls))).toBeLessThan(1e-6);
 	});
