@@ -379,6 +379,26 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
+  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged.
+    \code{job}: text.
+    \code{path}: text.
+    \code{dataset}: text.
+    \code{by}: text or named list.
+    \code{where}: text.
+    \code{horizons}: several: number.
+    \code{thresholds}: several: number.
+    \code{analysis}: whole number or text.
+    \code{personal}: TRUE or FALSE.
+    \code{mapping}: named list.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    Roles: admin, privacy_officer.
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.removed}, \code{model.no_personal}, \code{model.not_finite}, \code{model.cannot_predict}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
   \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.

@@ -1911,6 +1911,108 @@ class ModelEvaluateResult(TypedDict):
     against: NotRequired[ModelWarnings]
 
 
+class ModelValidateResultExcluded(TypedDict):
+    outsideCohort: int
+    notSelected: int
+    noPrediction: int
+    noLabel: int
+
+
+class ModelValidateResultMeasuresConcordance(TypedDict):
+    value: float
+    interval: List[float]
+    standardError: float
+
+
+class ModelValidateResultMeasures(TypedDict):
+    concordance: NotRequired[ModelValidateResultMeasuresConcordance]
+    auc: NotRequired[ModelValidateResultMeasuresConcordance]
+    r2: NotRequired[ModelValidateResultMeasuresConcordance]
+    calibrationIntercept: NotRequired[ModelValidateResultMeasuresConcordance]
+    calibrationSlope: NotRequired[ModelValidateResultMeasuresConcordance]
+    meanPredicted: NotRequired[ModelValidateResultMeasuresConcordance]
+    meanObserved: NotRequired[ModelValidateResultMeasuresConcordance]
+    brier: NotRequired[ModelValidateResultMeasuresConcordance]
+    logLoss: NotRequired[ModelValidateResultMeasuresConcordance]
+    accuracy: NotRequired[ModelValidateResultMeasuresConcordance]
+    meanAbsoluteError: NotRequired[ModelValidateResultMeasuresConcordance]
+    rootMeanSquaredError: NotRequired[ModelValidateResultMeasuresConcordance]
+
+
+class ModelValidateResultCalibration(TypedDict):
+    records: float
+    predicted: float
+    observed: NotRequired[ModelValidateResultMeasuresConcordance]
+
+
+class ModelValidateResultThresholds(TypedDict):
+    threshold: float
+    positiveRate: NotRequired[ModelValidateResultMeasuresConcordance]
+    sensitivity: NotRequired[ModelValidateResultMeasuresConcordance]
+    specificity: NotRequired[ModelValidateResultMeasuresConcordance]
+    positivePredictiveValue: NotRequired[ModelValidateResultMeasuresConcordance]
+    negativePredictiveValue: NotRequired[ModelValidateResultMeasuresConcordance]
+
+
+class ModelValidateResultDecisionCurve(TypedDict):
+    threshold: float
+    netBenefit: ModelValidateResultMeasuresConcordance
+    treatAll: float
+
+
+class ModelValidateResultClasses(TypedDict):
+    name: str
+    events: int
+    measures: ModelValidateResultMeasures
+    calibration: List[ModelValidateResultCalibration]
+    thresholds: List[ModelValidateResultThresholds]
+
+
+class ModelValidateResultHorizons(TypedDict):
+    time: float
+    events: int
+    eventFree: int
+    measures: ModelValidateResultMeasures
+    calibration: List[ModelValidateResultCalibration]
+
+
+class ModelValidateResultGroups(TypedDict):
+    name: str
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelValidateResultMeasures
+    calibration: NotRequired[List[ModelValidateResultCalibration]]
+    thresholds: NotRequired[List[ModelValidateResultThresholds]]
+    decisionCurve: NotRequired[List[ModelValidateResultDecisionCurve]]
+    classes: NotRequired[List[ModelValidateResultClasses]]
+    horizons: NotRequired[List[ModelValidateResultHorizons]]
+
+
+class ModelValidateResult(TypedDict):
+    model: str
+    task: Literal["classification", "regression", "survival"]
+    positiveClass: NotRequired[str]
+    rows: int
+    excluded: ModelValidateResultExcluded
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelValidateResultMeasures
+    calibration: NotRequired[List[ModelValidateResultCalibration]]
+    thresholds: NotRequired[List[ModelValidateResultThresholds]]
+    decisionCurve: NotRequired[List[ModelValidateResultDecisionCurve]]
+    classes: NotRequired[List[ModelValidateResultClasses]]
+    horizons: NotRequired[List[ModelValidateResultHorizons]]
+    groups: NotRequired[List[ModelValidateResultGroups]]
+    ungrouped: NotRequired[int]
+    overlapsTraining: NotRequired[bool]
+    warnings: List[str]
+    notes: List[str]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
+
+
 class MlflowStatusResultJobs(TypedDict):
     job: str
     name: str
@@ -3927,6 +4029,14 @@ class ModelMethods(Group):
         Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large, model.cannot_predict.
         """
         return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "analysis": analysis, "againstColumn": againstColumn, "personal": personal})
+
+    def validate(self, *, job: str, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, analysis: int | str | None = None, personal: bool | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateResult:
+        """Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged.
+
+        Roles: admin, privacy_officer.
+        Errors: model.not_found, model.clustered, model.several_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.removed, model.no_personal, model.not_finite, model.cannot_predict, model.bad_input, model.bad_horizon, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, evaluation.no_records, evaluation.too_large.
+        """
+        return self._call("model.validate", {"job": job, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "analysis": analysis, "personal": personal, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
