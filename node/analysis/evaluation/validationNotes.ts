@@ -21,19 +21,21 @@ export function describeValidation(
 ): Pick<Validation, "overlapsTraining" | "warnings" | "notes"> {
 	const { overlap, gaps, rows, performance } = result;
 	const overlapWarning = overlap && describeOverlap(overlap, data.set);
-	const warnings = [
-		overlapWarning,
-		overlap === undefined &&
-			`This node has no record of the training data (dataset ${data.set}), so it cannot tell whether these rows were in it.`,
-		...result.warnings,
-		...describeExclusions(result),
-		gaps.length > 0 && "trained" in model && gapsWarning(gaps, rows, data.description),
-		...(performance.horizons ?? []).map(
-			({ time, eventFree }) =>
-				eventFree === 0 &&
+	const unreached = (performance.horizons ?? []).filter(({ eventFree }) => eventFree === 0);
+	const byCode = {
+		"evaluation.training_overlap": [overlapWarning],
+		"evaluation.overlap_unknown": [
+			overlap === undefined &&
+				`This node has no record of the training data (dataset ${data.set}), so it cannot tell whether these rows were in it.`,
+		],
+		"evaluation.file_reading": result.warnings,
+		"evaluation.rows_left_out": describeExclusions(result),
+		"model.input_gaps": [gaps.length > 0 && "trained" in model && gapsWarning(gaps, rows, data.description)],
+		"evaluation.horizon_unreached": unreached.map(
+			({ time }) =>
 				`No row was followed without an event up to time ${time}, so that horizon has no metrics. Choose earlier --horizons.`,
 		),
-	];
+	};
 
 	const { records, persons = records, ungrouped = 0 } = performance;
 	const notes = [
@@ -46,7 +48,9 @@ export function describeValidation(
 	const keepSentences = (all: readonly unknown[]) => all.filter((one) => typeof one === "string");
 	return {
 		...(overlap && { overlapsTraining: overlapWarning !== undefined }),
-		warnings: keepSentences(warnings),
+		warnings: Object.entries(byCode).flatMap(([code, messages]) =>
+			keepSentences(messages).map((message) => ({ code, message })),
+		),
 		notes: keepSentences(notes),
 	};
 }

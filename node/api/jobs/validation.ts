@@ -109,7 +109,7 @@ export const validation = z.object({
 		.boolean()
 		.optional()
 		.describe("Whether rows or persons were found in this node's training data. Absent if it cannot tell"),
-	warnings: z.array(z.string()),
+	warnings: z.array(z.object({ code: z.string(), message: z.string() })),
 	notes: z.array(z.string()),
 });
 

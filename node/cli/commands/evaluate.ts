@@ -196,7 +196,7 @@ async function onAllRows(
 	const found = await client.call("model.validate", request, { timeoutMs: LONGEST_PASS_MS });
 
 	warnAboutModel(out, found);
-	for (const warning of found.warnings) out.note(`warning: ${printable(warning)}`);
+	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);
 	out.result(found, () => formatValidation(found, out));
 	return exitCodes.ok;
 }
@@ -257,10 +257,14 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 	const { labelNamesOf } = await import("../../../src/data/schema.ts");
 	const classes = found.measures.f1 === undefined ? [] : labelNamesOf((await modelSchema(client, job)).label);
 	const positive = classes.length === 2 ? ` F1 is that of class "${printable(classes[1]!)}".` : "";
+	const wider =
+		options.data === undefined
+			? ""
+			: " If the model has seen none of its records, use them all with --all-records.";
 	session.out.result(found, ({ model, dataset, records }) =>
 		[
 			resultText(evaluationResult(found, counted), session.out),
-			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting}${positive} These metrics are exact and not charged, so do not share them.`,
+			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting}${positive} These metrics are exact and not charged, so do not share them.${wider}`,
 		].join("\n\n"),
 	);
 	return exitCodes.ok;

@@ -1,6 +1,6 @@
 /** Compares the records of a validation with the sketches of a model's training data. It stores nothing. */
 import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
+import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { inColumnsNotation } from "../sources/notation.ts";
@@ -32,40 +32,66 @@ export interface TrainingOverlap {
 	readonly persons: number;
 }
 
-/** Takes one pass, and a second if the tables are too large for their samples to decide. @throws AlthingError `data.*` */
-export async function compareWithTraining(
-	{ location, description, settings }: OpenedRecords,
-	{ key, sketches }: TrainingSketches,
-	signal: AbortSignal,
-): Promise<TrainingOverlap> {
-	const sketched = location.kind === "file" ? location : (inColumnsNotation(location) ?? location);
-	const read = <Result>(use: (source: RecordSource) => Promise<Result>) =>
-		closingAfter(openLocation(sketched, description, settings, { raw: true, signal }), use);
+/** Sketches records while another reader goes through them, and then compares them. */
+export class TrainingComparison {
+	readonly #records: OpenedRecords;
+	readonly #training: TrainingSketches;
+	readonly #persons: PersonSketchBuilder;
+	/** Present if the sketches read the text in another notation than the model does, which takes a pass of its own. */
+	readonly #otherNotation: StreamedLocation | undefined;
+	#builder: SketchBuilder | undefined;
 
-	const persons = new PersonSketchBuilder(key);
-	const sketch = await read(async (source) => {
-		let builder: SketchBuilder | undefined;
-		for await (const chunk of chunksUntil(source, signal, { features: [] })) {
-			const { raw = [], rows } = chunk;
-			builder ??= new SketchBuilder(key, source, raw.length, source.records);
-			builder.add(raw, rows);
-			if (chunk.persons !== undefined) persons.add(chunk);
-		}
-		return builder!.finish();
-	});
+	constructor(records: OpenedRecords, training: TrainingSketches) {
+		const { location } = records;
+		this.#records = records;
+		this.#training = training;
+		this.#persons = new PersonSketchBuilder(training.key);
+		this.#otherNotation = location.kind === "file" ? undefined : inColumnsNotation(location);
+	}
 
-	const reread: Reread = (lookups) =>
-		read((source) =>
-			lookUp(key, lookups, source, (raw) => chunksUntil(source, signal, { features: [], raw })),
-		);
-	const relations = await overlapping(key, sketch, sketches, reread);
-	const isIdentified = hasIds(description, description.ignore);
-	const ids = persons.finish();
-	return {
-		isLarge: relations.includes("overlaps"),
-		rows: Math.max(0, ...sketches.map((earlier) => equalRowsIn(earlier, sketch, isIdentified))),
-		persons: Math.max(0, ...sketches.map((earlier) => estimateSharedPersons(ids, earlier.persons))),
-	};
+	/** @param source opened with its raw codes */
+	observe(source: RecordSource, chunk: ColumnChunk): void {
+		if (this.#otherNotation === undefined) this.#add(source, chunk);
+	}
+
+	#add(source: RecordSource, chunk: ColumnChunk): void {
+		const { raw = [], rows } = chunk;
+		this.#builder ??= new SketchBuilder(this.#training.key, source, raw.length, source.records);
+		this.#builder.add(raw, rows);
+		if (chunk.persons !== undefined) this.#persons.add(chunk);
+	}
+
+	/**
+	 * Call it after all rows, at least one, were observed. It reads them again if the samples cannot decide.
+	 * @throws AlthingError `data.*`
+	 */
+	async finish(signal: AbortSignal): Promise<TrainingOverlap> {
+		const { location, description, settings } = this.#records;
+		const { key, sketches } = this.#training;
+		const read = <Result>(use: (source: RecordSource) => Promise<Result>) =>
+			closingAfter(
+				openLocation(this.#otherNotation ?? location, description, settings, { raw: true, signal }),
+				use,
+			);
+		if (this.#otherNotation !== undefined)
+			await read(async (source) => {
+				for await (const chunk of chunksUntil(source, signal)) this.#add(source, chunk);
+			});
+
+		const sketch = this.#builder!.finish();
+		const reread: Reread = (lookups) =>
+			read((source) =>
+				lookUp(key, lookups, source, (raw) => chunksUntil(source, signal, { features: [], raw })),
+			);
+		const relations = await overlapping(key, sketch, sketches, reread);
+		const isIdentified = hasIds(description, description.ignore);
+		const ids = this.#persons.finish();
+		return {
+			isLarge: relations.includes("overlaps"),
+			rows: Math.max(0, ...sketches.map((earlier) => equalRowsIn(earlier, sketch, isIdentified))),
+			persons: Math.max(0, ...sketches.map((earlier) => estimateSharedPersons(ids, earlier.persons))),
+		};
+	}
 }
 
 function estimateSharedPersons(one: PersonSketch, other: PersonSketch | undefined): number {

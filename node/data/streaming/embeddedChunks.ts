@@ -19,7 +19,7 @@ interface Embedding {
 export async function* embedChunks(
 	chunks: AsyncIterable<ColumnChunk>,
 	{ embedded, columns, cells, folders }: Embedding,
-): AsyncIterable<ColumnChunk & { readonly embeddings?: Embeddings }> {
+): AsyncIterable<ColumnChunk & { readonly embeddings?: Embeddings | undefined }> {
 	if (embedded.length === 0) return yield* chunks;
 	const { openEncoder } = await import("../../encoders/encoder.ts");
 

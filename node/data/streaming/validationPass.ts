@@ -22,7 +22,7 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { fileNamer } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { compareWithTraining, type OpenedRecords } from "../overlap/trainingOverlap.ts";
+import { type OpenedRecords, TrainingComparison } from "../overlap/trainingOverlap.ts";
 import { closingAfter, examined, openLocation } from "../sources/openLocation.ts";
 import { embedChunks } from "./embeddedChunks.ts";
 import type { UnregisteredFile, ValidationResult, ValidationTask } from "./validationTask.ts";
@@ -71,14 +71,16 @@ async function validateWith(
 					warnings: [],
 				};
 
-	const scored = await readRecords(prepared, { ...prepared, scorer, needed, subgroups }, task, signal);
+	const comparison = training && new TrainingComparison(prepared, training);
+	const scoring = { ...prepared, scorer, needed, subgroups };
+	const scored = await readRecords(prepared, scoring, { file: task.file, comparison }, signal);
 	return {
 		predicts,
 		rows: scored.total,
 		excluded: scored.excluded,
 		gaps: scored.gaps,
 		performance: measureRecords(scored, scorer, subgroups, thresholds),
-		overlap: training && (await compareWithTraining(prepared, training, signal)),
+		overlap: await comparison?.finish(signal),
 		warnings: prepared.warnings,
 		notes: scorer.notes,
 	};
@@ -88,16 +90,19 @@ async function validateWith(
 function readRecords(
 	{ location, description, settings }: Prepared,
 	scoring: Scoring,
-	{ file }: ValidationTask,
+	{ file, comparison }: { file: UnregisteredFile | undefined; comparison: TrainingComparison | undefined },
 	signal: AbortSignal,
 ): Promise<ScoredRecords> {
 	const embedded = embeddedColumnsOf(scoring.scorer.schema.features);
-	if (file === undefined) {
-		async function* readChunks(source: RecordSource) {
-			for await (const chunk of chunksUntil(source, signal))
-				yield { ...chunk, embeddings: source.embeddings };
+	const raw = comparison !== undefined;
+	async function* readChunks(source: RecordSource) {
+		for await (const chunk of chunksUntil(source, signal)) {
+			comparison?.observe(source, chunk);
+			yield { ...chunk, embeddings: source.embeddings };
 		}
-		const opening = openLocation(location, description, settings, { raw: false, embedded, signal });
+	}
+	if (file === undefined) {
+		const opening = openLocation(location, description, settings, { raw, embedded, signal });
 		return closingAfter(opening, (source) => scoreRecords(readChunks(source), scoring));
 	}
 
@@ -110,8 +115,8 @@ function readRecords(
 		images: location.kind === "folder" ? file.path : dirname(file.path),
 		encoders: settings.encodersFolder ?? "",
 	};
-	return closingAfter(openLocation(location, schema, settings, { raw: false, signal }), (source) => {
-		const chunks = chunksUntil(source, signal);
+	return closingAfter(openLocation(location, schema, settings, { raw, signal }), (source) => {
+		const chunks = readChunks(source);
 		return scoreRecords(embedChunks(chunks, { embedded, columns: scoring.columns, cells, folders }), scoring);
 	});
 }

@@ -11,6 +11,7 @@ refusal <- function(message, code, facts = list(), status = NULL) {
 warn_about <- function(result) {
   # A release of several queries has one list of warnings beside its answers.
   answer <- if (!is.list(result)) NULL else if (is.null(result[["answers"]])) result[["answer"]] else result
+  if (is.list(result) && !is.null(result[["excluded"]]) && !is.null(result[["task"]])) answer <- result
   if (is.null(answer) && is.list(result) && identical(result[["state"]], "completed")) answer <- result[["coverage"]]
   for (one in if (is.list(answer)) answer[["warnings"]]) warning(coded_caution(one))
   warn_about_model(result)

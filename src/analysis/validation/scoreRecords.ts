@@ -114,10 +114,12 @@ export async function scoreRecords(
 
 function countGaps(column: FeatureColumn, codes: Float64Array, gaps: ColumnGaps): void {
 	const isListed = column.kind === "category" && column.values.length > 0;
-	for (const code of codes)
+	for (let row = 0; row < codes.length; row++) {
+		const code = codes[row]!;
 		if (Number.isNaN(code)) gaps.missing++;
 		else if (!Number.isFinite(code)) gaps.unreadable++;
 		else if (isListed && code < 0) gaps.unknown++;
+	}
 }
 
 /** Makes unreadable cells missing if the schema says so, and otherwise refuses the first. */

@@ -1,8 +1,10 @@
 /** Harrell's concordance from a table of times by scores, with the pairs and the variance of R's `concordance`. */
+
 import { sumOf } from "../../statistics/sumOf.ts";
+import { getBinFinder } from "./binFinder.ts";
 import { buildWaldInterval } from "./intervals.ts";
 import { type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
-import { type ConcordanceBins, findBin } from "./plan.ts";
+import type { ConcordanceBins } from "./plan.ts";
 import type { Estimate } from "./report.ts";
 
 /** Fewer pairs than this are the rounding error of subtracting entries from exits. */
@@ -14,12 +16,13 @@ const MIN_PAIRS = 1e-9;
  * @returns undefined if no pair is comparable
  */
 export function* estimateConcordance({ times, scores }: ConcordanceBins): Statistic<Estimate | undefined> {
+	const [findTime, findScore] = [getBinFinder(times), getBinFinder(scores)];
 	const width = scores.length + 1;
 	// The table has two lines for each time bin: its events, and then its censored rows.
 	const lines = 2 * (times.length + 1);
-	const findLine = (time: number, hasEvent: boolean) => 2 * findBin(times, time) + Number(!hasEvent);
+	const findLine = (time: number, hasEvent: boolean) => 2 * findTime(time) + Number(!hasEvent);
 	const table = yield* sumRows(lines * width, (sums, { time, entry, outcome, score, weight }) => {
-		const bin = findBin(scores, score);
+		const bin = findScore(score);
 		sums[findLine(time, outcome === 1) * width + bin]! += weight;
 		if (entry > Number.NEGATIVE_INFINITY) sums[findLine(entry, false) * width + bin]! -= weight;
 	});
@@ -29,7 +32,7 @@ export function* estimateConcordance({ times, scores }: ConcordanceBins): Statis
 	const value = agreeing / pairs;
 
 	const [variance] = yield* sumSquaredInfluences(1, (influences, { time, entry, outcome, score, weight }) => {
-		const bin = findBin(scores, score);
+		const bin = findScore(score);
 		const exit = findLine(time, outcome === 1);
 		let surplus = concordant[exit * width + bin]! - value * comparable[exit]!;
 		if (entry > Number.NEGATIVE_INFINITY) {

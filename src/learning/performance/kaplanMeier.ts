@@ -1,8 +1,10 @@
 /** Kaplan-Meier estimates from sums over time bins. Within a bin, the events come before the censored rows. */
+
 import { sumOf } from "../../statistics/sumOf.ts";
+import { getBinFinder } from "./binFinder.ts";
 import { buildLogLogInterval } from "./intervals.ts";
 import { type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
-import { type Edges, findBin } from "./plan.ts";
+import type { Edges } from "./plan.ts";
 import type { Estimate } from "./report.ts";
 
 /** Sums the weights of the censored rows of time bin i at index 2i, and those of its events at 2i + 1. */
@@ -12,8 +14,9 @@ function addExit(sums: Float64Array, start: number, bin: number, { outcome, weig
 
 /** Returns for each time bin the probability of not being censored before it. It takes one pass. */
 export function* estimateCensoring(times: Edges): Statistic<Float64Array> {
+	const findBin = getBinFinder(times);
 	const bins = times.length + 1;
-	const exits = yield* sumRows(2 * bins, (sums, row) => addExit(sums, 0, findBin(times, row.time), row));
+	const exits = yield* sumRows(2 * bins, (sums, row) => addExit(sums, 0, findBin(row.time), row));
 	const later = sumLaterRows(exits);
 
 	const uncensored = new Float64Array(bins).fill(1);
@@ -34,10 +37,11 @@ export function* estimateRisks(
 	groups: number,
 	findGroup: (row: Row) => number,
 ): Statistic<(Estimate | undefined)[]> {
+	const findBin = getBinFinder(times);
 	// All times after the horizon share one bin.
-	const beyond = findBin(times, horizon) + 1;
+	const beyond = findBin(horizon) + 1;
 	const length = 2 * (beyond + 1);
-	const findTime = (row: Row) => Math.min(beyond, findBin(times, row.time));
+	const findTime = (row: Row) => Math.min(beyond, findBin(row.time));
 	const exits = yield* sumRows(groups * length, (sums, row) =>
 		addExit(sums, findGroup(row) * length, findTime(row), row),
 	);

@@ -2,6 +2,7 @@
  * Chooses bins from the rows themselves, so that they cost almost no precision. Such a plan reveals single predictions and
  * times, and must stay with the organization that holds the rows.
  */
+import { getBinFinder } from "./binFinder.ts";
 import type { ScoredRows } from "./localRows.ts";
 import type { ConcordanceBins, Edges, EvaluationPlan, ProbabilityBins } from "./plan.ts";
 
@@ -13,10 +14,9 @@ export type Question =
 	/** Each row has one prediction for each horizon. */
 	| { readonly task: "survival"; readonly horizons: readonly number[] };
 
-const FINE_BINS = 2 ** 16;
+const FINE_BINS = 2 ** 14;
 const CURVE_GROUPS = 10;
-const KAPLAN_MEIER_BINS = 2 ** 13;
-const CONCORDANCE_TIME_BINS = 2 ** 12;
+const TIME_BINS = 2 ** 12;
 /** The product of the time bins and the score bins. The table then takes 32 MiB. */
 const CONCORDANCE_CELLS = 2 ** 21;
 const DECISION_STEPS = 100;
@@ -38,7 +38,7 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 
 	const { horizons } = question;
 	const concordance = chooseConcordanceBins(rows);
-	const eventTimes = horizons.length === 0 ? [] : chooseEdges(sortEventTimes(rows), KAPLAN_MEIER_BINS);
+	const eventTimes = horizons.length === 0 ? [] : concordance.times;
 	return {
 		task,
 		concordance,
@@ -48,19 +48,24 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 }
 
 export function chooseConcordanceBins(rows: ScoredRows): ConcordanceBins {
-	const times = chooseEdges(sortEventTimes(rows), CONCORDANCE_TIME_BINS);
+	const times = chooseEdges(sortEventTimes(rows), TIME_BINS);
 	const scoreBins = Math.min(FINE_BINS, Math.floor(CONCORDANCE_CELLS / (times.length + 1)));
 	return { times, scores: chooseEdges(rows.scores!.toSorted(), scoreBins) };
 }
 
 /** Returns the round probabilities that divide these predictions, or 0.5 if none does. */
 export function chooseThresholds(predictions: readonly Float64Array[]): number[] {
-	const divides = (threshold: number, values: Float64Array) => {
+	const findBin = getBinFinder(Float64Array.from(USUAL_THRESHOLDS));
+	const dividing = predictions.flatMap((values) => {
+		const counts = new Uint32Array(USUAL_THRESHOLDS.length + 1);
+		for (let row = 0; row < values.length; row++) counts[findBin(values[row]!)]!++;
 		let below = 0;
-		for (const value of values) below += Number(value < threshold);
-		return below >= MIN_NEGATIVE_SHARE * values.length && below < values.length;
-	};
-	const chosen = USUAL_THRESHOLDS.filter((threshold) => predictions.some((one) => divides(threshold, one)));
+		return USUAL_THRESHOLDS.filter((_, bin) => {
+			below += counts[bin]!;
+			return below >= MIN_NEGATIVE_SHARE * values.length && below < values.length;
+		});
+	});
+	const chosen = USUAL_THRESHOLDS.filter((threshold) => dividing.includes(threshold));
 	return chosen.length > 0 ? chosen : [0.5];
 }
 
@@ -70,7 +75,10 @@ function chooseProbabilityBins(probabilities: Float64Array): ProbabilityBins {
 }
 
 function sortEventTimes({ times, outcomes }: ScoredRows): Float64Array {
-	return times!.filter((_, row) => outcomes[row] === 1).sort();
+	const found = new Float64Array(outcomes.length);
+	let events = 0;
+	for (let row = 0; row < outcomes.length; row++) if (outcomes[row] === 1) found[events++] = times![row]!;
+	return found.subarray(0, events).sort();
 }
 
 /**
@@ -78,13 +86,15 @@ function sortEventTimes({ times, outcomes }: ScoredRows): Float64Array {
  * at most ceil(n / bins) of the n values, which takes at most twice as many bins.
  */
 function chooseEdges(sorted: Float64Array, bins: number): Edges {
-	const distinct = sorted.filter((value, i) => value !== sorted[i - 1]);
-	if (distinct.length <= bins) return distinct;
+	const distinct: number[] = [];
+	for (let i = 0; i < sorted.length && distinct.length <= bins; i++)
+		if (i === 0 || sorted[i] !== sorted[i - 1]) distinct.push(sorted[i]!);
+	if (distinct.length <= bins) return Float64Array.from(distinct);
 
 	const capacity = Math.ceil(sorted.length / bins);
 	const edges = [sorted[0]!];
 	for (let binStart = 0, runStart = 0, end = 1; end <= sorted.length; end++) {
-		if (sorted[end] === sorted[runStart]) continue;
+		if (end < sorted.length && sorted[end] === sorted[runStart]) continue;
 		if (runStart > binStart && end - binStart > capacity) {
 			edges.push(sorted[runStart]!);
 			binStart = runStart;

@@ -45,14 +45,18 @@ export function* sumSquaredInfluences(length: number, addInfluences: AddRow): St
 		const ofUnit = new Float64Array(length);
 		return (row: Row) => {
 			addInfluences(ofUnit, row);
-			if (!row.endsUnit) return;
-			for (let i = 0; i < length; i++) {
-				sums[i]! += ofUnit[i]! * ofUnit[i]!;
-				ofUnit[i] = 0;
-			}
+			if (row.endsUnit) addSquares(sums, ofUnit);
 		};
 	};
 	return yield { length, open };
+}
+
+/** Adds the square of each value to its sum, and sets the value to 0 for the next unit. */
+export function addSquares(sums: Float64Array, values: Float64Array): void {
+	for (let i = 0; i < values.length; i++) {
+		sums[i]! += values[i]! * values[i]!;
+		values[i] = 0;
+	}
 }
 
 type Results<All> = { -readonly [Index in keyof All]: All[Index] extends Statistic<infer One> ? One : never };

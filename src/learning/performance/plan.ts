@@ -41,15 +41,3 @@ export interface SurvivalPlan {
 }
 
 export type EvaluationPlan = ClassificationPlan | RegressionPlan | SurvivalPlan;
-
-/** Returns the bin of a value, which is the number of edges that do not exceed it. */
-export function findBin(edges: Edges, value: number): number {
-	let low = 0;
-	let high = edges.length;
-	while (low < high) {
-		const middle = (low + high) >>> 1;
-		if (edges[middle]! <= value) low = middle + 1;
-		else high = middle;
-	}
-	return low;
-}

@@ -1,5 +1,7 @@
 /** The AUC and the calibration intercept and slope of predicted probabilities, from sums over narrow bins. */
+
 import { sumOf } from "../../statistics/sumOf.ts";
+import { getBinFinder } from "./binFinder.ts";
 import {
 	buildLogitInterval,
 	buildWaldInterval,
@@ -10,7 +12,7 @@ import {
 } from "./intervals.ts";
 import { fitCalibration } from "./logisticCalibration.ts";
 import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
-import { type Edges, findBin } from "./plan.ts";
+import type { Edges } from "./plan.ts";
 import type { Estimate, Measures } from "./report.ts";
 
 /** A yes-or-no outcome that one of the predictions is the probability of. */
@@ -76,11 +78,13 @@ function buildAucInterval(auc: Measured, size: number): Estimate {
 }
 
 function* fitTarget({ output, edges, isCase, weigh }: Target) {
+	const findBin = getBinFinder(edges);
 	const bins = edges.length + 1;
 	const table = yield* sumRows(3 * bins, (sums, row) => {
 		const weight = weigh(row);
+		if (weight === 0) return;
 		const probability = row.predictions[output]!;
-		const bin = findBin(edges, probability);
+		const bin = findBin(probability);
 		sums[isCase(row) ? bin : bins + bin]! += weight;
 		sums[2 * bins + bin]! += weight * toLogit(clipProbability(probability));
 	});
@@ -98,8 +102,9 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 	/** @returns the influence on the AUC */
 	function addInfluences(influences: Float64Array, at: number, row: Row): number {
 		const weight = weigh(row);
+		if (weight === 0) return 0;
 		const probability = row.predictions[output]!;
-		const bin = findBin(edges, probability);
+		const bin = findBin(probability);
 		const outcome = Number(isCase(row));
 		const onAuc =
 			outcome === 1 ? (controlsBelow[bin]! - auc) * caseScale : (1 - casesBelow[bin]! - auc) * controlScale;

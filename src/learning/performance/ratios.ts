@@ -1,7 +1,10 @@
 /** Ratios of sums, such as means and proportions, with their variances. */
+
+import { sumOf } from "../../statistics/sumOf.ts";
+import { getBinFinder } from "./binFinder.ts";
 import { buildWaldInterval, buildWilsonInterval, type Measured } from "./intervals.ts";
-import { type AddRow, type Row, type Statistic, sumRows } from "./passes.ts";
-import { type Edges, findBin } from "./plan.ts";
+import { type AddRow, addSquares, combineStatistics, type Row, type Statistic, sumRows } from "./passes.ts";
+import type { Edges } from "./plan.ts";
 import type { CalibrationPoint, Estimate } from "./report.ts";
 
 export interface Ratio extends Measured {
@@ -15,7 +18,7 @@ export interface Ratio extends Measured {
  */
 export function* estimateRatios(count: number, add: AddRow): Statistic<(Ratio | undefined)[]> {
 	const totals = yield* sumRows(2 * count, add);
-	const values = Float64Array.from({ length: count }, (_, i) => totals[2 * i]! / (totals[2 * i + 1]! || 1));
+	const values = divideTotals(totals);
 
 	const open = (sums: Float64Array) => {
 		const ofUnit = new Float64Array(2 * count);
@@ -30,8 +33,59 @@ export function* estimateRatios(count: number, add: AddRow): Statistic<(Ratio | 
 			}
 		};
 	};
-	const squares = yield { length: count, open };
-	return Array.from(values, (value, i) => {
+	return listRatios(totals, yield { length: count, open });
+}
+
+/**
+ * Like {@link estimateRatios}, for rows that differ only in their weight and in which of a few cells they are. A unit of
+ * one row then takes one addition, however many ratios there are.
+ * @param terms for each cell, what a row of weight 1 adds to the numerators and denominators
+ */
+export function* estimateCellRatios(
+	terms: readonly Float64Array[],
+	findCell: (row: Row) => number,
+): Statistic<(Ratio | undefined)[]> {
+	const weights = yield* sumRows(terms.length, (sums, row) => {
+		sums[findCell(row)]! += row.weight;
+	});
+	const totals = terms[0]!.map((_, i) => sumOf(terms.map((own, cell) => weights[cell]! * own[i]!)));
+	const values = divideTotals(totals);
+	const residuals = terms.map((own) => values.map((value, i) => own[2 * i]! - value * own[2 * i + 1]!));
+
+	// The squared residuals of larger units are followed by the squared weights of single rows, by cell.
+	const { length: count } = values;
+	const open = (sums: Float64Array) => {
+		const ofUnit = new Float64Array(count);
+		let startsUnit = true;
+		return (row: Row) => {
+			const { weight, endsUnit } = row;
+			const isSingle = startsUnit && endsUnit;
+			startsUnit = endsUnit;
+			if (isSingle) {
+				sums[count + findCell(row)]! += weight * weight;
+				return;
+			}
+			const own = residuals[findCell(row)]!;
+			for (let i = 0; i < count; i++) ofUnit[i]! += weight * own[i]!;
+			if (endsUnit) addSquares(sums, ofUnit);
+		};
+	};
+	const sums = yield { length: count + terms.length, open };
+	const squares = values.map(
+		(_, i) => sums[i]! + sumOf(residuals.map((own, cell) => sums[count + cell]! * own[i]! * own[i]!)),
+	);
+	return listRatios(totals, squares);
+}
+
+function divideTotals(totals: Float64Array): Float64Array {
+	return Float64Array.from(
+		{ length: totals.length / 2 },
+		(_, i) => totals[2 * i]! / (totals[2 * i + 1]! || 1),
+	);
+}
+
+function listRatios(totals: Float64Array, squares: Float64Array): (Ratio | undefined)[] {
+	return Array.from(divideTotals(totals), (value, i) => {
 		const denominator = totals[2 * i + 1]!;
 		if (!(denominator > 0)) return undefined;
 		return { value, variance: squares[i]! / (denominator * denominator), denominator };
@@ -52,6 +106,22 @@ export function toMean(ratio: Ratio | undefined): Estimate | undefined {
 	return ratio && buildWaldInterval(ratio);
 }
 
+/** Returns the weight and the mean prediction of each bin of the predictions, or undefined for an empty one. */
+export function* averagePredictions(
+	edges: Edges,
+	output: number,
+): Statistic<(CalibrationPoint | undefined)[]> {
+	const findBin = getBinFinder(edges);
+	const bins = edges.length + 1;
+	const totals = yield* sumRows(2 * bins, (sums, { predictions, weight }) =>
+		addToMean(sums, findBin(predictions[output]!), predictions[output]!, weight),
+	);
+	return Array.from({ length: bins }, (_, bin) => {
+		const records = totals[2 * bin + 1]!;
+		return records > 0 ? { records, predicted: totals[2 * bin]! / records } : undefined;
+	});
+}
+
 /**
  * Returns the mean prediction and the mean outcome in each bin of the predictions that has a row.
  * @param toEstimate builds the interval of a mean outcome
@@ -62,16 +132,12 @@ export function* estimateCalibrationCurve(
 	observe: (row: Row) => number,
 	toEstimate: (observed: Ratio | undefined) => Estimate | undefined,
 ): Statistic<CalibrationPoint[]> {
-	const bins = edges.length + 1;
-	const ratios = yield* estimateRatios(2 * bins, (sums, row) => {
-		const predicted = row.predictions[output]!;
-		const bin = findBin(edges, predicted);
-		addToMean(sums, bin, predicted, row.weight);
-		addToMean(sums, bins + bin, observe(row), row.weight);
-	});
-	return ratios.slice(0, bins).flatMap((predicted, bin) => {
-		if (predicted === undefined) return [];
-		const observed = toEstimate(ratios[bins + bin]);
-		return { records: predicted.denominator, predicted: predicted.value, observed };
-	});
+	const findBin = getBinFinder(edges);
+	const [points, observed] = yield* combineStatistics([
+		averagePredictions(edges, output),
+		estimateRatios(edges.length + 1, (sums, row) =>
+			addToMean(sums, findBin(row.predictions[output]!), observe(row), row.weight),
+		),
+	]);
+	return points.flatMap((point, bin) => (point ? { ...point, observed: toEstimate(observed[bin]) } : []));
 }

@@ -3,13 +3,14 @@
  * inverse of its probability of being uncensored (Graf et al. 1999; Uno et al. 2007). The intervals treat these weights as
  * known, which makes them conservative.
  */
+import { getBinFinder } from "./binFinder.ts";
 import { estimateConcordance } from "./concordance.ts";
 import { buildLogInterval } from "./intervals.ts";
 import { estimateCensoring, estimateRisks } from "./kaplanMeier.ts";
 import { combineStatistics, type Row, type Statistic, sumRows } from "./passes.ts";
-import { findBin, type SurvivalPlan } from "./plan.ts";
+import type { SurvivalPlan } from "./plan.ts";
 import { measureProbabilities } from "./probabilities.ts";
-import { addToMean, estimateRatios, toMean } from "./ratios.ts";
+import { addToMean, averagePredictions, estimateRatios, toMean } from "./ratios.ts";
 import type { HorizonPerformance, Performance } from "./report.ts";
 
 export function* measureSurvivalModel(plan: SurvivalPlan): Statistic<Performance> {
@@ -34,33 +35,34 @@ function* measureHorizon(
 	uncensored: Float64Array,
 ): Statistic<HorizonPerformance> {
 	const { time, fine, curve } = horizons[output]!;
+	const [findTime, findRisk] = [getBinFinder(times), getBinFinder(curve)];
 	const isCase = (row: Row) => row.outcome === 1 && row.time <= time;
 	// A row that is censored exactly at the horizon has been followed for long enough.
 	const isControl = (row: Row) => row.time >= time && !isCase(row);
-	const uncensoredAtHorizon = uncensored[findBin(times, time)]!;
+	const uncensoredAtHorizon = uncensored[findTime(time)]!;
 	const weigh = (row: Row) => {
-		if (isCase(row)) return row.weight / uncensored[findBin(times, row.time)]!;
+		if (isCase(row)) return row.weight / uncensored[findTime(row.time)]!;
 		return isControl(row) ? row.weight / uncensoredAtHorizon : 0;
 	};
 	const groups = curve.length + 1;
-	const findGroup = (row: Row) => findBin(curve, row.predictions[output]!);
+	const findGroup = (row: Row) => findRisk(row.predictions[output]!);
 
-	const [[events = 0, eventFree = 0], { each }, [brier, predicted, ...means], [observed], risks] =
+	const [[events = 0, eventFree = 0], { each }, [brier, predicted], [observed], risks, means] =
 		yield* combineStatistics([
 			sumRows(2, (sums, row) => {
 				sums[0]! += Number(isCase(row));
 				sums[1]! += Number(isControl(row));
 			}),
 			measureProbabilities([{ output, edges: fine, isCase, weigh }]),
-			estimateRatios(2 + groups, (sums, row) => {
+			estimateRatios(2, (sums, row) => {
 				const risk = row.predictions[output]!;
 				const error = Number(isCase(row)) - risk;
 				addToMean(sums, 0, error * error, weigh(row));
 				addToMean(sums, 1, risk, row.weight);
-				addToMean(sums, 2 + findGroup(row), risk, row.weight);
 			}),
 			estimateRisks(times, time, 1, () => 0),
 			estimateRisks(times, time, groups, findGroup),
+			averagePredictions(curve, output),
 		]);
 	if (eventFree === 0) return { time, events, eventFree, measures: {}, calibration: [] };
 
@@ -70,8 +72,6 @@ function* measureHorizon(
 		meanObserved: observed,
 		brier: brier && buildLogInterval(brier),
 	};
-	const calibration = means.flatMap((mean, group) =>
-		mean ? { records: mean.denominator, predicted: mean.value, observed: risks[group] } : [],
-	);
+	const calibration = means.flatMap((mean, group) => (mean ? { ...mean, observed: risks[group] } : []));
 	return { time, events, eventFree, measures, calibration };
 }

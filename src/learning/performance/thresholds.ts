@@ -1,76 +1,83 @@
 /** What follows from acting on every row whose predicted probability reaches a threshold. */
+import { getBinFinder } from "./binFinder.ts";
 import { buildWaldInterval } from "./intervals.ts";
-import { type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
-import { type Edges, findBin } from "./plan.ts";
+import type { Statistic } from "./passes.ts";
+import type { Edges } from "./plan.ts";
 import type { Target } from "./probabilities.ts";
-import { addToMean, estimateRatios, toProportion } from "./ratios.ts";
+import { addToMean, estimateCellRatios, type Ratio, toProportion } from "./ratios.ts";
 import type { DecisionPoint, ThresholdRow } from "./report.ts";
 
 const [POSITIVE_RATE, SENSITIVITY, SPECIFICITY, POSITIVE_VALUE, NEGATIVE_VALUE] = [0, 1, 2, 3, 4];
 const PROPORTIONS = 5;
 
-export function* tabulateThresholds(
+/** A row's outcome, and the decision that one threshold makes for it. */
+interface Decision {
+	readonly threshold: number;
+	readonly isPositive: boolean;
+	readonly hasEvent: boolean;
+}
+
+/**
+ * Estimates `count` ratios at each threshold, for a target whose rows keep their own weights.
+ * @param add adds a row of weight 1 to the ratios of one threshold, as for `estimateRatios`
+ */
+function* estimateAtThresholds(
 	thresholds: Edges,
-	{ output, isCase, weigh }: Target,
-): Statistic<ThresholdRow[]> {
-	const ratios = yield* estimateRatios(PROPORTIONS * thresholds.length, (sums, row) => {
-		const probability = row.predictions[output]!;
-		const weight = weigh(row);
-		const hasEvent = isCase(row);
-		for (let i = 0; i < thresholds.length; i++) {
-			const isPositive = probability >= thresholds[i]!;
+	{ output, isCase }: Target,
+	count: number,
+	add: (sums: Float64Array, decision: Decision) => void,
+): Statistic<(Ratio | undefined)[][]> {
+	const countReached = getBinFinder(thresholds);
+	const terms = Array.from({ length: 2 * (thresholds.length + 1) }, (_, cell) => {
+		const sums = new Float64Array(2 * count * thresholds.length);
+		for (const [i, threshold] of thresholds.entries())
+			add(sums.subarray(2 * count * i), { threshold, isPositive: i < cell >> 1, hasEvent: cell % 2 === 1 });
+		return sums;
+	});
+	const ratios = yield* estimateCellRatios(
+		terms,
+		(row) => 2 * countReached(row.predictions[output]!) + Number(isCase(row)),
+	);
+	return Array.from(thresholds, (_, i) => ratios.slice(count * i, count * (i + 1)));
+}
+
+export function* tabulateThresholds(thresholds: Edges, target: Target): Statistic<ThresholdRow[]> {
+	const found = yield* estimateAtThresholds(
+		thresholds,
+		target,
+		PROPORTIONS,
+		(sums, { isPositive, hasEvent }) => {
 			const correct = Number(isPositive === hasEvent);
-			const at = PROPORTIONS * i;
-			addToMean(sums, at + POSITIVE_RATE, Number(isPositive), weight);
-			addToMean(sums, at + (hasEvent ? SENSITIVITY : SPECIFICITY), correct, weight);
-			addToMean(sums, at + (isPositive ? POSITIVE_VALUE : NEGATIVE_VALUE), correct, weight);
-		}
-	});
-	return Array.from(thresholds, (threshold, i) => {
-		const estimate = (proportion: number) => toProportion(ratios[PROPORTIONS * i + proportion]);
-		return {
-			threshold,
-			positiveRate: estimate(POSITIVE_RATE),
-			sensitivity: estimate(SENSITIVITY),
-			specificity: estimate(SPECIFICITY),
-			positivePredictiveValue: estimate(POSITIVE_VALUE),
-			negativePredictiveValue: estimate(NEGATIVE_VALUE),
-		};
-	});
+			addToMean(sums, POSITIVE_RATE, Number(isPositive), 1);
+			addToMean(sums, hasEvent ? SENSITIVITY : SPECIFICITY, correct, 1);
+			addToMean(sums, isPositive ? POSITIVE_VALUE : NEGATIVE_VALUE, correct, 1);
+		},
+	);
+	return found.map((ratios, i) => ({
+		threshold: thresholds[i]!,
+		positiveRate: toProportion(ratios[POSITIVE_RATE]),
+		sensitivity: toProportion(ratios[SENSITIVITY]),
+		specificity: toProportion(ratios[SPECIFICITY]),
+		positivePredictiveValue: toProportion(ratios[POSITIVE_VALUE]),
+		negativePredictiveValue: toProportion(ratios[NEGATIVE_VALUE]),
+	}));
 }
 
 /** Returns the net benefit at each threshold t: (true positives - false positives × t / (1 - t)) / n (Vickers and Elkin 2006). */
-export function* estimateDecisionCurve(
-	thresholds: Edges,
-	{ output, isCase, weigh }: Target,
-): Statistic<DecisionPoint[]> {
-	const bins = thresholds.length + 1;
-	const counts = yield* sumRows(2 * bins, (sums, row) => {
-		sums[2 * findBin(thresholds, row.predictions[output]!) + Number(isCase(row))]! += weigh(row);
-	});
-
-	const odds = thresholds.map((threshold) => threshold / (1 - threshold));
-	const benefits = new Float64Array(thresholds.length);
-	let [controls, cases] = [0, 0];
-	for (let bin = bins - 1; bin >= 0; bin--) {
-		controls += counts[2 * bin]!;
-		cases += counts[2 * bin + 1]!;
-		if (bin > 0) benefits[bin - 1] = cases - odds[bin - 1]! * controls;
-	}
-	const total = controls + cases;
-	if (total === 0) return [];
-
-	const means = benefits.map((benefit) => benefit / total);
-	const variances = yield* sumSquaredInfluences(thresholds.length, (influences, row) => {
-		const reached = findBin(thresholds, row.predictions[output]!);
-		const share = weigh(row) / total;
-		const hasEvent = isCase(row);
-		for (let i = 0; i < reached; i++) influences[i]! += share * ((hasEvent ? 1 : -odds[i]!) - means[i]!);
-		for (let i = reached; i < means.length; i++) influences[i]! -= share * means[i]!;
-	});
-	return Array.from(thresholds, (threshold, i) => ({
-		threshold,
-		netBenefit: buildWaldInterval({ value: means[i]!, variance: variances[i]! }),
-		treatAll: (cases - odds[i]! * controls) / total,
-	}));
+export function* estimateDecisionCurve(thresholds: Edges, target: Target): Statistic<DecisionPoint[]> {
+	const found = yield* estimateAtThresholds(
+		thresholds,
+		target,
+		2,
+		(sums, { threshold, isPositive, hasEvent }) => {
+			const benefit = hasEvent ? 1 : -threshold / (1 - threshold);
+			addToMean(sums, 0, isPositive ? benefit : 0, 1);
+			addToMean(sums, 1, benefit, 1);
+		},
+	);
+	return found.flatMap(([ofModel, ofAll], i) =>
+		ofModel
+			? { threshold: thresholds[i]!, netBenefit: buildWaldInterval(ofModel), treatAll: ofAll!.value }
+			: [],
+	);
 }

@@ -52,8 +52,8 @@ def warn_about(result: Any) -> None:
     _warn_about_model(result)
     if isinstance(result.get("against"), dict):
         _warn_about_model(result["against"], "against: ")
-    # A release of several queries has one list of warnings beside its answers.
-    answer = result if "answers" in result else result.get("answer")
+    # A release of several queries has one list of warnings beside its answers, and a validation beside its measures.
+    answer = result if "answers" in result or "measures" in result else result.get("answer")
     if answer is None and result.get("state") == "completed":
         answer = result.get("coverage")
     for one in answer.get("warnings", []) if isinstance(answer, dict) else []:

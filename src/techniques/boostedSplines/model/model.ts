@@ -6,14 +6,8 @@ import { bucketOfNumber } from "../../../data/features/buckets.ts";
 import { type CycleName, placeInCycle } from "../../../data/features/timestamps.ts";
 import type { Task } from "../../../learning/model.ts";
 import type { BaselineHazard } from "../../../learning/survival/survivalForm.ts";
-import {
-	applyLink,
-	binOf,
-	type ColumnBins,
-	edgesUpTo,
-	leafOf,
-	type Tree,
-} from "../../trees/model/treeModel.ts";
+import { applyLink, binOf, type ColumnBins, edgesUpTo, type Tree } from "../../trees/model/treeModel.ts";
+import { addTrees } from "./flatTrees.ts";
 
 /** What a part of the model reads from one column. See {@link readSource}. */
 export interface Source {
@@ -139,19 +133,24 @@ function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Fl
 	const rows = codes.length / model.columns;
 	const scores = new Float64Array(rows * outputs);
 	const own = new Float64Array(outputs);
-	const bins = new Uint16Array(model.inputs.length);
+	const { inputs } = model;
+	const bins = new Uint16Array(rows * inputs.length);
 	for (let row = 0, first = 0; row < rows; row++, first += model.columns) {
 		own.set(model.intercept);
 		for (const curve of model.curves) addCurve(curve, codes[first + curve.column]!, own);
 		for (const table of model.tables) addTable(table, codes[first + table.column]!, own);
-		for (const [i, input] of model.inputs.entries())
-			bins[i] = binOf(model.bins[i]!, readInput(input, codes[first + input.column]!));
-		for (const tree of model.trees) {
-			const { values } = leafOf(tree, bins, 0);
-			for (let k = 0; k < outputs; k++) own[k]! += values[k]!;
-		}
-		scores.set(own, row * outputs);
+		for (let i = 0; i < inputs.length; i++)
+			bins[row * inputs.length + i] = binOf(
+				model.bins[i]!,
+				readInput(inputs[i]!, codes[first + inputs[i]!.column]!),
+			);
+		for (let k = 0; k < outputs; k++) scores[row * outputs + k] = own[k]!;
 	}
+	const binCount = Math.max(
+		0,
+		...model.bins.map(({ shares, edges }) => Math.max(shares.length, edges.length + 1)),
+	);
+	addTrees(model.trees, bins, scores, { outputs, binCount });
 	return scores;
 }
 

@@ -33,6 +33,7 @@ beforeAll(() => site.start());
 afterAll(() => site.end());
 
 const as = (role: string) => ({ caller: { role, tokenName: "ada" } }) as CallContext;
+const warn = (text: string) => ({ code: expect.any(String), message: expect.stringContaining(text) });
 type Asked = Omit<ValidationRequest, "job">;
 
 /** Validates a logistic regression whose first weights are these, and whose other parameters are 0. */
@@ -97,7 +98,7 @@ describe("a trained model", () => {
 
 	it("warns of training rows, also if they are few or the file has another column", async () => {
 		const few = await onText(visits([...numbers(480, 20), ...numbers(1000, 280)]));
-		expect(few.warnings).toEqual([expect.stringContaining("has about 20 of the rows")]);
+		expect(few.warnings).toEqual([warn("has about 20 of the rows")]);
 
 		const lines = visits(numbers(0, 300)).trim().split("\n");
 		const wards = lines.map((line, row) => `${line},${row === 0 ? "ward" : ["10", "9", "NA"][row % 3]}`);
@@ -119,7 +120,12 @@ describe("a trained model", () => {
 		const text = visits(numbers(2000));
 		const found = await onText(`${text}q1,5,5,\nq2,5,5,NA\nq3,5,900,yes\n`, { where: "y < 800" });
 		expect(found).toMatchObject({ rows: 103, records: 100, excluded: { noLabel: 2, notSelected: 1 } });
-		expect(found.warnings).toEqual(["2 of 103 rows are left out, because they have no usable label."]);
+		expect(found.warnings).toEqual([
+			{
+				code: "evaluation.rows_left_out",
+				message: "2 of 103 rows are left out, because they have no usable label.",
+			},
+		]);
 
 		for (const [line, code] of [
 			["q1,5,5,secret", "data.unknown_label"],
@@ -158,7 +164,7 @@ describe("a trained model", () => {
 
 		const text = visits(numbers(3100));
 		const found = await ofMapped({ path: await site.write("local.csv", rename(text)) });
-		expect(found).toMatchObject({ events: 50, warnings: [expect.stringContaining("through the mapping")] });
+		expect(found).toMatchObject({ events: 50, warnings: [warn("through the mapping")] });
 		const plain = await ofMapped({ path: await site.write("plain.csv", text), mapping: {} });
 		expect(plain.measures).toEqual(found.measures);
 	});
@@ -174,13 +180,13 @@ describe("a trained model", () => {
 		expect(found).toMatchObject({
 			records: 300,
 			persons: 100,
-			warnings: [expect.stringContaining("10 of the persons")],
+			warnings: [warn("10 of the persons")],
 		});
 		// All three rows of a person have the same label.
 		expect(found.measures.meanObserved!.standardError).toBeCloseTo(0.05, 9);
 
 		const anonymous = await ofPersons({ path: await site.write("bare.csv", text.replace(/^\w+,/gm, "")) });
-		expect(anonymous.warnings).toEqual([expect.stringContaining("treated as independent")]);
+		expect(anonymous.warnings).toEqual([warn("treated as independent")]);
 	});
 
 	it.each([
@@ -196,7 +202,7 @@ describe("a trained model", () => {
 		const path = await site.write(`${name}.csv`, ["seen,ill,ward", ...lines].join("\n"));
 		const found = await withLogisticModel("absent", schema, weights)({ path, by: "ward" });
 		expect(found.groups!.map(({ measures }) => measures.auc!.value)).toEqual([1, 1]);
-		expect(found.warnings).toEqual([expect.stringContaining("no record of the training data")]);
+		expect(found.warnings).toEqual([warn("no record of the training data")]);
 	});
 });
 

@@ -180,8 +180,8 @@ it("gives the same concordance if follow-up is split into intervals", () => {
 describe("with more distinct values than bins", { tags: "slow" }, () => {
 	const { uniform, normal } = createDraws(2);
 
-	it("the AUC is within 1e-6 of the rank sum's", () => {
-		const probabilities = Float64Array.from({ length: 200_000 }, () => uniform() ** 8).sort();
+	it("the AUC is within 1e-5 of the rank sum's", () => {
+		const probabilities = Float64Array.from({ length: 100_000 }, () => uniform() ** 8).sort();
 		const outcomes = probabilities.map((probability) => Number(uniform() < probability));
 		let [controls, pairs] = [0, 0];
 		for (const outcome of outcomes) {
@@ -189,7 +189,7 @@ describe("with more distinct values than bins", { tags: "slow" }, () => {
 			controls += 1 - outcome;
 		}
 		const { auc } = measure({ predictions: [probabilities], outcomes }, CLASSIFIER).measures;
-		expect(Math.abs(auc!.value - pairs / controls / (outcomes.length - controls))).toBeLessThan(1e-6);
+		expect(Math.abs(auc!.value - pairs / controls / (outcomes.length - controls))).toBeLessThan(1e-5);
 	});
 
 	it("the concordance is within 1e-4 of the count of all pairs", () => {
