@@ -37,7 +37,6 @@ import {
 	type StreamingConfig,
 	type UnreadDataset,
 } from "./firstReading.ts";
-import type { TrainingSketches } from "./overlap/trainingOverlap.ts";
 import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
 import {
@@ -56,6 +55,7 @@ import { RegisteredFiles } from "./sources/registeredFiles.ts";
 import { StoredDurations } from "./storedDurations.ts";
 import { DataStreams } from "./streaming/streams.ts";
 import type { RegisteredStream, StreamedSet } from "./streaming/streamTasks.ts";
+import type { TrainingSketches } from "./streaming/trainingOverlap.ts";
 
 export type { RegisteredDataset } from "./registered.ts";
 

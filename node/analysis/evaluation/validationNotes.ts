@@ -1,7 +1,7 @@
 /** The warnings and notes that go with a validation. */
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { Validation } from "../../api/jobs/validation.ts";
-import type { TrainingOverlap } from "../../data/overlap/trainingOverlap.ts";
+import type { TrainingOverlap } from "../../data/streaming/trainingOverlap.ts";
 import type { ValidationResult, ValidationTask } from "../../data/streaming/validationTask.ts";
 import { gapsWarning } from "../../models/inputGaps.ts";
 

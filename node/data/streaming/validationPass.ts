@@ -22,9 +22,9 @@ import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { fileNamer } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { type OpenedRecords, TrainingComparison } from "../overlap/trainingOverlap.ts";
 import { closingAfter, examined, openLocation } from "../sources/openLocation.ts";
 import { embedChunks } from "./embeddedChunks.ts";
+import { type OpenedRecords, TrainingComparison } from "./trainingOverlap.ts";
 import type { UnregisteredFile, ValidationResult, ValidationTask } from "./validationTask.ts";
 
 const NO_PERSON =

@@ -7,9 +7,9 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { Dimension } from "../../../src/techniques/queries/spec.ts";
 import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
-import type { OpenedRecords, TrainingOverlap, TrainingSketches } from "../overlap/trainingOverlap.ts";
 import type { DurationReading } from "../sources/durationUnits.ts";
 import type { StreamSettings } from "../sources/location.ts";
+import type { OpenedRecords, TrainingOverlap, TrainingSketches } from "./trainingOverlap.ts";
 
 export interface UnregisteredFile {
 	readonly path: string;

@@ -2,14 +2,14 @@
 import { chunksUntil } from "../../../src/data/cancellation.ts";
 import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { lookUp } from "../overlap/lookup.ts";
+import { overlapping, type Reread } from "../overlap/overlap.ts";
+import { PersonSketchBuilder } from "../overlap/personSketch.ts";
+import { DIGEST_RANGE, type PersonSketch, type Sketch, SketchBuilder } from "../overlap/sketch.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { inColumnsNotation } from "../sources/notation.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
 import { equalRowsIn, hasIds } from "../splitWarnings.ts";
-import { lookUp } from "./lookup.ts";
-import { overlapping, type Reread } from "./overlap.ts";
-import { PersonSketchBuilder } from "./personSketch.ts";
-import { DIGEST_RANGE, type PersonSketch, type Sketch, SketchBuilder } from "./sketch.ts";
 
 export interface OpenedRecords {
 	readonly location: StreamedLocation | UnreadFile;
