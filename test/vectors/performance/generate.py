@@ -137,7 +137,7 @@ def measure_survival() -> dict[str, Any]:
     aucs, _ = cumulative_dynamic_auc(y, y, risks.T, HORIZONS)
     _, briers = brier_score(y, y, 1 - risks.T, HORIZONS)
     horizons = []
-    for horizon, risk, auc, brier in zip(HORIZONS, risks, aucs, briers):
+    for horizon, risk, auc, brier in zip(HORIZONS, risks, aucs, briers, strict=True):
         top = risk >= np.sort(risk)[ROWS * 9 // 10]
         measures = {
             "auc": {"value": auc},

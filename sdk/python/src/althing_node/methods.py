@@ -2007,7 +2007,7 @@ class ModelValidateResult(TypedDict):
     groups: NotRequired[List[ModelValidateResultGroups]]
     ungrouped: NotRequired[int]
     overlapsTraining: NotRequired[bool]
-    warnings: List[str]
+    warnings: List[SubmittedJobCannotRun]
     notes: List[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
