@@ -1,7 +1,7 @@
 /** Decides which part of the suite runs a test. Files are paths from the repository's root. */
 import { readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
-import { LONG_TESTS } from "./longTests.ts";
+import { LONG_TESTS, SHARDED_TESTS } from "./longTests.ts";
 import { ALWAYS, CORE, EXTENDED, PART_NAMES, SHARDS } from "./shards.ts";
 
 export const ROOT = join(import.meta.dirname, "../..");
@@ -19,7 +19,8 @@ export function partOf(file: string, tags: readonly string[]): string {
 	if (named.length > 1) throw new Error(`A test in ${file} is tagged ${named.join(" and ")}. Keep one tag.`);
 	if (named[0] !== undefined) return named[0];
 
-	if (isAmong(file, ALWAYS.tests) || (isAmong(file, ALWAYS.unitTests) && !tags.includes("slow")))
+	const isQuickUnitTest = isAmong(file, ALWAYS.unitTests) && !tags.includes("slow");
+	if (isAmong(file, ALWAYS.tests) || (isQuickUnitTest && !isAmong(file, SHARDED_TESTS)))
 		return isAmong(file, LONG_TESTS) ? EXTENDED.name : CORE.name;
 
 	const shard = SHARDS.find(({ tests }) => isAmong(file, tests));

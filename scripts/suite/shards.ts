@@ -287,8 +287,8 @@ export const SHARDS: readonly Shard[] = [
 		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
 	},
 	{ name: "operations", minutes: 6, tests: ["{daemon,node}/**"], sources: ["node"] },
-	{ name: "protocols", minutes: 3, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
-	{ name: "techniques", minutes: 6, tests: ["src/**"], sources: ["crypto", "src"] },
+	{ name: "protocols", minutes: 4, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },
+	{ name: "techniques", minutes: 7, tests: ["src/**"], sources: ["crypto", "src"] },
 	{ name: "benchmarks", minutes: 2, tests: ["bench/**"], sources: ["bench"], needs: ["namespaces"] },
 ];
 

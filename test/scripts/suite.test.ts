@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { AREAS } from "../../bench/mutations/areas.ts";
-import { LONG_TESTS } from "../../scripts/suite/longTests.ts";
+import { LONG_TESTS, SHARDED_TESTS } from "../../scripts/suite/longTests.ts";
 import { isAmong, partOf, partsLoading, ROOT, tagsFilterOf } from "../../scripts/suite/placement.ts";
 import { fits, inOrder, isTouched } from "../../scripts/suite/plan.ts";
 import { progressReporter } from "../../scripts/suite/progress.ts";
@@ -30,6 +30,7 @@ describe("placement", () => {
 		["test/protocols/training/coordinator.test.ts", [], "extended"],
 		["test/protocols/training/coordinator.test.ts", ["slow"], "protocols"],
 		["test/protocols/training/coordinator.test.ts", ["core"], "core"],
+		["test/protocols/mpc/mpc.test.ts", [], "protocols"],
 		["test/daemon/keys.test.ts", [], "federation"],
 		["test/daemon/keys.test.ts", ["slow"], "federation"],
 		["test/daemon/keys.test.ts", ["core"], "core"],
@@ -67,7 +68,12 @@ describe("placement", () => {
 	});
 
 	it("lists only what exists", () => {
-		const tests = [...ALWAYS.unitTests, ...LONG_TESTS, ...[ALWAYS, ...SHARDS].flatMap((part) => part.tests)];
+		const tests = [
+			...ALWAYS.unitTests,
+			...LONG_TESTS,
+			...SHARDED_TESTS,
+			...[ALWAYS, ...SHARDS].flatMap((part) => part.tests),
+		];
 		expect(tests.filter((glob) => !FILES.some((file) => isAmong(file, [glob])))).toEqual([]);
 		const sources = SHARDS.flatMap((one) => one.sources);
 		expect(sources.filter((glob) => globSync(glob, { cwd: ROOT }).length === 0)).toEqual([]);
