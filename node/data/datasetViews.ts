@@ -4,6 +4,7 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
+import { entriesOf } from "../../src/data/mapping/keys.ts";
 import { columnOrderWarning } from "../../src/data/schema.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import { jobName } from "../../src/jobs/keys/commonKeys.ts";
@@ -78,6 +79,8 @@ export function detailOf(
 		...view,
 		...readingOf(dataset.deliveries![i]!.location),
 	}));
+	const latestMapping = dataset.deliveries?.at(-1)?.location.mapping ?? {};
+	const isMapped = mappingOf(dataset) !== undefined || entriesOf(latestMapping).size > 0;
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
 	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
@@ -101,7 +104,7 @@ export function detailOf(
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
 		...(deliveries && { deliveries }),
-		...(mappingOf(dataset) && { mapped: true }),
+		...(isMapped && { mapped: true }),
 		...readingOf(locationOf(dataset)),
 		...(stated === undefined ? {} : { stated }),
 		...(warnings.length === 0 ? {} : { warnings }),

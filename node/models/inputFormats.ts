@@ -11,6 +11,7 @@ import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts
 import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
 import type { DatasetDetail } from "../api/data/datasets.ts";
 import type { DurationReading } from "../data/sources/durationUnits.ts";
+import { withMappingFor } from "./deliveryMapping.ts";
 
 interface Training {
 	/** The model's schema. */
@@ -47,7 +48,9 @@ export function chooseInputFormats(
 	{ path, stated, mapping: given }: InputFile,
 	warn: (warning: string) => void,
 ): InputFormats {
-	const { schema, dataset, createdAt = "" } = training;
+	const { schema, createdAt = "" } = training;
+	const isRegistered = training.dataset?.path === resolve(path);
+	const dataset = training.dataset && withMappingFor(training.dataset, isRegistered);
 	// A dataset that was registered again after the job may be read in other units than the model knows.
 	const trainedOn = dataset?.durations && dataset.addedAt <= createdAt ? dataset.durations : [];
 	if (given) {
@@ -60,10 +63,10 @@ export function chooseInputFormats(
 	const hasSameSchema = isSameShape(datasetSchemaShape.parse(dataset.records), registeredSchemaOf(schema));
 	const mapping = mappingOf(dataset, hasSameSchema);
 	if (!hasSameSchema) return { stated, trainedOn };
-	const isRegistered = dataset.path === resolve(path);
+	const owner = `${dataset.deliveries ? "the latest delivery of " : ""}dataset ${dataset.name}`;
 	if (convertsFile(dataset) && !isRegistered)
 		warn(
-			`The file is read through the mapping of dataset ${dataset.name}. If it already has the schema's names, units and codes, pass --no-mapping.`,
+			`The file is read through the mapping of ${owner}. If it already has the schema's names, units and codes, pass --no-mapping.`,
 		);
 	return {
 		stated: overriding(

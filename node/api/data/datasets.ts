@@ -95,9 +95,9 @@ export const datasetDetail = dataset.extend({
 			}),
 		)
 		.optional(),
-	/** Whether the source is read through a mapping of its own names, units and codes to the schema. */
+	/** Whether the source, or its latest delivery, is read through a mapping of its own names, units and codes. */
 	mapped: z.boolean().optional(),
-	/** That mapping. Shown only to the operator. */
+	/** The mapping of the source, or of its first delivery. Shown only to the operator. */
 	mapping: jsonObject.optional(),
 	/** Possible problems with the dataset, and their remedies. */
 	warnings: z.array(z.string()).optional(),
