@@ -796,4 +796,16 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		concerns: [["study", "private", "survival", "regression"]],
 		keptBy: "beforeEdition5",
 	},
+	{
+		id: "ALT-137",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["f6100929"],
+		subject:
+			"`althing model predict` on a file, if a later delivery of the job's dataset has its own mapping",
+		fault:
+			"the file was read through the first delivery's mapping, and so possibly in the wrong units or codes",
+		remedy: "Repeat the predictions of files that were written like the later delivery.",
+		unchecked: "The node keeps no predictions.",
+	},
 ];
