@@ -24,6 +24,7 @@ import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
+import { buildJobDescription } from "../training/train/cardText.ts";
 import { factsOf, words } from "./facts.ts";
 
 type Brief = NonNullable<InboxDetail["brief"]>;
@@ -76,7 +77,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 	const { exact, noised, worst, size, caveats } = plainDisclosure(spec, setting.corruption);
 	return [
 		{ name: "Who asks", text: singleSpaced(setting.submitter), isQuoted: true },
-		purposeOf(spec),
+		purposeOf(spec, setting),
 		...argumentsOf(spec),
 		...askedColumnsOf(spec, setting),
 		...factsOf({
@@ -98,9 +99,15 @@ export function singleSpaced(text: string): string {
 	return text.replace(/[\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]+/gu, " ").trim();
 }
 
-function purposeOf({ description = "" }: ResolvedSpecification): Brief[number] {
+function purposeOf(
+	{ description = "", data }: ResolvedSpecification,
+	{ limit }: BriefSetting,
+): Brief[number] {
 	const characters = [...singleSpaced(description)];
-	if (characters.length === 0) return { name: "Why", text: "No purpose is stated." };
+	// `althing train` writes this description for the model card. It gives no reason.
+	const generated = data.description && buildJobDescription(data.set, data.description, limit ?? {}, {});
+	if (characters.length === 0 || description === generated)
+		return { name: "Why", text: "No purpose is stated." };
 
 	const text = characters.slice(0, MAX_PURPOSE_CHARACTERS).join("");
 	return characters.length > MAX_PURPOSE_CHARACTERS
@@ -154,8 +161,9 @@ function taskText(spec: ResolvedSpecification, ownColumns: readonly string[]): s
 	const { model, query, program } = spec as Partial<
 		Record<"model" | "query" | "program", { kind?: string; name?: string }>
 	>;
-	const keyword = model?.kind ?? query?.kind ?? program?.name;
+	const keyword = query?.kind ?? program?.name;
 	const task = TASKS[spec.technique] ?? words(spec.technique);
+	if (model?.kind !== undefined) return `${task}. The type of model is ${words(model.kind)}.`;
 	return keyword === undefined
 		? `${task}.`
 		: `${task}: ${words(keyword.replace(/[A-Z]/g, " $&").toLowerCase())}.`;

@@ -16,6 +16,7 @@ import type { Budgets, JobSpending } from "../budget/budgets.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { NodeMetrics } from "../logging/metrics.ts";
 import type { Network } from "../network/port.ts";
+import { describeAbort } from "./abortReason.ts";
 import { withCohortRule } from "./admission/charterFloor.ts";
 import { hasStartedWith } from "./admission/standing.ts";
 import { endsJobForAll, endsJobHere, jobErrorOf } from "./runs/failures.ts";
@@ -426,8 +427,8 @@ export class JobProgress {
 			}
 			case "aborted": {
 				// Any participant can end a job with a fixed set.
-				const by = traitsOf(job.spec).fixedSet ? `${organizationOf(job.charter, output.by)} ended it: ` : "";
-				await this.setState(job, "aborted", `${by}${output.reason}`);
+				const by = traitsOf(job.spec).fixedSet ? organizationOf(job.charter, output.by) : undefined;
+				await this.setState(job, "aborted", describeAbort(output.reason, by));
 				return;
 			}
 		}

@@ -19,6 +19,7 @@ import type { JobDetail, JobState, JobSummary, SubmittedJob } from "../api/jobs/
 import type { CodeReview } from "../api/jobs/trainers.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
+import { DEFAULT_ABORT_REASON } from "./abortReason.ts";
 import { mayHavePart } from "./admission/partRules.ts";
 import type { Claim } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
@@ -282,7 +283,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
 	): Promise<JobSummary> {
-		const reason = params.reason ?? "aborted by its operator";
+		const reason = params.reason ?? DEFAULT_ABORT_REASON;
 		const caller = context?.caller;
 		const [only, ...others] = this.known.matching(params.job);
 		if (only !== undefined && others.length === 0 && this.#parts.setAside.matching(only).length > 0) {

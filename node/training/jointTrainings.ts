@@ -5,7 +5,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { CallContext, NodeEvent } from "../api/call.ts";
-import { isEnd } from "../api/jobs/jobEnds.ts";
 import type {
 	JointProgress,
 	JointTrainingService,
@@ -17,6 +16,7 @@ import type {
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
+import { describeFileRemedy } from "./agree/closedJob.ts";
 import { abandon, publish } from "./agree/proposing.ts";
 import type { Publication } from "./run.ts";
 import { findJobStatus, type JointParts } from "./runs/parts.ts";
@@ -124,9 +124,23 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async #buildProgress(run: JointRun): Promise<JointProgress> {
-		const needsRemedy = run.training !== undefined && listWarnings(run).length > 0;
-		const training = needsRemedy ? await findJobStatus(this.parts, run.training!) : undefined;
-		return summarizeRun(run, training !== undefined && isEnd(training.state));
+		const {
+			name,
+			dataset,
+			measurement,
+			measurementEpsilon,
+			isMeasured = false,
+			training,
+			plan,
+			problem,
+		} = run;
+		const warnings = [...(run.fitWarnings ?? []), ...(run.warnings ?? [])];
+		if (warnings.length > 0) {
+			const found = this.parts.jobs.using(dataset).map((job) => findJobStatus(this.parts, job));
+			const jobs = (await Promise.all(found)).filter((job) => job !== undefined);
+			warnings.push(describeFileRemedy(jobs, training ?? measurement ?? "", run.isExact === true));
+		}
+		return { name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem, warnings };
 	}
 
 	async #findCurrentRun(dataset: string): Promise<JointRun | undefined> {
@@ -185,21 +199,4 @@ export class JointTrainings implements JointTrainingService {
 async function resume(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
 	const { resumeTraining } = await import("./pipeline.ts");
 	await resumeTraining(parts, run, context);
-}
-
-function listWarnings({ fitWarnings = [], warnings = [] }: JointRun): string[] {
-	return [...fitWarnings, ...warnings];
-}
-
-function summarizeRun(run: JointRun, hasTrainingEnded: boolean): JointProgress {
-	const { name, dataset, measurement, measurementEpsilon, isMeasured = false, training, plan, problem } = run;
-	const warnings = listWarnings(run);
-	const effect = hasTrainingEnded
-		? "The training has ended, and read the file as it is, so a mapping corrects only later jobs."
-		: "A training that is under way reads the file as it is, and `althing job abort` saves the epsilon of its remaining rounds.";
-	const remedy = `To apply a mapping, write it to a file and run \`althing job file ${(training ?? measurement)?.slice(0, 12)} FILE --mapping MAPPING\`. ${effect}`;
-	return {
-		...{ name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem },
-		warnings: warnings.length === 0 ? [] : [...warnings, remedy],
-	};
 }

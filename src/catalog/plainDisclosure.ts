@@ -52,8 +52,8 @@ const TOPICS: readonly Topic[] = [
 	{ text: "a column's total over shared records", items: "common_sum" },
 	{ text: "your column names and ranges", items: "schema" },
 	{ text: "the names of your frequent categories", items: "category_names" },
-	{ text: "that your file has the requested columns and classes", items: "open_schema" },
-	{ text: "whether your file fits, and which requested columns it lacks", items: "file_fit" },
+	{ text: "whether your file fits the request", items: "open_schema file_fit" },
+	{ text: "which requested columns it lacks", items: "file_fit" },
 	{ text: "where in the code your trainer fails", items: "trainer_error" },
 	{ text: "traces of rounding", items: "rounding_trace" },
 	{

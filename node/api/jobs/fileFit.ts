@@ -21,7 +21,7 @@ const mismatch = z.object({
 	status: z
 		.enum(["suggested", "question", "warning", "blocking"])
 		.describe(
-			"`suggested`: the mapping corrects it. `question`: the mapping applies none of `choices` without an answer. `warning`: no correction is known. `blocking`: the file cannot be used until it is answered or corrected",
+			"`suggested`: the mapping corrects it. `question`: it needs an answer, unless the file is read as it is. `warning`: no correction is known. `blocking`: the file cannot be used until it is answered or corrected",
 		),
 	column: z.string().describe("The name in the job's schema"),
 	fileColumn: z.string().optional().describe("The name in the file"),
@@ -62,20 +62,24 @@ export const fileFit = z.object({
 const answers = z
 	.record(z.string().max(70_000), z.string().max(70_000))
 	.optional()
-	.describe("By the `id` of a mismatch, one of its `choices`, or an empty text for none");
+	.describe(
+		"By the `id` of a mismatch, one of its `choices`, or an empty text for none. `column:NAME` takes any column of the file. An empty `unit:NAME` or `values:NAME` declines a conversion or a translation",
+	);
 
 /** What to do about a file's mismatches. By default, a file is used as it is if it can be, with warnings. */
 export const fitChoiceKeys = {
 	acceptMapping: z
 		.boolean()
 		.optional()
-		.describe("Read the file through the mapping that data.match suggests"),
+		.describe(
+			"Read the file through the mapping that data.match suggests. An open question refuses the file",
+		),
 	answers,
 	strict: z
 		.boolean()
 		.optional()
 		.describe(
-			"Without `acceptMapping`, refuse a file for which a correction is suggested. A new delivery always is, unless it has a mapping of its own",
+			"Without `acceptMapping`, refuse a file for which a correction is suggested or a question is open. A new delivery always is, unless it has a mapping of its own",
 		),
 };
 

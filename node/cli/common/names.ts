@@ -5,6 +5,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { formatCommand } from "./commandLine.ts";
 import type { Output } from "./output.ts";
 import type { Bind, Session } from "./session.ts";
 import { shortId, timeText } from "./text.ts";
@@ -85,17 +86,25 @@ function idChosen(
 	if (another !== undefined) return idNamed(candidates, text);
 	// A submitter could swap a job for a namesake after its review.
 	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))
-		throw ambiguous(
-			`Another job named "${text}" ended before this organization decided on it.`,
-			named,
-			shortId,
-		);
+		throw refuseReplacement(chosen, named);
 
 	const which = use === "read" ? "newest" : "only open one";
 	out.alwaysNote(
 		`${named.length} jobs are named ${text}. Using the ${which}: ${shortId(chosen.id)}  ${chosen.about}`,
 	);
 	return chosen.id;
+}
+
+function refuseReplacement({ id, name, about }: Named, named: readonly Named[]): AlthingError {
+	const args = process.argv.slice(2);
+	const verb = args.findIndex((arg) => USES[arg] === "decide");
+	const place = args.findIndex((arg, index) => index > verb && arg === name);
+	const command = formatCommand(args.map((arg, index) => (index === place ? shortId(id) : arg)));
+	return new AlthingError(
+		"usage.ambiguous_name",
+		`Another job named "${name}" ended before this organization decided on it, so the open one may not be the one that you reviewed. It is ${shortId(id)} (${about}). Read it with \`althing inbox ${shortId(id)}\`, and then use its ID:\n\n  ${command}\n`,
+		{ ids: named.map((one) => one.id) },
+	);
 }
 
 const APPLIES: Readonly<Record<Exclude<Use, "read">, (named: Named) => boolean>> = {

@@ -7,12 +7,18 @@ import { nameConversion } from "../../training/match/conversionName.ts";
 import { printable, table } from "../common/text.ts";
 
 const MAX_SHOWN_CHOICES = 4;
+const MAX_SHOWN_COLUMNS = 30;
+const DECLINED: Partial<Record<Mismatch["code"], string>> = {
+	absent_column: "If your file does not have it",
+	missing_column: "If your file does not have it",
+	other_unit: "If the unit is right as it is",
+};
 
 /**
  * Returns a table of the corrections that the mapping makes, followed by everything that it leaves open.
  * @param showsFlags whether each question lists the flags that answer it
  */
-export function formatFit({ mismatches }: FileFit, showsFlags = false): string {
+export function formatFit({ mismatches, mapping }: FileFit, showsFlags = false): string {
 	const mapped = mismatches.filter(({ status, code }) => status === "suggested" || code === "absent_column");
 	const rows = [...Map.groupBy(mapped, ({ column }) => column)].map(([column, found]) => [
 		column,
@@ -26,18 +32,35 @@ export function formatFit({ mismatches }: FileFit, showsFlags = false): string {
 			...(showsFlags ? formatAnswers(one) : []),
 		]);
 	return [
-		"Your file differs from what the job expects.",
+		...(mismatches.every(({ status }) => status === "warning")
+			? []
+			: ["Your file differs from what the job expects."]),
 		...(rows.length === 0 ? [] : [table(["COLUMN", "IN YOUR FILE", "SUGGESTED READING"], rows, "")]),
+		...describeUnusedColumns({ mismatches, mapping }),
 		...(open.length === 0 ? [] : [open.join("\n")]),
 	].join("\n\n");
 }
 
-function formatAnswers({ id, choices }: Mismatch): string[] {
-	if (choices === undefined) return [];
+function describeUnusedColumns({ mismatches, mapping }: FileFit): string[] {
+	const lacked = mismatches.find(({ code }) => code === "absent_column" || code === "missing_column");
+	const unused = (mapping.ignore ?? []) as string[];
+	if (lacked === undefined || unused.length === 0) return [];
+	const example = formatOption("--answer", `${lacked.id}=NAME`);
+	return [
+		printable(
+			`These columns of your file are not used: ${shortList(unused, MAX_SHOWN_COLUMNS)}. If one of them is a column that the job asks for, name it as in ${example}`,
+		),
+	];
+}
+
+function formatAnswers({ id, code, choices }: Mismatch): string[] {
 	const format = (choice: string) => printable(formatOption("--answer", `${id}=${choice}`));
+	if (code === "other_range") return [`  If the unit is right, say so with ${format("")}`];
+	if (choices === undefined) return [];
 	const shown = choices.slice(0, MAX_SHOWN_CHOICES).map(format).join(" or ");
 	const more = choices.length > MAX_SHOWN_CHOICES ? " and so on" : "";
-	return [`  Answer with ${shown}${more}. For none of the choices, pass ${format("")}`];
+	const refusal = DECLINED[code] ?? "If it means none of these";
+	return [`  Answer with ${shown}${more}`, `  ${refusal}, leave the answer empty: ${format("")}`];
 }
 
 function describeCorrection({ code, translations, conversion }: Mismatch): string | [] {

@@ -4,6 +4,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { listLikelyAnswers } from "../../training/match/likelyAnswers.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { type Ask, askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
@@ -12,6 +14,7 @@ import { READING } from "./passProgress.ts";
 
 const MISFITS = ["data.wrong_columns", "data.unknown_label", "data.mapping_needed"];
 const MAX_DRAFTS = 100;
+const PLACEHOLDER = "CHOICE";
 
 export interface Offer {
 	readonly node: Pick<RpcClient, "call">;
@@ -34,12 +37,11 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	offer: Offer,
 	use: (choices: FitChoices) => Promise<Result>,
 ): Promise<Result> {
-	const { out, request, flags } = offer;
+	const { out, flags } = offer;
 	const { fit: found, answers } = await applyAnswers(offer, flags.answer ?? []);
 	const mayAsk = flags.prompt !== false && !flags.acceptMapping && isAttended(out);
 	if (found.mismatches.length > 0) out.alwaysNote(`${formatFit(found, !mayAsk)}\n`);
-	// An operator who has written a mapping has already decided on the suggestions.
-	const strict = flags.prompt !== false && request.mapping === undefined;
+	const strict = flags.prompt !== false;
 	const { fit, ...choices } =
 		mayAsk && found.mismatches.some(({ status, choices }) => status === "suggested" || choices)
 			? await askingOnTerminal((ask) => askAboutFit(ask, offer, found, answers), "cancel")
@@ -51,7 +53,7 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	} catch (error) {
 		const isMisfit =
 			error instanceof AlthingError && MISFITS.includes(error.code) && fit.mismatches.length > 0;
-		throw isMisfit ? await addRemedies(error, offer, fit) : error;
+		throw isMisfit ? await addRemedies(error, offer, fit, choices.answers) : error;
 	}
 	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
 	if (hasSuggestions && !choices.acceptMapping)
@@ -66,7 +68,8 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 
 /**
  * Matches the file, and applies each `--answer ID=CHOICE` once its question is open. An id or a choice may contain `=`.
- * @throws AlthingError `usage.invalid` for an answer that fits no question
+ * Naming a column, and declining a unit's conversion or a translation, need no question.
+ * @throws AlthingError `usage.invalid` for another answer that fits no question, `data.bad_mapping` for an unknown column
  */
 export async function applyAnswers(
 	{ node, request }: Pick<Offer, "node" | "request">,
@@ -80,10 +83,16 @@ export async function applyAnswers(
 		for (const { id, choices } of fit.mismatches)
 			for (const choice of choices ? ["", ...choices] : [])
 				if (!(id in answers) && unused.delete(`${id}=${choice}`)) answers[id] = choice;
+		for (const text of unused.size === before ? unused : []) {
+			const [, id, choice = ""] =
+				/^(column:.+?)=(.*)$/s.exec(text) ?? /^((?:unit|values):.+)=$/s.exec(text) ?? [];
+			if (id !== undefined && !(id in answers) && choice !== PLACEHOLDER && unused.delete(text))
+				answers[id] = choice;
+		}
 		if (unused.size === before)
 			throw new AlthingError(
 				"usage.invalid",
-				`${formatOption("--answer", [...unused][0]!)} answers no open question about this file. Repeat the command without it to see the questions.`,
+				`${formatOption("--answer", [...unused][0]!)} is not among the choices of an open question about this file. Repeat the command without it to see the questions.`,
 			);
 		fit = await node.call("data.match", { ...request, answers }, READING);
 	}
@@ -101,7 +110,10 @@ export async function askAboutFit(
 	let fit = found;
 	const listOpen = () => fit.mismatches.filter(({ id, choices }) => choices && !answers.has(id));
 	while (listOpen().length > 0) {
-		for (const mismatch of listOpen()) answers.set(mismatch.id, await askForChoice(ask, mismatch));
+		// The answer about a column decides which other questions and choices remain.
+		const ofColumn = listOpen().find(({ id }) => id.startsWith("column:"));
+		for (const mismatch of ofColumn ? [ofColumn] : listOpen())
+			answers.set(mismatch.id, await askForChoice(ask, mismatch));
 		fit = await node.call("data.match", { ...request, answers: Object.fromEntries(answers) }, READING);
 	}
 	if (answers.size > 0 && fit.mismatches.length > 0) out.alwaysNote(`\n${formatFit(fit)}\n`);
@@ -125,21 +137,50 @@ async function addRemedies(
 	{ code, message, facts }: AlthingError,
 	{ name }: Offer,
 	fit: FileFit,
+	answers: FitChoices["answers"],
 ): Promise<AlthingError> {
 	const path = await writeDraft(name, formatMappingFile(fit));
-	const isBlocked = fit.mismatches.some(({ status }) => status === "blocking");
 	const edit = path
-		? `edit ${quotePath(path)}, and repeat the command with --mapping ${quotePath(path)}`
-		: "write a mapping, and repeat the command with --mapping FILE";
+		? `edit ${quotePath(path)}, and repeat your command with --mapping ${quotePath(path)}`
+		: "write a mapping, and repeat your command with --mapping FILE";
 	const lines = [
 		"The file was not used, and no budget was spent.",
 		...(facts.isProposerNotified ? ["The proposer learns only that it did not fit."] : []),
-		isBlocked
-			? `To resolve the blocking mismatches, repeat the command with --accept-mapping and an --answer for each question, or on a terminal. Or ${edit}.`
-			: `To accept the suggested readings, repeat the command with --accept-mapping. To change them, ${edit}.`,
+		...describeNextCommand(fit, process.argv.slice(2), answers),
+		`To read the file in another way, ${edit}.`,
 	];
 	const text = fit.mismatches.every(({ status }) => status === "warning") ? message : lines.join("\n");
 	return new AlthingError(code, text, { ...facts, ...(path && { mappingFile: path }) });
+}
+
+/**
+ * Returns the lines that give the command which accepts the mapping. It fills in a likely column, but never guesses a
+ * value or a unit. Returns none if no answer can make the file fit.
+ * @param given the answers so far, which `args` lack if they were given on a terminal
+ */
+export function describeNextCommand(
+	{ mismatches }: FileFit,
+	args: readonly string[],
+	given: FitChoices["answers"] = {},
+): string[] {
+	const open = mismatches.filter(({ status }) => status === "question" || status === "blocking");
+	if (open.some(({ choices }) => choices === undefined)) return [];
+
+	const likely = listLikelyAnswers(open);
+	const answers = {
+		...given,
+		...Object.fromEntries(open.map(({ id }) => [id, likely.get(id) ?? PLACEHOLDER])),
+	};
+	const kept = args.filter(
+		(arg, index) => !/^--(?:accept-mapping|answer)(?:=|$)/.test(arg) && args[index - 1] !== "--answer",
+	);
+	const flags = Object.entries(answers).flatMap(([id, choice]) => ["--answer", `${id}=${choice}`]);
+
+	let lead = "To accept the suggested readings, run:";
+	if (likely.size > 0) lead = "If these answers and the suggested readings are right, run:";
+	if (likely.size < open.length)
+		lead = `Replace each ${PLACEHOLDER} with your answer, or with nothing to decline all choices. Check the rest, and run:`;
+	return [lead, "", `  ${formatCommand(kept, ["--accept-mapping", ...flags])}`, ""];
 }
 
 /** Never overwrites a file, which the operator may have edited. Returns undefined if no file can be written. */

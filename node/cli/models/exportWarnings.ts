@@ -3,8 +3,11 @@
  * `althing model predict`, or differ from the signed files.
  */
 import { basename } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { columnsOf, hasRichColumns } from "../../../src/data/features/featureColumns.ts";
+import { entriesOf, type Mapping } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { needsDerivation } from "../../../src/learning/formats/derivationJson.ts";
 import { offsetsOf } from "../../../src/learning/formats/describedRecords.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
@@ -65,14 +68,25 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 async function localFormatWarnings(node: RpcClient, job: string): Promise<string[]> {
 	const { formats, stated, mapped, mapping } = (await datasetOf(node, job)) ?? {};
 	const advice = `Convert such a file first: althing model inputs ${job.slice(0, 12)} FILE`;
-	if (convertsFile({ mapped, mapping }))
+	const entries = [...entriesOf((mapping ?? {}) as Mapping)];
+	const absent = entries.flatMap(([name, entry]) => (entry.absent ? name : []));
+	// A factor of 1 only records that the unit is right.
+	const converts = entries.some(([, entry]) => !entry.absent && !isDeepStrictEqual(entry, { factor: 1 }));
+	const lacking =
+		absent.length === 0
+			? []
+			: [
+					`The export also takes ${shortList(absent, 10)}, which this organization's file lacks. Pass missing values there.`,
+				];
+	if (convertsFile({ mapped, mapping }) && (converts || mapping === undefined))
 		return [
 			`The export takes the schema's names, units and codes, not those of this organization's file. ${advice}`,
 		];
 	const known = formats ?? [stated ?? {}, ...Object.values(stated?.formats ?? {})];
 	if (!known.some(({ decimal, missingValues = [] }) => decimal === "comma" || missingValues.length > 0))
-		return [];
+		return lacking;
 	return [
+		...lacking,
 		`The export does not know the decimal commas or missing-value codes of this organization's file. ${advice}`,
 	];
 }

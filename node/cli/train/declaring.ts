@@ -4,10 +4,11 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { formatOption, quoteForShell } from "../../../src/shell.ts";
+import { formatOption } from "../../../src/shell.ts";
 import { FILL } from "../../data/describing/proposal.ts";
 import { parseBounds, parseCategories } from "../../training/declarations.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { printable } from "../common/text.ts";
 
 /** Answers in the form of the flags that declare columns. */
@@ -134,7 +135,5 @@ export function commandWith(args: readonly string[], schemaFile: string): string
 	const isFlag = (arg: string | undefined): boolean =>
 		/^--(?:bounds|categories|ignore|text|image|encoder|header-line)$/.test(arg ?? "");
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
-	const end = kept.includes("--") ? kept.indexOf("--") : kept.length;
-	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
-	return [program, ...kept.toSpliced(end, 0, "--description", schemaFile).map(quoteForShell)].join(" ");
+	return formatCommand(kept, ["--description", schemaFile]);
 }

@@ -20,8 +20,15 @@ import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/del
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
+import { explainClosedJob } from "../agree/closedJob.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
-import { describeUnresolved, type FileMatch, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
+import {
+	describeUnresolved,
+	type FileMatch,
+	judgeMatch,
+	matchGivenFile,
+	summarizeUnresolved,
+} from "../member/fileCheck.ts";
 import { buildNamedFile, type GivenFile } from "../member/ownFile.ts";
 import { describeSharedNames, keepCurrentNames, readSharedNames } from "../member/sharedNames.ts";
 import { hasChangedFiles, type JointParts } from "../runs/parts.ts";
@@ -100,8 +107,9 @@ export async function deliverFile(
 ): Promise<Delivered> {
 	const dataset = parts.datasets.require(name);
 	const match = await compareDelivery(parts, dataset, given, targets);
-	// Deliveries in two units would spoil the dataset, so only the operator's own mapping overrules a suggestion.
-	const verdict = match && judgeMatch(match, { ...given, strict: given.mapping === undefined }, targets);
+	// Deliveries in two units would spoil the dataset, so only the operator's own mapping can overrule a suggestion.
+	const strict = given.strict || given.mapping === undefined;
+	const verdict = match && judgeMatch(match, { ...given, strict }, targets);
 	if (verdict && "error" in verdict) throw verdict.error;
 
 	const { path, sheet, stream, decimal, dateFormat, missingValues, formats, encoding, layout } = given;
@@ -113,6 +121,9 @@ export async function deliverFile(
 	const names =
 		run?.isExact && verdict ? await readSharedNames(parts, file, dataset.description, verdict.mapping) : [];
 	const extended = await placeFile(parts, dataset, extension, context);
+	// The stored warnings are about the first file, which has now been compared again.
+	if (verdict && findHolder(deliveriesIn(dataset), given)?.first === 1)
+		await parts.runs.update(name, { fitWarnings: summarizeUnresolved(verdict.unresolved) });
 	const shared = run?.isExact ? await storeSharedNames(parts, name, given, names) : [];
 	return {
 		warnings: [
@@ -176,11 +187,7 @@ export async function requireUnused({ jobs }: JointParts, dataset: string): Prom
 	for (const job of jobs.using(dataset)) {
 		const { state, decision } = await jobs.status({ job });
 		if (decision === "accepted" && !isEnd(state))
-			throw new AlthingError(
-				"job.decided",
-				`Job ${job.slice(0, 12)} is using dataset ${dataset}. Wait for its end, or stop it with \`althing job abort\`.`,
-				{ job },
-			);
+			throw new AlthingError("job.decided", explainClosedJob({ id: job, state, decision }), { job });
 	}
 }
 

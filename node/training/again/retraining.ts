@@ -55,7 +55,7 @@ export function matchForRetraining(
 export async function prepareRetraining(
 	parts: JointParts,
 	choices: TrainPlanRequest,
-	{ file, acceptMapping, answers }: TrainStartRequest,
+	{ file, acceptMapping, answers, strict }: TrainStartRequest,
 	context: CallContext,
 ): Promise<Delivered> {
 	const { data, name } = choices;
@@ -72,7 +72,7 @@ export async function prepareRetraining(
 	const delivered = await deliverFile(
 		parts,
 		data,
-		{ ...given, mapping, acceptMapping, answers },
+		{ ...given, mapping, acceptMapping, answers, strict },
 		targets,
 		context,
 	);

@@ -13,19 +13,20 @@ import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import { type Proposal, readProposal } from "../../../src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { FileFit, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
+import type { FileFit, FitChoices, MatchRequest } from "../../api/jobs/fileFit.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { NamedFileResult, NameFileRequest } from "../../api/jobs/jointTraining.ts";
 import { mappingOf } from "../../data/registered.ts";
 import { organizationOf } from "../../jobs/runs/jobEvents.ts";
 import type { JobRuntime } from "../../jobs/runtime/jobRuntime.ts";
 import { deliverFile, findProposal, matchDelivery, requireUnused } from "../again/delivery.ts";
-import { describeUnresolved, judgeMatch, matchGivenFile } from "../member/fileCheck.ts";
+import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } from "../member/fileCheck.ts";
 import { labelBuckets } from "../member/ownComparison.ts";
-import { prepareRegistration, registerFile } from "../member/ownFile.ts";
+import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
+import { explainClosedJob } from "./closedJob.ts";
 import { isOpen } from "./openSchema.ts";
 
 type Purpose =
@@ -38,12 +39,7 @@ export async function matchForJob(parts: JointParts, job: string, given: MatchRe
 	const { id, dataset = "" } = await parts.jobs.status({ job });
 	const purpose = await findPurpose(parts, id, dataset);
 	if (purpose.kind === "delivery") return matchDelivery(parts, dataset, given, purpose.targets);
-	const { mismatches, mapping } = await matchGivenFile(
-		parts,
-		given,
-		purpose.expected,
-		findInheritedMapping(parts, dataset, purpose),
-	);
+	const { mismatches, mapping } = await matchForPurpose(parts, given, dataset, purpose);
 	return { mismatches, mapping: mapping as JsonObject };
 }
 
@@ -64,7 +60,7 @@ export async function nameFile(
 
 	const { acceptMapping, answers, strict, ...given } = request;
 	const { expected } = purpose;
-	const match = await matchGivenFile(parts, request, expected, findInheritedMapping(parts, dataset, purpose));
+	const match = await matchForPurpose(parts, request, dataset, purpose);
 	const verdict = judgeMatch(match, request, expected.targets);
 	const isExact = purpose.kind === "proposal" && !isMeasuring(purpose.job.spec);
 	const sharedNames =
@@ -135,8 +131,15 @@ function stampProposal({ spec, charter, proposal }: JobRuntime, { schema }: Prop
 	);
 }
 
-function findInheritedMapping({ datasets }: JointParts, dataset: string, { kind }: Purpose) {
-	return kind === "correction" ? mappingOf(datasets.require(dataset)) : undefined;
+async function matchForPurpose(
+	parts: JointParts,
+	given: GivenFile & FitChoices,
+	dataset: string,
+	{ kind, expected }: Exclude<Purpose, { kind: "delivery" }>,
+) {
+	if (kind === "correction")
+		return matchGivenFile(parts, given, expected, mappingOf(parts.datasets.require(dataset)));
+	return matchGivenFile(parts, given, expected, undefined, await findEarlierMapping(parts, given));
 }
 
 function addNotice({ code, message, facts }: AlthingError, isNotified: boolean): AlthingError {
@@ -145,20 +148,6 @@ function addNotice({ code, message, facts }: AlthingError, isNotified: boolean):
 		...facts,
 		isProposerNotified: isNotified,
 	});
-}
-
-/** These are stored and shown to privacy officers, so they name columns and quote no cell. */
-function summarizeUnresolved(unresolved: readonly Mismatch[]): string[] {
-	const sentences = unresolved.flatMap(({ code, column, status }) => {
-		const name = JSON.stringify(column);
-		if (code === "other_unit" || code === "other_range")
-			return `Column ${name} may have a different unit from the proposer's, and no mapping converts it.`;
-		const isSpelling = code === "other_spelling" || (code === "unknown_values" && status === "question");
-		return isSpelling
-			? `Column ${name} has values that the proposer may spell differently, and no mapping translates them.`
-			: [];
-	});
-	return [...new Set(sentences)];
 }
 
 async function findPurpose(parts: JointParts, jobId: string, set: string): Promise<Purpose> {
@@ -202,7 +191,7 @@ async function findPurpose(parts: JointParts, jobId: string, set: string): Promi
 		return { kind: "delivery", targets: listLabelColumns(trained) };
 	}
 	if (expected !== undefined || (dataset !== undefined && trained))
-		throw new AlthingError("job.decided", "The job is no longer waiting for this organization's file.");
+		throw new AlthingError("job.decided", explainClosedJob({ id: jobId, state, decision }));
 	throw new AlthingError(
 		"job.takes_no_file",
 		`The job uses the registered dataset ${set}, and takes no file. Register one with \`althing data add\`.`,

@@ -2,13 +2,14 @@
 import { isDated } from "../../../src/data/features/featureColumns.ts";
 import { countCells, type Pair } from "./findings.ts";
 import { translateFlag } from "./flags.ts";
+import { findNegation } from "./spellings.ts";
 import { hasExpectedRange } from "./units.ts";
 import { parseName } from "./unitTable.ts";
 import { listValues, matchValues, sortCells } from "./values.ts";
 import { areAbbreviations, differByTypo, splitIntoWords } from "./words.ts";
 
-/** The degrees of similarity between two names, closest first. */
-const LIKENESS = ["same", "abbreviated", "related", "none"] as const;
+/** The degrees of similarity between two names, closest first. `padded`: one adds only words such as `number`. */
+const LIKENESS = ["same", "abbreviated", "padded", "related", "none"] as const;
 type Likeness = (typeof LIKENESS)[number];
 
 export interface Candidates {
@@ -63,6 +64,9 @@ export function findCandidates(
 	const tiers = [
 		({ likeness }: Option) => likeness === "same",
 		({ likeness, values }: Option) => likeness === "abbreviated" && values !== "differing",
+		({ likeness, values }: Option) => likeness === "padded" && values === "fitting",
+		({ likeness, values, name, fileColumn }: Option) =>
+			likeness === "related" && values === "fitting" && answersNegation(buildPair(name, fileColumn)!),
 		// Columns such as `drug1` and `drug2` share their values.
 		({ values, name, fileColumn }: Option) => values === "distinctive" && !/\d/.test(name + fileColumn),
 	];
@@ -104,6 +108,24 @@ function keepUnique(options: readonly Option[]): Option[] {
 /** The names of a yes-no column that stands for one value of a category. */
 const SEX_NAMES = new Set(["sex", "male", "female"]);
 
+/** Words that say how a variable is recorded, and not which one it is. */
+const PADDING = new Set("number count amount flag indicator code category".split(" "));
+/** Words that make a column one about another person or time, or about something that only concerns the variable. */
+const QUALIFIERS =
+	/^(?:partner|spouse|mother|father|parent|maternal|paternal|sibling|child|family|fam|passive|prev|prior|past|former|ex$|ever|hist|hx|before|after|pre|post|base|last|next|first|second|want|plan|risk|screen|test|elig|allow|\d)/;
+
+/** Whether one column holds `X` and `not X`, and the other answers with yes or no under the name X and one more word. */
+function answersNegation(pair: Pair): boolean {
+	const { column, fileColumn } = pair;
+	const listed = new Map(listValues(column)?.map((value) => [value, 1]));
+	const isNegation =
+		findNegation({ cells: listed }, fileColumn) ??
+		findNegation({ cells: sortCells(pair).present }, column.name);
+	const [own, theirs] = [fileColumn, column.name].map((name) => new Set(parseName(name).stem));
+	const added = [...own!.symmetricDifference(theirs!)];
+	return isNegation !== undefined && added.length === 1 && !QUALIFIERS.test(added[0]!);
+}
+
 function buildNameComparison(): (one: string, other: string) => Likeness {
 	const parsed = new Map<
 		string,
@@ -133,6 +155,8 @@ function buildNameComparison(): (one: string, other: string) => Likeness {
 		const contains = (long: readonly string[], short: readonly string[]) =>
 			short.every((word) => long.includes(word));
 		const isPart = contains(one.stem, other.stem) || contains(other.stem, one.stem);
+		const added = [...new Set(one.stem).symmetricDifference(new Set(other.stem))];
+		if (isPart && added.every((word) => PADDING.has(word))) return "padded";
 		return isPart || differByTypo(one.letters, other.letters) ? "related" : "none";
 	};
 }

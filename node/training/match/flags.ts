@@ -56,6 +56,7 @@ export function matchFlagCodes(pair: Pair, answers: Answers): Outcome | undefine
 		findings: [{ ...facts, code: "other_unit", status: "suggested", conversion }],
 		entry: { ...entry, ...conversion },
 	});
+	if (answers.get(`unit:${column.name}`) === "") return undefined;
 	if (codes.length > 0 && entry.values === undefined && isOppositeFlag(pair, codes)) return suggest(REVERSAL);
 	if (!isWithinFlag(pair) || entry.missingValues !== undefined || codes.sort().join() !== "1,2")
 		return undefined;
@@ -63,6 +64,8 @@ export function matchFlagCodes(pair: Pair, answers: Answers): Outcome | undefine
 	const choices = Object.keys(RECODINGS);
 	const answer = findAnswer(answers, facts.id, choices);
 	if (answer) return suggest(RECODINGS[answer as keyof typeof RECODINGS]);
+	if (answer === "" && !pair.isTarget)
+		return { findings: [], entry: { ...entry, missingValues: ["1", "2"] } };
 	const unread = { ...facts, code: "unknown_values", values: ["1", "2"] as string[], share: 1 } as const;
 	return {
 		findings: [

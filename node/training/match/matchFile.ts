@@ -6,9 +6,9 @@ import { columnsNamed } from "../../../src/data/columnOrder.ts";
 import { ANY_NUMBER } from "../../../src/data/features/cellCodes.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { columnsOf, type FeatureColumn } from "../../../src/data/features/featureColumns.ts";
-import { caseless, normalText } from "../../../src/data/features/text.ts";
+import { normalText } from "../../../src/data/features/text.ts";
 import { mayBeAbsent } from "../../../src/data/mapping/check.ts";
-import { type ColumnMapping, entriesOf, ignoredBy, type Mapping } from "../../../src/data/mapping/keys.ts";
+import { type ColumnMapping, entriesOf, type Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import type { Mismatch } from "../../api/jobs/fileFit.ts";
@@ -16,12 +16,16 @@ import { addCounts } from "../../data/describing/columnLook.ts";
 import { statedCodeTest } from "../../data/describing/distinctValues.ts";
 import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
 import { findCandidates } from "./columns.ts";
-import { type Answers, type Cells, type Finding, findAnswer, type Pair } from "./findings.ts";
+import { reuseEntry } from "./earlierMapping.ts";
+import type { Answers, Cells, Finding, Pair } from "./findings.ts";
 import { matchFlagCodes } from "./flags.ts";
+import { listLikelyAnswers } from "./likelyAnswers.ts";
 import { withdrawRecoding } from "./outdatedCodes.ts";
+import { buildMapping, listSpareColumns, placeByName, readNamedColumns } from "./placement.ts";
 import { describeFinding } from "./sentences.ts";
 import { holdsOtherAges, matchUnit } from "./units.ts";
 import { isUsableTarget, matchValues } from "./values.ts";
+import { quoted } from "./warningText.ts";
 
 export interface SeenFile {
 	readonly header: readonly string[];
@@ -33,6 +37,8 @@ export interface MatchOptions {
 	readonly mapping?: Mapping | undefined;
 	/** Whether `mapping` is that of an earlier delivery, which this file may no longer fit. */
 	readonly isInherited?: boolean | undefined;
+	/** The mapping that the operator has accepted for this file in another job. What fits of it is suggested. */
+	readonly earlier?: Mapping | undefined;
 	readonly answers?: Readonly<Record<string, string>> | undefined;
 	readonly stated?: StatedFormats | undefined;
 }
@@ -50,10 +56,41 @@ export interface Match {
 	readonly targetColumns: string[];
 }
 
+/**
+ * Where one column is the likely answer to a question, it also reports what that answer would bring up.
+ * @throws AlthingError `data.bad_mapping` for an answer that names an unknown column
+ */
 export function matchFile(expected: Proposal, file: SeenFile, options: MatchOptions = {}): Match {
+	const match = compareColumns(expected, file, options);
+	const likely = listLikelyAnswers(match.mismatches);
+	if (likely.size === 0) return match;
+
+	const answers = { ...options.answers, ...Object.fromEntries(likely) };
+	const assumed = compareColumns(expected, file, { ...options, answers }).mismatches;
+	const mismatches = match.mismatches.flatMap((question) => {
+		if (!likely.has(question.id)) return question;
+		const following = assumed.filter(({ id, column }) => column === question.column && id !== question.id);
+		const effects = following.filter(({ choices }) => !choices).map(({ message }) => message);
+		const condition = `If ${quoted([question.column])} is your ${quoted([likely.get(question.id)!])}:`;
+		return [
+			{
+				...question,
+				message: [question.message, ...(effects.length > 0 ? ["If so:"] : []), ...effects].join(" "),
+			},
+			...following
+				.filter(({ choices }) => choices)
+				.map((one) => ({ ...one, message: `${condition} ${one.message}` })),
+		];
+	});
+	return { ...match, mismatches };
+}
+
+function compareColumns(expected: Proposal, file: SeenFile, options: MatchOptions): Match {
 	const { schema, targets } = expected;
 	const answers: Answers = new Map(Object.entries(options.answers ?? {}));
-	const { entries, lacked, ignored } = placeByName(schema, file.header, options);
+	const named = readNamedColumns(schema, file.header, answers);
+	const earlier = entriesOf(options.earlier ?? {});
+	const { entries, lacked, ignored } = placeByName(schema, file.header, options, named);
 	const buildPair = preparePairs(expected, file, options.stated);
 	const findPair = (name: string) => {
 		const entry = entries.get(name);
@@ -67,22 +104,30 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 	const unchanged = isReadable ? buildMapping(schema, entries, file.header) : undefined;
 
 	const spare = listSpareColumns(entries, file.header).filter((name) => !ignored.has(name));
-	const candidates = findCandidates(lacked, spare, (name, fileColumn) => buildPair(name, fileColumn, {}));
+	const decided = new Map(named);
+	for (const name of lacked) {
+		const { column = "" } = earlier.get(name) ?? {};
+		const isFree = spare.includes(column) && ![...decided.values()].includes(column);
+		if (isFree && !decided.has(name)) decided.set(name, column);
+	}
+	const taken = new Set(decided.values());
+	const candidates = findCandidates(
+		lacked.filter((name) => !decided.has(name)),
+		spare.filter((name) => !taken.has(name)),
+		(name, fileColumn) => buildPair(name, fileColumn, {}),
+	);
 	const findings: Finding[] = [];
-	const taken = new Set<string>();
 	for (const name of lacked) {
 		const facts = { id: `column:${name}`, column: name };
 		const { sure, doubtful = [], isLikely } = candidates.get(name) ?? {};
-		const choices = doubtful.filter((one) => !taken.has(one));
-		const fileColumn = sure ?? findAnswer(answers, facts.id, choices);
+		const choices = earlier.get(name)?.absent && !targets.includes(name) ? [] : [...doubtful];
+		const fileColumn = decided.get(name) ?? sure;
 		const question = fileColumn === undefined && choices.length > 0 && { choices };
 		if (fileColumn) {
-			taken.add(fileColumn);
 			entries.set(name, { column: fileColumn });
 			findings.push({ ...facts, code: "renamed_column", status: "suggested", fileColumn });
 		} else if (mayBeAbsent(name, schema) && !targets.includes(name)) {
 			entries.set(name, { absent: true });
-			// An approval cannot be taken back, so a column that the file probably has is not dropped without an answer.
 			const unanswered = isLikely ? "blocking" : "question";
 			findings.push({
 				...facts,
@@ -108,77 +153,30 @@ export function matchFile(expected: Proposal, file: SeenFile, options: MatchOpti
 		if (entries.get(name)!.absent && targets.includes(name))
 			findings.push({ id: `column:${name}`, column: name, code: "missing_column", status: "blocking" });
 		if (pair === undefined) continue;
-		const ofValues = matchValues(pair, answers, name === targets[1]);
+		const reused = reuseEntry(pair, earlier.get(name), answers);
+		const ofValues = matchValues({ ...pair, entry: reused.entry }, answers, name === targets[1]);
 		const translated = { ...pair, entry: ofValues.entry };
 		const ofUnit =
 			pair.column.kind === "number"
 				? (matchFlagCodes(translated, answers) ?? matchUnit(translated, context))
 				: undefined;
-		findings.push(...ofValues.findings, ...(ofUnit?.findings ?? []));
+		findings.push(...reused.findings, ...ofValues.findings, ...(ofUnit?.findings ?? []));
 		entries.set(name, (ofUnit ?? ofValues).entry);
 	}
 
+	const unused = listSpareColumns(entries, file.header);
 	const order = new Map(columnsNamed(schema).map((name, index) => [name, index]));
 	return {
 		mismatches: findings
 			.sort((one, other) => order.get(one.column)! - order.get(other.column)!)
 			.map((finding) => ({
 				...finding,
-				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema),
+				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema, unused),
 			})),
 		mapping: buildMapping(schema, entries, file.header),
 		unchanged,
 		targetColumns: targets.flatMap((name) => findPair(name)?.fileColumn ?? []),
 	};
-}
-
-/** Finds the columns whose names differ from the schema's, or the mapping's, at most in case and separators. */
-function placeByName(
-	schema: DatasetSchema,
-	header: readonly string[],
-	{ mapping = {}, isInherited }: MatchOptions,
-) {
-	const simplify = (name: string) => caseless(name).replace(/[\s_.-]+/g, "");
-	const [exact, alike] = [new Set(header), Map.groupBy(header, simplify)];
-	const find = (name: string) => {
-		const [first, ...others] = alike.get(simplify(name)) ?? [];
-		if (exact.has(name)) return name;
-		return others.length === 0 ? first : undefined;
-	};
-	const given = entriesOf(mapping);
-	const ignored = new Set(ignoredBy(mapping));
-	const entries = new Map<string, ColumnMapping>();
-	const lacked: string[] = [];
-	for (const name of columnsNamed(schema)) {
-		const entry = given.get(name) ?? {};
-		const column = entry.absent ? undefined : find(entry.column ?? name);
-		const ownName = isInherited ? find(name) : undefined;
-		if (column !== undefined) entries.set(name, { ...entry, column });
-		// A column that has returned, or now has the schema's name, loses its inherited entry.
-		else if (ownName !== undefined && !ignored.has(ownName)) entries.set(name, { column: ownName });
-		else if (entry.absent) entries.set(name, entry);
-		else lacked.push(name);
-	}
-	return { entries, lacked, ignored };
-}
-
-function listSpareColumns(entries: ReadonlyMap<string, ColumnMapping>, header: readonly string[]): string[] {
-	const read = new Set([...entries].flatMap(([name, { column = name, absent }]) => (absent ? [] : column)));
-	return header.filter((name) => !read.has(name));
-}
-
-function buildMapping(
-	{ ignore: ignoredInSchema = [] }: DatasetSchema,
-	entries: ReadonlyMap<string, ColumnMapping>,
-	header: readonly string[],
-): Mapping {
-	const known = new Set(ignoredInSchema);
-	const ignore = listSpareColumns(entries, header).filter((name) => !known.has(name));
-	const needed = [...entries].flatMap(([name, { column, ...others }]) => {
-		const entry = { ...(column !== undefined && column !== name && { column }), ...others };
-		return Object.keys(entry).length === 0 ? [] : [[name, entry] as const];
-	});
-	return { ...Object.fromEntries(needed), ...(ignore.length > 0 && { ignore }) };
 }
 
 /** Returns the columns of a schema whose cells are decoded, with its label as one of them. */

@@ -69,18 +69,23 @@ function findRange(numbers: Numbers, interpolate: (value: number, within: number
  * opposite signs say nothing about a unit, so it is undefined unless two percentiles can be compared.
  */
 export function measureDistance(one: Range, other: Range): number | undefined {
-	const distances = (["low", "median", "high"] as const)
-		.filter((key) => one[key] * other[key] > 0)
-		.map((key) => Math.abs(Math.log2(one[key] / other[key])));
+	const distances = listDistances(one, other);
 	return distances.length < 2 ? undefined : distances.reduce((sum, one) => sum + one) / distances.length;
 }
 
-/** Populations often differ by less than this many octaves. */
-const FAR_OCTAVES = 2;
+function listDistances(one: Range, other: Range): number[] {
+	return (["low", "median", "high"] as const)
+		.filter((key) => one[key] * other[key] > 0)
+		.map((key) => Math.abs(Math.log2(one[key] / other[key])));
+}
+
+/** Populations often differ by less than this many octaves. A unit moves every percentile, and not only one tail. */
+const FAR_OCTAVES = { mean: 2, each: 1.5 };
 
 /** Whether two coarse ranges do not overlap, or lie a factor of four apart. */
 export function areFarApart(one: Range, other: Range): boolean {
 	const isConstant = one.low === one.high || other.low === other.high;
 	const isDisjoint = !isConstant && (one.high < other.low || other.high < one.low);
-	return isDisjoint || (measureDistance(one, other) ?? 0) >= FAR_OCTAVES;
+	const isShifted = listDistances(one, other).every((distance) => distance >= FAR_OCTAVES.each);
+	return isDisjoint || (isShifted && (measureDistance(one, other) ?? 0) >= FAR_OCTAVES.mean);
 }

@@ -53,7 +53,10 @@ export interface Side {
  */
 export function pairOpposites(own: Side, theirs: Side, isEvent: boolean): Map<string, string> {
 	const [ours, wanted] = [findPoles(own.cells), findPoles(theirs.cells)];
-	if (ours === undefined || wanted === undefined) return new Map();
+	if (ours === undefined || wanted === undefined) {
+		const [from, to] = [ours ?? findNegation(own, theirs.name), wanted ?? findNegation(theirs, own.name)];
+		return from?.opposites === ANSWERS && to?.opposites === ANSWERS ? pairSides(from, to) : new Map();
+	}
 
 	let [from, to] = [applyName(ours, own.name), applyName(wanted, theirs.name)];
 	if (from.opposites !== to.opposites && ours.opposites === wanted.opposites) [from, to] = [ours, wanted];
@@ -63,7 +66,10 @@ export function pairOpposites(own: Side, theirs: Side, isEvent: boolean): Map<st
 		(isEvent || EVENT_NAMES.test(splitIntoWords(name).join(" ")));
 	if (from.opposites !== to.opposites && !isConventional(from, own, to) && !isConventional(to, theirs, from))
 		return new Map();
+	return pairSides(from, to);
+}
 
+function pairSides(from: Poles, to: Poles): Map<string, string> {
 	const targets = Map.groupBy(to.sides.keys(), (value) => to.sides.get(value));
 	return new Map(
 		[...from.sides].flatMap(([value, side]) => {
@@ -71,6 +77,27 @@ export function pairOpposites(own: Side, theirs: Side, isEvent: boolean): Map<st
 			return target === undefined || others.length > 0 ? [] : [[value, target] as const];
 		}),
 	);
+}
+
+const NEGATIONS = ["no", "not", "non"];
+
+/**
+ * Reads the two values `X` and `not X` as yes and no.
+ * @param otherName the name of the column that answers with yes or no. It must have the words of X, and no negation
+ */
+export function findNegation({ cells }: Pick<Side, "cells">, otherName: string): Poles | undefined {
+	const [plain, negated] = [...cells.keys()].sort((one, other) => one.length - other.length);
+	if (cells.size !== 2) return undefined;
+
+	const [words, [first = "", ...rest], named] = [plain!, negated!, otherName].map(splitIntoWords) as [
+		string[],
+		string[],
+		string[],
+	];
+	const isNegation = words.length > 0 && NEGATIONS.includes(first) && rest.join() === words.join();
+	const isDenied = named.some((word) => [...NEGATIONS, "never", "free", "without"].includes(word));
+	if (!isNegation || isDenied || !words.every((word) => named.includes(word))) return undefined;
+	return { opposites: ANSWERS, sides: new Map([plain!, negated!].map((value, side) => [value, side])) };
 }
 
 function findPoles(cells: Cells): Poles | undefined {
@@ -92,7 +119,7 @@ function findPoles(cells: Cells): Poles | undefined {
 /** Restates the answers in a column such as `male` or `is_alive` as the opposites that its name belongs to. */
 function applyName(poles: Poles, name: string): Poles {
 	const words = splitIntoWords(name).filter((word) => word.length > 1);
-	if (poles.opposites !== ANSWERS || words.some((word) => ["no", "not", "non", "free"].includes(word)))
+	if (poles.opposites !== ANSWERS || words.some((word) => [...NEGATIONS, "free"].includes(word)))
 		return poles;
 	for (const opposites of OPPOSITES.slice(0, 2)) {
 		const named = opposites.findIndex((side) => words.some((word) => side.has(word)));

@@ -156,6 +156,11 @@ const PHRASES = [
 ] as const;
 /** The most words of a unit, as in `mg per dl`. */
 const MAX_UNIT_WORDS = 3;
+/** The units that may also come first or in the middle, as in `YearsEmployed`. There, `year` or `mg` means something else. */
+const INNER_UNITS = new Set(
+	`days weeks months years hours minutes wks mths yrs hrs mins kg kgs kilograms lb lbs pounds grams ounces
+	centimeters centimetres meters metres inches percent pct fraction proportion`.split(/\s+/),
+);
 
 export interface ParsedName {
 	/** The words that say what the column holds, without its unit. */
@@ -179,6 +184,8 @@ export function parseName(name: string): ParsedName {
 
 	for (let count = Math.min(MAX_UNIT_WORDS, words.length); count > 0; count--) {
 		const suffix = words.slice(-count).join("");
+		// A rate, such as `hours_per_week`, converts with the unit before `per`.
+		if (words.at(-count - 1) === "per") continue;
 		// Alone, a letter or `in` is as often something else, such as the mother or the father.
 		const isClear = suffix.length > 1 && suffix !== "in";
 		const quantities = [...(named ? [named] : []), ...(isClear ? DIMENSIONS : [])];
@@ -188,6 +195,13 @@ export function parseName(name: string): ParsedName {
 		if (count < words.length) return { stem: toStem(words.slice(0, -count)), quantity, unit };
 		// A column `days` holds a duration, whereas `day` and `year` are parts of a date.
 		if (quantity.units === DURATIONS && suffix.endsWith("s")) return { stem: ["time"], quantity, unit };
+	}
+
+	for (const [place, word] of words.entries()) {
+		// After a number, as in `30_days_mortality`, the unit belongs to that number.
+		if (words.length === 1 || !INNER_UNITS.has(word) || /^\d/.test(words[place - 1] ?? "")) continue;
+		const quantity = [...(named ? [named] : []), ...DIMENSIONS].find((one) => findUnit(one, word))!;
+		return { stem: toStem(words.toSpliced(place, 1)), quantity, unit: findUnit(quantity, word) };
 	}
 	return { stem: toStem(words), quantity: named };
 }

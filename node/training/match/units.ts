@@ -76,6 +76,10 @@ export function matchUnit(pair: Pair, { answers, isInherited, hasOtherAges }: Un
 		...(isComparable && { range: findPercentiles(numbers), expectedRange }),
 	};
 
+	// The operator has said that the unit is right. The factor records that.
+	if (answers.get(id) === "") return { findings: [], entry: { ...entry, factor: current.factor } };
+	if (isStated && !isInherited && !changesUnit(entry)) return { findings: [], entry };
+
 	const guess = isStated && !isInherited ? undefined : guessConversion(pair, numbers, current, isStated);
 	if (guess !== undefined) {
 		const { conversion } = guess;
@@ -84,16 +88,14 @@ export function matchUnit(pair: Pair, { answers, isInherited, hasOtherAges }: Un
 		const answer = isSure ? choices[0] : findAnswer(answers, id, choices);
 		const found = { ...facts, code: "other_unit", conversion } as const;
 		if (answer === undefined) return { findings: [{ ...found, status: "question", choices }], entry };
-		if (answer !== "")
-			return { findings: [{ ...found, status: "suggested" }], entry: setConversion(entry, conversion) };
+		return { findings: [{ ...found, status: "suggested" }], entry: setConversion(entry, conversion) };
 	}
 
 	const isFar = isComparable && areFarApart(findCoarseRange(convert(numbers, current)), expectedRange);
 	const applied = changesUnit(entry) && { conversion: current };
 	return {
 		findings: isFar ? [{ ...facts, ...applied, code: "other_range", status: "warning" }] : [],
-		// A declined conversion is recorded, so that it is not asked about again.
-		entry: guess === undefined ? entry : { ...entry, factor: current.factor },
+		entry,
 	};
 }
 

@@ -77,6 +77,9 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 				questions: new Map<string, string[]>(),
 				isRecoded: false,
 			};
+	if (answers.get(facts.id) === "") translated.clear();
+	const isOpen = column.kind === "category" && column.codes === true;
+	const kept: [string, string][] = [];
 	const findings: Finding[] = [];
 	const measureShare = (values: Iterable<string>) =>
 		countCells(Array.from(values, (value) => [value, present.get(value)!] as const)) / countCells(present);
@@ -87,6 +90,8 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 		const answer = findAnswer(answers, id, choices);
 		if (answer) translated.set(value, answer);
 		if (answer !== "") left.delete(value);
+		// The mapping records a category of the file's own, so that the next delivery does not raise the question again.
+		if (answer === "" && isOpen && !isTarget && !isRecoded) kept.push([value, value]);
 		if (answer !== undefined) continue;
 		const status =
 			isTarget && (isRecoded || measureShare(questions.keys()) > MAX_STRAY_LABEL_SHARE)
@@ -109,7 +114,6 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 	}
 
 	const share = left.size === 0 ? 0 : measureShare(left);
-	const isOpen = column.kind === "category" && column.codes === true;
 	if (isTarget ? share > 0 : share >= MANY_UNKNOWN[isOpen ? "open" : "closed"])
 		findings.push({
 			...facts,
@@ -124,11 +128,12 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 	// Until they are paired, such codes are not read, because the schema may give them another meaning.
 	const unread =
 		isRecoded && !isTarget ? [...questions.keys()].filter((value) => !translated.has(value)) : [];
+	const added = [...translated, ...kept];
 	return {
 		findings,
 		entry: {
 			...entry,
-			...(translated.size > 0 && { values: { ...entry.values, ...Object.fromEntries(translated) } }),
+			...(added.length > 0 && { values: { ...entry.values, ...Object.fromEntries(added) } }),
 			...(unread.length > 0 && { missingValues: [...(entry.missingValues ?? []), ...unread] }),
 		},
 	};

@@ -1,5 +1,4 @@
 /** Compares a member's file with what a job expects, and decides through which mapping it is read. */
-import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Misfit } from "../../../protocols/agreement/index.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
@@ -15,6 +14,7 @@ export type FileMatch = Match & { readonly header: readonly string[] };
 /**
  * Registers nothing, and sends nothing.
  * @param inherited applies unless the operator gives a mapping
+ * @param earlier the mapping of the same file for another job, which is then suggested
  * @throws AlthingError `data.bad_mapping`, or a read error
  */
 export function matchGivenFile(
@@ -22,6 +22,7 @@ export function matchGivenFile(
 	given: GivenFile & Pick<FitChoices, "answers">,
 	expected: Proposal,
 	inherited?: Mapping,
+	earlier?: Mapping,
 ): Promise<FileMatch> {
 	const { schema } = expected;
 	const isInherited = given.mapping === undefined;
@@ -32,7 +33,13 @@ export function matchGivenFile(
 	return run("match", {
 		file,
 		expected,
-		options: { mapping, isInherited, answers: given.answers, stated: file.stated },
+		options: {
+			mapping,
+			isInherited,
+			earlier: isInherited ? earlier : undefined,
+			answers: given.answers,
+			stated: file.stated,
+		},
 	});
 }
 
@@ -48,28 +55,31 @@ const ERROR_CODES: Readonly<Record<Misfit, string>> = {
 };
 const COLUMN_CODES: readonly Mismatch["code"][] = ["renamed_column", "absent_column", "missing_column"];
 
-/** Applies a suggestion only if the operator has accepted it. */
+/**
+ * Applies a suggestion only if the operator has accepted it. An approval cannot be taken back, so an open question refuses
+ * the file, unless the caller asks to read it as it is: with neither `acceptMapping` nor `strict`.
+ */
 export function judgeMatch(
 	{ mismatches, mapping, unchanged }: Match,
 	{ acceptMapping, strict }: FitChoices,
 	targets: readonly string[],
 ): Verdict {
-	const blocking = mismatches.filter(({ status }) => status === "blocking");
-	if (blocking.length === 0 && acceptMapping)
-		return { mapping, unresolved: mismatches.filter(({ status }) => status !== "suggested") };
-	if (blocking.length === 0 && unchanged !== undefined && (!strict || isDeepStrictEqual(mapping, unchanged)))
+	const undecided = mismatches.filter(({ status }) => status !== "warning");
+	const causes = undecided.filter(({ status }) => !acceptMapping || status !== "suggested");
+	if (causes.length === 0)
+		return { mapping, unresolved: mismatches.filter(({ status }) => status === "warning") };
+	const isBlocked = causes.some(({ status }) => status === "blocking");
+	if (!isBlocked && !acceptMapping && !strict && unchanged !== undefined)
 		return { mapping: unchanged, unresolved: mismatches };
 
-	const causes = acceptMapping ? blocking : mismatches.filter(({ status }) => status !== "warning");
 	const lacked = causes.filter(({ code }) => COLUMN_CODES.includes(code)).map(({ column }) => column);
 	const label = causes.find(({ column, code }) => targets.includes(column) && code !== "other_unit");
 	let misfit: Misfit = label === undefined ? "values" : "label";
 	if (lacked.length > 0) misfit = "columns";
 
-	const remedy =
-		blocking.length === 0
-			? "Accept the suggested mapping with --accept-mapping, or pass your own with --mapping."
-			: "Correct the file, or pass a mapping with --mapping.";
+	let remedy = "Accept the suggested mapping with --accept-mapping, or pass your own with --mapping.";
+	if (isBlocked) remedy = "Correct the file, or pass a mapping with --mapping.";
+	if (causes.some(({ choices }) => choices)) remedy = "Answer each question, and accept the mapping.";
 	const message = ["The file does not fit as it is.", ...causes.map((one) => one.message), remedy].join("\n");
 	const facts = { columns: lacked, ...(label && { column: label.column }) };
 	return { misfit, error: new AlthingError(ERROR_CODES[misfit], message, facts) };
@@ -82,4 +92,18 @@ export function describeUnresolved(unresolved: readonly Mismatch[]): string[] {
 			? `${message} This was not applied, because the mapping was not accepted.`
 			: message,
 	);
+}
+
+/** These are stored and shown to privacy officers, so they name columns and quote no cell. */
+export function summarizeUnresolved(unresolved: readonly Mismatch[]): string[] {
+	const sentences = unresolved.flatMap(({ code, column, status }) => {
+		const name = JSON.stringify(column);
+		if (code === "other_unit" || code === "other_range")
+			return `Column ${name} may have a different unit from the proposer's, and no mapping converts it.`;
+		const isSpelling = code === "other_spelling" || (code === "unknown_values" && status === "question");
+		return isSpelling
+			? `Column ${name} has values that the proposer may spell differently, and no mapping translates them.`
+			: [];
+	});
+	return [...new Set(sentences)];
 }

@@ -85,6 +85,19 @@ export async function registerFile(
 	throw refusal;
 }
 
+/** Returns the mapping of the dataset that was last registered with this file and a mapping. */
+export async function findEarlierMapping(
+	{ datasets }: JointParts,
+	given: GivenFile,
+): Promise<Mapping | undefined> {
+	const ofFile = (await listRegistered(datasets)).filter((other) => {
+		const { path, sheet, mapping } = restateGivenFile(other);
+		return path === given.path && sheet === given.sheet && mapping !== undefined;
+	});
+	const newest = ofFile.sort((one, other) => one.addedAt.localeCompare(other.addedAt)).at(-1);
+	return newest && mappingOf(newest);
+}
+
 async function listRegistered(datasets: JointParts["datasets"]): Promise<RegisteredDataset[]> {
 	return (await datasets.list()).flatMap(({ name }) => datasets.get(name) ?? []);
 }

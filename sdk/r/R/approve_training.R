@@ -4,8 +4,8 @@ REGISTRATION_KEYS <- c("review", "statement", "stream")
 #' Approve a training with your own file
 #'
 #' Approves a training with this organization's file or data frame, as `althing job approve --file` does. It shows every
-#' difference between the file and the job's schema. If the node suggests a correction, the call fails unless you accept
-#' it or pass your own mapping. It needs an admin's token.
+#' difference between the file and the job's schema. The call fails until you have accepted or declined each
+#' suggested correction, and answered each question. It needs an admin's token.
 #'
 #' @param node A node, from [althing_connect()].
 #' @param job The job's id, from `node$inbox$list()`. Read the request with `node$inbox$show` first.
@@ -31,8 +31,7 @@ althing_approve_training <- function(node, job, data = NULL, file, accept_mappin
   fit <- do.call(node$data$match, given[!names(given) %in% REGISTRATION_KEYS])
   show_lines(vapply(fit$mismatches, describe_mismatch, ""))
 
-  # Whoever has written a mapping has already decided on the suggestions.
-  named <- do.call(node$job$file, c(given, list(acceptMapping = accept_mapping, strict = is.null(mapping))))
+  named <- do.call(node$job$file, c(given, list(acceptMapping = accept_mapping, strict = TRUE)))
   report_delivery(named)
   node$job$approve(job = status$id)
   invisible(c(list(job = status$id), unclass(named)))

@@ -83,16 +83,15 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 			))}
 			{offer && (
 				<>
-					<Mismatches
-						mismatches={offer.fit.mismatches}
-						onAnswer={(id, choice) => answer.run(offer, id, choice)}
-					/>
+					<Mismatches fit={offer.fit} onAnswer={(id, choice) => answer.run(offer, id, choice)} />
 					<Failure error={answer.error ?? accept.error} />
 					<div class="row">
 						<button
 							type="button"
 							class="primary"
-							disabled={offer.fit.mismatches.some(({ status }) => status === "blocking")}
+							disabled={offer.fit.mismatches.some(
+								({ status }) => status === "blocking" || status === "question",
+							)}
 							aria-disabled={accept.isBusy || answer.isBusy}
 							onClick={() => accept.run(offer)}
 						>

@@ -1,21 +1,25 @@
 /** How a file differs from a job's schema, with a choice for each doubtful match. */
-import type { Mismatch } from "../../../node/api/jobs/fileFit.ts";
+import type { FileFit, Mismatch } from "../../../node/api/jobs/fileFit.ts";
 import { type Column, Table } from "../../components/index.ts";
 
 const STATUSES: Readonly<Record<Mismatch["status"], string>> = {
 	suggested: "The mapping corrects it",
-	question: "Left as it is unless you answer",
+	question: "It needs your answer",
 	warning: "Left as it is",
 	blocking: "The file cannot be used like this",
 };
 
 interface Props {
-	readonly mismatches: readonly Mismatch[];
+	readonly fit: FileFit;
 	/** An empty choice declines all. */
 	readonly onAnswer: (id: string, choice: string) => void;
 }
 
-export function Mismatches({ mismatches, onAnswer }: Props) {
+export function Mismatches({ fit: { mismatches, mapping }, onAnswer }: Props) {
+	const unused = (mapping.ignore ?? []) as string[];
+	// Any unused column may be one that the file seems to lack.
+	const listChoices = ({ code, choices = [] }: Mismatch) =>
+		code === "absent_column" || code === "missing_column" ? [...new Set([...choices, ...unused])] : choices;
 	const columns: Column<Mismatch>[] = [
 		{ title: "Column", value: ({ column }) => column },
 		{ title: "Difference", value: ({ message }) => message },
@@ -23,8 +27,16 @@ export function Mismatches({ mismatches, onAnswer }: Props) {
 	];
 	const answers: Column<Mismatch> = {
 		title: "Your answer",
-		cell: ({ id, message, choices }) =>
-			choices && (
+		cell: (mismatch) => {
+			const [{ id, code, message }, choices] = [mismatch, listChoices(mismatch)];
+			if (code === "other_range")
+				return (
+					<button type="button" onClick={() => onAnswer(id, "")}>
+						The unit is right
+					</button>
+				);
+			if (choices.length === 0) return undefined;
+			return (
 				<select
 					aria-label={message}
 					onChange={({ currentTarget }) => onAnswer(id, choices[currentTarget.selectedIndex - 1] ?? "")}
@@ -37,14 +49,16 @@ export function Mismatches({ mismatches, onAnswer }: Props) {
 					))}
 					<option>None of these</option>
 				</select>
-			),
+			);
+		},
 	};
+	const hasAnswers = mismatches.some((one) => one.code === "other_range" || listChoices(one).length > 0);
 	// Nothing may be accepted unseen, so the table has one page.
 	return (
 		<Table
 			label="Differences of your file"
 			rows={mismatches}
-			columns={mismatches.some(({ choices }) => choices) ? [...columns, answers] : columns}
+			columns={hasAnswers ? [...columns, answers] : columns}
 			rowKey={({ id }) => id}
 			pageSize={Math.max(1, mismatches.length)}
 			filterable={false}

@@ -42,6 +42,7 @@ export function NameFile({ job, needsFile }: Props) {
 		setOffer({ ...earlier, answers, fit: await call("data.match", { ...earlier.file, answers }) });
 	});
 	const isBlocked = offer?.fit.mismatches.some(({ status }) => status === "blocking");
+	const hasQuestions = !isBlocked && offer?.fit.mismatches.some(({ status }) => status === "question");
 
 	return (
 		<Section
@@ -54,12 +55,7 @@ export function NameFile({ job, needsFile }: Props) {
 					<Sentence text={warning} />
 				</Notice>
 			))}
-			{offer && (
-				<Mismatches
-					mismatches={offer.fit.mismatches}
-					onAnswer={(id, choice) => answer.run(offer, id, choice)}
-				/>
-			)}
+			{offer && <Mismatches fit={offer.fit} onAnswer={(id, choice) => answer.run(offer, id, choice)} />}
 			<Failure error={answer.error ?? accept.error} />
 			{may("job.file") ? (
 				<div class="row">
@@ -67,6 +63,7 @@ export function NameFile({ job, needsFile }: Props) {
 						<button
 							type="button"
 							class="primary"
+							disabled={hasQuestions}
 							aria-disabled={accept.isBusy || answer.isBusy}
 							onClick={() => accept.run(offer)}
 						>

@@ -7,6 +7,7 @@ import type { JsonObject } from "../../../api/common.ts";
 import { deliveriesText } from "../../../api/data/deliveriesText.ts";
 import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { NamedFileResult } from "../../../api/jobs/jointTraining.ts";
+import { explainClosedJob } from "../../../training/agree/closedJob.ts";
 import type { Session } from "../../common/session.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";
@@ -29,12 +30,9 @@ export async function nameFile(
 	const node = await client();
 	const { sheet, stream, review } = flags;
 	const statement = givenGrounds(flags);
-	const { spec, dataset = "job", state, decision } = await node.call("job.show", { job });
+	const { id, spec, dataset = "job", state, decision } = await node.call("job.show", { job });
 	if (isApproving && (decision !== "pending" || isEnd(state)))
-		throw new AlthingError(
-			"job.decided",
-			`The job is no longer waiting for this organization's file. To wait for a new job of this name, pass --wait SECONDS. To add the file for later jobs, run \`althing data extend ${dataset} FILE\`.`,
-		);
+		throw new AlthingError("job.decided", explainClosedJob({ id, state, decision }));
 
 	const schema = datasetSchemaShape.safeParse((spec.data as JsonObject).description).data;
 	const stated = await statedByFlags(flags);

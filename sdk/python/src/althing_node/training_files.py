@@ -32,8 +32,8 @@ def approve_training(
 ) -> dict[str, Any]:
     """Approves a training with this organization's file or data frame, as `althing job approve --file` does.
 
-    It prints every difference between the file and the job's schema. If the node suggests a correction, the call fails
-    unless you accept it or pass your own mapping. It needs an admin's token.
+    It prints every difference between the file and the job's schema. The call fails until you have accepted or
+    declined each suggested correction, and answered each question. It needs an admin's token.
 
     >>> approve_training(node, "3f2a9c1e", file="our-visits.csv", accept_mapping=True)
 
@@ -64,8 +64,7 @@ def approve_training(
     for mismatch in fit["mismatches"]:
         print(printable(_describe_mismatch(mismatch)), flush=True)
 
-    # Whoever has written a mapping has already decided on the suggestions.
-    named = node.call("job.file", **given, acceptMapping=accept_mapping, strict=mapping is None)
+    named = node.call("job.file", **given, acceptMapping=accept_mapping, strict=True)
     report_delivery(named)
     node.job.approve(job=status["id"])
     return {"job": status["id"], **named}

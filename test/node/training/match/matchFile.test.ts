@@ -5,7 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { formatFit, formatMappingFile } from "../../../../node/cli/data/fitText.ts";
-import { applyAnswers, askAboutFit } from "../../../../node/cli/data/offeringMapping.ts";
+import { applyAnswers, askAboutFit, describeNextCommand } from "../../../../node/cli/data/offeringMapping.ts";
 import { addCounts } from "../../../../node/data/describing/columnLook.ts";
 import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
 import { describeCoarseRange, findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
@@ -139,13 +139,140 @@ describe("a file with several mismatches", () => {
 			]);
 		});
 
-		it("refuses an answer that is not a choice", async () => {
-			await expect(applyAnswers(offer, ["column:math=ill"])).rejects.toMatchObject({ code: "usage.invalid" });
+		it.each([
+			[["column:math=maths"], "data.bad_mapping"],
+			[["column:art=math_score"], "data.bad_mapping"],
+			[["column:math=math_score", "column:ill=math_score"], "data.bad_mapping"],
+			[["unit:math=3"], "usage.invalid"],
+			[["column:math=CHOICE"], "usage.invalid"],
+		])("refuses the answers %j", async (texts, code) => {
+			await expect(applyAnswers(offer, texts)).rejects.toMatchObject({ code });
 		});
 
 		it("writes a draft in which only the column's own entry needs an edit", () => {
 			const draft = parse(formatMappingFile(match(proposer, file) as never));
 			expect(draft).toEqual({ math: { absent: true } });
+		});
+	});
+});
+
+describe("an open question", () => {
+	const proposer = { ward: cycle("east", "west"), ...ILL };
+	const file = { ward_name: cycle("E1", "W1"), ...ILL };
+	const named = { "column:ward": "ward_name" };
+
+	it("refuses the file, unless it is to be read as it is", () => {
+		const fit = match(proposer, { ward: file.ward_name, ...ILL });
+		expect(fit.summary).toEqual(["ward unknown_values question", "ward unknown_values question"]);
+		for (const choices of [{ acceptMapping: true }, { strict: true }])
+			expect(judgeMatch(fit, choices, ["ill"])).toMatchObject({ error: { code: "data.mapping_needed" } });
+		expect(judgeMatch(fit, {}, ["ill"])).toEqual({ mapping: {}, unresolved: fit.mismatches });
+	});
+
+	it("is shown before the answer that brings it up, and one command answers both", async () => {
+		const fit = match(proposer, file);
+		expect(fit.mismatches.map(({ id }) => id)).toEqual([
+			"column:ward",
+			'value:["ward","E1"]',
+			'value:["ward","W1"]',
+		]);
+		const lines = describeNextCommand(fit as never, ["job", "approve", "x", "--accept-mapping"]);
+		expect(lines[2]).toContain(
+			`althing job approve x --accept-mapping --answer column:ward=ward_name --answer 'value:["ward","E1"]=CHOICE'`,
+		);
+
+		const node = { call: async (_: string, { answers }: MatchOptions) => match(proposer, file, { answers }) };
+		const texts = ["column:ward=ward_name", 'value:["ward","E1"]=east', 'value:["ward","W1"]=west'];
+		const answered = (await applyAnswers({ node, request: {} } as never, texts)).fit;
+		expect(judgeMatch(answered as never, { acceptMapping: true }, ["ill"])).toEqual({
+			mapping: { ward: { column: "ward_name", values: { E1: "east", W1: "west" } } },
+			unresolved: [],
+		});
+	});
+
+	it("is closed by declining it, also for the next delivery", () => {
+		const answers = { ...named, 'value:["ward","E1"]': "", 'value:["ward","W1"]': "" };
+		const fit = match(proposer, file, { answers });
+		expect(judgeMatch(fit, { acceptMapping: true }, ["ill"])).toHaveProperty("mapping");
+		expect(match(proposer, file, { mapping: fit.mapping, isInherited: true }).summary).toEqual([]);
+
+		const flags = [{ smoker: cycle("0.0", "1.0") }, { smoker: cycle("1", "2") }] as const;
+		const declined = matchFeatures(...flags, { answers: { "codes:smoker": "" } });
+		expect([declined.summary, declined.mapping]).toEqual([[], { smoker: { missingValues: ["1", "2"] } }]);
+	});
+});
+
+describe("a survey with other names", () => {
+	const sizes = cycle(..."1 10 20 100 500 1000 5000 10000".split(" "));
+	const proposer = {
+		YearsCodedJob: spread(1, 20),
+		CompanySizeNumber: sizes,
+		Remote: cycle("Not remote", "Remote"),
+	};
+
+	it("needs no answer", () => {
+		const file = { MonthsCodedJob: spread(1, 20, 12), company_size: sizes, remote_work: cycle("No", "Yes") };
+		expect(judgeMatch(matchFeatures(proposer, file), { acceptMapping: true }, ["ill"])).toEqual({
+			mapping: {
+				YearsCodedJob: { column: "MonthsCodedJob", factor: expect.closeTo(1 / 12, 9) },
+				CompanySizeNumber: { column: "company_size" },
+				Remote: { column: "remote_work", values: { No: "Not remote", Yes: "Remote" } },
+			},
+			unresolved: [],
+		});
+	});
+
+	it.each(["non_remote", "remote_partner", "remote_before", "on_site"])(
+		"does not take %s for Remote",
+		(own) => {
+			const tables = [{ Remote: proposer.Remote }, { [own]: cycle("No", "Yes") }] as const;
+			expect(matchFeatures(...tables).mapping.Remote).toEqual({ absent: true });
+		},
+	);
+
+	it.each(["non_remote", "on_site"])("asks what yes means in %s", (own) => {
+		const answers = { "column:Remote": own };
+		const fit = matchFeatures({ Remote: proposer.Remote }, { [own]: cycle("No", "Yes") }, { answers });
+		expect(fit.mapping.Remote).toEqual({ column: own });
+		expect(fit.summary).toContain("Remote unknown_values question");
+	});
+
+	it("lists the unused columns, and checks the unit of any that the operator names", async () => {
+		const [theirs, file] = [
+			{ YearsCodedJob: proposer.YearsCodedJob },
+			{ tenure_months: spread(1, 20, 12), id: spread(1e5, 2e5) },
+		];
+		const fit = matchFeatures(theirs, file, { answers: { "column:YearsCodedJob": "" } });
+		expect(formatFit(fit as never)).toMatch(
+			/not used: tenure_months, id\. .*--answer column:YearsCodedJob=NAME/,
+		);
+
+		const node = {
+			call: async (_: string, { answers }: MatchOptions) => matchFeatures(theirs, file, { answers }),
+		};
+		const answer = async (text: string) => (await applyAnswers({ node, request: {} } as never, [text])).fit;
+		expect((await answer("column:YearsCodedJob=tenure_months")).mapping.YearsCodedJob).toEqual({
+			column: "tenure_months",
+			factor: expect.closeTo(1 / 12, 9),
+		});
+		expect((await answer("column:YearsCodedJob=id")).mismatches.at(-1)).toMatchObject({
+			code: "other_range",
+		});
+	});
+
+	it("is offered the mapping of an earlier job, as far as it fits", () => {
+		const file = { t: spread(1, 20, 7), r: cycle("a", "b") };
+		const earlier = {
+			YearsCodedJob: { column: "t", factor: 1 / 7 },
+			Remote: { column: "r", values: { a: "Remote", b: "Not remote" } },
+		};
+		const { YearsCodedJob, Remote } = proposer;
+		const fit = matchFeatures({ YearsCodedJob, Remote }, file, { earlier });
+		expect(judgeMatch(fit, { acceptMapping: true }, ["ill"])).toEqual({ mapping: earlier, unresolved: [] });
+		expect(judgeMatch(fit, {}, ["ill"])).toHaveProperty("misfit");
+		expect(matchFeatures({ YearsCodedJob: file.t, Remote: file.r }, file, { earlier }).mapping).toEqual({
+			YearsCodedJob: { column: "t" },
+			Remote: { column: "r" },
 		});
 	});
 });
@@ -255,6 +382,30 @@ describe("units", () => {
 		expect(matchFeatures({ weight_kg: spread(55, 110) }, { weight_lb: spread(55, 110) }).summary).toContain(
 			"weight_kg other_unit question",
 		);
+	});
+
+	it.each([
+		["days_in_icu", "hours_in_icu", 1 / 24],
+		["numYearsSmoked", "smoked_num_months", 1 / 12],
+		["hours_per_week", "minutes_per_week", 1 / 60],
+	])("pairs %s with %s, whose unit is not last", (name, column, factor) => {
+		expect(matchFeatures({ [name]: spread(1, 30) }, { [column]: spread(1, 30, 1 / factor) }).mapping).toEqual(
+			{
+				[name]: { column, factor: expect.closeTo(factor, 9) },
+			},
+		);
+	});
+
+	it("does not warn of a population with a longer lower tail, or of a unit that the operator has confirmed", () => {
+		const proposer = { pay: spread(46_000, 150_000) };
+		expect(
+			matchFeatures(proposer, { pay: [...spread(1000, 15_000), ...spread(30_000, 90_000)] }).summary,
+		).toEqual([]);
+
+		const low = { pay: spread(9000, 25_000) };
+		expect(matchFeatures(proposer, low).summary).toEqual(["pay other_range warning"]);
+		const { summary, mapping } = matchFeatures(proposer, low, { answers: { "unit:pay": "" } });
+		expect([summary, matchFeatures(proposer, low, { mapping }).summary]).toEqual([[], []]);
 	});
 
 	it("does not convert the heights of infants, which look like adults' inches", () => {

@@ -1,0 +1,9 @@
+/** Writes a corrected form of the running command, for the user to paste. */
+import { quoteForShell } from "../../../src/shell.ts";
+
+/** @param added options, which go before a `--` */
+export function formatCommand(args: readonly string[], added: readonly string[] = []): string {
+	const end = args.includes("--") ? args.indexOf("--") : args.length;
+	const program = process.env.npm_command === "exec" ? "npx althing" : "althing";
+	return [program, ...args.toSpliced(end, 0, ...added).map(quoteForShell)].join(" ");
+}
