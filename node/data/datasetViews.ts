@@ -182,7 +182,7 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 		];
 	const shared = description.person === undefined ? "records" : "persons";
 	const why = isAlike
-		? `It may have records of dataset ${overlaps}: it lacks their ids, and many rows are otherwise equal. So`
+		? `Dataset ${name} may have records of dataset ${overlaps}: it lacks their ids, and many rows are otherwise equal. So`
 		: `Its ${shared} overlap those of dataset ${overlaps}, and`;
 	if (overlaps !== undefined)
 		return [
@@ -191,7 +191,7 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 	return account === undefined
 		? []
 		: [
-				`It has the same records as dataset ${account} and shares its budget: a charge to either counts against both.`,
+				`Dataset ${name} has the same records as dataset ${account} and shares its budget: a charge to either counts against both.`,
 			];
 }
 

@@ -19,7 +19,7 @@ import { createWorkerPool } from "../workers/workerPool.ts";
 import { describeFileRemedy } from "./agree/closedJob.ts";
 import { abandon, publish } from "./agree/proposing.ts";
 import type { Publication } from "./run.ts";
-import { findJobStatus, type JointParts } from "./runs/parts.ts";
+import type { JointParts } from "./runs/parts.ts";
 import { isUnderWay, type JointRun } from "./runs/runs.ts";
 import type { RunTask, Task } from "./runs/tasks.ts";
 
@@ -136,8 +136,11 @@ export class JointTrainings implements JointTrainingService {
 		} = run;
 		const warnings = [...(run.fitWarnings ?? []), ...(run.warnings ?? [])];
 		if (warnings.length > 0) {
-			const found = this.parts.jobs.using(dataset).map((job) => findJobStatus(this.parts, job));
-			const jobs = (await Promise.all(found)).filter((job) => job !== undefined);
+			// A job that was forgotten or set aside has no status, and must not keep the warnings from being shown.
+			const found = await Promise.allSettled(
+				this.parts.jobs.using(dataset).map((job) => this.parts.jobs.status({ job })),
+			);
+			const jobs = found.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
 			warnings.push(describeFileRemedy(jobs, training ?? measurement ?? "", run.isExact === true));
 		}
 		return { name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem, warnings };

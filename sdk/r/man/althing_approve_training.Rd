@@ -36,5 +36,5 @@ althing_approve_training(
 Invisibly, a list of \code{job}, \code{dataset}, the file's \code{mismatches}, and the \code{mapping} through which it is read. A file that does not fit raises \code{data.mapping_needed}, \code{data.wrong_columns} or \code{data.unknown_label}. The job is then not approved, and the proposer learns only that the file did not fit.
 }
 \description{
-Approves a training with this organization's file or data frame, as \code{althing job approve --file} does. It shows every difference between the file and the job's schema. If the node suggests a correction, the call fails unless you accept it or pass your own mapping. It needs an admin's token.
+Approves a training with this organization's file or data frame, as \code{althing job approve --file} does. It shows every difference between the file and the job's schema. The call fails until you have accepted or declined each suggested correction, and answered each question. It needs an admin's token.
 }
