@@ -95,14 +95,14 @@ function idChosen(
 	return chosen.id;
 }
 
-function refuseReplacement({ id, name, about }: Named, named: readonly Named[]): AlthingError {
+function refuseReplacement({ id, name }: Named, named: readonly Named[]): AlthingError {
 	const args = process.argv.slice(2);
 	const verb = args.findIndex((arg) => USES[arg] === "decide");
 	const place = args.findIndex((arg, index) => index > verb && arg === name);
 	const command = formatCommand(args.map((arg, index) => (index === place ? shortId(id) : arg)));
 	return new AlthingError(
 		"usage.ambiguous_name",
-		`Another job named "${name}" ended before this organization decided on it, so the open one may not be the one that you reviewed. It is ${shortId(id)} (${about}). Read it with \`althing inbox ${shortId(id)}\`, and then use its ID:\n\n  ${command}\n`,
+		`Another job named "${name}" ended before this organization decided on it, so the open one may not be the one that you reviewed. Name it by its ID:\n\n  ${command}\n\nTo read its request first, run \`althing inbox ${shortId(id)}\`.`,
 		{ ids: named.map((one) => one.id) },
 	);
 }

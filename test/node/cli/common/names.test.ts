@@ -61,7 +61,7 @@ describe("a name that a job is run again under", () => {
 
 	it("is not approved if the job replaces one that was undecided", async () => {
 		await expect(chosenBy("approve", [job(FIRST, "fit", "aborted"), again])).rejects.toThrow(
-			"ended before this organization decided",
+			/ended before this organization decided.*althing inbox b{12}/s,
 		);
 	});
 

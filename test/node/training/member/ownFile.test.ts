@@ -8,7 +8,11 @@ import { Datasets } from "../../../../node/data/datasets.ts";
 import { accountOf } from "../../../../node/data/registered.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { matchGivenFile } from "../../../../node/training/member/fileCheck.ts";
-import { prepareRegistration, registerFile } from "../../../../node/training/member/ownFile.ts";
+import {
+	findEarlierMapping,
+	prepareRegistration,
+	registerFile,
+} from "../../../../node/training/member/ownFile.ts";
 import { TASKS } from "../../../../node/training/runs/tasks.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
@@ -88,4 +92,11 @@ it("keeps a measured dataset when a mapping would change its persons", async () 
 it("takes the same persons under another name, on the same budget", async () => {
 	await named("same", "subject", { mapping: { subject: "patient" } });
 	expect(accountOf(datasets.require("same"))).toBe("own");
+});
+
+it("finds the mapping that was accepted for a file, and none for its copy", async () => {
+	await named("renamed", "case", { mapping: { case: "patient" } });
+	const find = (file: string) => findEarlierMapping({ datasets } as never, { path: file });
+	expect(await find(path)).toMatchObject({ case: { column: "patient" } });
+	expect(await find(copy)).toBeUndefined();
 });
