@@ -3,8 +3,8 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import type { CategoryName } from "../../../src/data/features/codeNames.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
+import { escapeMarkdown } from "../../../src/learning/formats/modelCard.ts";
 import {
-	canExplainCodes,
 	networkEffects,
 	scoresOf,
 	whyUnexplained,
@@ -12,15 +12,12 @@ import {
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf, keepsOwnLayers } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
-import { typicalInputs } from "../../../src/techniques/training/quality/typicalInputs.ts";
+import { listDoubtfulCodes, typicalInputs } from "../../../src/techniques/training/quality/typicalInputs.ts";
 import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
 import { cardSection, SECTION_TITLE } from "../../../src/techniques/trees/explanation/tables.ts";
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
-
-const CODES_LEFT_OUT =
-	"The effects of single codes are not drawn, because the model is too large. A column of codes may matter more than is shown.";
 
 export interface ExplainedNetwork {
 	readonly spec: ResolvedJobSpec;
@@ -48,12 +45,16 @@ export async function exportedExplanation(
 		};
 	const { explanation, captions } = found;
 	return {
-		section: [
-			...cardSection(explanation, captions, true),
-			...(canExplainCodes(modelOf(network.spec), network.spec.data.description) ? [] : ["", CODES_LEFT_OUT]),
-		],
+		section: [...cardSection(explanation, captions, true), ...describeDoubtfulCodes(network)],
 		files: explanationFiles(explanation, captions),
 	};
+}
+
+function describeDoubtfulCodes({ spec, state }: ExplainedNetwork): string[] {
+	const columns = listDoubtfulCodes(spec.data.description, state);
+	if (columns.length === 0) return [];
+	const note = `In ${columns.join(", ")}, the model also has effects for hashes whose counts cannot be told from noise. They are not drawn, because no record may have them. A column with many rare values may therefore matter more than is shown.`;
+	return ["", escapeMarkdown(note)];
 }
 
 /** Returns the effects, or why there are none. */
@@ -69,16 +70,9 @@ async function explained({ spec, state, header, names, logits }: ExplainedNetwor
 		const outputs = async (features: Float32Array) =>
 			scoresOf(modelOf(spec), data.description, await logits(features));
 		const isLinear = modelOf(spec).layers.length === 1;
-		const withCodes = canExplainCodes(modelOf(spec), data.description);
 		return (
-			(await networkEffects(
-				named,
-				typicalInputs(data.description, state),
-				outputs,
-				isLinear,
-				withCodes,
-				names,
-			)) ?? "the model's outputs are not finite"
+			(await networkEffects(named, typicalInputs(data.description, state), outputs, isLinear, names)) ??
+			"the model's outputs are not finite"
 		);
 	} catch (error) {
 		// A model that this node cannot run can still be exported.

@@ -45,15 +45,15 @@ export function withCategoryNames(
 	columns: readonly FeatureColumn[],
 	names: readonly CategoryName[],
 ): readonly FeatureColumn[] {
-	const byPart = new Map<string, Map<string, string>>();
+	const byColumn = new Map<string, Map<string, string>>();
 	for (const [column, own] of Map.groupBy(names, (name) => name.column)) {
 		const texts = new Map<string, string>();
 		for (const [bucket, text] of nameBuckets(column, own))
 			texts.set(nameUnnamedCategory(bucket), text).set(bucketName(bucket), text);
-		byPart.set(column, texts).set(nameCodesPart(column), texts);
+		byColumn.set(column, texts);
 	}
 	return columns.map((column) => {
-		const texts = byPart.get(column.name);
+		const texts = byColumn.get(column.name);
 		if (texts === undefined || column.kind !== "category") return column;
 		return { ...column, values: column.values.map((value) => texts.get(value) ?? value) };
 	});
@@ -73,7 +73,7 @@ export function hasUnnamedCategory(names: readonly string[]): boolean {
 	return names.some((name) => name.startsWith(UNNAMED));
 }
 
-/** Returns the name of the part in which figures show a column's codes. */
+/** Returns the name of the part in which figures show a number's codes. */
 export function nameCodesPart(column: string): string {
 	return `${column}: codes`;
 }
@@ -81,6 +81,11 @@ export function nameCodesPart(column: string): string {
 /** The name is the same in every model, so that an organization that holds the category can look it up. */
 export function nameUnnamedCategory(bucket: number): string {
 	return `${UNNAMED}${bucket})`;
+}
+
+/** Shortens the name of an unnamed category to fit beside an axis, and leaves other names alone. */
+export function shortenUnnamed(name: string): string {
+	return name.startsWith(UNNAMED) ? `(unnamed ${name.slice(UNNAMED.length)}` : name;
 }
 
 /** Returns the number in a bucket, if only one of those in the range falls in it, and otherwise the bucket's name. */

@@ -4,7 +4,8 @@
  */
 
 import type { Interval } from "../../charts/scales.ts";
-import { type CategoryName, nameCodes } from "../../data/features/codeNames.ts";
+import type { CategoryName } from "../../data/features/codeNames.ts";
+import type { CategoryColumn } from "../../data/features/featureColumns.ts";
 import {
 	type ColumnInputs,
 	codeAt,
@@ -21,7 +22,7 @@ import { sumOf } from "../../statistics/sumOf.ts";
 import { type Spread, type TypicalInputs, typicalRecord } from "../training/quality/typicalInputs.ts";
 import { Captions, type ExplainedBins, MIN_MISSING_SHARE } from "../trees/explanation/captions.ts";
 import { axisOf, centred, type Explanation } from "../trees/explanation/effects.ts";
-import { learnedBuckets, type ProbedPart, partsOf } from "./partEffects.ts";
+import { listCategoryCells, listParts, type ProbedPart } from "./partEffects.ts";
 
 /** The values at which a number or date is predicted. */
 const POINTS = 32;
@@ -38,6 +39,8 @@ const FLAG_DEVIATIONS = 4;
 /** A column's cells, the last of which is for missing or unlisted values, and a code for each. */
 interface ProbedColumn extends ExplainedBins {
 	readonly codes: readonly number[];
+	/** Replaces a category in captions, with the values that its cells stand for. */
+	readonly column?: CategoryColumn;
 	/** Replaces a typical value that no record has. */
 	readonly usualCode?: number;
 	/** Below 1 if the records lie closer together than the probed values. */
@@ -49,23 +52,20 @@ export function whyUnexplained(model: Model, { features }: DatasetSchema): strin
 	if (model.tensors !== undefined) return "the organizations' own trainers compute the model";
 	if (model.inputShape !== undefined || model.layers.some(({ kind }) => kind === "embedding"))
 		return "the model reads its inputs as an image or a sequence";
-	const probes = probeCount(features, false);
+	const probes = probeCount(features);
 	if (probes === 0) return "none is a number, date or category";
 	return isAffordable(model, probes) ? undefined : "the model has too many inputs or parameters";
-}
-
-/** Whether the effects of codes can be drawn too, which takes a prediction for each bucket. */
-export function canExplainCodes(model: Model, { features }: DatasetSchema): boolean {
-	return isAffordable(model, probeCount(features, true));
 }
 
 function isAffordable(model: Model, probes: number): boolean {
 	return probes * model.inputs <= MAX.inputs && probes * parameterCount(model) <= MAX.work;
 }
 
-function probeCount(features: DatasetSchema["features"], withCodes: boolean): number {
-	const encoder = new FeatureEncoder(features);
-	return sumOf(encoder.layout.map(cellCount)) + partCells(partsOf(encoder, withCodes));
+/** Leaves out the buckets of codes, which `model.cells` limits. */
+function probeCount(features: DatasetSchema["features"]): number {
+	const { layout } = new FeatureEncoder(features);
+	const cycles = layout.flatMap(({ cycles = [] }) => cycles);
+	return sumOf(layout.map(cellCount)) + sumOf(cycles.map(({ size }) => size + 1));
 }
 
 function cellCount(part: ColumnInputs): number {
@@ -81,7 +81,6 @@ function partCells(parts: readonly ProbedPart[]): number {
  * Returns the effects in descending order of importance. Requires that {@link whyUnexplained} has no objection.
  * @param score returns what {@link scoresOf} does
  * @param isLinear whether every curve is a straight line, so that any two of its points describe it
- * @param withCodes see {@link canExplainCodes}
  * @param names of the categories that the network knows by their buckets
  * @returns undefined if the network's outputs are not finite
  * @throws what `score` throws
@@ -91,7 +90,6 @@ export async function networkEffects(
 	typical: TypicalInputs,
 	score: (features: Float32Array) => Promise<Float64Array>,
 	isLinear = false,
-	withCodes = true,
 	names: readonly CategoryName[] = [],
 ): Promise<{ readonly explanation: Explanation; readonly captions: Captions } | undefined> {
 	const encoder = new FeatureEncoder(description.features);
@@ -99,7 +97,7 @@ export async function networkEffects(
 	const columns = encoder.layout.map((_, column) =>
 		probedColumn(encoder, column, typical, { leastMissing, isLinear }),
 	);
-	const parts = partsOf(encoder, withCodes);
+	const parts = listParts(encoder, typical);
 	const outputs = await score(probedRecords(encoder, typical, columns, parts));
 	if (!outputs.every(Number.isFinite)) return undefined;
 
@@ -109,7 +107,10 @@ export async function networkEffects(
 	const nextScores = (length: number) =>
 		Array.from({ length }, () => outputs.subarray(row * width, ++row * width));
 	const ofColumns = columns.map((probed) => ({ probed, scores: nextScores(probed.codes.length) }));
-	const ofParts = parts.map((part) => scoredPart(part, typical, nextScores(part.column.values.length + 1)));
+	const ofParts = parts.map(({ column, weights }) => {
+		const probed: ProbedColumn = { column, codes: [], edges: [], shares: asShares(weights) };
+		return { probed, scores: nextScores(weights.length) };
+	});
 	const scored = [...ofColumns, ...ofParts];
 	const effects = scored.flatMap(({ probed, scores }, column) => {
 		// A category that lists no value has one cell.
@@ -139,7 +140,7 @@ export async function networkEffects(
 				...description,
 				features: {
 					scale: encoder.scale,
-					columns: [...encoder.columns, ...ofParts.map(({ column }) => column)],
+					columns: scored.map(({ probed }, place) => probed.column ?? encoder.columns[place]!),
 				},
 			},
 			names,
@@ -167,9 +168,9 @@ function probedRecords(
 			offset + part.first,
 		);
 	};
+	for (const { firstBit } of layout) if (firstBit !== undefined) writeBits(undefined, usual, firstBit);
 	for (const [column, { usualCode }] of columns.entries())
 		if (usualCode !== undefined) write(column, usualCode, usual, 0);
-	for (const { firstBit } of layout) if (firstBit !== undefined) writeBits(undefined, usual, firstBit);
 
 	const rows = sumOf(columns.map(({ codes }) => codes.length)) + partCells(parts);
 	const features = new Float32Array(rows * width);
@@ -181,25 +182,6 @@ function probedRecords(
 		for (let value = 0; value <= part.column.values.length; value++)
 			part.write(value, features, row++ * width);
 	return features;
-}
-
-/** Of codes, it keeps the buckets with an effect, and takes them for equally common. */
-function scoredPart(
-	{ column, first, coded }: ProbedPart,
-	typical: TypicalInputs,
-	all: readonly Float64Array[],
-) {
-	const kept = first === undefined ? learnedBuckets(all) : [...column.values.keys()];
-	const weights = kept.map((value) => (first === undefined ? 1 : typical.values[first + value]!));
-	const probed: ProbedColumn = { codes: [], edges: [], shares: [...asShares(weights), 0] };
-	return {
-		column: {
-			...column,
-			values: coded ? nameCodes(coded, kept) : kept.map((value) => column.values[value]!),
-		},
-		probed,
-		scores: [...kept.map((value) => all[value]!), all.at(-1)!],
-	};
 }
 
 /** Converts a network's logits to each row's value in the label's unit, its log-odds, or its logits less their mean. */
@@ -240,9 +222,14 @@ function probedColumn(
 ): ProbedColumn {
 	const part = encoder.layout[column]!;
 	const typicalAt = (offset: number) => typical.values[part.first + offset]!;
-	if (part.kind === "oneHot") {
-		const codes = [...Array(part.values + 1).keys()];
-		return { codes, edges: [], shares: asShares(codes.map(typicalAt)) };
+	const described = encoder.columns[column]!;
+	if (described.kind === "category") {
+		const { weights, ...cells } = listCategoryCells(described, part, typical);
+		const usualCode =
+			cells.codes[weights.reduce((most, weight, i) => (weight > weights[most]! ? i : most), 0)]!;
+		// The typical record has no bucket yet.
+		const needsBucket = typical.isMeasured && part.firstBit !== undefined;
+		return { ...cells, ...(needsBucket && { usualCode }), edges: [], shares: asShares(weights) };
 	}
 	if (part.kind !== "scaled") return { codes: [], edges: [], shares: [] };
 

@@ -1,56 +1,92 @@
-/** The hours, weekdays, months and codes of a network's columns, which networkEffects.ts shows as categories of their own. */
-import { bucketName } from "../../data/features/bucketName.ts";
-import { BUCKETS } from "../../data/features/buckets.ts";
-import type { CategoryColumn, FeatureColumn } from "../../data/features/featureColumns.ts";
+/**
+ * The cells of a network's categories, and the parts that networkEffects.ts shows as categories of their own: the hours,
+ * weekdays and months of a timestamp, and the codes of a number.
+ */
+import { bucketOfText, unlistedCode } from "../../data/features/buckets.ts";
+import { nameCodes, nameCodesPart } from "../../data/features/codeNames.ts";
+import type { CategoryColumn } from "../../data/features/featureColumns.ts";
 import { type FeatureEncoder, writeBits } from "../../data/features/featureEncoder.ts";
 import { CYCLE_PLACES } from "../../data/features/timestamps.ts";
+import { sumOf } from "../../statistics/sumOf.ts";
+import type { TypicalInputs } from "../training/quality/typicalInputs.ts";
 
-export interface ProbedPart {
-	/** Stands for the part in captions. */
+interface Cells {
+	/** Names the cells in captions. */
 	readonly column: CategoryColumn;
-	/** The offset of a cycle among the inputs. Undefined for codes, whose frequencies are not measured. */
-	readonly first?: number;
-	/** For codes, the column that they belong to. */
-	readonly coded?: FeatureColumn;
+	/** The noisy share of the records that have each value, and then the share of all others. */
+	readonly weights: readonly number[];
+}
+
+export interface ProbedPart extends Cells {
 	/** Sets the part's inputs for one of its values, or past the last of them for a missing cell. */
 	write(value: number, into: Float32Array, offset: number): void;
 }
 
-export function partsOf({ columns, layout }: FeatureEncoder, withCodes: boolean): ProbedPart[] {
-	return layout.flatMap(({ cycles = [], firstBit }, place) => {
-		const named = (part: string, values: readonly string[]): CategoryColumn => ({
-			name: `${columns[place]!.name}: ${part}`,
-			kind: "category",
-			values: [...values],
-		});
+export function listParts(
+	{ columns, layout }: FeatureEncoder,
+	typical: Pick<TypicalInputs, "values" | "buckets">,
+): ProbedPart[] {
+	return layout.flatMap(({ kind, cycles = [], firstBit }, place) => {
+		const column = columns[place]!;
 		const parts = cycles.map(
 			({ name, first, size }): ProbedPart => ({
-				column: named(name, CYCLE_PLACES[name]),
-				first,
+				column: { name: `${column.name}: ${name}`, kind: "category", values: [...CYCLE_PLACES[name]] },
+				weights: [...typical.values.subarray(first, first + size), 0],
 				write(value, into, offset) {
 					for (let at = 0; at < size; at++) into[offset + first + at] = Number(at === value);
 				},
 			}),
 		);
-		if (firstBit === undefined || !withCodes) return parts;
+		if (kind !== "scaled" || firstBit === undefined) return parts;
 
-		const buckets = Array.from({ length: BUCKETS }, (_, bucket) => bucketName(bucket));
-		const write: ProbedPart["write"] = (value, into, offset) =>
-			writeBits(value < BUCKETS ? value : undefined, into, offset + firstBit);
-		return [...parts, { column: named("codes", buckets), coded: columns[place]!, write }];
+		const occupied = typical.buckets?.get(firstBit) ?? [];
+		if (occupied.length === 0) return parts;
+
+		const [buckets, shares] = [occupied.map(({ bucket }) => bucket), occupied.map(({ share }) => share)];
+		const codes: ProbedPart = {
+			column: { name: nameCodesPart(column.name), kind: "category", values: nameCodes(column, buckets) },
+			weights: [...shares, 1 - sumOf(shares)],
+			write: (value, into, offset) => writeBits(buckets[value], into, offset + firstBit),
+		};
+		return [...parts, codes];
 	});
 }
 
 /**
- * Returns the buckets in which a model has learned anything, the strongest first.
- * @param scores each bucket's scores, followed by those without a bucket
+ * Returns a category's listed values and the unlisted ones that clearly hold records, with a code for each cell. If there
+ * are unlisted ones, the most common value comes first.
  */
-export function learnedBuckets(scores: readonly Float64Array[]): number[] {
-	const without = scores[BUCKETS]!;
-	const strengths = scores.map((own) =>
-		own.reduce((sum, score, k) => sum + Math.abs(score - without[k]!), 0),
+export function listCategoryCells(
+	column: CategoryColumn,
+	{ first, firstBit }: { readonly first: number; readonly firstBit?: number },
+	typical: TypicalInputs,
+): Cells & { readonly codes: readonly number[] } {
+	const occupied = (firstBit !== undefined && typical.buckets?.get(firstBit)) || [];
+	const counted = new Map(occupied.map(({ bucket, share }) => [bucket, share]));
+	const listedBuckets = occupied.length === 0 ? [] : column.values.map(bucketOfText);
+	// A count is more precise than a mean, which training has clipped.
+	const listed = column.values.map((name, code) => ({
+		name,
+		code,
+		share: counted.get(listedBuckets[code]!) ?? typical.values[first + code]!,
+	}));
+	const found = occupied.filter(({ bucket }) => !listedBuckets.includes(bucket));
+	const names = nameCodes(
+		{ ...column, values: [] },
+		found.map(({ bucket }) => bucket),
 	);
-	return [...strengths.keys()]
-		.filter((bucket) => strengths[bucket]! > 0)
-		.sort((a, b) => strengths[b]! - strengths[a]!);
+	const unlisted = found.map(({ bucket, share }, i) => ({
+		name: names[i]!,
+		code: unlistedCode(bucket),
+		share,
+	}));
+
+	const cells = unlisted.length === 0 ? listed : [...listed, ...unlisted].sort((a, b) => b.share - a.share);
+	const shares = cells.map(({ share }) => share);
+	const others = occupied.length === 0 ? typical.values[first + listed.length]! : 1 - sumOf(shares);
+	return {
+		column: { ...column, values: cells.map(({ name }) => name) },
+		codes: [...cells.map(({ code }) => code), Number.NaN],
+		weights: [...shares, others],
+	};
 }

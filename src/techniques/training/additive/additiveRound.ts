@@ -1,6 +1,7 @@
 /** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
 
 import { AlthingError } from "../../../../crypto/error.ts";
+import { isEdition5 } from "../../../jobs/edition.ts";
 import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import type { Model } from "../../../learning/model.ts";
@@ -52,7 +53,8 @@ export type AdditiveJob = AdditivePlan & Pick<PhaseRound, "spec">;
 
 export function planAdditive(spec: AdditiveKeys): AdditivePlan {
 	const { cells, neutralGaps } = spec.model;
-	return { terms: termsOf(spec.data.description, cells, neutralGaps), schedule: scheduleOf(spec) };
+	const terms = termsOf(spec.data.description, cells, neutralGaps, isEdition5(spec));
+	return { terms, schedule: scheduleOf(spec) };
 }
 
 /** Names the work of a round. Rounds of one name take equally long. */

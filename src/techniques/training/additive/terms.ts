@@ -89,6 +89,8 @@ export interface Terms extends Blocks, CurveRule {
 	/** `model.neutralGaps`, without which `gaps` is empty, and the fit keeps the steps of earlier builds. */
 	readonly hasNeutralGaps: boolean;
 	readonly gaps: readonly Gap[];
+	/** From edition 5 on, a group of codes keeps the counts of its buckets, and loses the empty ones. */
+	readonly keepsCounts: boolean;
 	/** `model.cells`, or 0. */
 	readonly cells: number;
 	readonly label: Measured | undefined;
@@ -114,7 +116,12 @@ const VECTOR_NORM = 2;
 const CYCLE_HEIGHT = 1;
 const VARIANCE = { curve: 0.48, yesNo: 0.4, category: 0.9, vector: VECTOR_NORM * VECTOR_NORM };
 
-export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutralGaps = false): Terms {
+export function termsOf(
+	{ features, label }: DatasetSchema,
+	cells = 0,
+	hasNeutralGaps = false,
+	keepsCounts = false,
+): Terms {
 	const encoder = new FeatureEncoder(features);
 	const { columns, layout, scale, width: inputs } = encoder;
 	const [curves, direct, columnStarts]: [Curve[], Direct[], number[]] = [[], [], []];
@@ -182,6 +189,7 @@ export function termsOf({ features, label }: DatasetSchema, cells = 0, hasNeutra
 		levels,
 		codeColumns,
 		hasNeutralGaps,
+		keepsCounts,
 		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },

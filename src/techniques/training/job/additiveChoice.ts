@@ -3,6 +3,7 @@
 import { BUCKET_BITS } from "../../../data/features/buckets.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
+import type { WithEdition } from "../../../jobs/edition.ts";
 
 /** The quantiles between which a numeric column's curve is straight. */
 export const KNOTS = 7;
@@ -65,7 +66,7 @@ interface BoundedColumn {
 }
 
 /** The keys of a job that shape an additive model. */
-export interface AdditiveKeys {
+export interface AdditiveKeys extends WithEdition {
 	readonly model: {
 		readonly kind?: unknown;
 		readonly cells?: number | undefined;

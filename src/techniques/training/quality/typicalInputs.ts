@@ -2,6 +2,7 @@
 import { FeatureEncoder, rangeOf } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { AdditiveState } from "../additive/additiveState.ts";
+import { listOccupiedBuckets, type OccupiedBucket } from "../additive/cellFitting/occupancy.ts";
 import { shapesOf, termsOf } from "../additive/terms.ts";
 import type { AutomaticState } from "../automatic/automaticState.ts";
 import { type Columns, columnsOfSchema } from "../automatic/columns.ts";
@@ -18,6 +19,8 @@ export interface TypicalInputs {
 	readonly quantiles?: ReadonlyMap<number, readonly number[]>;
 	/** The center and the mean absolute deviation by the index of a numeric input, if they were measured instead. */
 	readonly spreads?: ReadonlyMap<number, Spread>;
+	/** The buckets that have a weight and clearly hold records, the most common first, by the first bit of their column. */
+	readonly buckets?: ReadonlyMap<number, readonly OccupiedBucket[]>;
 	/** A typical value of a numeric label, if it was measured. */
 	readonly label?: number | undefined;
 	/** Whether the values were measured during training. Otherwise they are the middle of the schema's bounds. */
@@ -96,9 +99,26 @@ function ofAdditive(description: DatasetSchema, stated: TypicalInputs, state: Ad
 		ranges,
 		quantiles,
 		spreads,
+		buckets: new Map(listCodeGroups(state).map(({ firstBit, occupied }) => [firstBit, occupied])),
 		label: terms.task === "number" ? state.label.center : undefined,
 		isMeasured: true,
 	};
+}
+
+function listCodeGroups(state: AdditiveState | undefined) {
+	return (state?.cells?.kept ?? []).flatMap((group) => {
+		const [axis, other] = group.axes;
+		if (axis?.kind !== "buckets" || other !== undefined) return [];
+		return { firstBit: axis.firstBit, weighted: axis.buckets.length, occupied: listOccupiedBuckets(group) };
+	});
+}
+
+/** Returns the names of the columns in which the model has weights for buckets that may hold no record. */
+export function listDoubtfulCodes({ features }: DatasetSchema, { additive }: GlobalState): string[] {
+	const { columns, layout } = new FeatureEncoder(features);
+	return listCodeGroups(additive)
+		.filter(({ weighted, occupied }) => occupied.length < weighted)
+		.map(({ firstBit }) => columns[layout.findIndex((part) => part.firstBit === firstBit)]!.name);
 }
 
 function ofAutomatic(

@@ -8,6 +8,7 @@ import {
 	squareRootTicks,
 	type Tick,
 } from "../../../charts/scales.ts";
+import { shortenUnnamed } from "../../../data/features/codeNames.ts";
 import { isDated } from "../../../data/features/featureColumns.ts";
 import type { Captions } from "./captions.ts";
 import type { EffectAxis } from "./effects.ts";
@@ -60,7 +61,10 @@ function listedAxis({ column, cells }: EffectAxis, captions: Captions, pixels: I
 	const scale = linearScale([0, shown.length], pixels);
 	return {
 		spans: shown.map((cell, i) => ({ cell, fromPx: scale(i), toPx: scale(i + 1) })),
-		ticks: shown.map((cell, i) => ({ value: scale(i + 0.5), label: captions.cell(column, cells[cell]!) })),
+		ticks: shown.map((cell, i) => ({
+			value: scale(i + 0.5),
+			label: shortenUnnamed(captions.cell(column, cells[cell]!)),
+		})),
 		...(isCut ? { note: `the ${shown.length} ${chosen} of ${possible.length}` } : {}),
 	};
 }

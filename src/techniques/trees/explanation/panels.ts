@@ -109,7 +109,11 @@ function density(spans: readonly Span[], cells: readonly Cell[], bottom: number)
 
 function bars(axis: EffectAxis, series: readonly Series[], captions: Captions, range: Interval): string[] {
 	// A network has no shares to the right of its bars, which leaves room for longer names.
-	const plot = { x: captions.isNetwork ? 136 : 104, y: 42, width: 176, height: 164 };
+	const plot = {
+		...(captions.isNetwork ? { x: 152, width: 160 } : { x: 104, width: 176 }),
+		y: 42,
+		height: 164,
+	};
 	const x = linearScale(range, [plot.x, plot.x + plot.width]);
 	const { spans, ticks, note } = columnAxis(axis, captions, [plot.y, plot.y + plot.height]);
 	const height = Math.min(18, (0.75 * plot.height) / spans.length / series.length);

@@ -13,11 +13,11 @@ export const SECTION_TITLE = "## What the model depends on";
 const MAX_ROWS = 20;
 
 const GAPS_NOTE =
-	"Lowest and highest leave out missing and unknown values. If few or no training records had one, its effect says little.";
+	"Lowest and highest leave out missing and unknown values, unless a column shows only one other value. If few or no training records had one, its effect says little.";
 const OTHERS_NOTE =
-	'"Other or missing" includes every category that the schema does not list, and some of those can be frequent.';
+	'"Other or missing" includes every category that is not shown on its own, and some of those can be frequent.';
 const CODES_NOTE =
-	'A row or panel named "COLUMN: codes" shows what single frequent values add to that column\'s own effect. For a number, this matters if its values are identifiers, such as those of wards.';
+	'A row or panel named "COLUMN: codes" shows what single frequent values add to that number\'s curve. This matters if its values are identifiers, such as those of wards.';
 const UNNAMED_NOTES = {
 	exact:
 		"In a training on the members' files, a category stays unnamed if no single organization holds enough records of it, or if its name did not fit in that organization's approval.",
@@ -119,9 +119,9 @@ function scoredCells({ axes, scores, importances }: Effect, captions: Captions) 
  * cannot tell whether any record stands behind their effect.
  */
 function extremesOf(effect: Effect, captions: Captions): string[] {
-	const ascending = scoredCells(effect, captions)
-		.filter(({ isMissing }) => !isMissing)
-		.sort((a, b) => a.score - b.score);
+	const cells = scoredCells(effect, captions);
+	const recorded = cells.filter(({ isMissing }) => !isMissing);
+	const ascending = (recorded.length === 1 ? cells : recorded).sort((a, b) => a.score - b.score);
 	return [ascending[0], ascending.at(-1)].map((cell) => (cell ? `${cell.text}: ${cell.where}` : ""));
 }
 

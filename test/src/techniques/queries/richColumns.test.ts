@@ -144,13 +144,14 @@ it("a network's explanation has effects for hours and codes, apart from the curv
 			);
 		});
 
+	const occupied = [7, 9].map((bucket) => ({ bucket, share: 0.5 }));
 	const { explanation, captions } = (await networkEffects(
 		schema,
-		typicalInputs(schema, {} as never),
+		{ ...typicalInputs(schema, {} as never), buckets: new Map([[layout[2]!.firstBit!, occupied]]) },
 		score,
 	))!;
 	const effects = explanation.effects.filter(({ importance }) => importance > 1e-6);
-	expect(effects.map((effect) => captions.effect(effect))).toEqual(["code: codes", "at: hour"]);
+	expect(effects.map((effect) => captions.effect(effect))).toEqual(["code", "at: hour"]);
 	const { column, cells } = effects[0]!.axes[0]!;
 	expect(cells.slice(0, -1).map((cell) => captions.cell(column, cell))).toEqual([
 		"(unnamed category 7)",

@@ -11,7 +11,7 @@ import { cellsInRound, MAX_CELL_VALUES } from "./cellSums.ts";
 const COLUMNS_IN_ROUND = MAX_CELL_VALUES / BUCKETS;
 /** Two rounds count them all, and even a job of the fewest rounds has two. */
 const MAX_COUNTED = 2 * COLUMNS_IN_ROUND;
-/** In standard deviations of the noise. An empty bucket that passes costs only a cell. */
+/** In standard deviations of the noise. Many empty buckets pass, and occupancy.ts removes them later. */
 const THRESHOLD = { text: 1, number: 2.5 };
 /** A number's part of a row's norm, where a text's is 1. A column of numbers usually has fewer values. */
 const NUMBER_PART = 0.5;
@@ -34,6 +34,30 @@ function placesIn({ terms, state }: Pick<PhaseRound, "terms" | "state">, sum = s
 	return count <= COLUMNS_IN_ROUND ? places : places.filter((place) => place % 2 === sum % 2);
 }
 
+/** Returns each column's part of a row's norm in a round that counts these columns. */
+function divideNorm(columns: readonly CodeColumn[]): Float64Array {
+	const parts = Float64Array.from(columns, ({ isNumber }) => (isNumber ? NUMBER_PART : 1));
+	const norm = normOf(parts);
+	return parts.map((part) => part / norm);
+}
+
+/** Returns the standard deviation of the noise on a bucket's share of the rows, after all rounds that counted its column. */
+function computeShareNoise(
+	terms: Terms,
+	state: AdditiveState,
+	counted: readonly CodeColumn[],
+	place: number,
+): number {
+	let [rounds, total] = [0, 0];
+	for (let sum = 0; sum < state.sums; sum++) {
+		const places = placesIn({ terms, state }, sum);
+		if (!places.includes(place)) continue;
+		rounds++;
+		total += divideNorm(places.map((one) => counted[one]!))[places.indexOf(place)]!;
+	}
+	return (state.noise * Math.sqrt(rounds)) / total;
+}
+
 export const bucketsPhase: PhaseRules = {
 	length: ({ cells, codeColumns }) =>
 		cells === 0 ? 0 : BUCKETS * Math.min(COLUMNS_IN_ROUND, codeColumns.length),
@@ -42,12 +66,11 @@ export const bucketsPhase: PhaseRules = {
 		const { terms, state } = round;
 		const counted = countedColumns(terms, state);
 		const columns = placesIn(round).map((place) => counted[place]!);
-		const parts = Float64Array.from(columns, ({ isNumber }) => (isNumber ? NUMBER_PART : 1));
-		const norm = normOf(parts);
+		const parts = divideNorm(columns);
 		return (row, into) => {
 			for (let i = 0; i < columns.length; i++) {
 				const bucket = bucketOfBits(row.features, columns[i]!.firstBit);
-				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : parts[i]! / norm;
+				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : parts[i]!;
 			}
 		};
 	},
@@ -78,10 +101,19 @@ export const bucketsPhase: PhaseRules = {
 			.slice(0, Math.max(0, cellsInRound(terms) - counted.length));
 
 		const tested = counted.flatMap(({ firstBit, isNumber }, place) => {
-			const buckets = frequent.filter((one) => one.place === place).map(({ bucket }) => bucket);
-			return buckets.length === 0
-				? []
-				: newGroup([{ kind: "buckets", firstBit, buckets }], terms.outputs, isNumber ? NUMBER_PRIOR : 1);
+			const own = frequent.filter((one) => one.place === place);
+			if (own.length === 0) return [];
+
+			const buckets = own.map(({ bucket }) => bucket);
+			const group = newGroup(
+				[{ kind: "buckets", firstBit, buckets }],
+				terms.outputs,
+				isNumber ? NUMBER_PRIOR : 1,
+			);
+			if (!terms.keepsCounts) return group;
+
+			const noise = computeShareNoise(terms, state, counted, place);
+			return { ...group, counts: { shares: Float64Array.from(own, ({ sigmas }) => sigmas * noise), noise } };
 		});
 		return { cells: { tested, kept: [] } };
 	},

@@ -9,6 +9,7 @@ import { jointPhase } from "../descent.ts";
 import type { Terms } from "../terms.ts";
 import { candidateTables } from "./candidates.ts";
 import { cellsInRound, cellWriter, type Summed, sumLength, withSums } from "./cellSums.ts";
+import { dropEmptyBuckets } from "./occupancy.ts";
 import { chosenCodes, chosenTables, confirmedCodes, survivingTables } from "./selection.ts";
 import { evidenceOf } from "./shrinkage.ts";
 
@@ -89,9 +90,13 @@ export const fitPhase: PhaseRules = {
 	),
 
 	end(terms, state) {
-		if (state.phase !== "joint" || !hasTables(terms.cells)) return {};
+		if (state.phase !== "joint" || state.cells === undefined) return {};
 
-		const kept = confirmedCodes(terms, state, state.cells!.kept);
+		const dropEmpty = (groups: readonly Group[]) =>
+			groups.flatMap((group) => dropEmptyBuckets(group, terms.outputs));
+		if (!hasTables(terms.cells)) return { cells: { ...state.cells, kept: dropEmpty(state.cells.kept) } };
+
+		const kept = dropEmpty(confirmedCodes(terms, state, state.cells.kept));
 		return { cells: { kept, tested: candidateTables(terms, state, kept) } };
 	},
 };

@@ -68,6 +68,7 @@ function withCells({ outputs, hasNeutralGaps }: Terms, group: Group, cells: numb
 		meanWeights: weights,
 		residuals: merged(group.residuals, outputs),
 		curvatures: merged(group.curvatures, 1),
+		...(group.counts && { counts: { ...group.counts, shares: group.counts.shares.slice(0, cells - 1) } }),
 	};
 }
 
