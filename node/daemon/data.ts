@@ -217,7 +217,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 }
 
 function createModels(
-	{ config, later, directory }: NodeContext,
+	{ config, later, directory, self }: NodeContext,
 	parts: {
 		store: Store;
 		pool: Pool;
@@ -230,6 +230,7 @@ function createModels(
 	const { store, pool, datasets, localStates, budgets } = parts;
 	const encodersFolder = encodersFolderOf(directory);
 	return new Models({
+		self: self.peer,
 		store,
 		budgets,
 		readSpec: async (jobId) => later.jobs?.specOf(jobId),

@@ -121,7 +121,7 @@ function describeAbsentColumns(
 	const absent = members.flatMap(({ absentColumns = [] }) => absentColumns);
 	return [...Map.groupBy(absent, (name) => name)].map(
 		([name, { length }]) =>
-			`${length === 1 ? "One organization" : `${length} organizations`} approved the training with a file that lacked the column "${name}", so it is missing in all of those records. The effect of a missing "${name}" therefore includes how those records differ from the others.`,
+			`${length === 1 ? "One organization" : `${length} organizations`} approved the training with a file that lacked the column "${name}", so it is missing in all of those records. The effect of a missing "${name}" therefore includes how those records differ from the others. The effects of categories that mainly those records hold, such as a country or a ward, are unreliable. So are predictions for such records once "${name}" is filled in: leave it empty for them.`,
 	);
 }
 

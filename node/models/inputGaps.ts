@@ -2,10 +2,14 @@
 
 import { strictColumn } from "../../src/data/derivation/inputSchemas.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
+import { bucketOfUnlisted } from "../../src/data/features/buckets.ts";
+import { listOpenCategories } from "../../src/data/features/codeNames.ts";
+import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { Tally } from "../../src/data/survey/cellTally.ts";
 import type { PredictedRow, Predictions } from "../api/jobs/models.ts";
-import { codeReader } from "./cells.ts";
+import { type Cell, codeReader } from "./cells.ts";
+import type { JobModel } from "./jobModel.ts";
 
 export type InputGaps = NonNullable<Predictions["inputGaps"]>;
 
@@ -29,7 +33,7 @@ export class GapCounter {
 		const codes = new Float64Array(rows.length);
 		for (const [place, { name, read, tally }] of this.#columns.entries()) {
 			for (const [i, row] of rows.entries())
-				codes[i] = read(Array.isArray(row) ? row[place]! : row[name]!) ?? Number.POSITIVE_INFINITY;
+				codes[i] = read(pickCell(row, place, name)) ?? Number.POSITIVE_INFINITY;
 			tally.add(codes, rows.length, 0);
 		}
 		return this;
@@ -49,11 +53,56 @@ export class GapCounter {
 	}
 }
 
-/** Names columns and counts, and quotes no cell. */
+function pickCell(row: PredictedRow, place: number, name: string): Cell {
+	return Array.isArray(row) ? row[place]! : row[name]!;
+}
+
+/** Adds to the gaps of each category with `codes` how many of its unlisted cells have an effect of their own in the model. */
+export async function countLearnedCells(
+	gaps: InputGaps,
+	rows: readonly PredictedRow[],
+	schema: DatasetSchema,
+	model: Pick<JobModel, "listLearnedBuckets">,
+): Promise<InputGaps> {
+	const open = new Set(listOpenCategories(schema).map(({ name }) => name));
+	const hasUnlisted = ({ column, unknown }: InputGaps[number]) => open.has(column) && unknown > 0;
+	const buckets = gaps.some(hasUnlisted) ? await model.listLearnedBuckets?.() : undefined;
+	if (buckets === undefined) return gaps;
+
+	const [{ inputs }, features] = [featureComputation(schema), columnsOf(schema.features)];
+	return gaps.map((counts) => {
+		if (!hasUnlisted(counts)) return counts;
+		const { column } = counts;
+		const place = inputs.findIndex(({ name }) => name === column);
+		const read = codeReader(inputs[place]!);
+		const own = new Set<number | undefined>(buckets[features.findIndex(({ name }) => name === column)]);
+		const learned = rows.filter((row) => own.has(bucketOfUnlisted(read(pickCell(row, place, column)) ?? 0)));
+		return { ...counts, learned: learned.length };
+	});
+}
+
+/** Returns a warning if the rows have values in a column that this organization's training records lacked. */
+export function describeFilledColumns(
+	absent: readonly string[],
+	gaps: InputGaps,
+	rows: number,
+): string | undefined {
+	const empty = new Set(
+		gaps.flatMap(({ column, missing, unreadable }) => (missing + unreadable === rows ? column : [])),
+	);
+	const filled = absent.filter((name) => !empty.has(name));
+	if (filled.length === 0) return undefined;
+	return `The rows have values in ${filled.map((name) => `"${name}"`).join(", ")}, which this organization's file lacked in training. The model has learned part of what sets this organization's records apart as the effect of a missing value, so its predictions for them are unreliable with these values. Leave them empty for such records.`;
+}
+
+/**
+ * Names columns and counts, and quotes no cell.
+ * @returns an empty text if the only gaps are unlisted categories that the model has learned
+ */
 export function gapsWarning(gaps: InputGaps, rows: number, schema: DatasetSchema): string {
 	// A column with `codes` expects categories that it does not list, so they are no gaps.
 	const open = new Set(featureComputation(schema).inputs.flatMap((one) => ("codes" in one ? one.name : [])));
-	const unlisted = gaps.filter(({ column, unknown }) => open.has(column) && unknown > 0);
+	const unlisted = gaps.filter(({ column, unknown, learned = 0 }) => open.has(column) && unknown > learned);
 	const others = gaps
 		.map((counts) => (open.has(counts.column) ? { ...counts, unknown: 0 } : counts))
 		.filter((counts) => KINDS.some((kind) => counts[kind] > 0));
@@ -64,7 +113,9 @@ export function gapsWarning(gaps: InputGaps, rows: number, schema: DatasetSchema
 }
 
 function describeUnlisted(gaps: InputGaps): string {
-	const columns = gaps.map(({ column, unknown }) => `"${column}": ${unknown}`);
+	const columns = gaps.map(({ column, unknown, learned = 0 }) => `"${column}": ${unknown - learned}`);
+	if (gaps.every(({ learned }) => learned !== undefined))
+		return `Some cells hold categories that have no effect of their own in the model (${columns.join("; ")}). They get the common effect of all other categories.`;
 	return `Some cells hold categories that the schema accepts without listing them (${columns.join("; ")}). Each gets its own effect if the model has learned one, and otherwise the common effect of unlisted categories.`;
 }
 

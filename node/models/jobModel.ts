@@ -79,6 +79,8 @@ export interface JobModel {
 	fileHashes(): Promise<Record<string, string> | undefined>;
 	/** Returns the model to evaluate on a test set, in a form that can be sent to a worker thread. */
 	portable(personal: boolean): Promise<PortableModel>;
+	/** Returns, for each feature column, the buckets that have a score of their own. Undefined if the model cannot tell. */
+	listLearnedBuckets?(): Promise<number[][] | undefined>;
 	/** @throws AlthingError `model.bad_input`, `model.not_finite`, `model.bad_horizon` */
 	predict(
 		rows: readonly PredictedRow[],

@@ -6,6 +6,7 @@
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { disclosureOf, traitsOf } from "../../src/catalog/techniques.ts";
 import type { Figure } from "../../src/charts/figure.ts";
+import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { disclose, mayDisclose } from "../../src/jobs/disclose.ts";
 import type { ModelCost } from "../../src/learning/formats/modelCost.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
@@ -31,7 +32,7 @@ import { type CostOptions, ModelCosts } from "./cost/modelCosts.ts";
 import { EvaluatedModels } from "./evaluatedModels.ts";
 import { type FamilyOptions, findFamily } from "./families.ts";
 import { requireHorizons, splitHorizons } from "./horizons.ts";
-import { GapCounter, gapsWarning } from "./inputGaps.ts";
+import { countLearnedCells, describeFilledColumns, GapCounter, gapsWarning } from "./inputGaps.ts";
 import { noPersonalModel, PERSONAL_SUFFIX } from "./jobModel.ts";
 import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
@@ -57,6 +58,8 @@ export interface ModelsOptions extends RecordedModelsOptions, CostOptions, Famil
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
 	/** Returns whom a job covers and how far it is, if the node still knows the job. */
 	readonly job?: (jobId: string) => Promise<KnownJob | undefined>;
+	/** This node's peer ID, by which it finds its own answer to a proposal. */
+	readonly self?: string;
 	/** Returns this organization's own texts for the buckets of a dataset's categories. */
 	readonly bucketLabels?: (dataset: string) => OwnFindings["bucketLabels"];
 	/** Called when a job starts from a model of another. This node may have missed the round that made a best model. */
@@ -87,6 +90,9 @@ export class Models implements ModelService {
 	readonly #kept: KeptModels;
 	readonly #signature: NonNullable<ModelsOptions["signature"]>;
 	readonly #job: ModelsOptions["job"];
+	readonly #self: string | undefined;
+	/** The columns that this organization lacked in the job of the last prediction. A file takes many calls. */
+	#absent: { readonly jobId: string; readonly columns: readonly string[] } | undefined;
 	readonly #bucketLabels: ModelsOptions["bucketLabels"];
 	/**
 	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
@@ -124,6 +130,7 @@ export class Models implements ModelService {
 		});
 		this.#signature = signature;
 		this.#job = options.job;
+		this.#self = options.self;
 		this.#bucketLabels = options.bucketLabels;
 		this.#encodersFolder = options.encoders?.folder;
 		this.#recorded = new RecordedModels(options, (source) => findFamily(source.spec).open(source, options));
@@ -277,18 +284,39 @@ export class Models implements ModelService {
 		const source = personal ? personalSource(loaded, asker) : loaded.model;
 		requireHorizons(source, horizons);
 		const predictions = await source.predict(rows, personal, horizons);
-		const outside = outsideCohort(rows, loaded.spec.data.description);
-		const { gaps } = new GapCounter(loaded.spec.data.description).add(rows);
-		const warning = personal ? undefined : incompleteModelWarning(loaded.spec);
+		const { description } = loaded.spec.data;
+		const outside = outsideCohort(rows, description);
+		const counted = new GapCounter(description).add(rows).gaps;
+		const gaps = counted && (await countLearnedCells(counted, rows, description, source));
+		const inputWarning = gaps && gapsWarning(gaps, rows.length, description);
+		const warnings = [
+			personal ? undefined : incompleteModelWarning(loaded.spec),
+			describeFilledColumns(await this.#findAbsentColumns(loaded), gaps ?? [], rows.length),
+		].filter((warning) => warning !== undefined);
 		return {
 			...predictions,
 			...(outside !== undefined && { outsideCohort: outside }),
-			...(gaps && {
-				inputGaps: gaps,
-				inputWarning: gapsWarning(gaps, rows.length, loaded.spec.data.description),
-			}),
-			...(warning && { warning }),
+			...(gaps && { inputGaps: gaps }),
+			...(inputWarning && { inputWarning }),
+			...(warnings.length > 0 && { warning: warnings.join(" ") }),
 		};
+	}
+
+	/** Returns the model's inputs that this organization's file lacked when it approved the training. */
+	async #findAbsentColumns(loaded: LoadedModel): Promise<readonly string[]> {
+		const { jobId } = loaded.record;
+		if (this.#self === undefined || factsOf(loaded.record).participants < 2) return [];
+		if (this.#absent?.jobId === jobId) return this.#absent.columns;
+
+		const { proposedTo } = await this.#findMembers(
+			await this.#job?.(jobId),
+			await this.costs.compute(loaded),
+		);
+		const absent = proposedTo?.find(({ peer }) => peer === this.#self)?.absentColumns ?? [];
+		const { inputs } = featureComputation(loaded.spec.data.description);
+		const columns = absent.filter((name) => inputs.some((input) => input.name === name));
+		this.#absent = { jobId, columns };
+		return columns;
 	}
 
 	/** Returns the figures that explain a job's model. There are none without a model. */

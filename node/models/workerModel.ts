@@ -32,6 +32,7 @@ type ModelRequest =
 	  }
 	| { readonly kind: "fileHashes" }
 	| { readonly kind: "figures" }
+	| { readonly kind: "learnedBuckets" }
 	/** [rows, columns] */
 	| { readonly kind: "predict"; readonly codes: Float64Array };
 
@@ -40,6 +41,7 @@ interface ModelAnswers {
 	readonly artifacts: ModelArtifact[];
 	readonly fileHashes: Record<string, string>;
 	readonly figures: Figure[];
+	readonly learnedBuckets: number[][];
 	/** The outputs, or the scores of a survival model. */
 	readonly predict: Float64Array | { readonly scores: Float64Array; readonly form: SurvivalForm };
 }
@@ -98,6 +100,10 @@ export class WorkerModel implements JobModel {
 
 	figures(names?: readonly CategoryName[]): Promise<Figure[]> {
 		return this.#ask({ kind: "figures" }, names);
+	}
+
+	listLearnedBuckets(): Promise<number[][]> {
+		return this.#ask({ kind: "learnedBuckets" });
 	}
 
 	async personalEvaluation(): Promise<undefined> {

@@ -117,7 +117,14 @@ it(
 		const { job, card } = await trainTogether("private", 2, ...SURVIVAL, "--epsilon", "4");
 		const [south, west] = await predictByWard(job, "south", "west");
 		expect(west).toBeGreaterThan(south! + 0.1);
-		expect(card).not.toMatch(/#\d{4}/);
+		expect(card).not.toMatch(/#\d{4}|ward: codes/);
+		expect(card).toContain("only the training job's part of the model's epsilon 4");
+		expect((await althing(b, "job", "show", job)).stdout).toContain("part of the training's epsilon 4");
+		expect((await althing(b, "job", "ls")).stdout.match(/private \(measures the columns\)/g)).toHaveLength(1);
+		const rows = join(b.directory, "wards.csv");
+		await writeFile(rows, "age,ward\n50,west\n50,west\n50,attic\n");
+		// Noise can give an empty bucket a weight, in which case there is no warning.
+		expect((await althing(b, "model", "predict", job, rows)).stderr).not.toMatch(/"ward": [23]/);
 		expect((await b.call("job.show", { job })).spec.data).toMatchObject({
 			description: {
 				label: { kind: "survival", horizons: [365, 730] },

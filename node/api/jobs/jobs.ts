@@ -39,6 +39,10 @@ export const jobSummary = z.object({
 		.optional()
 		.describe("Jobs of this technique are reported to MLflow, if that is configured."),
 	singleOrganization: z.literal(true).optional().describe("The job runs at this organization only."),
+	measuresColumns: z
+		.literal(true)
+		.optional()
+		.describe("The job measures the columns for a training, which follows under the same name."),
 	partOf: z.string().optional().describe("The ID of the held study of which this job runs some analyses."),
 	dataset: z.string().optional(),
 	state: jobState,

@@ -167,9 +167,19 @@ export const predictions = z.object({
 	 * kind, or missing. A trained model predicts their rows too. Absent if there are none.
 	 */
 	inputGaps: z
-		.array(z.object({ column: z.string(), unknown: count, unreadable: count, missing: count }))
+		.array(
+			z.object({
+				column: z.string(),
+				unknown: count,
+				unreadable: count,
+				missing: count,
+				learned: count
+					.optional()
+					.describe("In a column with `codes`, the unknown cells that have an effect of their own."),
+			}),
+		)
 		.optional(),
-	/** Present with `inputGaps`, which it puts in words. */
+	/** Puts `inputGaps` in words, unless the model has learned all of those cells. */
 	inputWarning: z.string().optional(),
 	/** Present if the outputs need a caveat, such as that the model lacks one of its training's horizons. */
 	warning: z.string().optional(),

@@ -182,7 +182,7 @@ export function registerJob(program: Command, bind: Bind): void {
 						["JOB", "NAME", "STATE", "HERE", "ROUND", "CREATED"],
 						jobs.map((one) => [
 							shortId(one.id),
-							one.name,
+							one.measuresColumns ? `${one.name} (measures the columns)` : one.name,
 							one.without ? `${one.state} without ${awaitedText(one.without)}` : one.state,
 							one.decision,
 							formatRoundCell(one),

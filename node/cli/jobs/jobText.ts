@@ -48,7 +48,9 @@ function roundText({ round, rounds, finishesEarly, tracked, now }: JobStatus): s
 }
 
 /** Returns a job's entry in the column ROUND of a list. */
-export function formatRoundCell({ round, rounds, finishesEarly, progress }: JobStatus): string {
+export function formatRoundCell({ round, rounds, finishesEarly, progress, state }: JobStatus): string {
+	// The job's count includes the round that tested its model, so it would contradict the model's card.
+	if (progress !== undefined && state === "completed") return describeProgress(progress);
 	if (progress !== undefined) return `${round} (${describeProgress(progress)})`;
 	return finishesEarly ? `${round}` : `${round}/${rounds}`;
 }
@@ -94,6 +96,7 @@ export function jobText(job: JobDetail & JobStatus, out: Output): string {
 		jobLine(job),
 		aboutText(job, names),
 		...disclosureBlocks(job.disclosure, out),
+		...explainTrainingPart(job),
 		...correctionBlocks(job.disclosureCorrection, out),
 		...(result === "" ? [] : [result]),
 		...secured,
@@ -142,6 +145,15 @@ function listPrivacyFields(job: JobDetail): [string, string][] {
 		limit === undefined ? "over all rounds" : "for the whole training, of which this job is a part";
 	const privacy = `${partly}epsilon ${epsilon}, delta ${delta} ${unitText(promise)} ${extent} (${inWords(promise.mechanism)})`;
 	return [["privacy", privacy], ...costs];
+}
+
+/** The statement of a measurement has the whole epsilon, but that of the training after it has only its own part. */
+function explainTrainingPart({ limit, promise, measuresColumns }: JobDetail): string[] {
+	if (limit === undefined || promise === undefined || measuresColumns || promise.epsilon >= limit.epsilon)
+		return [];
+	return [
+		`Epsilon ${promise.epsilon} is this job's part of the training's epsilon ${limit.epsilon}, which also covers the measurement of the columns.`,
+	];
 }
 
 function topologyText({ neighbours, spectralGap }: JobDetail): string[] {

@@ -2,6 +2,7 @@
 
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import {
@@ -13,7 +14,7 @@ import {
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, cellWriter } from "../../models/cells.ts";
-import { gapsWarning } from "../../models/inputGaps.ts";
+import { gapsWarning, type InputGaps } from "../../models/inputGaps.ts";
 import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
@@ -37,6 +38,9 @@ const CELL_BYTES = 25;
 const NUMBER_WIDTH = 14;
 /** Stands for the outputs of a row that has no prediction. */
 const MISSING = "NA";
+
+const HASHES_NOTE =
+	'A category that the schema does not list is printed as its hash, such as "#2929". The exported model gives the same prediction for the hash as for the text.';
 
 export type FileOptions = InputFlags & { readonly sheet?: string };
 
@@ -71,8 +75,8 @@ export function printPredictions(request: Request, choice: ModelChoice): Promise
 		// Pin the model, so that a job that is still training does not score one file with two models.
 		const model = hasEmbeddings || opened.count > perCall ? opened.modelId : job;
 		let unpredicted = 0;
+		const [warned, learned] = [new Set<string>(), new Map<string, number>()];
 		async function* answers(): AsyncIterable<Predictions> {
-			let isFirst = true;
 			for await (const rows of inCalls(sent, perCall, hasEmbeddings)) {
 				const answer = await node.call("model.predict", {
 					job: model,
@@ -81,12 +85,23 @@ export function printPredictions(request: Request, choice: ModelChoice): Promise
 					...(opened.isFit && { allowMissing: true }),
 				});
 				unpredicted += answer.unpredicted ?? 0;
-				if (isFirst && answer.warning !== undefined) out.note(`warning: ${answer.warning}`);
-				isFirst = false;
+				for (const gap of answer.inputGaps ?? [])
+					if (gap.learned !== undefined)
+						learned.set(gap.column, gap.learned + (learned.get(gap.column) ?? 0));
+				if (answer.warning !== undefined && !warned.has(answer.warning)) {
+					warned.add(answer.warning);
+					out.note(`warning: ${printable(answer.warning)}`);
+				}
 				yield answer;
 			}
 		}
 		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened, out));
+		// Only the node knows which unlisted categories the model has learned.
+		warnAboutGaps(
+			out,
+			opened,
+			(opened.inputGaps ?? []).map((gap) => ({ ...gap, learned: learned.get(gap.column) })),
+		);
 		if (unpredicted > 0) out.note(`warning: ${printable(describeUnpredicted(unpredicted, opened))}`);
 	});
 }
@@ -110,7 +125,17 @@ function rowSizeCells(schema: DatasetSchema): number {
  * @param derived whether to print the model's features instead of the columns that they are computed from
  */
 export function printInputs(request: Request, derived = false): Promise<void> {
-	return withModelRows(request, async ({ blocks, schema }) => {
+	return withModelRows(request, async (opened) => {
+		const { blocks, schema, inputGaps = [] } = opened;
+		const open = new Set(listOpenCategories(schema).map(({ name }) => name));
+		const isHashed = ({ column, unknown }: InputGaps[number]) => open.has(column) && unknown > 0;
+		warnAboutGaps(
+			request.out,
+			opened,
+			inputGaps.map((gap) => (isHashed(gap) ? { ...gap, unknown: 0 } : gap)),
+		);
+		if (inputGaps.some(isHashed)) request.out.note(HASHES_NOTE);
+
 		const columns = derived ? columnsOf(schema.features) : featureComputation(schema).inputs;
 		for await (const rows of blocks()) {
 			const embedded = new EmbeddedCells(schema);
@@ -152,11 +177,13 @@ async function withModelRows(
 	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
 		const warning = cohortWarning(schema, rows);
 		if (warning !== undefined) warn(printable(warning));
-		const isFit = shown.analysis !== undefined;
-		if (rows.inputGaps !== undefined && !isFit)
-			warn(printable(gapsWarning(rows.inputGaps, rows.count, schema)));
-		return use({ ...rows, modelId: shown.id, schema, isFit });
+		return use({ ...rows, modelId: shown.id, schema, isFit: shown.analysis !== undefined });
 	});
+}
+
+function warnAboutGaps(out: Output, { count, schema, isFit }: OpenedRows, gaps: InputGaps): void {
+	const warning = isFit ? "" : gapsWarning(gaps, count, schema);
+	if (warning !== "") out.note(`warning: ${printable(warning)}`);
 }
 
 function cohortWarning(schema: DatasetSchema, { count, outsideCohort }: CheckedRows): string | undefined {

@@ -1,5 +1,4 @@
 /** `althing train --again`: adds a dataset's new records, and repeats an earlier training with its choices. */
-import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -16,7 +15,7 @@ import { offerMapping } from "../data/offeringMapping.ts";
 import { READING } from "../data/passProgress.ts";
 import { withNode } from "./commandNode.ts";
 import { describeDelivery } from "./joint/namingFile.ts";
-import { requireOutputFolder } from "./outputFolder.ts";
+import { findFreeFolder, requireOutputFolder } from "./outputFolder.ts";
 import type { Follower } from "./result/following.ts";
 import { reportText } from "./result/reportText.ts";
 import { reportModel } from "./result/trainedModel.ts";
@@ -51,7 +50,7 @@ export async function trainAgain(
 			federation,
 			delta,
 			force: flags.force,
-			output: flags.output ?? findFreeFolder(flags.force),
+			output: flags.output ?? (flags.force ? "model" : findFreeFolder("model")),
 		};
 		const follower = { client, out, spent: nothingSpent() };
 		try {
@@ -115,11 +114,4 @@ async function readMapping(
 	if (path === undefined) return undefined;
 	const { records } = await client.call("data.show", { name });
 	return (await readMappingFile(path, datasetSchemaShape.parse(records), table)) as JsonObject | undefined;
-}
-
-/** Returns `model`, or `model-2` and so on, so that the earlier model stays. */
-function findFreeFolder(mayOverwrite: boolean): string {
-	let folder = "model";
-	for (let number = 2; !mayOverwrite && existsSync(folder); number++) folder = `model-${number}`;
-	return folder;
 }

@@ -1,5 +1,5 @@
 /** Checks that the output folder is writable before training starts. */
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { access, readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -15,6 +15,13 @@ const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 const CARD_FILE = /^model-card\.(?:md|json)$/;
 const SIGNATURE_FILE = /^(?:signed\.txt(?:\.sig)?|federation-key\.pem)$/;
 const EXPLANATION_FILE = /^(?:effects\.json|(?:quality|importances|curves(?:-\d+)?)\.svg)$/;
+
+/** Returns the folder if it does not exist, and otherwise `FOLDER-2` and so on, so that an earlier model stays. */
+export function findFreeFolder(folder: string): string {
+	let free = folder;
+	for (let number = 2; existsSync(free); number++) free = `${folder}-${number}`;
+	return free;
+}
 
 /**
  * Checks the output folder without creating it.
@@ -52,7 +59,7 @@ export async function requireOutputFolder(
 		if (!force)
 			throw new AlthingError(
 				"model.file_exists",
-				`${path} exists. Choose another --output, or pass --force.`,
+				`${path} exists. Choose another --output, such as ${findFreeFolder(directory)}, or pass --force.`,
 				{
 					path,
 				},

@@ -51,6 +51,7 @@ export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number
 		...(title && { techniqueTitle: title }),
 		...(tracked && { tracked }),
 		...(alone && { singleOrganization: alone }),
+		...(isMeasuring(spec) && { measuresColumns: true as const }),
 		...(claim && { partOf: claim.job }),
 		dataset: spec.data.set,
 		state,

@@ -7,6 +7,7 @@ import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import type { CategoryName } from "../../../src/data/features/codeNames.ts";
+import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
 import {
 	createModelCard,
 	type ModelCardFacts,
@@ -139,6 +140,16 @@ export class JobNetwork implements JobModel {
 	async figures(names?: readonly CategoryName[]): Promise<Figure[]> {
 		const { networkFigures } = await import("./explanation.ts");
 		return await networkFigures(await this.#explained(names));
+	}
+
+	/** Only an additive model has a weight for each bucket. */
+	async listLearnedBuckets(): Promise<number[][] | undefined> {
+		const { additive } = await this.#state();
+		if (additive === undefined) return undefined;
+		const axes = (additive.cells?.kept ?? []).flatMap((group) => group.axes);
+		return new FeatureEncoder(this.#source.spec.data.description.features).layout.map(({ firstBit }) =>
+			axes.flatMap((axis) => (axis.kind === "buckets" && axis.firstBit === firstBit ? axis.buckets : [])),
+		);
 	}
 
 	async #explained(names: ExplainedNetwork["names"]): Promise<ExplainedNetwork> {

@@ -2,6 +2,7 @@
 
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
 import { cardMarkdown, withGeneralLimits } from "../../../src/learning/formats/modelCard.ts";
 import { explainSplines } from "../../../src/techniques/boostedSplines/explanation/effects.ts";
@@ -40,6 +41,7 @@ export function performOnSplines({
 		const [scores, form] = [predict(model, question.codes), findSurvivalForm(model, description)];
 		return form === undefined ? scores : { scores, form };
 	}
+	if (question.kind === "learnedBuckets") return listLearnedBuckets(model);
 	if (question.kind === "fileHashes") return hashesOf([buildModelFile(model, spec)]);
 
 	const named = { ...description, features: withNames(description.features, header) };
@@ -72,6 +74,17 @@ export function performOnSplines({
 		[...describeMethod(model), "", ...cardSection(explanation, captions, isExported)],
 	);
 	return isExported ? [...files, ...cardFiles(card, markdown)] : markdown;
+}
+
+function listLearnedBuckets({ columns, tables, inputs }: BoostedSplinesModel): number[][] {
+	const keyed = [...tables, ...inputs.map((input) => ({ ...input, keys: input.lookup?.keys ?? [] }))];
+	const byColumn = Map.groupBy(
+		keyed.filter(({ reads }) => reads === "category"),
+		({ column }) => column,
+	);
+	return Array.from({ length: columns }, (_, column) =>
+		(byColumn.get(column) ?? []).flatMap(({ keys }) => keys.flatMap((key) => bucketOfUnlisted(key) ?? [])),
+	);
 }
 
 function buildModelFile(

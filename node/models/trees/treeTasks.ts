@@ -1,7 +1,7 @@
 /** Worker tasks for a stored tree model: exports, the model card with its explanation, and predictions. */
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import { withNames } from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, withNames } from "../../../src/data/features/featureColumns.ts";
 import {
 	cardMarkdown,
 	type ModelCardFacts,
@@ -27,6 +27,9 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 	const { spec, state, header, names, question } = task;
 	const model = modelIn(state, spec);
 	if (question.kind === "predict") return predict(model, question.codes);
+	// Trees tell only the listed categories apart.
+	if (question.kind === "learnedBuckets")
+		return columnsOf(spec.data.description.features).map((): number[] => []);
 	if (question.kind === "fileHashes")
 		return hashesOf(treeFormats.map((format) => modelFile(model, spec, format)));
 	const { features, label } = spec.data.description;

@@ -41,7 +41,7 @@ const OPERATING_POINT = "samplingProbability rounds clippingNorm noiseMultiplier
 
 const PROGRESS = "progress{ phase secondsLeft }";
 const HELD = "held{ analyses message part partState }";
-const JOB = `id name technique techniqueTitle tracked singleOrganization partOf dataset state decision proposer createdAt
+const JOB = `id name technique techniqueTitle tracked singleOrganization measuresColumns partOf dataset state decision proposer createdAt
 	expiresAt awaited without round rounds finishesEarly ${PROGRESS} reason`;
 const DISCLOSURE = `disclosure{ summary status statusReason
 	items{ id what details to protection protectionText assumes } keysQueried keysQueriedText }`;
@@ -233,7 +233,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.export":
 		"model format files{ name mediaType sizeBytes sha256 path } erasureWarning unfinishedWarning",
 	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning erasureWarning unfinishedWarning
-		inputGaps{ column unknown unreadable missing } inputWarning`,
+		inputGaps{ column unknown unreadable missing learned } inputWarning`,
 	"model.proposeEvaluation": JOB,
 
 	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,

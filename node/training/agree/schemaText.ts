@@ -15,15 +15,20 @@ export function describeOpenSchema(
 	const columns = columnsOf(features).map((column) => {
 		const { name } = column;
 		const range = ranges.find((one) => one.column === name);
-		const usual = range ? `, ${describeCoarseRange(range)}` : "";
-		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${describeOpenColumn(column)}${usual}` };
+		const text = describeOpenColumn(column, range && describeCoarseRange(range));
+		return { name, text: `${roles[targets.indexOf(name)] ?? ""}${text}` };
 	});
 	return person === undefined ? columns : [...columns, { name: person, text: "identifies persons" }];
 }
 
-/** Says in words all that a column of an open schema publishes besides its name. */
-export function describeOpenColumn(column: FeatureColumn): string {
-	const bounds = "bounds" in column && !isOpen(column) ? `, ${column.bounds.join(" to ")}` : "";
+/**
+ * Says in words all that a column of an open schema publishes besides its name.
+ * @param usual where most values lie. It comes first, because bounds are far wider than the values unless they were declared.
+ */
+export function describeOpenColumn(column: FeatureColumn, usual?: string): string {
+	const stated = "bounds" in column && !isOpen(column) ? column.bounds.join(" to ") : "";
+	const bounds =
+		usual === undefined ? stated && `, ${stated}` : `, ${usual}${stated && ` (outer bounds ${stated})`}`;
 	if (column.kind === "category") {
 		if (isOpen(column)) return "category";
 		return `one of ${column.values.join(", ")}${column.codes ? ", or another category" : ""}`;

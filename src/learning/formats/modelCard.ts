@@ -239,7 +239,7 @@ export function cardMarkdown(
 		...privacyLines(card),
 		"",
 		...costLines(card.cost),
-		...disclosureLines(card.disclosure),
+		...disclosureLines(card),
 		"## Limits of the guarantee",
 		"",
 		...card.limits.map((limit) => `- ${escapeMarkdown(limit)}`),
@@ -334,12 +334,18 @@ function privacyLines({ privacy, cost }: ModelCardFacts): string[] {
 	);
 }
 
-function disclosureLines(disclosure: ModelCardFacts["disclosure"]): string[] {
+function disclosureLines({ disclosure, cost }: Pick<ModelCardFacts, "disclosure" | "cost">): string[] {
 	if (disclosure === undefined) return [];
 	const { items, status, statusReason } = disclosure;
 	return [
 		"## What the training revealed",
 		"",
+		...(cost?.status === "known" && cost.parts.length > 1
+			? [
+					`The epsilon in this table is only the training job's part of the model's ${describeTotal(cost)}.`,
+					"",
+				]
+			: []),
 		...markdownTable(
 			["What", "To whom", "Protection", "Assumes"],
 			items.map(({ what, to, protectionText, assumes }) => [

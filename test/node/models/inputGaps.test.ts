@@ -3,8 +3,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { withScratchFolder } from "../../../node/cli/common/scratchFolder.ts";
 import { withRows } from "../../../node/cli/models/rowsFile.ts";
-import { GapCounter, gapsWarning } from "../../../node/models/inputGaps.ts";
+import {
+	countLearnedCells,
+	describeFilledColumns,
+	GapCounter,
+	gapsWarning,
+} from "../../../node/models/inputGaps.ts";
 import { codesOf } from "../../../node/models/rows.ts";
+import { bucketOfText } from "../../../src/data/features/buckets.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 
 const SCHEMA: DatasetSchema = {
@@ -52,6 +58,31 @@ test("a category that a column with codes does not list is not called a gap", ()
 	const schema: DatasetSchema = { ...SCHEMA, features: { scale: "unit", columns } };
 	const { gaps } = new GapCounter(schema).add([["east"], ["north"], ["north"]]);
 	expect(gapsWarning(gaps!, 3, schema)).toMatch(/^Some cells hold categories .*\("town": 2\)/);
+});
+
+test("only the unlisted categories that the model has not learned get a warning", async () => {
+	const columns = [{ kind: "category" as const, name: "town", values: ["east"], codes: true as const }];
+	const schema: DatasetSchema = { ...SCHEMA, features: { scale: "unit", columns } };
+	const model = { listLearnedBuckets: async () => [[bucketOfText("north")]] };
+	const warnAbout = async (...towns: string[]) => {
+		const rows = towns.map((town) => [town]);
+		const gaps = await countLearnedCells(new GapCounter(schema).add(rows).gaps!, rows, schema, model);
+		return gapsWarning(gaps, rows.length, schema);
+	};
+	expect(
+		await warnAbout("east", "north", "North", `#${String(bucketOfText("north")).padStart(4, "0")}`),
+	).toBe("");
+	expect(await warnAbout("north", "north", "west")).toContain(
+		'no effect of their own in the model ("town": 1)',
+	);
+});
+
+test("values in a column that this organization lacked in training get a warning", () => {
+	const warnAbout = (...rows: (string | number | null)[][]) =>
+		describeFilledColumns(["years"], new GapCounter(SCHEMA).add(rows).gaps ?? [], rows.length);
+	expect(warnAbout([null, "east", "no"], [null, "west", "no"])).toBeUndefined();
+	expect(warnAbout([null, "east", "no"], [3, "west", "no"])).toMatch(/values in "years".*unreliable/);
+	expect(warnAbout([3, "west", "no"])).toBeDefined();
 });
 
 test.each([

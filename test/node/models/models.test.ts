@@ -708,6 +708,28 @@ describe("predictions", () => {
 		expect((await models.show({ job: jobId })).card).toMatch(/\| Card written by \| althing \d+\.\d+\.\d+/);
 	});
 
+	test("the member that lacked a column is warned when its rows have it, and the card says why", async () => {
+		const features = {
+			scale: "unit",
+			columns: [{ kind: "category", name: "town", values: ["east", "west"] }],
+		};
+		const description = { ...binary.data.description, features };
+		const participants = [{ peer: "full" }, { peer: "lacking", absentColumns: ["town"] }];
+		const job = async () => ({ state: "completed", rounds: 1, participants }) as never;
+		const openAt = (self: string) =>
+			new Models({ ...noTrees, store, own, self, job, predict: async () => Float32Array.of(0.25, 0.75) });
+		const warnAbout = async (town: string | null) =>
+			(await models.predict({ job: jobId, rows: [[town], [null]] })).warning;
+
+		models = openAt("lacking");
+		await finish(0, { spec: { ...binary, data: { ...binary.data, description } } as typeof binary });
+		expect(await warnAbout("east")).toMatch(/values in "town".*unreliable/);
+		expect(await warnAbout(null)).toBeUndefined();
+		expect((await models.show({ job: jobId })).card).toMatch(/lacked the column "town".*are unreliable/);
+		models = openAt("full");
+		expect(await warnAbout("east")).toBeUndefined();
+	});
+
 	test("a model of two classes tells the probability of both", async () => {
 		models = new Models({ ...noTrees, store, own, predict: async () => Float32Array.of(0.25, 0.75) });
 		await finish(0, { spec: binary });

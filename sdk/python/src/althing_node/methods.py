@@ -810,6 +810,7 @@ class SubmittedJob(TypedDict):
     techniqueTitle: NotRequired[str]
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
     partOf: NotRequired[str]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
@@ -985,6 +986,7 @@ class JobSummary(TypedDict):
     techniqueTitle: NotRequired[str]
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
     partOf: NotRequired[str]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
@@ -1292,6 +1294,7 @@ class JobDetail(TypedDict):
     techniqueTitle: NotRequired[str]
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
     partOf: NotRequired[str]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
@@ -1384,6 +1387,7 @@ class JobStatusResult(TypedDict):
     techniqueTitle: NotRequired[str]
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
     partOf: NotRequired[str]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
@@ -1794,6 +1798,7 @@ class ModelPredictResultInputGaps(TypedDict):
     unknown: int
     unreadable: int
     missing: int
+    learned: NotRequired[int]
 
 
 class ModelPredictResult(TypedDict):
@@ -3366,6 +3371,7 @@ class ErasureRetrainResultJob(TypedDict):
     techniqueTitle: NotRequired[str]
     tracked: NotRequired[Literal[True]]
     singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
     partOf: NotRequired[str]
     dataset: NotRequired[str]
     state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]

@@ -37,6 +37,8 @@ interface Cells extends Omit<ExplainedBins, "shares"> {
 
 export interface Part extends Terms, Cells, ExplainedBins {}
 
+const MAX_DISCRETE = 16;
+
 /** A category's code that no table and no tree knows. */
 const UNKNOWN_CODE = unlistedCode(BUCKETS);
 
@@ -147,7 +149,12 @@ function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, colum
 	if (isFlag) return asBars(points.map(String), points);
 
 	const edges = points.slice(1).map((point, i) => (points[i]! + point) / 2);
-	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high] };
+	// The trees give a column so few bins, with one point in each, if it has few values.
+	const isDiscrete =
+		points.length <= MAX_DISCRETE &&
+		points.length === cuts.length + 1 &&
+		points.every((point, bin) => edgesUpTo(cuts, point) === bin);
+	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high], isDiscrete };
 }
 
 /**

@@ -20,6 +20,8 @@ export interface ExplainedBins extends Pick<ColumnBins, "edges" | "shares"> {
 	readonly range?: Interval;
 	/** With `range`, the code at which each bin's score holds. By default, it is the middle of the bin. */
 	readonly points?: readonly number[];
+	/** Whether a column has few values, so that its records lie at `points` and not between them. */
+	readonly isDiscrete?: boolean;
 	/** The name of a category's last bin, if that is not "other or missing". */
 	readonly lastLabel?: string;
 }

@@ -70,7 +70,9 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	return [
 		...bottomAxis(plot, (pixel) => pixel, ticks),
 		...leftAxis(plot, y, scoreTicks(range)),
-		...(captions.isNetwork ? [] : density(spans, axis.cells, bottom)),
+		...(captions.isNetwork
+			? []
+			: density(spans, axis.cells, bottom, captions.model.bins[axis.column]!.isDiscrete)),
 		...series.map((one) => line(corners(one), one.color, 1.8)),
 		...(missing === undefined ? [] : apart(missing)),
 		...footnote(plot, note),
@@ -85,13 +87,19 @@ function listCorners(span: Span, { isNetwork }: Captions): number[] {
 
 /**
  * Draws the density as equal-width bars. Bins vary in width, so each bin's records are spread over the bars
- * that it overlaps.
+ * that it overlaps, unless they all lie at its point.
  */
-function density(spans: readonly Span[], cells: readonly Cell[], bottom: number): string[] {
+function density(
+	spans: readonly Span[],
+	cells: readonly Cell[],
+	bottom: number,
+	isDiscrete = false,
+): string[] {
 	const [left, right] = [spans[0]!.fromPx, spans.at(-1)!.toPx];
 	const width = (right - left) / DENSITY.bars;
 	const shareBelow = (x: number) =>
-		spans.reduce((sum, { cell, fromPx, toPx }) => {
+		spans.reduce((sum, { cell, fromPx, toPx, pointPx }) => {
+			if (isDiscrete && pointPx !== undefined) return x >= pointPx ? sum + cells[cell]!.share : sum;
 			const part = x >= toPx ? 1 : Math.max(0, (x - fromPx) / (toPx - fromPx));
 			return sum + part * cells[cell]!.share;
 		}, 0);

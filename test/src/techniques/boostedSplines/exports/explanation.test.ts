@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { SHADE } from "../../../../../src/charts/colors.ts";
 import { BUCKETS } from "../../../../../src/data/features/buckets.ts";
 import { datasetSchemaShape } from "../../../../../src/data/schema.ts";
 import { explainSplines } from "../../../../../src/techniques/boostedSplines/explanation/effects.ts";
@@ -69,6 +70,24 @@ function explainByName(model: BoostedSplinesModel, schema = SCHEMA) {
 	);
 	return { baseline, effects: Object.fromEntries(named) };
 }
+
+test("the grey bars of a column with few values stand at these values", () => {
+	const shares = [0.4, 0.4, 0.2, 0];
+	const model: BoostedSplinesModel = {
+		...BASE,
+		curves: [
+			{ column: 0, knots: [10, 5000, 10_000], scores: [0, 1, 2], missing: [0], shares, range: [10, 10_000] },
+		],
+		inputs: [{ column: 0, reads: "value" }],
+		bins: [{ kind: "ordered", edges: [2505, 7500], shares }],
+	};
+	const { explanation, captions } = explainSplines(model, SCHEMA);
+	const { svg } = figuresOf(explanation.effects, captions)[1]!;
+	const bars = svg.match(new RegExp(`<rect[^>]*${SHADE}[^>]*>`, "g"))!;
+	const heights = bars.map((bar) => Number(/height="([\d.]+)"/.exec(bar)![1]));
+	// The line at zero has the same color.
+	expect(heights).toEqual([1, 22, 22, 11]);
+});
 
 test("a curve is shown where the records lie, and columns without an effect are left out", () => {
 	expect(explainByName(BASE)).toEqual({
