@@ -24,7 +24,6 @@ import { plainAnalyses } from "../../src/techniques/study/job/plainAnalyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { argumentsText } from "../../src/techniques/training/job/scriptArguments.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
-import { buildJobDescription } from "../training/train/cardText.ts";
 import { factsOf, words } from "./facts.ts";
 
 type Brief = NonNullable<InboxDetail["brief"]>;
@@ -42,6 +41,8 @@ export interface BriefSetting extends Pick<InboxDetail, "budget"> {
 	readonly disclosure: StatedDisclosure;
 	/** Set for a training on a dataset that a proposal has made, with or without a measurement. */
 	readonly origin?: "measured" | "exact" | undefined;
+	/** Whether `althing train` wrote the description for the model card, so that it gives no reason. */
+	readonly hasGeneratedDescription?: boolean | undefined;
 	/** Set if this node has verified that a training and its dataset's measurement stay within this together. */
 	readonly limit?: { readonly epsilon: number; readonly delta: number } | undefined;
 }
@@ -99,14 +100,9 @@ export function singleSpaced(text: string): string {
 	return text.replace(/[\s\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]+/gu, " ").trim();
 }
 
-function purposeOf(
-	{ description = "", data }: ResolvedSpecification,
-	{ limit }: BriefSetting,
-): Brief[number] {
+function purposeOf({ description = "" }: ResolvedSpecification, setting: BriefSetting): Brief[number] {
 	const characters = [...singleSpaced(description)];
-	// `althing train` writes this description for the model card. It gives no reason.
-	const generated = data.description && buildJobDescription(data.set, data.description, limit ?? {}, {});
-	if (characters.length === 0 || description === generated)
+	if (characters.length === 0 || setting.hasGeneratedDescription)
 		return { name: "Why", text: "No purpose is stated." };
 
 	const text = characters.slice(0, MAX_PURPOSE_CHARACTERS).join("");

@@ -45,7 +45,7 @@ export interface WaitingJob {
 
 type OwnColumns = Pick<OwnRecords, "description" | "columns"> & Pick<RegisteredDataset, "columnDescriptions">;
 
-export interface JobCircumstances extends Pick<BriefSetting, "origin" | "limit"> {
+export interface JobCircumstances extends Pick<BriefSetting, "origin" | "limit" | "hasGeneratedDescription"> {
 	readonly detail: Pick<
 		JobDetail,
 		| "participants"
@@ -112,6 +112,7 @@ export function jobRequest(job: WaitingJob, around: JobCircumstances): InboxDeta
 			ownColumns: own ? columnsRead(job.spec, own, schemaHere(job, around)) : [],
 			budget: detail.here?.budget,
 			origin: around.origin,
+			hasGeneratedDescription: around.hasGeneratedDescription,
 			limit: around.limit,
 			disclosure,
 		}),

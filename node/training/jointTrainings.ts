@@ -16,8 +16,8 @@ import type {
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
 import { createWorkerPool } from "../workers/workerPool.ts";
-import { describeFileRemedy } from "./agree/closedJob.ts";
 import { abandon, publish } from "./agree/proposing.ts";
+import { describeFileRemedy } from "./member/closedJob.ts";
 import type { Publication } from "./run.ts";
 import type { JointParts } from "./runs/parts.ts";
 import { isUnderWay, type JointRun } from "./runs/runs.ts";

@@ -20,8 +20,8 @@ import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/del
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
-import { explainClosedJob } from "../agree/closedJob.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
+import { explainClosedJob } from "../member/closedJob.ts";
 import {
 	describeUnresolved,
 	type FileMatch,

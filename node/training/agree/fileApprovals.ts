@@ -115,6 +115,15 @@ export class FileApprovals implements FollowUps {
 		return this.#parts.limits.findLimit(jobId);
 	}
 
+	/** Whether a job's description is the one that `althing train` writes for its terms. */
+	async hasGeneratedDescription(job: Pick<Follower, "jobId" | "spec">): Promise<boolean> {
+		const { data, description } = job.spec;
+		if (data.description === undefined) return false;
+		return (
+			description === buildJobDescription(data.set, data.description, (await this.findLimit(job)) ?? {}, {})
+		);
+	}
+
 	/** Explains to an approver why a training is waiting. */
 	explain({ jobId, spec }: Pick<Follower, "jobId" | "spec">): string[] {
 		const missed = this.#missed.get(spec.data.set);

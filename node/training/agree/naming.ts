@@ -20,13 +20,13 @@ import { mappingOf } from "../../data/registered.ts";
 import { organizationOf } from "../../jobs/runs/jobEvents.ts";
 import type { JobRuntime } from "../../jobs/runtime/jobRuntime.ts";
 import { deliverFile, findProposal, matchDelivery, requireUnused } from "../again/delivery.ts";
+import { explainClosedJob } from "../member/closedJob.ts";
 import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } from "../member/fileCheck.ts";
 import { labelBuckets } from "../member/ownComparison.ts";
 import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
-import { explainClosedJob } from "./closedJob.ts";
 import { isOpen } from "./openSchema.ts";
 
 type Purpose =

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../../api/common.ts";
 import { deliveriesText } from "../../../api/data/deliveriesText.ts";
 import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { NamedFileResult } from "../../../api/jobs/jointTraining.ts";
-import { explainClosedJob } from "../../../training/agree/closedJob.ts";
+import { explainClosedJob } from "../../../training/member/closedJob.ts";
 import type { Session } from "../../common/session.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";

@@ -1,6 +1,6 @@
 /** The remedies for a member's file, in each state of its jobs. */
 import { expect, it } from "vitest";
-import { describeFileRemedy, explainClosedJob } from "../../../../node/training/agree/closedJob.ts";
+import { describeFileRemedy, explainClosedJob } from "../../../../node/training/member/closedJob.ts";
 
 const [FIRST, SECOND] = ["a".repeat(12), "b".repeat(12)];
 const completed = { id: FIRST, state: "completed", decision: "accepted" } as const;
