@@ -73,6 +73,7 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		correlated: is("privacy.correlation", "tree", "banded"),
 		unfilledTree: is("privacy.correlation", "tree") && !has("privacy.fillVoidRounds"),
 		noisyGaps: is("model.kind", "additive") && !has("model.neutralGaps"),
+		cells: is("model.kind", "additive") && has("model.cells"),
 		cohortTree: traits.cohortSize !== undefined,
 		shared: is("robustness.mode", "secret_sharing"),
 		derived: derivationOf(spec, (peer) => peer).length > 0,

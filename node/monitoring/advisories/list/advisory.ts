@@ -30,6 +30,7 @@ export const JOB_TAGS = [
 	"correlated",
 	"unfilledTree",
 	"noisyGaps",
+	"cells",
 	"cohortTree",
 	"shared",
 	"derived",

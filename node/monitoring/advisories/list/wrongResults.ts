@@ -808,4 +808,17 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Repeat the predictions of files that were written like the later delivery.",
 		unchecked: "The node keeps no predictions.",
 	},
+	{
+		id: "ALT-138",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["07c75756"],
+		subject: "a private additive model with a column of codes",
+		fault:
+			"some values that training never saw had effects that came from noise, and the figures could list them as the most common",
+		remedy:
+			"Export the model again to correct its figures. To correct its predictions, upgrade every member and train again.",
+		concerns: [["cells"]],
+		keptBy: "beforeEdition5",
+	},
 ];
