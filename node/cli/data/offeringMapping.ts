@@ -22,6 +22,8 @@ export interface Offer {
 	readonly request: MatchRequest;
 	/** The base name of the file to which the suggested mapping is written. */
 	readonly name: string;
+	/** Set for the commands of version 0.4.0, whose scripts must keep working on a file that is only doubtful. */
+	readonly toleratesDoubts?: boolean;
 	readonly flags: {
 		readonly acceptMapping?: boolean | undefined;
 		readonly answer?: readonly string[] | undefined;
@@ -41,7 +43,8 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	const { fit: found, answers } = await applyAnswers(offer, flags.answer ?? []);
 	const mayAsk = flags.prompt !== false && !flags.acceptMapping && isAttended(out);
 	if (found.mismatches.length > 0) out.alwaysNote(`${formatFit(found, !mayAsk)}\n`);
-	const strict = flags.prompt !== false;
+	const isTolerated = offer.toleratesDoubts && flags.answer === undefined && hasOnlyDoubts(found);
+	const strict = flags.prompt !== false && !isTolerated;
 	const { fit, ...choices } =
 		mayAsk && found.mismatches.some(({ status, choices }) => status === "suggested" || choices)
 			? await askingOnTerminal((ask) => askAboutFit(ask, offer, found, answers), "cancel")
@@ -60,10 +63,22 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 		out.alwaysNote(
 			"warning: The file is read as it is. Only --accept-mapping applies the suggested readings.",
 		);
+	if (!choices.strict && !choices.acceptMapping && hasOnlyDoubts(fit))
+		out.alwaysNote(
+			"warning: The questions were not answered, so the file is read as it is. If that is wrong, run `althing job abort`, and approve the next proposal with --accept-mapping.",
+		);
 	for (const warning of result.warnings)
 		if (!fit.mismatches.some(({ message }) => warning.startsWith(message)))
 			out.alwaysNote(`warning: ${printable(warning)}`);
 	return result;
+}
+
+/** Whether a file has open questions, but may well be right as it is, as with other wards or younger patients. */
+export function hasOnlyDoubts({ mismatches }: FileFit): boolean {
+	const undecided = mismatches.filter(({ status }) => status !== "warning");
+	const isDoubt = ({ id, status, countsAsMissing }: Mismatch) =>
+		status === "question" && !countsAsMissing && !id.startsWith("column:");
+	return undecided.length > 0 && undecided.every(isDoubt);
 }
 
 /**

@@ -46,7 +46,8 @@ export async function nameFile(
 		sheet,
 		mapping: (mapping || undefined) as JsonObject | undefined,
 	};
-	const named = await offerMapping({ node, out, request, name: dataset, flags }, (choices) =>
+	const offer = { node, out, request, name: dataset, flags, toleratesDoubts: true };
+	const named = await offerMapping(offer, (choices) =>
 		node.call("job.file", { ...request, ...choices, stream, statement, review }, READING),
 	);
 

@@ -5,7 +5,12 @@ import { gunzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { formatFit, formatMappingFile } from "../../../../node/cli/data/fitText.ts";
-import { applyAnswers, askAboutFit, describeNextCommand } from "../../../../node/cli/data/offeringMapping.ts";
+import {
+	applyAnswers,
+	askAboutFit,
+	describeNextCommand,
+	hasOnlyDoubts,
+} from "../../../../node/cli/data/offeringMapping.ts";
 import { addCounts } from "../../../../node/data/describing/columnLook.ts";
 import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
 import { describeCoarseRange, findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
@@ -585,4 +590,15 @@ describe("a delivery after one with the codes 1 and 2 for 0 and 1", () => {
 		for (const kept of [deliver(shifted), deliver(cycle("0", "1", "2")), deliver(flag, false)])
 			expect(kept.mapping).toEqual(mapping);
 	});
+});
+
+it.each<[string, object[], boolean]>([
+	["a doubtful value and unit", [{ id: "value:ward" }, { id: "unit:age" }, { status: "warning" }], true],
+	["only a warning", [{ status: "warning" }], false],
+	["a suggestion", [{ id: "value:ward" }, { status: "suggested" }], false],
+	["shifted codes", [{ id: "value:sex", countsAsMissing: true }], false],
+	["a doubtful column", [{ id: "column:age" }], false],
+])("decides whether a script without the new flags goes on with %s", (_, found, expected) => {
+	const mismatches = found.map((one) => ({ id: "other", status: "question", ...one }));
+	expect(hasOnlyDoubts({ mismatches, mapping: {} } as never)).toBe(expected);
 });
