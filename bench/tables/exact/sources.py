@@ -37,7 +37,13 @@ FURTHER = [
     Case(Source("mstate", "ebmt2", "status", False, ("id", "cod")), time="time"),
     Case(Source("Ecdat", "UnempDur", "censor1", False, ("censor2", "censor3", "censor4")), time="spell"),
 ]
+# A rule for schemas without noise was chosen on this table. It is still unseen for the private model.
+SEEN_WITHOUT_NOISE = "yrbss"
 CASES = {
     case.source.item: case
-    for case in [*(Case(source, True) for source in DEVELOPMENT), *map(Case, UNSEEN), *FURTHER]
+    for case in [
+        *(Case(source, True) for source in DEVELOPMENT),
+        *(Case(source, source.item == SEEN_WITHOUT_NOISE) for source in UNSEEN),
+        *FURTHER,
+    ]
 }
