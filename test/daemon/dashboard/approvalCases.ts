@@ -64,7 +64,7 @@ export function approvalCases(stage: Stage): void {
 	it("approves a training on the members' files only after an admin has named one", async () => {
 		const [here, proposer] = [stage.fleet.node(0), stage.fleet.node(1)];
 		const [path, own] = [join(proposer.directory, "patients.csv"), join(here.directory, "patients.csv")];
-		await writeFile(path, patientsCsv({ seed: 1, rows: 300 }));
+		await writeFile(path, patientsCsv({ seed: 1, rows: 3000 }));
 		await writeFile(own, patientsCsv({ seed: 2, rows: 300 }).replace("weight", "mass"));
 		const { schema } = await proposer.call("train.outline", { path, label: "ill" });
 		const { measurement: id = "" } = await proposer.call("train.propose", {

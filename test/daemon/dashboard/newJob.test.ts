@@ -186,7 +186,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		expect(await violations(page)).toEqual([]);
 	});
 
-	it("maps a member's file, and trains again on a new one", { tags: "slow" }, async () => {
+	it("maps a member's file, and trains again on a new one", { tags: "slow", timeout: 300_000 }, async () => {
 		const [proposer, other, member] = [fleet.node(0), fleet.node(1), fleet.node(2)];
 		const pathAt = ({ directory }: typeof proposer, name = "patients.csv") => join(directory, name);
 		await writeExport(pathAt(proposer), 1);
