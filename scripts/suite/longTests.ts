@@ -19,7 +19,7 @@ export const LONG_TESTS = [
 	"node/compliance/{reports,verifyReport}",
 	"node/config/readers",
 	"node/data/{offers,richColumns,sameTable}",
-	"node/data/deliveries/{statedFormats,unusedAccounts}",
+	"node/data/deliveries/statedFormats",
 	"node/data/files/header",
 	"node/data/measuring/{measuring,richColumns}",
 	"node/data/overlap/{lostIds,notations,overlap}",

@@ -218,7 +218,7 @@ export type StreamTask =
 	/** Evaluates a model on the test set. */
 	| { readonly kind: "testMetrics"; readonly set: RegisteredStream; readonly question: EvaluationRequest }
 	/** Evaluates a model on all rows of a file or a dataset. */
-	| ({ readonly kind: "validation" } & ValidationTask)
+	| ({ readonly kind: "performance" } & ValidationTask)
 	| ({ readonly kind: "comparison" } & ComparisonTask)
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
@@ -282,7 +282,7 @@ export type StreamResult =
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
 	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
-	| { readonly kind: "validation"; readonly validation: ValidationResult }
+	| { readonly kind: "performance"; readonly report: ValidationResult }
 	| { readonly kind: "comparison"; readonly comparison: LocalComparison }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies; readonly rowsDigest?: string }
 	| { readonly kind: "studyProgress"; readonly progress: StudyProgress }

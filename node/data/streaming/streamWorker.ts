@@ -140,9 +140,9 @@ async function run(
 				: await readingHeldOut(set, (records) => exactMetrics(records, question), signal);
 			return { result: { kind: "testMetrics", testMetrics } };
 		}
-		case "validation": {
+		case "performance": {
 			const { validateModel } = await import("./validationPass.ts");
-			return { result: { kind: "validation", validation: await validateModel(task, signal) } };
+			return { result: { kind: "performance", report: await validateModel(task, signal) } };
 		}
 		case "comparison": {
 			const { comparisonOn } = await import("./comparisonPass.ts");

@@ -209,7 +209,7 @@ export class DataStreams {
 
 	/** Returns a model's exact metrics on all rows of a file or a dataset. @throws AlthingError as `validateModel` */
 	async validate(task: ValidationTask): Promise<ValidationResult> {
-		return answer(await this.#once({ kind: "validation", ...task }), "validation").validation;
+		return answer(await this.#once({ kind: "performance", ...task }), "performance").report;
 	}
 
 	/** Returns an exact comparison of two models. @throws AlthingError as `comparisonOn` */
