@@ -141,7 +141,8 @@ describe("at one site", () => {
 		const tested = encodeModel({ task: "regression", columns: 1, ...parts });
 		const label = { mean: 507, deviation: 289 };
 		const state = encodeJobState({ phase: "test", length: 1, widenings: 0, tested, final: tested, label });
-		const model = { family: "boosted_splines", spec: {} as never, state } as const;
+		const spec = { data: { description: { label: { kind: "number" } } } } as never;
+		const model = { family: "boosted_splines", spec, state } as const;
 
 		const { measures, groups, distance } = await exactMetrics(records, { models: [model, model], by });
 		expect(measures.meanAbsoluteError?.value).toBeCloseTo(7, 3);
