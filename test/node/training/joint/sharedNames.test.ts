@@ -117,7 +117,9 @@ describe("an acceptance", () => {
 		const run = (task: keyof typeof TASKS, input: never) => TASKS[task](input);
 		const parts = { datasets: site.datasets, runs, run, rules: () => undefined } as never;
 		const deliver = async (name: string, ward: string) => {
-			await deliverFile(parts, "set", { path: await write(name, ward) }, ["ill"], undefined as never);
+			// With a mapping of its own, a file is read as it is, although its ward is new.
+			const file = { path: await write(name, ward), mapping: {} };
+			await deliverFile(parts, "set", file, ["ill"], undefined as never);
 			const datasets = { get: (set: string) => site.datasets.get(set) };
 			return new FileApprovals({ runs, datasets } as never).nameCategories({ spec: exact } as never);
 		};
