@@ -10,8 +10,8 @@ import { Fleet, type FleetNode } from "./fleet.ts";
 /** The fewest that an additive model takes. */
 const ROUNDS = 50;
 const EPSILON = 4;
-/** These follow from noisy histograms, so they differ between two runs on the same file too. */
-const NOISY_KEYS = ["low", "median", "high", "bounds", "missing"];
+/** These follow from noisy histograms and counts, so they differ between two runs on the same file too. */
+const NOISY_KEYS = ["low", "median", "high", "bounds", "missing", "cells"];
 
 let fleet: Fleet;
 
