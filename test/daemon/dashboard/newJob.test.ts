@@ -1,4 +1,5 @@
 /** A data scientist's way from the New job form to a result, in Chromium, on public tables. */
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -223,7 +224,10 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		await choose(page, { Dataset: "deaths" });
 		await page.getByText("Add new records to deaths").waitFor();
 		await button(page, "Train again").click();
-		await field(page, "New file").fill(await writeExport(pathAt(proposer, "march.csv"), 4, "foreign"));
+		// Only a name differs, because a delivery with many recoded columns is refused.
+		const march = await writeExport(pathAt(proposer, "march.csv"), 4);
+		await writeFile(march, (await readFile(march, "utf8")).replace("sex", "Gender"));
+		await field(page, "New file").fill(march);
 		await button(page.getByRole("dialog"), "Train again").click();
 		await button(page, "Accept the mapping and train").waitFor();
 		expect(await violations(page)).toEqual([]);
