@@ -28,7 +28,7 @@ import { JOB_ROUND_EVENT, JOB_STAGE_EVENT } from "../../node/api/eventTypes.ts";
 import type { FederationView } from "../../node/api/federation/membership.ts";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
-import { INITIAL_TECHNIQUES } from "../../node/config/techniques.ts";
+import { INITIAL_TECHNIQUES, UNWRITTEN_TECHNIQUES } from "../../node/config/techniques.ts";
 import { loadCatalogDataset } from "../../node/data/catalogRecords.ts";
 import { createKeystore } from "../../node/keystore/keystore.ts";
 import { freePort } from "../../node/network/freePort.ts";
@@ -124,7 +124,8 @@ export class FleetNode {
 			network: { listen: [`/ip4/127.0.0.1/tcp/${this.#port}`], ...settings.network },
 			health: { port: 0, ...settings.health },
 			policy: {
-				techniques: INITIAL_TECHNIQUES,
+				// Another program may be an earlier release, which refuses the names that it does not know.
+				techniques: this.#program === undefined ? INITIAL_TECHNIQUES : [...UNWRITTEN_TECHNIQUES, "study"],
 				autoApproveJobs: true,
 				autoApproveMembers: true,
 				maximumDelta: 1e-5,
