@@ -226,7 +226,7 @@ function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
 	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
 	const rest = `leaving ${left}% before other jobs.${uncovered}`;
 	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
-	const whose = `These shares are for the records that have spent the most, ${percentOf(epsilonBefore)}% so far. Costs combine to less than their sum, so a repeated training adds less than the first.`;
+	const whose = `These percentages apply to the records that have spent the most, ${percentOf(epsilonBefore)}% so far. The combined privacy cost is less than the sum of the separate costs, so a repeated training adds less than the first.`;
 	if (limit !== undefined)
 		return `${share}, ${rest} ${whose} The model's epsilon is ${epsilon}. It includes the measurement of the columns, which is already paid.`;
 	return `${share}, ${rest} ${whose} This training's part of the model's epsilon is ${epsilon}. The whole also includes the measurement of the columns, which is already paid.`;

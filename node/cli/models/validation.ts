@@ -35,7 +35,7 @@ const LABELS: Readonly<Record<keyof Measures, string>> = {
 /** The measures that fit in one line for each subgroup or class. */
 const LEADING = ["concordance", "auc", "r2", "calibrationIntercept", "calibrationSlope"] as const;
 const IDEAL =
-	"A calibrated model has the intercept 0 and the slope 1. A positive intercept means that its predictions are too low.";
+	"A calibrated model has an intercept of 0 and a slope of 1. A positive intercept means that its predictions are too low.";
 
 /** @throws AlthingError `usage.invalid`, or as `readMappingFile` */
 export async function describeFile(
@@ -75,7 +75,7 @@ export function formatValidation(found: Validation, out: Pick<Output, "colors">)
 	const summary = [
 		...(tables.length === 0 ? ["There are too few records for any metric."] : [IDEAL]),
 		...found.notes,
-		"The intervals are 95% confidence intervals. --json has every figure and curve, also for each subgroup.",
+		"The intervals are 95% confidence intervals. Add --json to get all metrics and curves for each subgroup.",
 		"These metrics are exact and not charged to a privacy budget, so do not share them.",
 	];
 	return `${printable(describeRows(found))}\n\n${resultText({ tables, summary }, out)}`;

@@ -805,7 +805,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"`althing model predict` on a file, if a later delivery of the job's dataset has its own mapping",
 		fault:
 			"the file was read through the first delivery's mapping, and so possibly in the wrong units or codes",
-		remedy: "Repeat the predictions of files that were written like the later delivery.",
+		remedy: "Predict again for any file that has the later delivery's units or codes.",
 		unchecked: "The node keeps no predictions.",
 	},
 	{
