@@ -11,6 +11,7 @@ import type { RegisterService } from "./compliance/registers.ts";
 import type { ReportService } from "./compliance/reports.ts";
 import type { BudgetService } from "./data/budget.ts";
 import type { DataService } from "./data/datasets.ts";
+import type { FileService } from "./data/files.ts";
 import type { OfferService } from "./data/offers.ts";
 import type { PassService } from "./data/passes.ts";
 import type { PrivacyService } from "./data/privacy.ts";
@@ -50,6 +51,7 @@ export interface Services {
 	readonly auditProofs: AuditProofService;
 	readonly keys: KeyService;
 	readonly data: DataService;
+	readonly files: FileService;
 	readonly passes: PassService;
 	readonly offers: OfferService;
 	readonly jobs: JobService;

@@ -325,6 +325,13 @@ const data = z
 		ray: rayConfig
 			.optional()
 			.describe("Read folders on this organization's Ray cluster, instead of on this machine's cores."),
+		folders: z
+			.array(z.string().max(4096).startsWith("/", "must be an absolute path"))
+			.max(100)
+			.optional()
+			.describe(
+				"The folders whose files an admin can choose in the dashboard, with their subfolders. Once this is set, even to `[]`, a dashboard session can name no other path. Without it, no files are listed, and an admin's session can name any path. It does not limit an admin's access token.",
+			),
 	})
 	.describe("Datasets.");
 

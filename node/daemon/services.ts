@@ -12,6 +12,7 @@ import type { LedgerAudits } from "../budget/audits/ledgerAudits.ts";
 import { Registers } from "../compliance/registers/registers.ts";
 import { Reports } from "../compliance/reporting/reports.ts";
 import { Curves } from "../curves/curves.ts";
+import { AllowedFolders } from "../data/allowedFolders.ts";
 import { clusterChecks, withoutCause } from "../data/cluster/checks.ts";
 import type { Federation } from "../federation/federation.ts";
 import { rosterOf } from "../federation/roster.ts";
@@ -114,6 +115,10 @@ export function servicesOf(
 		keys,
 		openings,
 		data: datasets,
+		files: new AllowedFolders({
+			folders: config.data.folders,
+			excluded: [directory, ...secretFilesOf(node)],
+		}),
 		passes: datasets.streams.folders,
 		offers: parts.membership.offers,
 		jobs,

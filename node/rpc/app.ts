@@ -34,6 +34,7 @@ import { EVENT_STREAM_HEADERS, writeEvents } from "./http/eventStream.ts";
 import { HttpRequest } from "./http/request.ts";
 import { methods } from "./methods/index.ts";
 import { openApiDocument } from "./openapi.ts";
+import { listNamedPaths } from "./pathParams.ts";
 import type { Method } from "./registry.ts";
 import { visibleEvents, visibleResult } from "./visibility/visibility.ts";
 
@@ -148,6 +149,8 @@ export class RpcApp {
 		const given = await exchange.request.json(limits.bodyBytes);
 		const params = method.params.safeParse(given);
 		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
+		if (exchange.caller.session !== undefined)
+			for (const path of listNamedPaths(method, params.data)) await services.files.requireAllowed(path);
 		await calls?.logCall(exchange.caller, method.name);
 		const timeoutMs = UNTIMED_METHODS.has(name) ? Infinity : (method.timeoutMs ?? limits.callTimeoutMs);
 		const result = await this.#withinTime(exchange, timeoutMs, (call) =>

@@ -6,6 +6,7 @@ export { Chart } from "./Chart.tsx";
 export { Confirm } from "./Confirm.tsx";
 export { Download, fetchFile } from "./Download.tsx";
 export { Field } from "./Field.tsx";
+export { FilePicker } from "./FilePicker.tsx";
 export { Fold } from "./Fold.tsx";
 export { Facts, Meter, Stat, Status, Time, type Tone } from "./figures.tsx";
 export { Code, Page, Section, Tabs } from "./layout.tsx";

@@ -38,6 +38,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"dashboard.provider_unavailable": 503,
 	"dashboard.too_many_sessions": 503,
 	"federation.none": 404,
+	"file.not_allowed": 403,
 	"job.not_disclosed": 403,
 	"job.refused_by_policy": 409,
 	// A bug in the node, not in the request.

@@ -16,6 +16,7 @@ import { dataMethods } from "./data.ts";
 import { diskMethods } from "./disk.ts";
 import { evaluationMethods } from "./evaluations.ts";
 import { federationMethods } from "./federation.ts";
+import { fileMethods } from "./files.ts";
 import { inboxMethods } from "./inbox.ts";
 import { jobMethods } from "./jobs.ts";
 import { jointTrainingMethods } from "./jointTraining.ts";
@@ -42,6 +43,7 @@ const definitions = [
 	...keyMethods,
 	...dataMethods,
 	...offerMethods,
+	...fileMethods,
 	...jobMethods,
 	...curveMethods,
 	...scheduleMethods,

@@ -37,6 +37,8 @@ const METHOD_REVIEWS: readonly Review[] = [
 			processing.state request.open request.extend request.close erasure.order alert.resolve alert.test alert.retry`,
 		reveals: { admin: "public", privacy_officer: "public" },
 	},
+	// The names and sizes of files.
+	{ methods: "file.list", reveals: { admin: "exact" } },
 	{ methods: "token.list session.list", reveals: { admin: "public", auditor: "public" } },
 	{
 		methods: "opening.request opening.withdraw train.plan schedule.add",
