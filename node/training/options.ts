@@ -27,6 +27,8 @@ export interface CommonOptions extends CohortOptions, ModelFlags {
 	readonly epsilon?: number | undefined;
 	/** Train without noise. */
 	readonly exact?: boolean | undefined;
+	/** With `exact` and `federation`, also validate by leaving out each organization in turn. */
+	readonly leaveSitesOut?: boolean | undefined;
 	/** For a survival model: the time column, the event column or `COLUMN=VALUE`, and the times to predict risks at. */
 	readonly time?: string | undefined;
 	readonly event?: string | undefined;

@@ -23,6 +23,8 @@ export function requireConsistent(options: CommonOptions & { readonly waitFor?: 
 		throw misuse("A survival model needs both --time and --event.");
 	if (time !== undefined && label !== undefined) throw misuse("Give either --label, or --time and --event.");
 	if (time === undefined && horizons !== undefined) throw misuse("--horizons needs --time and --event.");
+	if (options.leaveSitesOut && !(federation && options.exact))
+		throw misuse("--leave-sites-out needs --exact and --federation.");
 	requirePrivacyChoice(options);
 	requireOneModel(options);
 	if (format !== undefined && statedModel(options) !== undefined)

@@ -50,6 +50,13 @@ const wanted = {
 
 const exact = z.boolean().optional().describe("Train without noise, and so without differential privacy");
 
+const leaveSitesOut = z
+	.boolean()
+	.optional()
+	.describe(
+		"With `exact` and `federation`, also validate by leaving out each organization in turn. This reveals each organization's own totals",
+	);
+
 const survival = {
 	time: column
 		.optional()
@@ -66,6 +73,7 @@ export const trainPlanRequest = z.strictObject({
 	name: shortName.optional().describe("The job's name; by default, the dataset's"),
 	exact,
 	...survival,
+	leaveSitesOut,
 });
 
 const trainingFile = z.strictObject({
@@ -121,6 +129,7 @@ export const trainStartRequest = z
 				"The name of an earlier training or of its dataset. It is repeated with its choices, after `file` or else the dataset's new records are added; for admins only",
 			),
 		...fitChoiceKeys,
+		leaveSitesOut,
 	})
 	.refine(
 		({ data, file, again }) => again !== undefined || (data === undefined) !== (file === undefined),

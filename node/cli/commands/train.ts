@@ -46,7 +46,7 @@ const REPEATED_OPTIONS = [
 	...PRIVATE_OPTIONS,
 	...["data", "federation", "name", "waitFor", "label", "time", "event", "horizons", "exact", "format"],
 	...["where", "derive", "features", "person", "description", "bounds", "categories", "ignore"],
-	...["headerLine", "text", "image", "yes"],
+	...["headerLine", "text", "image", "yes", "leaveSitesOut"],
 	...GROUNDS,
 ];
 
@@ -99,6 +99,10 @@ export function registerTrain(program: Command, bind: Bind): void {
 					"--exact",
 					"train without noise, and so without differential privacy, instead of --epsilon",
 				).conflicts(PRIVATE_OPTIONS),
+			)
+			.option(
+				"--leave-sites-out",
+				"with --exact and --federation, also validate by leaving out each organization in turn; reveals each one's own totals",
 			)
 			.option(
 				"--epsilon <number>",

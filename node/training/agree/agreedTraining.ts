@@ -104,7 +104,7 @@ export function describeExactTraining(
 	return {
 		dataset,
 		schema: effectiveSchema(schema, buildTargetKeys(choices), "model"),
-		options: { name, federation: true, exact: true },
+		options: { name, federation: true, exact: true, leaveSitesOut: choices.leaveSitesOut },
 		shares: { measurements: [] },
 		takesFile: { ranges },
 		waitFor,

@@ -36,6 +36,7 @@ export function buildChoices(options: CommonOptions): OwnProposal["choices"] {
 		format,
 		rowsPerPerson,
 		sitesPerPerson,
+		leaveSitesOut: options.leaveSitesOut || undefined,
 	};
 	return checkValue(JSON.parse(JSON.stringify(given)), choicesSchema, {
 		code: "usage.invalid",

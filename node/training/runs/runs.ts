@@ -24,9 +24,11 @@ const coverSchema = followedBySchema.extend({
 });
 
 /** For a survival model, `label` is the time. Without `epsilon`, the training has no noise. */
-export const choicesSchema = trainingChoices
-	.partial({ epsilon: true })
-	.extend({ event: followedBySchema.shape.event, horizons: followedBySchema.shape.horizons });
+export const choicesSchema = trainingChoices.partial({ epsilon: true }).extend({
+	event: followedBySchema.shape.event,
+	horizons: followedBySchema.shape.horizons,
+	leaveSitesOut: z.literal(true).optional(),
+});
 
 const proposalSchema = z.strictObject({
 	choices: choicesSchema,

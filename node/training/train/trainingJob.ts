@@ -57,8 +57,9 @@ export async function planTraining(
 /** Returns the job file without `model` that asks for a training. */
 export function buildOpenJob({ dataset, schema, options, shares, waitFor, takesFile }: Training): JsonObject {
 	const { federation, name = dataset, rounds, epsilon, delta, rowsPerPerson, sitesPerPerson } = options;
+	const { leaveSitesOut } = options;
 	const job = options.exact
-		? buildOpenExactJob({ dataset, schema, federation, name, waitFor, takesFile })
+		? buildOpenExactJob({ dataset, schema, federation, name, waitFor, takesFile, leaveSitesOut })
 		: {
 				name,
 				technique: federation ? "federated_learning" : "differential_privacy",

@@ -26,6 +26,8 @@
 #' @param name The job's name. For a file without `federation`, what the new dataset is named after.
 #' @param confirm With a file and `federation`, a function that gets the text that will be published for each column,
 #'   and returns whether to propose it. By default, the call does not ask.
+#' @param leave_sites_out With `exact` and `federation`, whether to also validate by leaving out each organization in
+#'   turn. The participants learn each organization's own totals. The result is in the job's `answer`.
 #' @return A list of `job`, `dataset`, the `plan` with its `hash`, `reasons` and `cost`, the parts of epsilon as
 #'   `spent`, and after waiting the `model` with its test metrics. A job that does not complete raises `train.failed`.
 #'   A plan with `exact` costs no budget, and has no privacy guarantee.
@@ -38,7 +40,7 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
                                 rows_per_person = NULL, sites_per_person = NULL, bounds = NULL, categories = NULL,
                                 ignore = NULL, wait = TRUE, ..., exact = FALSE, time = NULL, event = NULL,
                                 horizons = NULL, again = NULL, accept_mapping = FALSE, answers = NULL, name = NULL,
-                                rounds = NULL, wait_for = NULL, confirm = NULL) {
+                                rounds = NULL, wait_for = NULL, confirm = NULL, leave_sites_out = FALSE) {
   if (is.null(again) && exact == !is.null(epsilon)) {
     text <- "Give either `epsilon`, for differential privacy, or `exact = TRUE`, to train without noise."
     stop(refusal(text, "usage.invalid"))
@@ -49,7 +51,8 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
     horizons = as_array(unname(horizons)), again = again, acceptMapping = if (accept_mapping) TRUE,
     answers = as_answers(answers), name = if (!namesDataset) name, federation = if (federation) TRUE, waitFor = wait_for,
     delta = delta, model = model, hidden = hidden, rounds = rounds, where = as_texts(where), derive = as_texts(derive),
-    features = as_texts(features), rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person
+    features = as_texts(features), rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person,
+    leaveSitesOut = if (leave_sites_out) TRUE
   ))
   described <- without_nulls(list(
     bounds = as_declarations(bounds), categories = as_declarations(categories, "\""), ignore = as_texts(ignore),

@@ -34,7 +34,8 @@ althing_train_model(
   name = NULL,
   rounds = NULL,
   wait_for = NULL,
-  confirm = NULL
+  confirm = NULL,
+  leave_sites_out = FALSE
 )
 }
 \arguments{
@@ -69,6 +70,8 @@ althing_train_model(
 \item{name}{The job's name. For a file without \code{federation}, what the new dataset is named after.}
 
 \item{confirm}{With a file and \code{federation}, a function that gets the text that will be published for each column, and returns whether to propose it. By default, the call does not ask.}
+
+\item{leave_sites_out}{With \code{exact} and \code{federation}, whether to also validate by leaving out each organization in turn. The participants learn each organization's own totals. The result is in the job's \code{answer}.}
 }
 \value{
 A list of \code{job}, \code{dataset}, the \code{plan} with its \code{hash}, \code{reasons} and \code{cost}, the parts of epsilon as \code{spent}, and after waiting the \code{model} with its test metrics. A job that does not complete raises \code{train.failed}. A plan with \code{exact} costs no budget, and has no privacy guarantee.

@@ -68,7 +68,7 @@ export const localSplines = {
 			...boostedSplines,
 			disclosure: (spec: ResolvedSplineJob) => keepReleasedItems(buildSplineDisclosure(spec)),
 		},
-		splineJobSchema.omit({ takesFile: true }).extend({
+		splineJobSchema.omit({ takesFile: true, leaveSitesOut: true }).extend({
 			technique: z
 				.literal(LOCAL_TRAINING)
 				.describe("Trains on this organization's records alone, without noise."),

@@ -47,6 +47,7 @@ def train_model(
     rounds: int | None = None,
     wait_for: str | Sequence[str] | None = None,
     confirm: Callable[[dict[str, str]], bool] | None = None,
+    leave_sites_out: bool = False,
     **reading: Any,
 ) -> dict[str, Any]:
     """Trains the default model on a registered dataset, a file or a data frame, with the options of `althing train`.
@@ -74,6 +75,8 @@ def train_model(
         name: the job's name. For a file without `federation`, what the new dataset is named after.
         confirm: with a file and `federation`, gets the text that will be published for each column, and returns
             whether to propose it. By default, the call does not ask.
+        leave_sites_out: with `exact` and `federation`, also validates by leaving out each organization in turn. The
+            participants learn each organization's own totals. The result is in the job's `answer`.
         reading: other keys of `file` in `train.start`, such as `person`, `schema`, `sheet` or `statement`.
 
     Returns:
@@ -94,6 +97,7 @@ def train_model(
     asked = drop_absent(
         epsilon=epsilon,
         exact=exact or None,
+        leaveSitesOut=leave_sites_out or None,
         label=label,
         time=time,
         event=event,

@@ -12,7 +12,7 @@ import {
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
-import { SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
+import { leaveSitesOut, SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
 
 /** More than twice the fit's own limit on its sums, which leaves room for repeated and void rounds. */
@@ -30,6 +30,7 @@ export const splineJobSchema = z.strictObject({
 	...waitingKeys,
 	...editionField,
 	takesFile,
+	leaveSitesOut,
 	data: describedData,
 	model: z.strictObject({
 		kind: z

@@ -24,12 +24,23 @@ export const takesFile = z
 		"Each member names a file when it approves the job, and needs no registered dataset. `althing train FILE --exact --federation` writes it.",
 	);
 
+/** The work and the traffic of a job grow with this number, because each organization adds a whole fit. */
+export const MAX_LEFT_OUT_SITES = 10;
+
+export const leaveSitesOut = z
+	.boolean()
+	.optional()
+	.describe(
+		`Also repeats the training without each organization in turn, and tests each of these models on the organization that it has not seen. The participants learn each organization's own totals. The federation may have at most ${MAX_LEFT_OUT_SITES} members.`,
+	);
+
 export const exactTrainingSchema = z.strictObject({
 	name: trainingName,
 	technique: z.enum(TECHNIQUES).default("federated_learning"),
 	description: jobDescription,
 	...waitingKeys,
 	takesFile,
+	leaveSitesOut,
 	data: describedData,
 	privacy: z.strictObject({ mechanism: z.literal("none") }),
 	// The planned job's own schema checks it.
@@ -55,6 +66,7 @@ export interface ExactRequest {
 	readonly name?: string | undefined;
 	readonly waitFor?: string | readonly string[] | undefined;
 	readonly takesFile?: z.infer<typeof takesFile>;
+	readonly leaveSitesOut?: boolean | undefined;
 }
 
 /** Returns the job file without `model` that asks for a training without noise. */
@@ -65,12 +77,14 @@ export function buildOpenExactJob({
 	name,
 	waitFor,
 	takesFile,
+	leaveSitesOut,
 }: ExactRequest): Keys {
 	const job = {
 		name: name ?? dataset,
 		technique: federation ? "federated_learning" : LOCAL_TRAINING,
 		waitFor,
 		takesFile,
+		leaveSitesOut: leaveSitesOut || undefined,
 		data: { set: dataset, ...(schema && derivationKeysOf(schema)) },
 		privacy: { mechanism: "none" },
 	};
@@ -92,6 +106,11 @@ export function planExactJob(open: z.infer<typeof exactTrainingSchema>) {
 			`Model: ${SPLINE_KIND}, because ${modelReason}.`,
 			"Settings: none. It fits penalized splines, adds trees for as long as they improve it on a validation part of the training records, and calibrates the result.",
 			privacy,
+			...(open.leaveSitesOut
+				? [
+						"Validation: the training is repeated without each organization in turn. By subtraction, every participant learns each organization's own totals.",
+					]
+				: []),
 		],
 	};
 }
