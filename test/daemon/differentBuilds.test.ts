@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { SOFTWARE } from "../../node/version.ts";
+import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
 import { SPOKEN } from "../../protocols/version.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import { runCli } from "../node/cli/cli.ts";
@@ -15,7 +16,7 @@ import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 import { approveIfHeld, completeEverywhere } from "./generatedStudies.ts";
 import { addSlices, EXACT_RESULTS, ORGANIZATIONS, STUDY } from "./rollingUpgrade.ts";
 
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+vi.setConfig({ testTimeout: 300_000, hookTimeout: 240_000 });
 
 const RIDGE = { ...STUDY, analyses: [{ kind: "glm", formula: "age ~ arm", ridge: 1 }] };
 const HALVES = [
@@ -162,7 +163,8 @@ it("a changed sentence of revision 4 is reported, also after a restart, and the 
 	await installOriginal(east);
 	const outvoted = await submit(RIDGE);
 	for (const node of fleet.nodes) {
-		await node.untilCompleted(outvoted);
+		// If West coordinates the last decision, the others first have to give up on it.
+		await node.untilCompleted(outvoted, 2 * DEFAULT_TIMING.stallMs);
 		const detail = await untilSplit(node, outvoted, true);
 		expect(groupMembers(detail, "resultHash")).toEqual([["East", "North", "South"], ["West"]]);
 		const { certifiedHash, members } = detail.resultSplit!;

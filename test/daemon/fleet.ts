@@ -274,8 +274,9 @@ export class FleetNode {
 		what: string,
 		look: () => T | undefined | Promise<T | undefined>,
 		on: Set<() => void> = this.#wake,
+		limitMs = DEADLINE_MS,
 	): Promise<T> {
-		const deadline = Date.now() + DEADLINE_MS;
+		const deadline = Date.now() + limitMs;
 		for (;;) {
 			let timer: NodeJS.Timeout | undefined;
 			const woken = Promise.withResolvers<boolean>();
@@ -307,7 +308,12 @@ export class FleetNode {
 	}
 
 	/** Waits until the job looks as wanted at this node; a job not known yet is waited for. */
-	async untilJob(job: string, wanted: (detail: JobDetail) => boolean, on = this.#wake): Promise<JobDetail> {
+	async untilJob(
+		job: string,
+		wanted: (detail: JobDetail) => boolean,
+		on = this.#wake,
+		limitMs = DEADLINE_MS,
+	): Promise<JobDetail> {
 		let last: JobDetail | undefined;
 		try {
 			return await this.until(
@@ -320,6 +326,7 @@ export class FleetNode {
 					return last !== undefined && wanted(last) ? last : undefined;
 				},
 				on,
+				limitMs,
 			);
 		} catch (error) {
 			const seen = last && { state: last.state, reason: last.reason, round: last.round };
@@ -328,8 +335,8 @@ export class FleetNode {
 	}
 
 	/** Does not look at each step of a round, which would add a third to the node's work. */
-	untilCompleted(job: string): Promise<JobDetail> {
-		return this.untilJob(job, ({ state }) => state === "completed", this.#wakeOnChange);
+	untilCompleted(job: string, limitMs = DEADLINE_MS): Promise<JobDetail> {
+		return this.untilJob(job, ({ state }) => state === "completed", this.#wakeOnChange, limitMs);
 	}
 
 	untilFederation(what: string, wanted: (view: FederationView) => boolean): Promise<FederationView> {

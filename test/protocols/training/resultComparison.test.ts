@@ -260,3 +260,14 @@ test("only the last rounds are compared", { tags: "slow" }, () => {
 
 	expect([...answered]).toEqual([1]);
 });
+
+test.each([false, true])(
+	"a fixed set ends with the majority's last result, whoever dissents (fast: %s)",
+	(fast) => {
+		for (const dissenter of ALL) {
+			const job = simulate({ fast, fixedSet: true, altered: [dissenter], alteredRounds: [2] });
+			job.run(60_000);
+			expect(job.check()).toHaveLength(3);
+		}
+	},
+);
