@@ -24,6 +24,7 @@ export interface QualityCurves {
 					readonly observed: number;
 					readonly interval?: Interval | undefined;
 				}[];
+				readonly title?: string;
 				readonly predictedTitle: string;
 				readonly observedTitle: string;
 				/** Whether the values are on an outcome's own scale, instead of shares. */
@@ -34,16 +35,24 @@ export interface QualityCurves {
 
 const SIDE_PX = 268;
 const TOP_PX = 34;
+const ROW_PX = TOP_PX + SIDE_PX + AXIS_PX + 4;
+
+export type CalibrationCurve = NonNullable<QualityCurves["calibration"]>;
+
+/** @param place 0 for the left plot, and 1 for the right one */
+function plotAt(place: number): Box {
+	return { x: 68 + (place * FIGURE_WIDTH_PX) / 2, y: TOP_PX, width: SIDE_PX, height: SIDE_PX };
+}
+
+/** @param curves one or two */
+export function drawCalibrationCurves(curves: readonly CalibrationCurve[]): string {
+	const plots = curves.flatMap((curve, place) => calibrationPlot(plotAt(place), curve));
+	return svgDocument("Calibration curves", FIGURE_WIDTH_PX, ROW_PX, plots);
+}
 
 /** @param curves at least one of the two */
 export function qualityCurves({ roc, calibration }: QualityCurves): string {
-	const plotAt = (place: number) => ({
-		x: 68 + (place * FIGURE_WIDTH_PX) / 2,
-		y: TOP_PX,
-		width: SIDE_PX,
-		height: SIDE_PX,
-	});
-	return svgDocument("ROC and calibration curves", FIGURE_WIDTH_PX, TOP_PX + SIDE_PX + AXIS_PX + 4, [
+	return svgDocument("ROC and calibration curves", FIGURE_WIDTH_PX, ROW_PX, [
 		...(roc ? rocPlot(plotAt(0), roc) : []),
 		...(calibration ? calibrationPlot(plotAt(roc ? 1 : 0), calibration) : []),
 	]);
@@ -63,8 +72,8 @@ function rocPlot(plot: Box, { points, note }: NonNullable<QualityCurves["roc"]>)
 	];
 }
 
-function calibrationPlot(plot: Box, curve: NonNullable<QualityCurves["calibration"]>): string[] {
-	const { points, predictedTitle, observedTitle } = curve;
+function calibrationPlot(plot: Box, curve: CalibrationCurve): string[] {
+	const { points, title = "Calibration", predictedTitle, observedTitle } = curve;
 	const values = points.flatMap(({ predicted, observed, interval = [] }) => [
 		predicted,
 		observed,
@@ -73,7 +82,7 @@ function calibrationPlot(plot: Box, curve: NonNullable<QualityCurves["calibratio
 	const axis = curve.isOutcome
 		? outcomeAxis(values)
 		: shareAxis(Math.min(1, 1.1 * Math.max(1e-3, ...values)));
-	const { place, frame } = square(plot, axis, ["Calibration", predictedTitle, observedTitle]);
+	const { place, frame } = square(plot, axis, [title, predictedTitle, observedTitle]);
 	const centres = points.map(({ predicted, observed }) => place([predicted, observed]));
 	return [
 		...frame,
@@ -115,7 +124,7 @@ function square(
 	const y = linearScale(range, [plot.y + plot.height, plot.y]);
 	const place = ([a, b]: Point): Point => [x(a), y(b)];
 	const frame = [
-		text(plot.x, plot.y - 14, title, { sizePx: 13, isBold: true }),
+		text(plot.x, plot.y - 14, title, { sizePx: 13, isBold: true, widthPx: plot.width }),
 		dashed(place([range[0], range[0]]), place([range[1], range[1]]), MUTED),
 		...horizontalAxis(plot, x, ticks, across),
 		...verticalAxis(plot, y, ticks, upward),

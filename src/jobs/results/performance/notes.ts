@@ -1,0 +1,37 @@
+/** The sentences that go below the tables of a model's performance. */
+import { remarkOnAccuracy } from "../../../learning/performance/rareOutcome.ts";
+import type { ShownMeasures, ShownPart, ShownPerformance } from "./shown.ts";
+import { listSpreads, tabulatePerformance } from "./tables.ts";
+
+/** Says how to read the tables, and why a subgroup or a site has no figures. */
+export function explainPerformance(shown: ShownPerformance): string[] {
+	const { measures, horizons = [], classes = [], groups = [], sites = [], isNoised } = shown;
+	const withheld = [...explainWithheld(groups), ...explainWithheld(sites)];
+	if (tabulatePerformance(shown).length === 0)
+		return ["There are too few records for any metric.", ...withheld];
+
+	const hasCalibration = [measures, ...[...horizons, ...classes].map((one) => one.measures)].some(
+		({ calibrationIntercept, calibrationSlope }) => calibrationIntercept ?? calibrationSlope,
+	);
+	return [
+		hasCalibration &&
+			"A calibrated model has an intercept of 0 and a slope of 1. A positive intercept means that its predictions are too low.",
+		explainAccuracy(measures),
+		...withheld,
+		listSpreads(shown).length > 0 &&
+			"I squared is the share of the variation between sites that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
+		isNoised
+			? "The figures come from noised sums. Their 95% intervals cover both the sampling error and the noise."
+			: "The intervals are 95% confidence intervals.",
+	].filter((sentence) => typeof sentence === "string");
+}
+
+function explainAccuracy({ accuracy, meanObserved }: ShownMeasures): string | undefined {
+	return accuracy && meanObserved && remarkOnAccuracy(meanObserved.value);
+}
+
+function explainWithheld(parts: readonly ShownPart[]): string[] {
+	return parts.flatMap(({ name, withheld }) =>
+		withheld === undefined ? [] : [`Figures for ${name} are withheld: ${withheld.replace(/\.$/, "")}.`],
+	);
+}

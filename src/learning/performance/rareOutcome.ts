@@ -1,0 +1,19 @@
+/** When accuracy misleads. The dashboard imports this file, so it imports nothing. */
+
+/** An outcome of two classes is rare if the smaller class has less than this share. */
+const RARE_SHARE = 0.2;
+
+/** @param share of either class */
+export function isRareOutcome(share: number): boolean {
+	return Math.min(share, 1 - share) < RARE_SHARE;
+}
+
+/**
+ * Returns the sentence that goes with the accuracy on a rare outcome, or undefined if the outcome is not rare.
+ * @param share of either class
+ */
+export function remarkOnAccuracy(share: number): string | undefined {
+	if (!isRareOutcome(share)) return undefined;
+	const percent = Number((100 * Math.min(1, Math.max(share, 1 - share))).toFixed(1));
+	return `Accuracy is misleading for an outcome this rare: always predicting the common class scores ${percent}%. Judge the model by its discrimination and calibration.`;
+}
