@@ -24,6 +24,8 @@ export type AddRow = (sums: Float64Array, row: Row) => void;
 
 export interface Pass {
 	readonly length: number;
+	/** The stretches that hold variances. They shrink as rows are added, so a fixed-point sum must scale them apart. */
+	readonly variances?: readonly { readonly start: number; readonly end: number }[];
 	/** Returns the function that adds each row to these sums. Sums over disjoint units add up. */
 	open(sums: Float64Array): (row: Row) => void;
 }
@@ -48,7 +50,7 @@ export function* sumSquaredInfluences(length: number, addInfluences: AddRow): St
 			if (row.endsUnit) addSquares(sums, ofUnit);
 		};
 	};
-	return yield { length, open };
+	return yield { length, variances: [{ start: 0, end: length }], open };
 }
 
 /** Adds the square of each value to its sum, and sets the value to 0 for the next unit. */
@@ -82,7 +84,10 @@ export function* combineStatistics<const All extends readonly Statistic<unknown>
 				for (let i = 0; i < adders.length; i++) adders[i]!(row);
 			};
 		};
-		const totals = yield { length, open };
+		const variances = parts.flatMap(({ pass, start }) =>
+			(pass.variances ?? []).map((own) => ({ start: start + own.start, end: start + own.end })),
+		);
+		const totals = yield { length, variances, open };
 		for (const { index, start, end } of parts)
 			steps[index] = statistics[index]!.next(totals.subarray(start, end));
 	}

@@ -1,0 +1,31 @@
+/** The keys of the analysis `model_performance`. */
+import { z } from "zod";
+import { analysisName } from "../contract/kind.ts";
+import { sourceKeys } from "./sources/source.ts";
+
+const MAX_THRESHOLDS = 50;
+
+export const performanceKeys = z.strictObject({
+	kind: z
+		.literal("model_performance")
+		.describe("The discrimination, calibration and error of an existing model or score. Nothing is fitted."),
+	name: analysisName.optional(),
+	...sourceKeys,
+	thresholds: z
+		.array(z.number())
+		.min(1)
+		.max(MAX_THRESHOLDS)
+		.optional()
+		.describe(
+			"For a classification: the predictions from which a record counts as positive. By default, they are round values within the range of the predictions.",
+		),
+	by: z.string().min(1).max(256).optional().describe("The column whose levels are also measured apart."),
+	sites: z
+		.boolean()
+		.optional()
+		.describe(
+			"Whether each organization also reveals its own discrimination and calibration, by name. The default is false.",
+		),
+});
+
+export type PerformanceSpec = z.infer<typeof performanceKeys>;
