@@ -11,7 +11,7 @@ import {
 	verticalAxis,
 } from "./figure.ts";
 import { type Interval, linearScale, numberTicks } from "./scales.ts";
-import { line, svgDocument, text } from "./svg.ts";
+import { element, line, svgDocument, text } from "./svg.ts";
 
 export interface NetBenefit {
 	readonly threshold: number;
@@ -25,6 +25,7 @@ export interface NetBenefit {
 const PLOT = { x: 68, y: 14, width: 480, height: 220 } as const;
 /** The axis reaches this share of the largest benefit below 0. */
 const DEPTH = 0.15;
+const MAX_DOTS = 40;
 
 /** @param points at least two, at ascending thresholds */
 export function drawDecisionCurve(points: readonly NetBenefit[]): string {
@@ -73,6 +74,11 @@ export function drawDecisionCurve(points: readonly NetBenefit[]): string {
 			SERIES[0],
 			2,
 		),
+		// With few points, the dots show that the line between them is interpolated.
+		...trace(({ model }) => model)
+			.filter(([, benefit]) => points.length <= MAX_DOTS && benefit >= bottom)
+			.map(place)
+			.map(([cx, cy]) => element("circle", { cx, cy, r: 2.5, fill: SERIES[0] })),
 		...horizontalAxis(PLOT, x, percents, "Threshold probability"),
 		...verticalAxis(PLOT, y, numberTicks([bottom, top]), "Net benefit"),
 		...entries.flatMap(([label, color], at) => [

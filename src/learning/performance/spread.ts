@@ -9,15 +9,20 @@ export interface Spread {
 	readonly sites: number;
 	readonly lowest: number;
 	readonly highest: number;
-	/** The share of the variation that chance does not explain. It needs two sites with a standard error. */
+	/** The random-effects mean, with its 95% interval. It and the next two need a standard error at every site. */
+	readonly mean?: Pick<Estimate, "value" | "interval">;
+	/** The standard deviation between sites, on the scale on which they are pooled. */
+	readonly tau?: number;
+	/** The share of the variation that chance does not explain. */
 	readonly iSquared?: number;
-	/** The 95% prediction interval for a new site (Higgins, Thompson and Spiegelhalter 2009). It needs three. */
+	/** The 95% prediction interval for a new site (Higgins, Thompson and Spiegelhalter 2009). It needs three sites. */
 	readonly prediction?: [low: number, high: number];
 }
 
 /**
  * The AUC and the concordance are pooled on the logit scale (Snell et al. 2018), and the variance between sites is
- * estimated by REML. Returns undefined for fewer than two estimates.
+ * estimated by REML. The mean has the interval of Knapp and Hartung, but never a narrower one than their factor 1 gives.
+ * Returns undefined for fewer than two estimates.
  */
 export function measureSpread(
 	measure: keyof Measures,
@@ -40,13 +45,19 @@ export function measureSpread(
 	const [fixed, random] = [weighEffects(effects, 0), weighEffects(effects, tauSquared)];
 	const balance = fixed.shares.reduce((sum, share) => sum + share * (1 - share), 0);
 	const iSquared = tauSquared / (tauSquared + (effects.length - 1) / (fixed.total * balance));
-	if (effects.length < 3) return { ...range, iSquared };
-
-	const margin = studentQuantile(0.975, effects.length - 2) * Math.sqrt(tauSquared + 1 / random.total);
 	const toMeasure = isShare ? fromLogit : Number;
-	return {
-		...range,
-		iSquared,
-		prediction: [toMeasure(random.mean - margin), toMeasure(random.mean + margin)],
+	const buildInterval = (variance: number, degrees: number): [number, number] => {
+		const margin = studentQuantile(0.975, degrees) * Math.sqrt(variance);
+		return [toMeasure(random.mean - margin), toMeasure(random.mean + margin)];
 	};
+	const degrees = effects.length - 1;
+	const interval = buildInterval(Math.max(1, random.q / degrees) / random.total, degrees);
+	const pooled = {
+		...range,
+		mean: { value: toMeasure(random.mean), interval },
+		tau: Math.sqrt(tauSquared),
+		iSquared,
+	};
+	if (degrees < 2) return pooled;
+	return { ...pooled, prediction: buildInterval(tauSquared + 1 / random.total, degrees - 1) };
 }

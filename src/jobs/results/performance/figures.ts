@@ -75,7 +75,7 @@ function drawOverall(shown: ShownPerformance): Figure[] {
 	}
 
 	const calibration = buildCurve(shown.calibration, "probability", "Calibration");
-	const points = traceRoc(shown);
+	const points = shown.roc ?? traceRoc(shown);
 	if (auc === undefined || points === undefined) return drawInPairs("Calibration", DOTS, [calibration]);
 	const lines =
 		"The ROC curve joins a limited number of thresholds with straight lines, so its area can differ from the AUC.";

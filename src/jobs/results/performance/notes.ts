@@ -6,7 +6,7 @@ import { listSpreads, tabulatePerformance } from "./tables.ts";
 /** Says how to read the tables, and why a subgroup or a site has no figures. */
 export function explainPerformance(shown: ShownPerformance): string[] {
 	const { measures, horizons = [], classes = [], groups = [], sites = [], isNoised } = shown;
-	const withheld = [...explainWithheld(groups), ...explainWithheld(sites)];
+	const withheld = [...explainWithheld(groups), ...explainWithheld(sites), ...(shown.notes ?? [])];
 	if (tabulatePerformance(shown).length === 0)
 		return ["There are too few records for any metric.", ...withheld];
 
@@ -19,7 +19,7 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 		explainAccuracy(measures),
 		...withheld,
 		listSpreads(shown).length > 0 &&
-			"I squared is the share of the variation between sites that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
+			"The mean over the sites comes from a random-effects meta-analysis. Tau is the standard deviation between sites, on the logit scale for the AUC and the concordance, and I squared is the share of their variation that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
 		isNoised
 			? "The figures come from noised sums. Their 95% intervals cover both the sampling error and the noise."
 			: "The intervals are 95% confidence intervals.",

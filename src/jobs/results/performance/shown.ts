@@ -79,6 +79,10 @@ export interface ShownPerformance extends Measured {
 					| undefined;
 		  }
 		| undefined;
+	/** False-positive and true-positive rates, from (0, 0) to (1, 1). By default, the thresholds give the curve. */
+	readonly roc?: readonly (readonly [number, number])[] | undefined;
+	/** Further sentences for below the tables, such as what was withheld. */
+	readonly notes?: readonly string[] | undefined;
 	/** Whether the figures come from noised sums, and their intervals include the noise. */
 	readonly isNoised?: boolean | undefined;
 }
@@ -101,12 +105,15 @@ export const MEASURE_LABELS: Readonly<Record<Measure, string>> = {
 /** The measures of discrimination and calibration, which fit in one line for each subgroup, site or class. */
 const LEADING_MEASURES = ["concordance", "auc", "r2", "calibrationIntercept", "calibrationSlope"] as const;
 
-export function getInterval({ interval }: ShownEstimate): Interval {
+export function getInterval({ interval }: Pick<ShownEstimate, "interval">): Interval {
 	return [interval[0]!, interval[1]!];
 }
 
 /** Rounds an estimate to the digits that its interval supports. */
-export function roundEstimate(estimate: ShownEstimate): { value: number; interval: Interval } {
+export function roundEstimate(estimate: Omit<ShownEstimate, "standardError">): {
+	value: number;
+	interval: Interval;
+} {
 	const interval = getInterval(estimate);
 	return { value: roundedValue({ value: estimate.value, interval }), interval: roundedInterval(interval) };
 }

@@ -155,12 +155,13 @@ export function listSpreads({ sites = [], horizons = [] }: ShownPerformance) {
 function tabulateSpread(shown: ShownPerformance): ResultTable {
 	return {
 		title: "Spread between sites",
-		columns: ["measure", "sites", "lowest", "highest", "I squared", "95 % prediction interval"],
-		rows: listSpreads(shown).map(({ label, sites, lowest, highest, iSquared, prediction }) => [
+		columns: ["measure", "sites", "range", "mean", "tau", "I squared", "95 % prediction interval"],
+		rows: listSpreads(shown).map(({ label, sites, lowest, highest, mean, tau, iSquared, prediction }) => [
 			label,
 			sites,
-			lowest,
-			highest,
+			{ interval: [lowest, highest] },
+			mean === undefined ? null : roundEstimate(mean),
+			tau === undefined ? null : Number(tau.toPrecision(2)),
 			iSquared === undefined ? null : `${Math.round(100 * iSquared)}%`,
 			prediction === undefined ? null : { interval: roundedInterval(prediction) },
 		]),
