@@ -2,6 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
+import { unreadableFile } from "../../data/files/unreadableFile.ts";
+
+export { unreadableFile };
 
 /** Far larger than any handwritten job file or schema. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -18,16 +21,6 @@ export async function readInput(path: string): Promise<string> {
 		throw new AlthingError("usage.file_too_large", `${path} is larger than 1 MiB.`, { path });
 	}
 	return decodedText(bytes);
-}
-
-export function unreadableFile(path: string, cause: unknown): AlthingError {
-	const reason = (cause as NodeJS.ErrnoException).code ?? String(cause);
-	return new AlthingError(
-		"usage.unreadable_file",
-		`Cannot read ${path}: ${reason}.`,
-		{ path, reason },
-		{ cause },
-	);
 }
 
 async function readStandardInput(): Promise<Buffer> {

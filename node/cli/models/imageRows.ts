@@ -9,10 +9,10 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { IMAGE_FAULTS, ImageError } from "../../encoders/imageFaults.ts";
 import { readImage, shrinkImage } from "../../encoders/images.ts";
+import type { CheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import type { Output } from "../common/output.ts";
 import { imagesIn, isImageFile } from "../data/imageListing.ts";
 import { unreadFormatOf, unreadText } from "../data/unreadImages.ts";
-import type { CheckedRows } from "./rowsFile.ts";
 
 /**
  * Returns one row for an image file, or for each image in a folder, with their names.

@@ -1,20 +1,24 @@
 /** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
-import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
-import { cohortTest, featureComputation } from "../../../src/data/derivation/modelInputs.ts";
+import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
 import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
-import {
-	columnsOf,
-	embeddedColumnsOf,
-	type FeatureColumn,
-	wordsOf,
-} from "../../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, wordsOf } from "../../../src/data/features/featureColumns.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { cellOf, cellWriter } from "../../models/cells.ts";
-import { gapsWarning, type InputGaps } from "../../models/inputGaps.ts";
+import type { InputGaps } from "../../models/inputGaps.ts";
+import {
+	type CountedRows,
+	describeCohort,
+	fitsOneCall,
+	predictInCalls,
+	splitIntoCalls,
+	warnAboutGaps,
+} from "../../models/predictionFiles/predictionCalls.ts";
+import { addDecisions, formatPredictionsCsv } from "../../models/predictionFiles/predictionTable.ts";
+import type { CheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import { codesOf, inputCodesOf } from "../../models/rows.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
@@ -24,16 +28,8 @@ import type { InputFlags } from "../data/formatOptions.ts";
 import { rowsOfImages, withImages } from "./imageRows.ts";
 import { warnAboutModel } from "./modelWarnings.ts";
 import { predictionFormats } from "./predictionFormats.ts";
-import { type CheckedRows, withRows } from "./rowsFile.ts";
+import { withRows } from "./rowsFile.ts";
 
-/** Limits on the size of one RPC call. */
-const CELLS_A_CALL = 30_000;
-const ROWS_A_CALL = 10_000;
-/** A call has at most 1 MiB, and its texts and images must be embedded before it times out. */
-const BYTES_A_CALL = 900_000;
-const EMBEDDED_ROWS_A_CALL = 64;
-/** The length of the longest number in JSON. */
-const CELL_BYTES = 25;
 /** The width of a number with seven significant digits, such as `0.000001234567`. */
 const NUMBER_WIDTH = 14;
 /** Stands for the outputs of a row that has no prediction. */
@@ -55,69 +51,40 @@ interface Request {
 /** The parameters of `model.predict` that say which predictions are wanted. */
 type ModelChoice = Omit<ParamsOf<"model.predict">, "job" | "rows">;
 
-interface OpenedRows extends CheckedRows {
+interface OpenedRows extends CheckedRows, CountedRows {
 	readonly modelId: string;
-	/** Whether the model is a study's fit, which leaves out the rows that it cannot predict. */
-	readonly isFit?: boolean;
 	/** The name of each row, if the rows are image files. */
 	readonly files?: readonly string[];
-	readonly schema: DatasetSchema;
 }
 
-/** @throws AlthingError the errors of `withRows` and of the RPC method `model.predict` */
-export function printPredictions(request: Request, choice: ModelChoice): Promise<void> {
+/** @throws AlthingError `model.bad_threshold`, and the errors of `withRows` and of the RPC method `model.predict` */
+export function printPredictions(
+	request: Request,
+	{
+		threshold,
+		csv,
+		...choice
+	}: ModelChoice & { readonly threshold?: number | undefined; readonly csv?: boolean | undefined },
+): Promise<void> {
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
-		const hasEmbeddings = embeddedColumnsOf(opened.schema.features).length > 0;
-		const maxRows = hasEmbeddings ? EMBEDDED_ROWS_A_CALL : ROWS_A_CALL;
-		const perCall = Math.min(maxRows, Math.ceil(CELLS_A_CALL / rowSizeCells(opened.schema)));
 		const sent = await withImages(opened, request.file, opened.schema);
 		// Pin the model, so that a job that is still training does not score one file with two models.
-		const model = hasEmbeddings || opened.count > perCall ? opened.modelId : job;
-		let unpredicted = 0;
-		const [warned, learned] = [new Set<string>(), new Map<string, number>()];
-		async function* answers(): AsyncIterable<Predictions> {
-			for await (const rows of inCalls(sent, perCall, hasEmbeddings)) {
-				const answer = await node.call("model.predict", {
-					job: model,
-					rows,
-					...choice,
-					...(opened.isFit && { allowMissing: true }),
-				});
-				unpredicted += answer.unpredicted ?? 0;
-				for (const gap of answer.inputGaps ?? [])
-					if (gap.learned !== undefined)
-						learned.set(gap.column, gap.learned + (learned.get(gap.column) ?? 0));
-				if (answer.warning !== undefined && !warned.has(answer.warning)) {
-					warned.add(answer.warning);
-					out.note(`warning: ${printable(answer.warning)}`);
-				}
-				yield answer;
-			}
-		}
-		await (out.json ? printJson(answers(), opened, out) : printTable(answers(), opened, out));
-		// Only the node knows which unlisted categories the model has learned.
-		warnAboutGaps(
-			out,
-			opened,
-			(opened.inputGaps ?? []).map((gap) => ({ ...gap, learned: learned.get(gap.column) })),
-		);
-		if (unpredicted > 0) out.note(`warning: ${printable(describeUnpredicted(unpredicted, opened))}`);
+		const model = fitsOneCall(opened) ? job : opened.modelId;
+		const predict = async (rows: PredictedRow[]) => {
+			const params = { job: model, rows, ...choice, ...(opened.isFit && { allowMissing: true }) };
+			return addDecisions(await node.call("model.predict", params), threshold);
+		};
+		const answers = predictInCalls(splitIntoCalls(sent, opened.schema), opened, predict, createWarner(out));
+
+		if (out.json) return printJson(answers, opened, out);
+		if (!csv) return printTable(answers, opened, out);
+		for await (const text of formatPredictionsCsv(answers, opened.files, printable)) await out.write(text);
 	});
 }
 
-function describeUnpredicted(unpredicted: number, { count, inputGaps = [] }: OpenedRows): string {
-	const columns =
-		inputGaps.length === 0 ? "" : ` Columns with gaps: ${inputGaps.map(({ column }) => column).join(", ")}.`;
-	return `${unpredicted} of ${count} rows have no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite.${columns}`;
-}
-
-/** With a derivation, rows are keyed by name, and the names count too. */
-function rowSizeCells(schema: DatasetSchema): number {
-	const { inputs } = featureComputation(schema);
-	if (schema.derivation === undefined) return inputs.length;
-	const names = new Set([...inputs, ...(cohortTest(schema)?.inputs ?? [])].map(({ name }) => name));
-	return names.size + Buffer.byteLength(JSON.stringify([...names])) / CELL_BYTES;
+function createWarner(out: Output): (warning: string) => void {
+	return (warning) => out.note(`warning: ${printable(warning)}`);
 }
 
 /**
@@ -129,11 +96,8 @@ export function printInputs(request: Request, derived = false): Promise<void> {
 		const { blocks, schema, inputGaps = [] } = opened;
 		const open = new Set(listOpenCategories(schema).map(({ name }) => name));
 		const isHashed = ({ column, unknown }: InputGaps[number]) => open.has(column) && unknown > 0;
-		warnAboutGaps(
-			request.out,
-			opened,
-			inputGaps.map((gap) => (isHashed(gap) ? { ...gap, unknown: 0 } : gap)),
-		);
+		const unhashed = inputGaps.map((gap) => (isHashed(gap) ? { ...gap, unknown: 0 } : gap));
+		warnAboutGaps({ ...opened, inputGaps: unhashed }, createWarner(request.out));
 		if (inputGaps.some(isHashed)) request.out.note(HASHES_NOTE);
 
 		const columns = derived ? columnsOf(schema.features) : featureComputation(schema).inputs;
@@ -175,47 +139,10 @@ async function withModelRows(
 
 	const formats = await predictionFormats(node, { job: shown.job, schema }, file, flags, warn);
 	await withRows(file, schema, { sheet, ...formats, warn }, (rows) => {
-		const warning = cohortWarning(schema, rows);
+		const warning = describeCohort({ ...rows, schema });
 		if (warning !== undefined) warn(printable(warning));
 		return use({ ...rows, modelId: shown.id, schema, isFit: shown.analysis !== undefined });
 	});
-}
-
-function warnAboutGaps(out: Output, { count, schema, isFit }: OpenedRows, gaps: InputGaps): void {
-	const warning = isFit ? "" : gapsWarning(gaps, count, schema);
-	if (warning !== "") out.note(`warning: ${printable(warning)}`);
-}
-
-function cohortWarning(schema: DatasetSchema, { count, outsideCohort }: CheckedRows): string | undefined {
-	const test = cohortTest(schema);
-	if (test === undefined || outsideCohort === 0) return undefined;
-	const trained = `The model was trained on rows where ${test.condition.text}.`;
-	// A positional file's label is never read, so adding it would not help.
-	if (outsideCohort === undefined && "count" in registeredSchemaOf(schema).features) return trained;
-	return outsideCohort === undefined
-		? `${trained} To count the rows outside this cohort, the file needs readable columns ${test.inputs.map(({ name }) => name).join(", ")}.`
-		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. None is left out.`;
-}
-
-/** @param areLong whether cells can have any length */
-async function* inCalls(
-	{ blocks }: CheckedRows,
-	perCall: number,
-	areLong: boolean,
-): AsyncIterable<PredictedRow[]> {
-	const waiting: PredictedRow[] = [];
-	let bytes = 0;
-	for await (const block of blocks())
-		for (const row of block) {
-			const rowBytes = areLong ? Buffer.byteLength(JSON.stringify(row)) : 0;
-			if (waiting.length === perCall || (bytes > 0 && bytes + rowBytes > BYTES_A_CALL)) {
-				yield waiting.splice(0);
-				bytes = 0;
-			}
-			waiting.push(row);
-			bytes += rowBytes;
-		}
-	if (waiting.length > 0) yield waiting;
 }
 
 /** Prints one JSON document. `classes` comes after `outputs`, so the classes are buffered as indices. */

@@ -17,9 +17,9 @@ import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective, prepare } from "../../../src/data/schema.ts";
 import type { PartedModel } from "../../../src/jobs/partedModel.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { type RowsOptions, tableOpener } from "../../models/predictionFiles/tableFile.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import { withScratchFolder } from "../common/scratchFolder.ts";
-import { type RowsOptions, tableOpener } from "../data/tableFile.ts";
 
 interface ScoreOptions extends Omit<RowsOptions, "stated" | "mapping"> {
 	/** Returns the formats and the mapping declared for a file with the part's schema. */

@@ -6,6 +6,7 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { UNDESCRIBED_READING } from "../../data/describing/undescribed.ts";
 import type { DurationReading } from "../../data/sources/durationUnits.ts";
+import type { StreamSettings } from "../../data/sources/location.ts";
 import { examined, openLocation } from "../../data/sources/openLocation.ts";
 
 export interface RowsOptions {
@@ -17,6 +18,8 @@ export interface RowsOptions {
 	readonly isRegistered?: boolean | undefined;
 	/** Set for a prediction: how the model's dataset reads durations, as far as that is known. */
 	readonly trainedOn?: readonly DurationReading[] | undefined;
+	/** The node's limits, if the node reads the file. */
+	readonly limits?: StreamSettings | undefined;
 	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
@@ -31,10 +34,10 @@ export async function tableOpener(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	{ sheet, stated, mapping, isRegistered, trainedOn, warn }: RowsOptions,
+	{ sheet, stated, mapping, isRegistered, trainedOn, warn, limits = UNDESCRIBED_READING }: RowsOptions,
 	readAs = description,
 ): Promise<() => Promise<RecordSource>> {
-	const settings = { ...UNDESCRIBED_READING, copiesFolder: folder };
+	const settings = { ...limits, copiesFolder: folder };
 	const { location, warnings } = await examined(
 		{ kind: "file", path, sheet, stated, mapping },
 		description,
