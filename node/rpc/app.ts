@@ -146,7 +146,7 @@ export class RpcApp {
 			});
 		}
 		enter(exchange, method);
-		const given = await exchange.request.json(limits.bodyBytes);
+		const given = await exchange.request.json(method.bodyBytes ?? limits.bodyBytes);
 		const params = method.params.safeParse(given);
 		if (!params.success) throw invalidParams(method.name, explainIssues(method.params, given, params.error));
 		if (exchange.caller.session !== undefined)

@@ -60,6 +60,8 @@ interface Declaration<Name extends string, Params extends z.ZodType, Result exte
 	readonly errors?: readonly string[];
 	/** Overrides the server's default time limit. The methods of api/untimedMethods.ts have none. */
 	readonly timeoutMs?: number;
+	/** Overrides the server's limit on the size of the request. */
+	readonly bodyBytes?: number;
 }
 
 export interface Method<

@@ -23,7 +23,7 @@ export function Download(props: {
 	readonly disabled?: boolean;
 	readonly children: ComponentChildren;
 }) {
-	const action = useAction(async () => [await props.file()].flat().forEach(save));
+	const action = useAction(async () => [await props.file()].flat().forEach(saveFile));
 	return (
 		<>
 			<button
@@ -42,7 +42,7 @@ export function Download(props: {
 	);
 }
 
-function save({ name, content }: SavedFile): void {
+export function saveFile({ name, content }: SavedFile): void {
 	// Use a type that browsers never render, because a blob URL has the dashboard's origin.
 	const url = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
 	Object.assign(document.createElement("a"), { href: url, download: name }).click();

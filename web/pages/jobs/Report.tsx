@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from "preact";
 import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
-import type { PrintedTable, ResultSection } from "../../../src/jobs/results/presentation.ts";
-import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { ResultSection } from "../../../src/jobs/results/presentation.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
-import { Download, Failure, Notice, Section, Status } from "../../components/index.ts";
+import { Failure, Notice, Section, Status } from "../../components/index.ts";
+import { Printed, ReportDownloads } from "../../components/Printed.tsx";
 import { call } from "../../rpc/call.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { type Part, Parts } from "./Parts.tsx";
@@ -35,11 +35,7 @@ export function Report({ job, appendices }: { readonly job: Job; readonly append
 			{paragraph}
 		</p>
 	));
-	const downloads = JOB_REPORT_FORMATS.map((format) => (
-		<Download key={format} file={() => reportFile(job.id, format)}>
-			{format === "docx" ? "Word" : format.toUpperCase()}
-		</Download>
-	));
+	const downloads = <ReportDownloads fetchReport={(format) => call("job.report", { job: job.id, format })} />;
 	return (
 		<>
 			{isCompleted && (
@@ -100,42 +96,4 @@ function analysisPart(section: ResultSection, figures: ComponentChildren): Part 
 			</>
 		),
 	};
-}
-
-async function reportFile(job: string, format: JobReportFormat) {
-	const { name, base64 } = await call("job.report", { job, format });
-	return { name, content: Uint8Array.from(atob(base64), (letter) => letter.charCodeAt(0)) };
-}
-
-/** The order of the rows has a meaning, so the table cannot be sorted or paged. */
-function Printed({ table, label }: { readonly table: PrintedTable; readonly label: string }) {
-	const indented = new Set(table.indented);
-	const columns = [...table.columns.keys()];
-	return (
-		// biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be in reach of the keyboard (WCAG 2.1.1)
-		<section class="scroll" tabIndex={0} aria-label={label}>
-			<table class="job-printed">
-				<caption>{table.title}</caption>
-				<thead>
-					<tr>
-						{columns.map((at) => (
-							<th key={at} scope="col">
-								{table.columns[at]}
-							</th>
-						))}
-					</tr>
-				</thead>
-				<tbody>
-					{[...table.rows.entries()].map(([row, cells]) => (
-						<tr key={row} class={indented.has(row) ? "indented" : ""}>
-							<th scope="row">{cells[0]}</th>
-							{columns.slice(1).map((at) => (
-								<td key={at}>{cells[at]}</td>
-							))}
-						</tr>
-					))}
-				</tbody>
-			</table>
-		</section>
-	);
 }
