@@ -108,7 +108,7 @@ it("compares with an own model on the test set, for free", async () => {
 	expect(await node.call("budget.show", { dataset: "stays" })).toEqual(before);
 
 	const { stdout } = await cli(fleet.node(0), "model", "evaluate", good, "--against", "own");
-	expect(stdout).toMatch(/THIS MODEL +YOUR OWN +GAIN.*\nAUC .*\nlog loss .*your own model/s);
+	expect(stdout).toMatch(/THIS MODEL +YOUR OWN +GAIN.*\nAUC .*\nlog loss .*Net benefit.*your own model/s);
 });
 
 it.each([1, 2])("compares with a column that the schema ignores, at member %i", async (member) => {

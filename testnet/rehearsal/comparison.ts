@@ -4,7 +4,7 @@ import { table } from "../../node/cli/common/text.ts";
 import { cellWriter } from "../../node/models/cells.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { baseline, type CodedRows } from "../../src/analysis/comparison/baseline/baseline.ts";
-import { MIN_TEST_RECORDS, pairedMeasures } from "../../src/analysis/comparison/paired.ts";
+import { comparePredictions } from "../../src/analysis/comparison/paired.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
 import { columnsOf, mayBeMissing } from "../../src/data/features/featureColumns.ts";
@@ -14,6 +14,7 @@ import { type DatasetSchema, labelNamesOf } from "../../src/data/schema.ts";
 import { verdictOn } from "../../src/learning/measures/comparison.ts";
 import { type Predictions, widthOf } from "../../src/learning/measures/predictions.ts";
 import type { Estimated } from "../../src/learning/measures/shares.ts";
+import { MIN_UNITS } from "../../src/learning/performance/paired/gains.ts";
 import { type Codes, codesOf, derivedCodes } from "./codes.ts";
 import type { Site } from "./sites.ts";
 import { rowCount, stacked, type Table } from "./table.ts";
@@ -49,13 +50,13 @@ export async function compare(
 ): Promise<Comparison | undefined> {
 	const { description: schema } = job.spec.data as unknown as { readonly description: DatasetSchema };
 	const { records: test, codes, rows } = recordsOf(testTable, schema);
-	if (rows.length < MIN_TEST_RECORDS || new Set(test.labels).size < 2) return undefined;
+	if (rows.length < MIN_UNITS || new Set(test.labels).size < 2) return undefined;
 	const classes = labelNamesOf(schema.label).length;
 	const predicted = (outputs: ArrayLike<number>): Predictions => ({ classes, outputs, labels: test.labels });
 	const federated = predicted(await federatedOutputs(client, job.id, schema, codes, rows));
 
 	const skillOver = (other: Predictions) => {
-		const { auc, r2 } = pairedMeasures(federated, other, { persons: test.persons });
+		const { auc, r2 } = comparePredictions(federated, other, { persons: test.persons }).measures;
 		return (auc ?? r2)!;
 	};
 

@@ -7,11 +7,11 @@ import { printable } from "../../node/cli/common/text.ts";
 import { readSchemaFile } from "../../node/cli/data/schemaFile.ts";
 import { planText } from "../../node/cli/jobs/planText.ts";
 import { formatOf } from "../../node/cli/jobs/reportFile.ts";
-import { MIN_TEST_RECORDS } from "../../src/analysis/comparison/paired.ts";
 import { registeredSchemaOf } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
+import { MIN_UNITS } from "../../src/learning/performance/paired/gains.ts";
 import { problemsOf, runJob, sayAnswers, sayEnd } from "../answers.ts";
 import type { Daemon } from "../daemon.ts";
 import type { OwnDataOptions, TestnetOptions } from "../options.ts";
@@ -104,7 +104,7 @@ async function sayComparison(
 	reporter.text("Training on each site alone, and on the pooled records");
 	try {
 		const comparison = await compare(client, job, sites, test, signal);
-		if (comparison === undefined) skip(`It needs ${MIN_TEST_RECORDS} test records, with different labels.`);
+		if (comparison === undefined) skip(`It needs ${MIN_UNITS} test records, with different labels.`);
 		else reporter.say("comparison", `\n${comparisonText(comparison)}\n`, { ...comparison });
 	} catch (error) {
 		if (!(error instanceof AlthingError && error.code.startsWith("model."))) throw error;

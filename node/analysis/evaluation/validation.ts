@@ -1,23 +1,29 @@
 /** Validates a model on all rows of a file or a dataset. It registers nothing, and opens or charges no budget. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { describeTask } from "../../../src/analysis/validation/scorer.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { Validation, ValidationRequest } from "../../api/jobs/validation.ts";
 import { ownsData } from "../../api/roles.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { mappingFrom } from "../../data/declarations.ts";
 import { trainerOf } from "../../data/registered.ts";
-import type { ValidatedRecords, ValidationTask } from "../../data/streaming/validationTask.ts";
+import type {
+	ModelOnRecords,
+	ValidatedRecords,
+	ValidationTask,
+} from "../../data/streaming/validationTask.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
 import { requireHorizons } from "../../models/horizons.ts";
 import { chooseInputFormats } from "../../models/inputFormats.ts";
 import { noPersonalModel } from "../../models/jobModel.ts";
-import { describeValidation } from "./validationNotes.ts";
+import { describeComparison, describeValidation } from "./validationNotes.ts";
 
 export interface ValidationParts {
 	readonly audit: Pick<AuditLog, "append">;
@@ -39,47 +45,70 @@ export interface ValidatedModel {
 	readonly trainedAt: string;
 }
 
-/** @throws AlthingError `rpc.forbidden`, `rpc.invalid_params`, `model.*`, `data.*`, `evaluation.*` */
+/** @throws AlthingError `rpc.forbidden`, and as {@link validateRecords} */
 export async function validate(
 	request: ValidationRequest,
 	context: CallContext,
 	parts: ValidationParts,
 ): Promise<Validation> {
-	const { path, by, where, horizons } = request;
 	requireAllowed(request, context);
-	const validated = await findModel(request, parts);
-	const { id, model, data, trainedAt } = validated;
+	return await validateRecords(request, context, parts);
+}
 
-	const warnings: string[] = [];
-	const records =
-		path === undefined
-			? await openDataset(request.dataset, validated, context, parts)
-			: await describeFile({ ...request, path }, validated, context, parts, (text) => warnings.push(text));
+/**
+ * The caller must be allowed to read the records. Only the data's owner learns whether they overlap the training data.
+ * @throws AlthingError `rpc.invalid_params`, `model.*`, `data.*`, `evaluation.*`
+ */
+export async function validateRecords(
+	request: ValidationRequest,
+	context: CallContext,
+	parts: ValidationParts,
+): Promise<Validation> {
+	const { path, by, where, horizons, against, againstColumn } = request;
+	requireConsistent(request);
+	const validated = await findModel(request, parts);
+	const other = against === undefined ? undefined : await findModel({ job: against }, parts);
+
+	const warnings = new Set<string>();
+	async function prepare(one: ValidatedModel): Promise<ModelOnRecords> {
+		const name = request.dataset ?? validated.data.set;
+		const records =
+			path === undefined
+				? await openDataset(name, one, context, parts, againstColumn)
+				: await describeFile({ ...request, path }, one, context, parts, (text) => warnings.add(text));
+		const training = ownsData(context.caller.role)
+			? await parts.datasets.findSketches(one.data.set, one.trainedAt)
+			: undefined;
+		return { ...records, model: one.model, training };
+	}
 	const result = await parts.datasets.streams.validate({
-		...records,
-		model,
+		...(await prepare(validated)),
 		by,
 		where,
 		horizons,
-		thresholds: request.thresholds && [...new Set(request.thresholds)].sort((a, b) => a - b),
-		training: await parts.datasets.findSketches(data.set, trainedAt),
+		thresholds: sortThresholds(request.thresholds),
+		against: other && (await prepare(other)),
+		againstColumn,
 	});
 
-	const { predicts, rows, excluded, performance } = result;
-	const isBinary = predicts.task === "classification" && predicts.classes.length === 2;
+	const { predicts, rows, excluded } = result;
+	const { comparison, ...performance } = result.performance;
 	return {
-		model: id,
-		task: predicts.task,
-		...(isBinary && { positiveClass: predicts.classes[1] }),
+		model: validated.id,
+		...describeTask(predicts),
 		rows,
 		excluded,
 		...performance,
-		...describeValidation({ ...result, warnings: [...warnings, ...result.warnings] }, validated),
+		...(comparison && { comparison: describeComparison(comparison, result, other?.id, againstColumn) }),
+		...describeValidation({ ...result, warnings: [...warnings, ...result.warnings] }, validated, other),
 	};
 }
 
-function requireAllowed(request: ValidationRequest, { caller: { role } }: CallContext): void {
-	const { job, path, dataset, by, where, horizons, thresholds, analysis, personal, ...reading } = request;
+export function sortThresholds(thresholds: readonly number[] | undefined): number[] | undefined {
+	return thresholds && [...new Set(thresholds)].sort((a, b) => a - b);
+}
+
+function requireAllowed({ path }: ValidationRequest, { caller: { role } }: CallContext): void {
 	if (!ownsData(role))
 		throw new AlthingError(
 			"rpc.forbidden",
@@ -92,13 +121,31 @@ function requireAllowed(request: ValidationRequest, { caller: { role } }: CallCo
 			"Only an admin may evaluate a model on a file, because the node reads its path. Ask an admin, or use --all-records with a dataset that is already registered.",
 			{ role },
 		);
+}
+
+function requireConsistent(request: ValidationRequest): void {
+	const { path, dataset, against, againstColumn } = request;
 	if (path !== undefined && dataset !== undefined)
 		throw new AlthingError("rpc.invalid_params", "Give either `path` or `dataset`, not both.");
-	if (path === undefined && Object.values(reading).some((value) => value !== undefined))
+	if (path === undefined && Object.values(selectReading(request)).some((value) => value !== undefined))
 		throw new AlthingError(
 			"rpc.invalid_params",
 			"A mapping, a sheet and formats apply only to a file. A dataset is read as it was registered, so leave them out.",
 		);
+	if (against !== undefined && againstColumn !== undefined)
+		throw new AlthingError("rpc.invalid_params", "Give either `against` or `againstColumn`, not both.");
+	if (against === OWN_MODEL)
+		throw new AlthingError(
+			"rpc.invalid_params",
+			"`--against own` works only on a dataset's test set, because it fits a model to the other records. To compare on these records, train your own model with `althing train FILE --exact`, and name its job.",
+		);
+}
+
+/** Returns the parameters that say how a file is read. */
+function selectReading(request: ValidationRequest) {
+	const { job, path, dataset, by, where, horizons, thresholds, analysis, personal, ...rest } = request;
+	const { against, againstColumn, ...reading } = rest;
+	return reading;
 }
 
 export function describeFit({ id, detail, ...fit }: FoundFit): ValidatedModel {
@@ -133,6 +180,7 @@ export async function openDataset(
 	{ id, data }: ValidatedModel,
 	{ caller }: CallContext,
 	{ audit, datasets }: Pick<ValidationParts, "audit" | "datasets">,
+	scoreColumn?: string,
 ): Promise<ValidatedRecords> {
 	const dataset = datasets.require(name ?? data.set);
 	if (
@@ -144,7 +192,8 @@ export async function openDataset(
 			`Dataset ${dataset.name} does not have the schema that model ${id} was trained with. Choose another dataset, or pass a file to --data.`,
 			{ model: id },
 		);
-	await audit.append(dataUsed(dataset, "evaluation", { actor: actorOf(caller) }));
+	const scores = scoreColumn === undefined ? [] : [scoreColumn];
+	await audit.append(dataUsed(dataset, "evaluation", { actor: actorOf(caller) }, undefined, scores));
 	return { set: datasets.source(dataset.name) };
 }
 
@@ -155,8 +204,8 @@ async function describeFile(
 	{ datasets }: ValidationParts,
 	warn: (warning: string) => void,
 ): Promise<ValidatedRecords> {
-	const { job, path, dataset, by, where, horizons, thresholds, analysis, personal, ...reading } = request;
-	const { sheet, mapping: given, ...stated } = reading;
+	const { path } = request;
+	const { sheet, mapping: given, ...stated } = selectReading(request);
 	const schema = data.description;
 	const isCleared = given !== undefined && Object.keys(given).length === 0;
 	const mapping = isCleared ? false : mappingFrom(given, registeredSchemaOf(schema));

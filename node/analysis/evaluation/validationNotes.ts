@@ -1,5 +1,11 @@
 /** The warnings and notes that go with a validation. */
+
+import { MAY_HAVE_SEEN } from "../../../src/analysis/comparison/scoreColumn.ts";
+import type { MeasuredComparison } from "../../../src/analysis/validation/measureRecords.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { judged } from "../../../src/learning/measures/comparison.ts";
+import { MIN_CLASS_UNITS } from "../../../src/learning/performance/paired/gains.ts";
+import type { Comparison } from "../../api/jobs/performance.ts";
 import type { Validation } from "../../api/jobs/validation.ts";
 import type { TrainingOverlap } from "../../data/streaming/trainingOverlap.ts";
 import type { ValidationResult, ValidationTask } from "../../data/streaming/validationTask.ts";
@@ -11,26 +17,35 @@ const MIN_EVENTS = 100;
 const MIN_UNITS = 50;
 
 interface Described {
+	readonly id: string;
 	readonly model: ValidationTask["model"];
 	readonly data: { readonly set: string; readonly description: DatasetSchema };
 }
 
 export function describeValidation(
 	result: ValidationResult,
-	{ model, data }: Described,
+	validated: Described,
+	other?: Described,
 ): Pick<Validation, "overlapsTraining" | "warnings" | "notes"> {
-	const { overlap, gaps, rows, performance } = result;
-	const overlapWarning = overlap && describeOverlap(overlap, data.set);
+	const { overlap, performance } = result;
+	const { data } = validated;
+	const ofOther = other && describeModel({ ...result, ...result.other! }, other);
+	const own = describeModel(result, validated);
+	const aboutOther = (text: string | undefined) => text && `For the other model, ${other!.id}: ${text}`;
 	const unreached = (performance.horizons ?? []).filter(({ eventFree }) => eventFree === 0);
 	const byCode = {
-		"evaluation.training_overlap": [overlapWarning],
+		"evaluation.training_overlap": [own.overlap, aboutOther(ofOther?.overlap)],
 		"evaluation.overlap_unknown": [
 			overlap === undefined &&
 				`This node has no record of the training data (dataset ${data.set}), so it cannot tell whether these rows were in it.`,
+			other !== undefined &&
+				overlap !== undefined &&
+				result.other?.overlap === undefined &&
+				`This node has no record of the other model's training data (dataset ${other.data.set}), so it cannot tell whether these rows were in it.`,
 		],
 		"evaluation.file_reading": result.warnings,
 		"evaluation.rows_left_out": describeExclusions(result),
-		"model.input_gaps": [gaps.length > 0 && "trained" in model && gapsWarning(gaps, rows, data.description)],
+		"model.input_gaps": [own.gaps, ofOther?.gaps !== own.gaps && aboutOther(ofOther?.gaps)],
 		"evaluation.horizon_unreached": unreached.map(
 			({ time }) =>
 				`No row was followed without an event up to time ${time}, so that horizon has no metrics. Choose earlier --horizons.`,
@@ -47,12 +62,51 @@ export function describeValidation(
 	];
 	const keepSentences = (all: readonly unknown[]) => all.filter((one) => typeof one === "string");
 	return {
-		...(overlap && { overlapsTraining: overlapWarning !== undefined }),
+		...(overlap && { overlapsTraining: own.overlap !== undefined }),
 		warnings: Object.entries(byCode).flatMap(([code, messages]) =>
 			keepSentences(messages).map((message) => ({ code, message })),
 		),
 		notes: keepSentences(notes),
 	};
+}
+
+/** Returns the warnings that each model of a comparison has for itself. */
+function describeModel({ overlap, gaps, rows }: ValidationResult, { model, data }: Described) {
+	const gapsText = gaps.length > 0 && "trained" in model ? gapsWarning(gaps, rows, data.description) : "";
+	return { overlap: overlap && describeOverlap(overlap, data.set), gaps: gapsText || undefined };
+}
+
+/** @param model the other model's ID, unless the comparison is with a column */
+export function describeComparison(
+	compared: MeasuredComparison,
+	{ other, performance }: ValidationResult,
+	model: string | undefined,
+	column: string | undefined,
+): Comparison {
+	const { verdict, summary } = judged(compared.measures, {
+		rival: model === undefined ? `the scores in column "${column}"` : `model ${model}`,
+		counted: performance.persons === undefined ? "records" : "persons",
+		isWhole: true,
+	});
+	return {
+		against: model === undefined ? "column" : "model",
+		name: model ?? column,
+		...compared,
+		verdict,
+		summary,
+		notes: [
+			...other!.notes,
+			...describeRareClasses(performance),
+			...(model === undefined ? [MAY_HAVE_SEEN] : []),
+		],
+	};
+}
+
+function describeRareClasses({ classes = [] }: ValidationResult["performance"]): string[] {
+	if (classes.every(({ events }) => events === 0 || events >= MIN_CLASS_UNITS)) return [];
+	return [
+		`The compared AUC leaves out the classes with fewer than ${MIN_CLASS_UNITS} records, unless all are that rare.`,
+	];
 }
 
 function describeOverlap({ isLarge, rows, persons }: TrainingOverlap, dataset: string): string | undefined {
@@ -68,6 +122,10 @@ function describeExclusions({ rows, excluded, gaps }: ValidationResult): string[
 		[excluded.outsideCohort, "they are outside the cohort that the model was trained on"],
 		[excluded.noPrediction, `the model cannot predict them${columns && ` (columns with gaps: ${columns})`}`],
 		[excluded.noLabel, "they have no usable label"],
+		[
+			excluded.noComparison ?? 0,
+			"the other model has no score for them, and both are measured on the same rows",
+		],
 	] as const;
 	return reasons.flatMap(([count, reason]) =>
 		count > 0 ? `${count} of ${rows} rows are left out, because ${reason}.` : [],

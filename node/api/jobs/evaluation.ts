@@ -3,7 +3,6 @@
 import { z } from "zod";
 import { expressionKey } from "../../../src/data/features/derivationKeys.ts";
 import { statedRecordCap } from "../../../src/jobs/keys/recordCap.ts";
-import { VERDICTS } from "../../../src/learning/measures/comparison.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { evaluationPrivacySchema } from "../../../src/techniques/evaluation/request.ts";
 import { columnName } from "../../../src/techniques/queries/spec.ts";
@@ -11,7 +10,8 @@ import type { CallContext } from "../call.ts";
 import type { JobSummary } from "./jobs.ts";
 import { analysisChoice } from "./models.ts";
 import { OWN_MODEL } from "./ownModel.ts";
-import type { Validation, ValidationRequest } from "./validation.ts";
+import { comparison, performanceReport } from "./performance.ts";
+import { type Validation, type ValidationRequest, validationRequest } from "./validation.ts";
 
 const job = z.string().min(4).max(128);
 
@@ -46,6 +46,8 @@ export const localEvaluationRequest = question.extend({
 		.describe(
 			"A column of the dataset's file with the scores of another model to compare against. The schema may ignore it",
 		),
+	horizons: validationRequest.shape.horizons,
+	thresholds: validationRequest.shape.thresholds,
 	personal: z
 		.boolean()
 		.optional()
@@ -78,32 +80,6 @@ const compared = figures(
 	"falsePositiveRate",
 	"meanAbsoluteError",
 );
-
-const sideBySide = z
-	.object({
-		model: z.number(),
-		other: z.number(),
-		gain: estimated
-			.optional()
-			.describe(
-				"The paired difference; positive if the model is better. Absent if there are too few records",
-			),
-	})
-	.optional();
-
-const comparison = z.object({
-	against: z.enum(["own", "column", "model"]),
-	learner: z
-		.enum(["constant", "ridge regression", "boosted trees"])
-		.optional()
-		.describe("The kind of the own model"),
-	trainingRows: z.int().optional().describe("The rows that the own model was fitted to"),
-	records: z.int().describe("The test records, or persons, that both models were scored on"),
-	measures: z.object({ auc: sideBySide, logLoss: sideBySide, r2: sideBySide }),
-	verdict: z.enum(VERDICTS).describe("By the interval of the gain in AUC or R²"),
-	summary: z.string().describe("The verdict in one sentence"),
-	notes: z.array(z.string()),
-});
 
 export const localEvaluation = z.object({
 	model: z.string(),
@@ -151,6 +127,11 @@ export const localEvaluation = z.object({
 		})
 		.optional(),
 	distance: figures("outputDistance", "disagreement", "accuracyLost").optional(),
+	performance: performanceReport
+		.optional()
+		.describe(
+			"The full report of `model.validate` for these records. Absent if they are too many to hold in memory",
+		),
 	comparison: comparison.optional().describe("Present with `against` or `againstColumn`"),
 });
 

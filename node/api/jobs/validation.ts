@@ -2,11 +2,12 @@
 import { z } from "zod";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { expressionKey, horizonsKey } from "../../../src/data/features/derivationKeys.ts";
-import { MEASURES } from "../../../src/learning/performance/report.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
 import { columnName } from "../../../src/techniques/queries/spec.ts";
 import { count, jsonObject } from "../common.ts";
 import { analysisChoice } from "./models.ts";
+import { OWN_MODEL } from "./ownModel.ts";
+import { comparison, performanceReport } from "./performance.ts";
 
 const MAX_THRESHOLDS = 32;
 
@@ -39,6 +40,18 @@ export const validationRequest = z.strictObject({
 		.max(MAX_THRESHOLDS)
 		.optional()
 		.describe("For a classifier: the probabilities of the table of thresholds"),
+	against: z
+		.string()
+		.min(OWN_MODEL.length)
+		.max(128)
+		.optional()
+		.describe("A job whose model is compared on the same rows"),
+	againstColumn: z
+		.string()
+		.min(1)
+		.max(1024)
+		.optional()
+		.describe("A column with the scores of another model, which is compared on the same rows"),
 	analysis: analysisChoice,
 	personal: z.boolean().optional().describe("Use this organization's personalized model"),
 	mapping: jsonObject
@@ -48,63 +61,22 @@ export const validationRequest = z.strictObject({
 	...statedFormatsSchema.shape,
 });
 
-const estimate = z.object({
-	value: z.number(),
-	interval: z.array(z.number()).length(2).describe("The 95% confidence interval"),
-	standardError: z.number(),
-});
-
-type Measure = (typeof MEASURES)[number];
-const measures = z
-	.object(Object.fromEntries(MEASURES.map((name) => [name, estimate])) as Record<Measure, typeof estimate>)
-	.partial()
-	.describe("A measure that the rows do not determine is absent");
-
-const calibration = z
-	.array(z.object({ records: z.number(), predicted: z.number(), observed: estimate.optional() }))
-	.describe("The mean prediction and outcome in up to ten groups of predictions");
-
-const thresholds = z.array(
-	z.object({
-		threshold: z.number(),
-		positiveRate: estimate.optional(),
-		sensitivity: estimate.optional(),
-		specificity: estimate.optional(),
-		positivePredictiveValue: estimate.optional(),
-		negativePredictiveValue: estimate.optional(),
-	}),
-);
-
-const performance = z.object({
-	records: count.describe("The rows that were evaluated"),
-	persons: count.optional().describe("Present if the rows name their person"),
-	events: count.optional().describe("The rows of the positive class, or those with an event"),
-	measures,
-	calibration: calibration.optional(),
-	thresholds: thresholds.optional(),
-	decisionCurve: z
-		.array(z.object({ threshold: z.number(), netBenefit: estimate, treatAll: z.number() }))
-		.optional(),
-	classes: z
-		.array(z.object({ name: z.string(), events: count, measures, calibration, thresholds }))
-		.optional()
-		.describe("With more than two classes, each against the others"),
-	horizons: z
-		.array(z.object({ time: z.number(), events: count, eventFree: count, measures, calibration }))
-		.optional(),
-});
-
 export const validation = z.object({
 	model: z.string(),
-	task: z.enum(["classification", "regression", "survival"]),
-	positiveClass: z.string().optional().describe("With two classes, the one whose probability is measured"),
+	...performanceReport.shape,
 	rows: count.describe("All rows of the file or dataset"),
 	excluded: z
-		.object({ outsideCohort: count, notSelected: count, noPrediction: count, noLabel: count })
+		.object({
+			outsideCohort: count,
+			notSelected: count,
+			noPrediction: count,
+			noLabel: count,
+			noComparison: count
+				.optional()
+				.describe("In a comparison, the rows that only the other model cannot score"),
+		})
 		.describe("The rows that were not evaluated, each under the first reason that applies"),
-	...performance.shape,
-	groups: z.array(z.object({ name: z.string(), ...performance.shape })).optional(),
-	ungrouped: count.optional().describe("The evaluated rows that are in no subgroup"),
+	comparison: comparison.optional().describe("Present with `against` or `againstColumn`"),
 	overlapsTraining: z
 		.boolean()
 		.optional()

@@ -104,11 +104,14 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					parsePositive,
 				),
 		),
-		async (session, [named = ""], options) => {
+		async (session, [named = ""], given) => {
 			const job =
-				options.analysis === undefined
-					? named
-					: await chooseFit(await session.client(), named, options.analysis);
+				given.analysis === undefined ? named : await chooseFit(await session.client(), named, given.analysis);
+			const against =
+				given.against === OWN_MODEL
+					? OWN_MODEL
+					: given.against && (await jobIdOf(session, given.against, { list: namedModels }));
+			const options = against ? { ...given, against } : given;
 			const isFile = await namesFile(session, options.data);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
 			requireNone(
@@ -118,12 +121,8 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			);
 			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
-			const against =
-				options.against === OWN_MODEL
-					? OWN_MODEL
-					: options.against && (await jobIdOf(session, options.against, { list: namedModels }));
 			const evaluate = options.federation ? acrossFederation : here;
-			return evaluate(session, job, against ? { ...options, against } : options);
+			return evaluate(session, job, options);
 		},
 	);
 }
@@ -169,8 +168,6 @@ async function onAllRows(
 	requireNone(
 		options,
 		[
-			"against",
-			"againstColumn",
 			"federation",
 			"sites",
 			"epsilon",
@@ -187,15 +184,16 @@ async function onAllRows(
 	const { describeFile, formatValidation } = await import("../models/validation.ts");
 	const { out } = session;
 	const client = await session.client();
-	const { dataset, by, where } = await questionOf(client, job, options);
-	const { horizons, thresholds, personal } = options;
+	const { dataset, by, where, against } = await questionOf(client, job, options);
+	const { horizons, thresholds, personal, againstColumn } = options;
 	const records = isFile
 		? await describeFile(dataset!, options, () => modelSchema(client, job), out)
 		: { dataset };
-	const request = { job, ...records, by, where, horizons, thresholds, personal };
+	const request = { job, ...records, by, where, horizons, thresholds, personal, against, againstColumn };
 	const found = await client.call("model.validate", request, { timeoutMs: LONGEST_PASS_MS });
 
 	warnAboutModel(out, found);
+	warnAboutModel(out, found.against ?? {}, "--against");
 	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);
 	out.result(found, () => formatValidation(found, out));
 	return exitCodes.ok;

@@ -4,6 +4,7 @@ import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
 import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
+import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Validation, ValidationRequest } from "../../api/jobs/validation.ts";
 import type { Output } from "../common/output.ts";
@@ -32,8 +33,10 @@ export async function describeFile(
 }
 
 export function formatValidation(found: Validation, out: Pick<Output, "colors">): string {
-	const tables = tabulatePerformance(found);
+	const { comparison, groups } = found;
+	const tables = [...tabulatePerformance(found), ...(comparison ? sideBySideTable(comparison, groups) : [])];
 	const summary = [
+		...(comparison ? [comparison.summary, ...comparison.notes] : []),
 		...explainPerformance(found),
 		...found.notes,
 		"Add --json to get all metrics and curves for each subgroup.",

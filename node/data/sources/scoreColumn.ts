@@ -105,7 +105,7 @@ function withFormats(location: StreamedLocation, added: DecidedFormats): Streame
 function badColumn(column: string, why: string): AlthingError {
 	return new AlthingError(
 		"evaluation.bad_column",
-		`Column "${column}" ${why}. Name a column of the registered file that holds your current model's scores.`,
+		`Column "${column}" ${why}. Name a column that holds your current model's scores.`,
 		{ column },
 	);
 }

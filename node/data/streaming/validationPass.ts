@@ -1,183 +1,121 @@
-/** Validates a model on all rows of a file or a dataset, in a stream thread. */
-import { dirname } from "node:path";
+/** Validates a model on all rows of a file or a dataset, and compares it with another, in a stream thread. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { openFitScorer } from "../../../src/analysis/validation/fitScorer.ts";
 import { measureRecords } from "../../../src/analysis/validation/measureRecords.ts";
-import { NeededColumns } from "../../../src/analysis/validation/neededColumns.ts";
 import {
-	type ScoredRecords,
-	type Scoring,
-	scoreRecords,
-} from "../../../src/analysis/validation/scoreRecords.ts";
+	type PairedRecords,
+	pairWithColumn,
+	pairWithModel,
+	refuseNoCommonRows,
+	requireSameTask,
+	requireScorable,
+} from "../../../src/analysis/validation/pairRecords.ts";
+import type { ScoredRecords } from "../../../src/analysis/validation/scoreRecords.ts";
 import type { Scorer } from "../../../src/analysis/validation/scorer.ts";
-import { findSubgroups, type Subgroups } from "../../../src/analysis/validation/subgroups.ts";
 import { openTrainedScorer } from "../../../src/analysis/validation/trainedScorer.ts";
-import { chunksUntil } from "../../../src/data/cancellation.ts";
-import type { RecordSource } from "../../../src/data/columns.ts";
-import { readableColumns } from "../../../src/data/derivation/compile.ts";
-import { formatsFor, readingSchema, strictSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
-import { embeddedColumnsOf } from "../../../src/data/features/featureColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
-import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
-import { fileNamer } from "../../../src/data/mapping/keys.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { closingAfter, examined, openLocation } from "../sources/openLocation.ts";
-import { embedChunks } from "./embeddedChunks.ts";
-import { type OpenedRecords, TrainingComparison } from "./trainingOverlap.ts";
-import type { UnregisteredFile, ValidationResult, ValidationTask } from "./validationTask.ts";
+import { shortList } from "../../../src/data/shortList.ts";
+import { refuseChange, type ScoredSource, scoreSource } from "./validationReading.ts";
+import type { ModelOnRecords, ValidationResult, ValidationTask } from "./validationTask.ts";
 
-const NO_PERSON =
-	"The file lacks the schema's person column, so its rows are treated as independent. If a person has several rows, the intervals are too narrow.";
-
-/** Records that are ready to be read. */
-interface Prepared extends OpenedRecords, Pick<Scoring, "columns" | "cohort" | "refusesOutcomes"> {
-	readonly warnings: readonly string[];
-}
+const NO_COMMON_HORIZONS =
+	"The other model cannot predict risks at these horizons, so only the concordance is compared. To compare more, choose --horizons within the follow-up of both.";
 
 /** @throws AlthingError `data.*`, `evaluation.*`, `expression.*`, `model.*`, `query.*` */
 export async function validateModel(task: ValidationTask, signal: AbortSignal): Promise<ValidationResult> {
-	const { model, horizons } = task;
-	const scorer =
-		"fit" in model ? openFitScorer(model.fit, horizons) : await openTrainedScorer(model.trained, horizons);
+	const scorer = await openScorer(task.model, task.horizons);
+	let otherScorer: Scorer | undefined;
 	try {
-		return await validateWith(scorer, task, signal);
+		if (task.against !== undefined) otherScorer = await openOtherScorer(task.against.model, scorer);
+		return await validateWith(scorer, otherScorer, task, signal);
 	} finally {
-		await scorer.dispose();
+		await Promise.all([scorer.dispose(), otherScorer?.dispose()]);
+	}
+}
+
+async function openScorer(model: ValidationTask["model"], horizons?: readonly number[]): Promise<Scorer> {
+	return "fit" in model
+		? openFitScorer(model.fit, horizons)
+		: await openTrainedScorer(model.trained, horizons);
+}
+
+/** A survival model that cannot predict at the first one's horizons is opened with its own. */
+async function openOtherScorer(model: ValidationTask["model"], { predicts }: Scorer): Promise<Scorer> {
+	if (predicts.task !== "survival" || predicts.horizons.length === 0) return await openScorer(model);
+	try {
+		return await openScorer(model, predicts.horizons);
+	} catch (error) {
+		if (hasCode(error, "model.bad_horizon")) return await openScorer(model);
+		throw error;
 	}
 }
 
 async function validateWith(
 	scorer: Scorer,
+	otherScorer: Scorer | undefined,
 	task: ValidationTask,
 	signal: AbortSignal,
 ): Promise<ValidationResult> {
-	const { set, by, thresholds, training } = task;
+	const { thresholds, against, againstColumn: scoreColumn } = task;
 	const { predicts } = scorer;
 	if (thresholds !== undefined && predicts.task !== "classification")
 		throw new AlthingError("rpc.invalid_params", "Only a classifier has thresholds. Leave them out.");
+	if (otherScorer !== undefined) requireSameTask(scorer, otherScorer);
+	if (scoreColumn !== undefined) requireScorable(scorer, scoreColumn);
 
-	const needed = new NeededColumns(scorer, task.where);
-	const isByName = set === undefined && "columns" in needed.derivation.from.features;
-	const subgroups = by === undefined ? undefined : findSubgroups(by, needed.all, isByName);
-	const prepared: Prepared =
-		set === undefined
-			? await prepareFile(task.file, scorer, needed, subgroups, signal)
-			: {
-					...set,
-					columns: readableColumns(set.description),
-					cohort: needed.cohort,
-					refusesOutcomes: false,
-					warnings: [],
-				};
+	const own = await scoreSource(scorer, { ...task, scoreColumn }, signal);
+	const { scored } = own;
+	const other = otherScorer && (await scoreSameRows(otherScorer, against!, scored, signal));
+	let paired: PairedRecords | undefined;
+	if (other !== undefined) paired = pairModels(scored, other.scored, scorer, otherScorer!);
+	else if (own.scores !== undefined)
+		paired = pairWithColumn(scored, predicts, { name: scoreColumn!, column: own.scores });
 
-	const comparison = training && new TrainingComparison(prepared, training);
-	const scoring = { ...prepared, scorer, needed, subgroups };
-	const scored = await readRecords(prepared, scoring, { file: task.file, comparison }, signal);
+	const noComparison = paired && scored.rows.outcomes.length - paired.rows.outcomes.length;
+	const unused = describeUnused(own, other, scoreColumn);
 	return {
 		predicts,
 		rows: scored.total,
-		excluded: scored.excluded,
+		excluded: { ...scored.excluded, ...(paired && { noComparison: noComparison! }) },
 		gaps: scored.gaps,
-		performance: measureRecords(scored, scorer, subgroups, thresholds),
-		overlap: await comparison?.finish(signal),
-		warnings: prepared.warnings,
+		performance: measureRecords(paired ?? scored, scorer, own.subgroups, thresholds),
+		overlap: own.overlap,
+		warnings: [...new Set([...own.warnings, ...(other?.warnings ?? []), ...unused])],
 		notes: scorer.notes,
+		other: paired && { notes: paired.notes, overlap: other?.overlap, gaps: other?.scored.gaps ?? [] },
 	};
 }
 
-/** A dataset has stored embeddings, and those of a file are computed while it is read. */
-function readRecords(
-	{ location, description, settings }: Prepared,
-	scoring: Scoring,
-	{ file, comparison }: { file: UnregisteredFile | undefined; comparison: TrainingComparison | undefined },
-	signal: AbortSignal,
-): Promise<ScoredRecords> {
-	const embedded = embeddedColumnsOf(scoring.scorer.schema.features);
-	const raw = comparison !== undefined;
-	async function* readChunks(source: RecordSource) {
-		for await (const chunk of chunksUntil(source, signal)) {
-			comparison?.observe(source, chunk);
-			yield { ...chunk, embeddings: source.embeddings };
-		}
-	}
-	if (file === undefined) {
-		const opening = openLocation(location, description, settings, { raw, embedded, signal });
-		return closingAfter(opening, (source) => scoreRecords(readChunks(source), scoring));
-	}
-
-	// The column of the subgroups has codes of its own.
-	const cells = new EmbeddedCells(description);
-	const schema = strictSchema(
-		embedded.length > 0 ? restoreColumn(cells.schema, scoring.subgroups) : description,
-	);
-	const folders = {
-		images: location.kind === "folder" ? file.path : dirname(file.path),
-		encoders: settings.encodersFolder ?? "",
-	};
-	return closingAfter(openLocation(location, schema, settings, { raw, signal }), (source) => {
-		const chunks = readChunks(source);
-		return scoreRecords(embedChunks(chunks, { embedded, columns: scoring.columns, cells, folders }), scoring);
-	});
-}
-
-function restoreColumn(schema: DatasetSchema, subgroups: Subgroups | undefined): DatasetSchema {
-	const { features } = schema;
-	if (!subgroups?.isExtra || !("columns" in features)) return schema;
-	return { ...schema, features: { ...features, columns: features.columns.with(-1, subgroups.column) } };
-}
-
-/** As for a prediction, a file may lack the person and the columns that only the cohort needs. */
-async function prepareFile(
-	file: UnregisteredFile,
+/** The other model reads the source on its own, because it may have other columns, another cohort and another mapping. */
+async function scoreSameRows(
 	scorer: Scorer,
-	needed: NeededColumns,
-	subgroups: Subgroups | undefined,
+	against: ModelOnRecords,
+	{ total, sourceRows }: ScoredRecords,
 	signal: AbortSignal,
-): Promise<Prepared> {
-	const { derivation, cohort, condition } = needed;
-	const { from } = derivation;
-	const { path, sheet, mapping, settings, isRegistered, trainedOn } = file;
-	const required = [...(condition?.columns ?? []), ...(subgroups ? [subgroups.column.name] : [])];
+): Promise<ScoredSource> {
+	const wanted = new Uint8Array(total);
+	for (const row of sourceRows) wanted[row] = 1;
+	const found = await scoreSource(scorer, { ...against, wanted }, signal).catch((error) => {
+		throw hasCode(error, "evaluation.no_records") ? refuseNoCommonRows() : error;
+	});
+	if (found.scored.total !== total) throw refuseChange();
+	return found;
+}
 
-	async function examine(hasCohort: boolean, person: string | undefined): Promise<Prepared> {
-		const named = [
-			...needed.listSources([...required, ...((hasCohort && cohort?.columns) || [])]),
-			...(subgroups?.isExtra ? [subgroups.column] : []),
-		];
-		// A file's own names mean nothing to a positional schema, so the file needs all its columns.
-		const isPositional = !("columns" in from.features);
-		const description = { ...(isPositional ? from : readingSchema(derivation, named)), person };
-		const stated = formatsFor(fileSchema(description, mapping), file.stated);
-		const unread = { kind: "file", path, sheet, stated, mapping } as const;
-		const how = { isRegistered, trainedOn, signal };
-		const { location, warnings } = await examined(unread, description, settings, how);
-		return {
-			location,
-			description,
-			settings,
-			columns: isPositional ? readableColumns(from) : named,
-			cohort: hasCohort ? cohort : undefined,
-			refusesOutcomes: !scorer.hasIntervals,
-			warnings,
-		};
-	}
+function pairModels(own: ScoredRecords, other: ScoredRecords, first: Scorer, second: Scorer): PairedRecords {
+	const paired = pairWithModel(own, other);
+	const listHorizons = ({ predicts }: Scorer) =>
+		predicts.task === "survival" ? predicts.horizons.join() : "";
+	if (listHorizons(first) === listHorizons(second)) return { ...paired, notes: [] };
+	const notes = listHorizons(first) === "" ? [] : [NO_COMMON_HORIZONS];
+	return { ...paired, other: { ...paired.other, predictions: [] }, notes };
+}
 
-	try {
-		return await examine(true, from.person);
-	} catch (error) {
-		const missing = hasCode(error, "data.wrong_columns") ? error.facts.missing : undefined;
-		if (!Array.isArray(missing)) throw error;
-		const absent = new Set(missing.map((name) => caseless(String(name))));
-		const isAbsent = (name: string) => absent.has(caseless(fileNamer(mapping)(name)));
-		const lacksPerson = from.person !== undefined && isAbsent(from.person);
-		const lacksCohort =
-			cohort !== undefined && needed.listSources(cohort.columns).some(({ name }) => isAbsent(name));
-		if (!lacksPerson && !lacksCohort) throw error;
-
-		const prepared = await examine(!lacksCohort, lacksPerson ? undefined : from.person);
-		const uncheckedCohort = `The model was trained on rows where ${cohort?.text}. The file lacks the columns to check that, so no row is left out for it.`;
-		const warnings = [...(lacksPerson ? [NO_PERSON] : []), ...(lacksCohort ? [uncheckedCohort] : [])];
-		return { ...prepared, warnings: [...prepared.warnings, ...warnings] };
-	}
+/** Returns a warning about the columns that nothing reads, if there are any. */
+function describeUnused(own: ScoredSource, other: ScoredSource | undefined, scoreColumn = ""): string[] {
+	const isRead = (name: string) =>
+		caseless(name) === caseless(scoreColumn) || other?.unused.includes(name) === false;
+	const names = own.unused.filter((name) => !isRead(name)).map((name) => `"${name}"`);
+	if (names.length === 0) return [];
+	return [`These columns are not in the model's schema, and were ignored: ${shortList(names)}.`];
 }

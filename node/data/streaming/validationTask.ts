@@ -28,25 +28,34 @@ export type ValidatedRecords =
 	| { readonly file: UnregisteredFile; readonly set?: undefined }
 	| { readonly set: OpenedRecords; readonly file?: undefined };
 
-export type ValidationTask = ValidatedRecords & {
+export type ModelOnRecords = ValidatedRecords & {
 	readonly model: { readonly trained: PortableModel } | { readonly fit: StudyFit };
+	/** Without them, no overlap is sought. */
+	readonly training?: TrainingSketches | undefined;
+};
+
+export type ValidationTask = ModelOnRecords & {
 	readonly by?: Dimension | string | undefined;
 	readonly where?: string | undefined;
 	readonly horizons?: readonly number[] | undefined;
 	/** Ascending. */
 	readonly thresholds?: readonly number[] | undefined;
-	/** Without them, no overlap is sought. */
-	readonly training?: TrainingSketches | undefined;
+	/** Another model, with the same file or dataset as that model reads it. */
+	readonly against?: ModelOnRecords | undefined;
+	/** In place of another model, a column with its scores. */
+	readonly againstColumn?: string | undefined;
 };
 
 export interface ValidationResult {
 	readonly predicts: PredictionTask;
 	readonly rows: number;
-	readonly excluded: Exclusions;
+	readonly excluded: Exclusions & { readonly noComparison?: number };
 	readonly gaps: ColumnGaps[];
 	readonly performance: MeasuredRecords;
 	readonly overlap: TrainingOverlap | undefined;
 	/** Sentences about how the file was read. */
 	readonly warnings: readonly string[];
 	readonly notes: readonly string[];
+	/** In a comparison, what is known about the other model or the column. */
+	readonly other?: Pick<ValidationResult, "notes" | "overlap" | "gaps"> | undefined;
 }

@@ -26,6 +26,10 @@ const errors = [
 	"query.unknown_column",
 ];
 
+const otherModelWarnings = modelWarnings
+	.optional()
+	.describe("The warnings about the model that it is compared against");
+
 export const evaluationMethods = [
 	defineMethod({
 		name: "model.evaluate",
@@ -35,7 +39,7 @@ export const evaluationMethods = [
 		params: localEvaluationRequest,
 		result: localEvaluation.extend({
 			...modelWarnings.shape,
-			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
+			against: otherModelWarnings,
 		}),
 		errors: [
 			...errors,
@@ -64,11 +68,11 @@ export const evaluationMethods = [
 	defineMethod({
 		name: "model.validate",
 		summary:
-			"Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged",
+			"Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged",
 		// The service requires an admin for a path, which the daemon reads.
 		roles: ["privacy_officer"],
 		params: validationRequest,
-		result: validation.extend(modelWarnings.shape),
+		result: validation.extend({ ...modelWarnings.shape, against: otherModelWarnings }),
 		errors: [
 			...errors.filter((code) => code !== "evaluation.not_for_fits"),
 			"model.removed",
@@ -81,6 +85,7 @@ export const evaluationMethods = [
 			"data.wrong_columns",
 			"data.unknown_label",
 			"data.bad_mapping",
+			"evaluation.bad_column",
 			"evaluation.no_records",
 			"evaluation.too_large",
 		],
@@ -89,7 +94,10 @@ export const evaluationMethods = [
 			const { services } = context;
 			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
 			const warnings = await warningsAbout(params.job, services);
-			return { ...(await services.evaluations.validate(params, context)), ...warnings };
+			const found = await services.evaluations.validate(params, context);
+			const against =
+				params.against === undefined ? undefined : await warningsAbout(params.against, services);
+			return { ...found, ...warnings, ...(against && { against }) };
 		},
 	}),
 	defineMethod({

@@ -8,13 +8,15 @@ import { type DatasetSchema, labelNamesOf } from "../../data/schema.ts";
 import { changed } from "../../data/split/split.ts";
 import { type JudgedMeasures, judged } from "../../learning/measures/comparison.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
+import { MIN_CLASS_UNITS } from "../../learning/performance/paired/gains.ts";
 import { notFinite, type PortableModel, predictorOf } from "../../techniques/evaluation/predictor.ts";
 import { PREDICTED_ROWS } from "../../techniques/training/quality/networkOutputs.ts";
+import type { MeasuredComparison } from "../validation/measureRecords.ts";
 import { type Baseline, baseline } from "./baseline/baseline.ts";
 import { variableCount } from "./baseline/variables.ts";
-import { MIN_CLASS_RECORDS, pairedMeasures } from "./paired.ts";
+import { comparePredictions } from "./paired.ts";
 import { type ComparedRecords, type Sample, sampledRows } from "./sampledRows.ts";
-import { readScores } from "./scoreColumn.ts";
+import { MAY_HAVE_SEEN, readScores } from "./scoreColumn.ts";
 
 /** What a model is compared with. */
 export type Rival =
@@ -25,15 +27,17 @@ export type Rival =
 export interface ComparisonRequest {
 	readonly model: PortableModel;
 	readonly rival: Rival;
+	/** Ascending. */
+	readonly thresholds?: readonly number[] | undefined;
 }
 
-export interface LocalComparison extends JudgedMeasures {
+export interface LocalComparison extends MeasuredComparison, Omit<JudgedMeasures, "measures"> {
 	readonly against: Rival["kind"];
+	/** The other model's ID, or the name of the column. */
+	readonly name?: string;
 	/** For an own model: its kind, and the number of rows that it was fitted to. */
 	readonly learner?: Baseline["learner"];
 	readonly trainingRows?: number;
-	/** The test records that both models were scored on, or their persons if the schema names any. */
-	readonly records: number;
 	/** Sentences on how the comparison was made, and on what limits it. */
 	readonly notes: string[];
 }
@@ -55,7 +59,7 @@ export function maxSampledRows(variables: number, outputs: number): number {
  */
 export async function compareLocally(
 	records: ComparedRecords,
-	{ model, rival }: ComparisonRequest,
+	{ model, rival, thresholds }: ComparisonRequest,
 ): Promise<LocalComparison> {
 	const { description, source } = records;
 	const encoder = new FeatureEncoder(description.features, source.embeddings);
@@ -75,16 +79,17 @@ export async function compareLocally(
 	const { labels, persons } = test;
 	const outputs = await outputsOn(context, model, test);
 	const { name, notes, onlyRanks, outputs: others, ...own } = await rivalOn(context, rival, train, test);
-	const measures = pairedMeasures(
+	const compared = comparePredictions(
 		{ classes, labels, outputs },
 		{ classes, labels, outputs: others },
-		{ persons, onlyRanks },
+		{ persons, onlyRanks, thresholds, classes: labelNamesOf(description.label) },
 	);
 	return {
 		against: rival.kind,
+		...(rival.kind !== "own" && { name: rival.name }),
 		...own,
-		records: new Set(persons).size || labels.length,
-		...judged(measures, { rival: name, counted: persons === undefined ? "records" : "persons" }),
+		...judged(compared.measures, { rival: name, counted: persons === undefined ? "records" : "persons" }),
+		...compared,
 		notes: [...notes, ...testNotes(description, test)],
 	};
 }
@@ -107,7 +112,7 @@ async function rivalOn(context: Context, rival: Rival, train: Sample, test: Samp
 	const notes = [
 		...read.notes,
 		...(test.unscored > 0 ? [`${test.unscored} test rows have no score, and count for neither model.`] : []),
-		"If the model behind the scores was trained on these records, it looks better than it is.",
+		MAY_HAVE_SEEN,
 	];
 	return { ...read, name: `the scores in column "${rival.name}"`, notes };
 }
@@ -167,7 +172,7 @@ function testNotes({ label }: DatasetSchema, { labels, persons, of }: Sample): s
 	const holders = labelNamesOf(label).map(() => new Set<number>());
 	if (holders.length <= 2) return notes;
 	for (const [row, one] of labels.entries()) holders[one]!.add(persons?.[row] ?? row);
-	const rare = holders.filter(({ size }) => size < MIN_CLASS_RECORDS).length;
+	const rare = holders.filter(({ size }) => size < MIN_CLASS_UNITS).length;
 	if (rare > 0 && rare < holders.length)
 		notes.push(
 			`The compared AUC leaves out ${rare} of the ${holders.length} classes, which are too rare in the test set.`,

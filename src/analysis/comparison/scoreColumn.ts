@@ -1,9 +1,10 @@
 /**
  * Reads a column as the outputs of the model that an organization uses today. Its scores may be points, may fall where the
- * risk rises, or may be in another unit. Taken as they are, they would lose unfairly. Only the training rows decide how
- * they are read.
+ * risk rises, or may be in another unit. Taken as they are, they would lose unfairly.
  */
-import { pairedMeasures } from "./paired.ts";
+import { measureRows, type OtherPredictions } from "../../learning/performance/localMeasures.ts";
+import type { ScoredRows as OwnRows } from "../../learning/performance/localRows.ts";
+import type { PredictionTask } from "../validation/scorer.ts";
 
 /** The rows that have a score. */
 export interface ScoredRows {
@@ -19,37 +20,89 @@ interface ReadScores {
 	readonly notes: string[];
 }
 
-/** @param classes the names of two classes, or none for a regression */
+/**
+ * Reads the scores of a test set. Only the training rows decide how.
+ * @param classes the names of two classes, or none for a regression
+ */
 export function readScores(classes: readonly string[], train: ScoredRows, test: Float64Array): ReadScores {
 	return classes.length === 0 ? asValues(train, test) : asRisks(classes, train, test);
 }
 
-function asRisks(classes: readonly string[], { scores, labels }: ScoredRows, test: Float64Array): ReadScores {
-	const given = { classes: 2, labels, outputs: scores };
-	const isReversed = (pairedMeasures(given, given, { onlyRanks: true }).auc?.model ?? 1) < 0.5;
-	const high = `"${classes[isReversed ? 0 : 1]}"`;
-	const all = [...scores, ...test];
-	const isDecision = all.every((score) => score === 0 || score === 1);
-	const isProbability = !isDecision && all.every((score) => score >= 0 && score <= 1);
+/** Reads the scores of rows that have no training set. These rows decide the direction, and nothing is fitted to them. */
+export function readScoresOfOwnRows(
+	predicts: PredictionTask,
+	rows: OwnRows,
+	scores: Float64Array,
+): OtherPredictions & Pick<ReadScores, "notes"> {
+	const given = { scores, labels: rows.outcomes };
+	if (predicts.task === "classification") {
+		const { outputs, ...read } = asRisks(predicts.classes, given, scores);
+		return { predictions: [outputs], ...read };
+	}
+	if (predicts.task === "regression")
+		return { predictions: [scores], notes: isWorseThanMean(given) ? [MAY_HAVE_OTHER_UNIT] : [] };
 
-	const note = isProbability
-		? `The scores lie between 0 and 1, so they are read as probabilities of ${high}. If they only rank, ignore the log loss.`
-		: isDecision
-			? `The scores are only 0 and 1, with 1 for ${high}, so they have no log loss. The scores behind such decisions would have a higher AUC.`
-			: `The scores are no probabilities, so they have no log loss. Higher ones are read as ${high}.`;
-	const outputs = isReversed ? test.map((score) => (isProbability ? 1 - score : -score)) : test;
-	return { outputs, onlyRanks: !isProbability, notes: [note] };
+	const ranked = { ...rows, units: undefined, predictions: [], scores };
+	const { concordance } = measureRows(ranked, { task: "survival", horizons: [] }).measures;
+	const isReversed = (concordance?.value ?? 1) < 0.5;
+	return {
+		predictions: [],
+		scores: isReversed ? scores.map((score) => -score) : scores,
+		notes: [
+			`The scores are compared by their concordance only. Higher scores are read as ${isReversed ? "a later" : "an earlier"} event.`,
+		],
+	};
+}
+
+export const MAY_HAVE_SEEN =
+	"If the model behind the scores was trained on these records, it looks better than it is.";
+const MAY_HAVE_OTHER_UNIT =
+	"The scores predict worse than the mean label. They are taken as they are, so check that they are in the label's unit.";
+
+function asRisks(classes: readonly string[], train: ScoredRows, test: Float64Array): ReadScores {
+	const holdsForAll = (holds: (score: number) => boolean) => train.scores.every(holds) && test.every(holds);
+	const isDecision = holdsForAll((score) => score === 0 || score === 1);
+	const isProbability = !isDecision && holdsForAll((score) => score >= 0 && score <= 1);
+	const isReversed = fallsWithRisk(train, isProbability);
+	const high = `"${classes[isReversed ? 0 : 1]}"`;
+
+	let note = `The scores are not probabilities, so only the AUC is compared. Higher ones are read as ${high}.`;
+	if (isProbability)
+		note = `The scores lie between 0 and 1, so they are read as probabilities of ${high}. If they only rank the records, compare only the AUC.`;
+	else if (isDecision)
+		note = `The scores are only 0 and 1, with 1 for ${high}, so only the AUC is compared. The scores behind such decisions would have a higher AUC.`;
+	const reverse = (score: number) => (isProbability ? 1 - score : -score);
+	return { outputs: isReversed ? test.map(reverse) : test, onlyRanks: !isProbability, notes: [note] };
+}
+
+/** Weak probabilities can have an AUC below 0.5 by chance, and reversing them would turn a risk of 5% into 95%. */
+function fallsWithRisk({ scores, labels }: ScoredRows, isProbability: boolean): boolean {
+	const rows = { predictions: [scores], outcomes: labels };
+	const { auc } = measureRows(rows, { task: "classification", thresholds: [] }).measures;
+	if (auc === undefined || auc.value >= 0.5) return false;
+	if (!isProbability || auc.interval[1] < 0.5) return true;
+	// This is positive if the reversed probabilities have the lower Brier score.
+	return labels.reduce((sum, label, row) => sum + (1 - 2 * label) * (2 * scores[row]! - 1), 0) > 0;
+}
+
+function averageRows({ labels }: ScoredRows, term: (row: number) => number): number {
+	return labels.reduce((sum, _, row) => sum + term(row), 0) / labels.length;
+}
+
+function isWorseThanMean(rows: ScoredRows): boolean {
+	const { scores, labels } = rows;
+	const label = averageRows(rows, (row) => labels[row]!);
+	const error = averageRows(rows, (row) => (labels[row]! - scores[row]!) ** 2);
+	return error > averageRows(rows, (row) => (labels[row]! - label) ** 2);
 }
 
 /** Scores that are further from the label than its mean is cannot be in its unit. */
-function asValues({ scores, labels }: ScoredRows, test: Float64Array): ReadScores {
-	const meanOf = (term: (row: number) => number) =>
-		labels.reduce((sum, _, row) => sum + term(row), 0) / labels.length;
-	const [score, label] = [meanOf((row) => scores[row]!), meanOf((row) => labels[row]!)];
-	const error = meanOf((row) => (labels[row]! - scores[row]!) ** 2);
-	if (!(error > meanOf((row) => (labels[row]! - label) ** 2)))
-		return { outputs: test, onlyRanks: false, notes: [] };
+function asValues(train: ScoredRows, test: Float64Array): ReadScores {
+	if (!isWorseThanMean(train)) return { outputs: test, onlyRanks: false, notes: [] };
 
+	const { scores, labels } = train;
+	const meanOf = (term: (row: number) => number) => averageRows(train, term);
+	const [score, label] = [meanOf((row) => scores[row]!), meanOf((row) => labels[row]!)];
 	const variance = meanOf((row) => (scores[row]! - score) ** 2);
 	const slope =
 		variance > 0 ? meanOf((row) => (scores[row]! - score) * (labels[row]! - label)) / variance : 0;

@@ -1,16 +1,33 @@
 /** Measures scored records, overall and in each subgroup. The figures are exact, and must stay at this organization. */
-import { measurePerformance } from "../../learning/performance/index.ts";
-import { chooseThresholds, planFromRows, type Question } from "../../learning/performance/localPlan.ts";
 import {
-	runOnRows,
+	compareRows,
+	measureOther,
+	measureRows,
+	type OtherPredictions,
+} from "../../learning/performance/localMeasures.ts";
+import { chooseThresholds, type Question } from "../../learning/performance/localPlan.ts";
+import {
 	type ScoredRows,
 	selectRows,
+	selectValues,
 	weighUnitsEqually,
 } from "../../learning/performance/localRows.ts";
-import type { ClassPerformance, Performance } from "../../learning/performance/report.ts";
-import type { ScoredRecords } from "./scoreRecords.ts";
-import type { Scorer } from "./scorer.ts";
+import type {
+	ClassPerformance,
+	CountedPerformance,
+	PairedPerformance,
+	Performance,
+} from "../../learning/performance/report.ts";
+import type { PredictionTask } from "./scorer.ts";
 import type { Subgroups } from "./subgroups.ts";
+
+export interface RecordsToMeasure {
+	/** Their `units` identify persons, whose rows need not be consecutive. */
+	readonly rows: ScoredRows;
+	/** Each row's subgroup, or -1. */
+	readonly groups?: Float64Array | undefined;
+	readonly other?: OtherPredictions | undefined;
+}
 
 export interface NamedPerformance extends Omit<Performance, "classes"> {
 	readonly records: number;
@@ -18,62 +35,111 @@ export interface NamedPerformance extends Omit<Performance, "classes"> {
 	readonly classes?: (ClassPerformance & { readonly name: string })[];
 }
 
+export interface MeasuredComparison extends PairedPerformance {
+	/** The rows, or their persons if they name any. */
+	readonly records: number;
+	readonly decisionCurve?: Record<"threshold" | "model" | "other" | "treatAll", number>[];
+	readonly other: NamedPerformance;
+}
+
 export interface MeasuredRecords extends NamedPerformance {
-	readonly groups?: (NamedPerformance & { readonly name: string })[];
+	readonly groups?: (NamedPerformance & { readonly name: string; readonly comparison?: PairedPerformance })[];
 	/** The evaluated rows that are in no subgroup. */
 	readonly ungrouped?: number;
+	readonly comparison?: MeasuredComparison;
 }
 
 /** @param thresholds ascending; by default, round probabilities within the range of the predictions */
 export function measureRecords(
-	scored: ScoredRecords,
-	{ predicts, hasIntervals }: Scorer,
-	subgroups: Subgroups | undefined,
+	scored: RecordsToMeasure,
+	{ predicts, hasIntervals = false }: { readonly predicts: PredictionTask; readonly hasIntervals?: boolean },
+	subgroups: Pick<Subgroups, "list"> | undefined,
 	thresholds?: readonly number[],
 ): MeasuredRecords {
-	const { rows, groups } = groupByPerson(scored, hasIntervals);
+	const all = groupByPerson(scored, hasIntervals);
+	const { rows, other } = all;
 	const question: Question =
 		predicts.task === "classification"
 			? { task: predicts.task, thresholds: thresholds ?? chooseThresholds(rows.predictions) }
 			: predicts;
 	const classNames = predicts.task === "classification" ? predicts.classes : [];
 
-	function measure(some: ScoredRows): NamedPerformance {
-		const { records, units, classes, ...rest } = runOnRows(
-			some,
-			measurePerformance(planFromRows(some, question)),
-		);
+	function addNames({ records, units, classes, ...rest }: CountedPerformance): NamedPerformance {
 		return {
 			records,
-			...(some.units && { persons: units }),
+			...(rows.units && { persons: units }),
 			...rest,
 			...(classes && { classes: classes.map((one, i) => ({ name: classNames[i]!, ...one })) }),
 		};
 	}
-	const overall = measure(rows);
+	const own = addNames(measureRows(rows, question));
+	const comparison =
+		other &&
+		joinComparison(own, addNames(measureOther(rows, other, question)), compareRows(rows, other, question));
+	const overall = { ...own, ...(comparison && { comparison }) };
 	if (subgroups === undefined) return overall;
 
-	const members = Map.groupBy(groups.keys(), (row) => groups[row]!);
-	const each = subgroups.list().map(({ group, name }) => ({
-		name,
-		...measure(selectRows(rows, Uint32Array.from(members.get(group) ?? []))),
-	}));
+	const members = listMembers(all.groups!);
+	const each = subgroups.list().map(({ group, name }) => {
+		const some = selectRecords(all, Uint32Array.from(members.get(group) ?? []));
+		return {
+			name,
+			...addNames(measureRows(some.rows, question)),
+			...(some.other && { comparison: compareRows(some.rows, some.other, question) }),
+		};
+	});
 	return { ...overall, groups: each, ungrouped: members.get(-1)?.length ?? 0 };
 }
 
+/** Returns a copy of the records with these indices, in that order. */
+export function selectRecords(
+	{ rows, groups, other }: RecordsToMeasure,
+	indices: Uint32Array,
+): RecordsToMeasure {
+	return {
+		rows: selectRows(rows, indices),
+		groups: groups && selectValues(groups, indices),
+		other: other && {
+			...other,
+			predictions: other.predictions.map((values) => selectValues(values, indices)),
+			scores: other.scores && selectValues(other.scores, indices),
+		},
+	};
+}
+
+function listMembers(groups: Float64Array): Map<number, number[]> {
+	const members = new Map<number, number[]>();
+	for (let row = 0; row < groups.length; row++) {
+		const group = groups[row]! | 0;
+		const known = members.get(group);
+		if (known === undefined) members.set(group, [row]);
+		else known.push(row);
+	}
+	return members;
+}
+
+function joinComparison(
+	own: NamedPerformance,
+	other: NamedPerformance,
+	paired: PairedPerformance,
+): MeasuredComparison {
+	const decisionCurve = other.decisionCurve?.map(({ threshold, netBenefit, treatAll }, i) => ({
+		threshold,
+		model: own.decisionCurve![i]!.netBenefit.value,
+		other: netBenefit.value,
+		treatAll,
+	}));
+	return { records: own.persons ?? own.records, ...paired, ...(decisionCurve && { decisionCurve }), other };
+}
+
 /** Puts each person's rows together, and gives each person the weight 1. */
-function groupByPerson(
-	{ rows, groups }: ScoredRecords,
-	hasIntervals: boolean,
-): Pick<ScoredRecords, "rows" | "groups"> {
-	const { units } = rows;
-	if (units === undefined) return { rows, groups };
+function groupByPerson(scored: RecordsToMeasure, hasIntervals: boolean): RecordsToMeasure {
+	const { units } = scored.rows;
+	if (units === undefined) return scored;
 
 	const order = Uint32Array.from(units.keys()).sort((one, other) => units[one]! - units[other]!);
-	const sorted = selectRows(rows, order);
-	return {
-		// Only one of a person's intervals is at risk at a time.
-		rows: hasIntervals ? sorted : { ...sorted, weights: weighUnitsEqually(sorted.units!) },
-		groups: groups.length === 0 ? groups : Array.from(order, (row) => groups[row]!),
-	};
+	const sorted = selectRecords(scored, order);
+	// Only one of a person's intervals is at risk at a time.
+	if (hasIntervals) return sorted;
+	return { ...sorted, rows: { ...sorted.rows, weights: weighUnitsEqually(sorted.rows.units!) } };
 }

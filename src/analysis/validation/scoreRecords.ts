@@ -32,6 +32,8 @@ export interface Scoring {
 	readonly subgroups: Subgroups | undefined;
 	/** Whether to refuse an outcome that is present but not valid. Otherwise it counts as missing, as in training. */
 	readonly refusesOutcomes: boolean;
+	/** If present, only the rows of the source that have a 1 here are selected. */
+	readonly wanted?: Uint8Array | undefined;
 }
 
 /** Each row is counted under the first reason that applies. */
@@ -58,7 +60,9 @@ export interface ScoredRecords {
 	/** Their `units` identify persons, whose rows need not be consecutive. */
 	readonly rows: ScoredRows;
 	/** Each row's subgroup, or -1. */
-	readonly groups: readonly number[];
+	readonly groups: Float64Array | undefined;
+	/** Each row's index in the source, ascending. */
+	readonly sourceRows: Uint32Array;
 }
 
 /** @throws AlthingError `model.bad_input`, `data.unknown_label`, `evaluation.*`, and as the scorer */
@@ -70,7 +74,7 @@ export async function scoreRecords(
 	const excluded = { outsideCohort: 0, notSelected: 0, noPrediction: 0, noLabel: 0 };
 	const inputs = featureComputation(scorer.schema).inputs;
 	const gaps = inputs.map(({ name }) => ({ column: name, unknown: 0, unreadable: 0, missing: 0 }));
-	const [parts, groups]: [ScoredRows[], number[]] = [[], []];
+	const [parts, groups, sourceRows]: [ScoredRows[], number[], number[]] = [[], [], []];
 	let [total, keptNumbers] = [0, 0];
 
 	for await (const chunk of chunks) {
@@ -81,7 +85,7 @@ export async function scoreRecords(
 		for (const column of scoring.columns) settleUnreadable(column, values.get(column.name)!, total);
 		needed.derive(values, chunk.rows);
 
-		const selected = selectCohort(values, chunk.rows, scoring, excluded);
+		const selected = selectCohort(values, { rows: chunk.rows, first: total }, scoring, excluded);
 		for (let start = 0; start < selected.length; start += BLOCK_ROWS) {
 			const indices = selected.subarray(start, start + BLOCK_ROWS);
 			const picked = Array.from(
@@ -99,6 +103,7 @@ export async function scoreRecords(
 			const part = selectRows({ ...scored, units: identifyPersons(chunk, indices) }, complete);
 			const assigned = subgroups?.assign(block.values.get(subgroups.column.name)!);
 			if (assigned !== undefined) for (const row of complete) groups.push(assigned[row]!);
+			for (const row of complete) sourceRows.push(total + indices[row]!);
 
 			parts.push(part);
 			keptNumbers += complete.length * (part.predictions.length + 3);
@@ -109,7 +114,14 @@ export async function scoreRecords(
 
 	if (keptNumbers === 0) throw refuseEmpty(total, excluded);
 	const withGaps = gaps.filter(({ unknown, unreadable, missing }) => unknown + unreadable + missing > 0);
-	return { total, excluded, gaps: withGaps, rows: concatenateRows(parts), groups };
+	return {
+		total,
+		excluded,
+		gaps: withGaps,
+		rows: concatenateRows(parts),
+		groups: subgroups && Float64Array.from(groups),
+		sourceRows: Uint32Array.from(sourceRows),
+	};
 }
 
 function countGaps(column: FeatureColumn, codes: Float64Array, gaps: ColumnGaps): void {
@@ -138,8 +150,8 @@ function settleUnreadable(column: FeatureColumn, codes: Float64Array, rowsBefore
 
 function selectCohort(
 	values: ReadonlyMap<string, Float64Array>,
-	rows: number,
-	{ cohort, needed: { condition } }: Scoring,
+	{ rows, first }: { readonly rows: number; readonly first: number },
+	{ cohort, wanted, needed: { condition } }: Scoring,
 	excluded: Exclusions,
 ): Uint32Array {
 	const [inCohort, isSelected] = [cohort, condition].map((one) => one && evaluate(one, values, rows));
@@ -147,6 +159,7 @@ function selectCohort(
 	for (let row = 0; row < rows; row++)
 		if (inCohort !== undefined && inCohort[row] !== 1) excluded.outsideCohort++;
 		else if (isSelected !== undefined && isSelected[row] !== 1) excluded.notSelected++;
+		else if (wanted !== undefined && wanted[first + row] !== 1) excluded.notSelected++;
 		else selected.push(row);
 	return Uint32Array.from(selected);
 }

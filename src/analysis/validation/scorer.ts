@@ -17,6 +17,12 @@ export type PredictionTask =
 	| { readonly task: "regression" }
 	| { readonly task: "survival"; readonly horizons: readonly number[] };
 
+/** Returns the fields with which a report names its task. */
+export function describeTask(predicts: PredictionTask) {
+	const isBinary = predicts.task === "classification" && predicts.classes.length === 2;
+	return { task: predicts.task, ...(isBinary && { positiveClass: predicts.classes[1]! }) };
+}
+
 export interface Scorer {
 	/** Its features are the model's inputs, and its derivation has the model's cohort. */
 	readonly schema: DatasetSchema;

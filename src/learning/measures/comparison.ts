@@ -9,11 +9,12 @@ export interface Compared {
 	readonly gain?: Estimated | undefined;
 }
 
-/** The AUC and the log loss, or R². A measure is absent where it is undefined. */
+/** The AUC and the log loss, R², or the concordance. A measure is absent where it is undefined. */
 export interface ComparedMeasures {
 	readonly auc?: Compared | undefined;
 	readonly logLoss?: Compared | undefined;
 	readonly r2?: Compared | undefined;
+	readonly concordance?: Compared | undefined;
 }
 
 export const VERDICTS = ["better", "worse", "too_few_records"] as const;
@@ -21,7 +22,7 @@ type Verdict = (typeof VERDICTS)[number];
 
 export interface JudgedMeasures {
 	readonly measures: ComparedMeasures;
-	/** Whether the interval of the gain in AUC or R² lies above 0, below it, or neither. */
+	/** Whether the interval of the gain in AUC, R² or concordance lies above 0, below it, or neither. */
 	readonly verdict: Verdict;
 	/** The verdict in one sentence. It also says if the log loss clearly tells another story. */
 	readonly summary: string;
@@ -32,16 +33,25 @@ interface Wording {
 	readonly rival: string;
 	/** What there may be too few of, in the plural. */
 	readonly counted: string;
+	/** Set if the records are not a test set. */
+	readonly isWhole?: boolean | undefined;
 }
 
-export function judged(measures: ComparedMeasures, { rival, counted }: Wording): JudgedMeasures {
-	const { auc, r2, logLoss } = measures;
-	const [name, gain] = auc === undefined ? ["R²", r2?.gain] : ["AUC", auc.gain];
+const DECIDING = [
+	["auc", "AUC"],
+	["concordance", "concordance"],
+	["r2", "R²"],
+] as const;
+
+export function judged(measures: ComparedMeasures, { rival, counted, isWhole }: Wording): JudgedMeasures {
+	const { logLoss } = measures;
+	const [deciding, name] = DECIDING.find(([one]) => measures[one] !== undefined) ?? DECIDING[0];
+	const gain = measures[deciding]?.gain;
 	const [verdict, byLoss] = [verdictOn(gain), verdictOn(logLoss?.gain)];
 	const but =
 		byLoss === verdict || byLoss === "too_few_records" ? "" : `, but its log loss is clearly ${byLoss}`;
 
-	const tooFew = `There are too few test ${counted} to tell whether this model is better than ${rival}`;
+	const tooFew = `There are too few ${isWhole ? "" : "test "}${counted} to tell whether this model is better than ${rival}`;
 	if (gain === undefined) return { measures, verdict, summary: `${tooFew}${but}.` };
 	const [low, high] = gain.interval;
 	if (low === 0 && high === 0)

@@ -1,7 +1,7 @@
 /** The performance of a classifier, in two passes. */
 import { log } from "../../statistics/elementary.ts";
 import { buildLogInterval } from "./intervals.ts";
-import { combineStatistics, type Statistic, sumRows } from "./passes.ts";
+import { combineStatistics, type Row, type Statistic, sumRows } from "./passes.ts";
 import type { ClassificationPlan, Edges } from "./plan.ts";
 import { clipProbability, measureProbabilities, type Target } from "./probabilities.ts";
 import { addToMean, estimateCalibrationCurve, estimateRatios, toMean, toProportion } from "./ratios.ts";
@@ -20,7 +20,9 @@ export function* measureClassifier(plan: ClassificationPlan): Statistic<Performa
 		measureErrors(plan.outputs.length),
 		estimateDecisionCurve(plan.decisionThresholds, targets[0]!),
 		combineStatistics(
-			targets.map((target, i) => describeClass(target, plan.outputs[i]!.curve, plan.thresholds)),
+			targets.map((target, i) =>
+				describeClass(target, plan.outputs[i]!.curve, plan.outputs[i]!.thresholds ?? plan.thresholds),
+			),
 		),
 	]);
 	const classes = described.map((one, i) => ({ ...one, measures: { ...each[i], ...one.measures } }));
@@ -47,25 +49,32 @@ function* describeClass(target: Target, curve: Edges, thresholds: Edges): Statis
 	return { events: events!, measures, calibration, thresholds: table };
 }
 
-/** As in scikit-learn, the Brier score of two classes is at most 1, and that of more classes at most 2. */
+/**
+ * Returns a row's Brier score. As in scikit-learn, it is at most 1 with two classes, and at most 2 with more.
+ * @param first the index of the model's first output among the row's predictions
+ */
+export function computeSquaredError({ predictions, outcome }: Row, first: number, outputs: number): number {
+	let squares = 0;
+	for (let i = 0; i < outputs; i++) {
+		const error = (outputs === 1 ? outcome : Number(i === outcome)) - predictions[first + i]!;
+		squares += error * error;
+	}
+	return squares;
+}
+
+/** @param first as for {@link computeSquaredError} */
+export function computeLogLoss({ predictions, outcome }: Row, first: number, outputs: number): number {
+	if (outputs > 1) return -log(clipProbability(predictions[first + outcome]!));
+	return -log(clipProbability(outcome === 1 ? predictions[first]! : 1 - predictions[first]!));
+}
+
 function* measureErrors(outputs: number): Statistic<Measures> {
-	const [brier, logLoss, accuracy] = yield* estimateRatios(3, (sums, { predictions, outcome, weight }) => {
-		let squares = 0;
-		let likeliest = 0;
-		let ofOutcome = predictions[outcome]!;
-		if (outputs === 1) {
-			const probability = predictions[0]!;
-			squares = (outcome - probability) * (outcome - probability);
-			likeliest = Number(probability > 0.5);
-			ofOutcome = outcome === 1 ? probability : 1 - probability;
-		} else
-			for (let i = 0; i < outputs; i++) {
-				const error = Number(i === outcome) - predictions[i]!;
-				squares += error * error;
-				if (predictions[i]! > predictions[likeliest]!) likeliest = i;
-			}
-		addToMean(sums, 0, squares, weight);
-		addToMean(sums, 1, -log(clipProbability(ofOutcome)), weight);
+	const [brier, logLoss, accuracy] = yield* estimateRatios(3, (sums, row) => {
+		const { predictions, outcome, weight } = row;
+		let likeliest = Number(outputs === 1 && predictions[0]! > 0.5);
+		for (let i = 1; i < outputs; i++) if (predictions[i]! > predictions[likeliest]!) likeliest = i;
+		addToMean(sums, 0, computeSquaredError(row, 0, outputs), weight);
+		addToMean(sums, 1, computeLogLoss(row, 0, outputs), weight);
 		addToMean(sums, 2, Number(likeliest === outcome), weight);
 	});
 	return {

@@ -3,26 +3,40 @@
 import { sumOf } from "../../statistics/sumOf.ts";
 import { getBinFinder } from "./binFinder.ts";
 import { buildWaldInterval } from "./intervals.ts";
-import { type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
+import { type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
 import type { ConcordanceBins } from "./plan.ts";
 import type { Estimate } from "./report.ts";
 
 /** Fewer pairs than this are the rounding error of subtracting entries from exits. */
 const MIN_PAIRS = 1e-9;
 
+/** Takes two passes. @returns undefined if no pair is comparable */
+export function* estimateConcordance(bins: ConcordanceBins): Statistic<Estimate | undefined> {
+	const fit = yield* fitConcordance(bins, (row) => row.score);
+	if (fit === undefined) return undefined;
+
+	const { value, events, findInfluence } = fit;
+	const [variance] = yield* sumSquaredInfluences(1, (influences, row) => {
+		influences[0]! += findInfluence(row);
+	});
+	// One more event with the largest influence keeps a few events that agree by chance from giving a narrow interval.
+	const [low, high] = buildWaldInterval({ value, variance: variance! + 1 / (4 * events * events) }).interval;
+	return { value, interval: [Math.max(0, low), Math.min(1, high)], standardError: Math.sqrt(variance!) };
+}
+
 /**
- * Takes two passes. A censored row outlives the events in its time bin, two events in one time bin are not compared, and
+ * Takes one pass. A censored row outlives the events in its time bin, two events in one time bin are not compared, and
  * two scores in one bin count half. A delayed entry is a censored row with a negative weight.
- * @returns undefined if no pair is comparable
  */
-export function* estimateConcordance({ times, scores }: ConcordanceBins): Statistic<Estimate | undefined> {
+export function* fitConcordance({ times, scores }: ConcordanceBins, readScore: (row: Row) => number) {
 	const [findTime, findScore] = [getBinFinder(times), getBinFinder(scores)];
 	const width = scores.length + 1;
 	// The table has two lines for each time bin: its events, and then its censored rows.
 	const lines = 2 * (times.length + 1);
 	const findLine = (time: number, hasEvent: boolean) => 2 * findTime(time) + Number(!hasEvent);
-	const table = yield* sumRows(lines * width, (sums, { time, entry, outcome, score, weight }) => {
-		const bin = findScore(score);
+	const table = yield* sumRows(lines * width, (sums, row) => {
+		const { time, entry, outcome, weight } = row;
+		const bin = findScore(readScore(row));
 		sums[findLine(time, outcome === 1) * width + bin]! += weight;
 		if (entry > Number.NEGATIVE_INFINITY) sums[findLine(entry, false) * width + bin]! -= weight;
 	});
@@ -31,19 +45,19 @@ export function* estimateConcordance({ times, scores }: ConcordanceBins): Statis
 	if (!(pairs > MIN_PAIRS)) return undefined;
 	const value = agreeing / pairs;
 
-	const [variance] = yield* sumSquaredInfluences(1, (influences, { time, entry, outcome, score, weight }) => {
-		const bin = findScore(score);
+	/** Returns the row's influence on the concordance, times its weight. */
+	function findInfluence(row: Row): number {
+		const { time, entry, outcome, weight } = row;
+		const bin = findScore(readScore(row));
 		const exit = findLine(time, outcome === 1);
 		let surplus = concordant[exit * width + bin]! - value * comparable[exit]!;
 		if (entry > Number.NEGATIVE_INFINITY) {
 			const start = findLine(entry, false);
 			surplus -= concordant[start * width + bin]! - value * comparable[start]!;
 		}
-		influences[0]! += (weight * surplus) / pairs;
-	});
-	// One more event with the largest influence keeps a few events that agree by chance from giving a narrow interval.
-	const [low, high] = buildWaldInterval({ value, variance: variance! + 1 / (4 * events * events) }).interval;
-	return { value, interval: [Math.max(0, low), Math.min(1, high)], standardError: Math.sqrt(variance!) };
+		return (weight * surplus) / pairs;
+	}
+	return { value, events, findInfluence };
 }
 
 /** Returns the concordant pairs of one row in each cell, its comparable pairs in each line, and the totals. */

@@ -5,6 +5,7 @@
  * - passes.ts says how a row is added to them.
  * - {@link measurePerformance} turns their totals into the report of report.ts.
  * - localRows.ts and localPlan.ts do the adding and the planning for rows that one organization holds in memory.
+ * - paired/ compares two models on the same rows, and localMeasures.ts runs both on rows in memory.
  *
  * ```ts
  * const performance = runOnRows(rows, measurePerformance(planFromRows(rows, { task: "regression" })));

@@ -15,14 +15,16 @@ export type Question =
 	| { readonly task: "survival"; readonly horizons: readonly number[] };
 
 const FINE_BINS = 2 ** 14;
-const CURVE_GROUPS = 10;
+export const CURVE_GROUPS = 10;
 const TIME_BINS = 2 ** 12;
 /** The product of the time bins and the score bins. The table then takes 32 MiB. */
 const CONCORDANCE_CELLS = 2 ** 21;
-const DECISION_STEPS = 100;
-const USUAL_THRESHOLDS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9];
+export const DECISION_STEPS = 100;
+export const USUAL_THRESHOLDS = [
+	0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9,
+];
 /** A default threshold leaves at least this share of the predictions below it. */
-const MIN_NEGATIVE_SHARE = 0.05;
+export const MIN_NEGATIVE_SHARE = 0.05;
 
 export function planFromRows(rows: ScoredRows, question: Question): EvaluationPlan {
 	const { task } = question;
@@ -71,7 +73,11 @@ export function chooseThresholds(predictions: readonly Float64Array[]): number[]
 
 function chooseProbabilityBins(probabilities: Float64Array): ProbabilityBins {
 	const sorted = probabilities.toSorted();
-	return { fine: chooseEdges(sorted, FINE_BINS), curve: chooseQuantiles(sorted) };
+	return { fine: chooseFineEdges(sorted), curve: chooseQuantiles(sorted) };
+}
+
+export function chooseFineEdges(sorted: Float64Array): Edges {
+	return chooseEdges(sorted, FINE_BINS);
 }
 
 function sortEventTimes({ times, outcomes }: ScoredRows): Float64Array {
@@ -112,6 +118,6 @@ function chooseQuantiles(sorted: Float64Array): Edges {
 	return mergeEdges(starts.flatMap((start) => sorted[start] ?? []));
 }
 
-function mergeEdges(values: readonly number[]): Edges {
+export function mergeEdges(values: readonly number[]): Edges {
 	return Float64Array.from(new Set(values)).sort();
 }

@@ -9,6 +9,8 @@ export interface ProbabilityBins {
 	readonly fine: Edges;
 	/** The groups of the calibration curve. */
 	readonly curve: Edges;
+	/** For a class, the thresholds of its table in place of the plan's. */
+	readonly thresholds?: Edges;
 }
 
 export interface ClassificationPlan {

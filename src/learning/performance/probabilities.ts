@@ -12,6 +12,7 @@ import {
 } from "./intervals.ts";
 import { fitCalibration } from "./logisticCalibration.ts";
 import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
+import { placeBins } from "./placements.ts";
 import type { Edges } from "./plan.ts";
 import type { Estimate, Measures } from "./report.ts";
 
@@ -89,13 +90,10 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 		sums[2 * bins + bin]! += weight * toLogit(clipProbability(probability));
 	});
 	const [cases, controls] = [table.subarray(0, bins), table.subarray(bins, 2 * bins)];
-	const [caseWeight, controlWeight] = [sumOf(cases), sumOf(controls)];
-	if (!(caseWeight > 0 && controlWeight > 0)) return undefined;
+	const placed = placeBins(cases, controls);
+	if (placed === undefined) return undefined;
 
-	// The placement values of DeLong, DeLong and Clarke-Pearson (1988).
-	const [controlsBelow, casesBelow] = [listSharesBelow(controls), listSharesBelow(cases)];
-	const auc = sumOf(cases.map((weight, bin) => weight * controlsBelow[bin]!)) / caseWeight;
-	const [caseScale, controlScale] = [scaleInfluence(caseWeight), scaleInfluence(controlWeight)];
+	const { auc, size, findInfluence } = placed;
 	const calibration = fitCalibration(cases, controls, table.subarray(2 * bins));
 	const { intercept, slope } = calibration;
 
@@ -106,8 +104,7 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 		const probability = row.predictions[output]!;
 		const bin = findBin(probability);
 		const outcome = Number(isCase(row));
-		const onAuc =
-			outcome === 1 ? (controlsBelow[bin]! - auc) * caseScale : (1 - casesBelow[bin]! - auc) * controlScale;
+		const onAuc = findInfluence(bin, outcome === 1);
 		influences[at]! += weight * onAuc;
 
 		const logit = toLogit(clipProbability(probability));
@@ -120,20 +117,5 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 		}
 		return weight * onAuc;
 	}
-	return { auc, size: Math.min(caseWeight, controlWeight), calibration, addInfluences };
-}
-
-/** DeLong's variance divides by n (n - 1). */
-function scaleInfluence(size: number): number {
-	return 1 / Math.sqrt(size * Math.max(1, size - 1));
-}
-
-/** Returns for each bin the share of the weight in lower bins, plus half of its own. */
-function listSharesBelow(weights: Float64Array): Float64Array {
-	const total = sumOf(weights);
-	let below = 0;
-	return weights.map((weight) => {
-		below += weight;
-		return (below - weight / 2) / total;
-	});
+	return { auc, size, calibration, addInfluences };
 }

@@ -6,7 +6,7 @@ import { addToMean, estimateCalibrationCurve, estimateRatios, type Ratio, toMean
 import type { Estimate, Measures, Performance } from "./report.ts";
 
 /** A standard deviation below this share of the mean is rounding error. */
-const MIN_RELATIVE_SPREAD = 1e-9;
+export const MIN_RELATIVE_SPREAD = 1e-9;
 
 export function* measureRegression({ curve }: RegressionPlan): Statistic<Performance> {
 	const [measures, calibration] = yield* combineStatistics([

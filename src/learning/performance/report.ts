@@ -86,3 +86,29 @@ export interface CountedPerformance extends Performance {
 	/** The number of independent units. */
 	readonly units: number;
 }
+
+/** The measures by which two models are compared, in the order in which they are shown. */
+export const COMPARED_MEASURES = [
+	"concordance",
+	"auc",
+	"r2",
+	"brier",
+	"logLoss",
+	"meanAbsoluteError",
+	"rootMeanSquaredError",
+] as const;
+
+/** One measure of two models on the same rows. */
+export interface Compared {
+	readonly model: number;
+	readonly other: number;
+	/** Positive if the model is the better one, also for a loss. Absent if there are too few rows for an interval. */
+	readonly gain?: Estimate | undefined;
+}
+
+export type ComparedMeasures = { [Name in (typeof COMPARED_MEASURES)[number]]?: Compared | undefined };
+
+export interface PairedPerformance {
+	readonly measures: ComparedMeasures;
+	readonly horizons?: { readonly time: number; readonly measures: ComparedMeasures }[];
+}

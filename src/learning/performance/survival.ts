@@ -29,13 +29,14 @@ function* measureHorizons(plan: SurvivalPlan): Statistic<HorizonPerformance[]> {
 	return yield* combineStatistics(plan.horizons.map((_, output) => measureHorizon(plan, output, uncensored)));
 }
 
-function* measureHorizon(
+/** Returns the outcome at one horizon, and the test for a row that is known to be free of the event there. */
+export function defineHorizonTarget(
 	{ times, horizons }: SurvivalPlan,
 	output: number,
 	uncensored: Float64Array,
-): Statistic<HorizonPerformance> {
-	const { time, fine, curve } = horizons[output]!;
-	const [findTime, findRisk] = [getBinFinder(times), getBinFinder(curve)];
+) {
+	const { time, fine } = horizons[output]!;
+	const findTime = getBinFinder(times);
 	const isCase = (row: Row) => row.outcome === 1 && row.time <= time;
 	// A row that is censored exactly at the horizon has been followed for long enough.
 	const isControl = (row: Row) => row.time >= time && !isCase(row);
@@ -44,6 +45,19 @@ function* measureHorizon(
 		if (isCase(row)) return row.weight / uncensored[findTime(row.time)]!;
 		return isControl(row) ? row.weight / uncensoredAtHorizon : 0;
 	};
+	return { target: { output, edges: fine, isCase, weigh }, isControl };
+}
+
+function* measureHorizon(
+	plan: SurvivalPlan,
+	output: number,
+	uncensored: Float64Array,
+): Statistic<HorizonPerformance> {
+	const { times, horizons } = plan;
+	const { time, curve } = horizons[output]!;
+	const { target, isControl } = defineHorizonTarget(plan, output, uncensored);
+	const { isCase, weigh } = target;
+	const findRisk = getBinFinder(curve);
 	const groups = curve.length + 1;
 	const findGroup = (row: Row) => findRisk(row.predictions[output]!);
 
@@ -53,7 +67,7 @@ function* measureHorizon(
 				sums[0]! += Number(isCase(row));
 				sums[1]! += Number(isControl(row));
 			}),
-			measureProbabilities([{ output, edges: fine, isCase, weigh }]),
+			measureProbabilities([target]),
 			estimateRatios(2, (sums, row) => {
 				const risk = row.predictions[output]!;
 				const error = Number(isCase(row)) - risk;

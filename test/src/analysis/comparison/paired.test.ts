@@ -1,15 +1,17 @@
 import { describe, expect, it } from "vitest";
-import { pairedMeasures } from "../../../../src/analysis/comparison/paired.ts";
+import { comparePredictions } from "../../../../src/analysis/comparison/paired.ts";
 import { readScores } from "../../../../src/analysis/comparison/scoreColumn.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { type ComparedMeasures, judged } from "../../../../src/learning/measures/comparison.ts";
+import { compareRows } from "../../../../src/learning/performance/localMeasures.ts";
 import cases from "../../../vectors/paired-intervals/cases.json" with { type: "json" };
 
 const WORDING = { rival: "yours", counted: "records" };
 
 function compared(classes: number, labels: number[], [own, other]: number[][], persons?: number[]) {
 	const pairing = { persons: persons && Int32Array.from(persons) };
-	return pairedMeasures({ classes, labels, outputs: own! }, { classes, labels, outputs: other! }, pairing);
+	return comparePredictions({ classes, labels, outputs: own! }, { classes, labels, outputs: other! }, pairing)
+		.measures;
 }
 
 /** A perfect model against one that is wrong about the first positive record. */
@@ -21,7 +23,6 @@ function ofSize(records: number, positives: number) {
 describe("paired measures", () => {
 	it.each(cases)("match scikit-learn and a bootstrap of persons, with $classes classes", (one) => {
 		const measures = compared(one.classes, one.labels, one.outputs, one.persons);
-		expect(Object.keys(measures)).toEqual(Object.keys(one.expected));
 		for (const [name, expected] of Object.entries(one.expected)) {
 			const { model, other, gain } = measures[name as keyof ComparedMeasures]!;
 			expect([model, other]).toEqual([expect.closeTo(expected.model, 9), expect.closeTo(expected.other, 9)]);
@@ -49,7 +50,11 @@ describe("paired measures", () => {
 			const outputs = [3.29, 2.66].map((shift) =>
 				labels.map((label, row) => shift * label + Math.sqrt(0.8) * shared[row]! + Math.sqrt(0.2) * normal()),
 			);
-			const [low, high] = compared(2, labels, outputs).auc!.gain!.interval;
+			const [own, other] = outputs.map((scores) => [Float64Array.from(scores)]);
+			const rows = { predictions: own!, outcomes: Float64Array.from(labels) };
+			const question = { task: "classification", thresholds: [] } as const;
+			const { auc } = compareRows(rows, { predictions: other!, onlyRanks: true }, question).measures;
+			const [low, high] = auc!.gain!.interval;
 			return low <= 0.02 && 0.02 <= high;
 		});
 		expect(covered.filter(Boolean).length / 400).toBeGreaterThan(0.93);
@@ -139,9 +144,10 @@ describe("a column of scores", () => {
 		["probabilities of the first class", [0.9, 0.1], [0.25], [[0.75], false]],
 		["points that fall with the risk", [800, 300], [500], [[-500], true]],
 		["scores that leave the unit interval", [0.1, 0.9], [1.01], [[1.01], true]],
+		["a rare risk whose AUC is below 0.5 by chance", [0.06, 0.05, 0.07, 0.04], [0.05], [[0.05], false]],
 		["decisions", [0, 1], [1], [[1], true]],
 	])("may hold %s", (_, scores, test, expected) => {
-		expect(read(["no", "yes"], scores, [0, 1], test)).toEqual(expected);
+		expect(read(["no", "yes"], scores, [0, 1, 0, 0].slice(0, scores.length), test)).toEqual(expected);
 	});
 
 	it("keeps a regression's predictions, unless they are in another unit", () => {

@@ -1,0 +1,109 @@
+/** A model's measured performance, alone and beside that of another model. */
+import { z } from "zod";
+import { VERDICTS } from "../../../src/learning/measures/comparison.ts";
+import { COMPARED_MEASURES, MEASURES } from "../../../src/learning/performance/report.ts";
+import { count } from "../common.ts";
+
+const estimate = z.object({
+	value: z.number(),
+	interval: z.array(z.number()).length(2).describe("The 95% confidence interval"),
+	standardError: z.number(),
+});
+
+type Measure = (typeof MEASURES)[number];
+const measures = z
+	.object(Object.fromEntries(MEASURES.map((name) => [name, estimate])) as Record<Measure, typeof estimate>)
+	.partial()
+	.describe("A measure that the rows do not determine is absent");
+
+const calibration = z
+	.array(z.object({ records: z.number(), predicted: z.number(), observed: estimate.optional() }))
+	.describe("The mean prediction and outcome in up to ten groups of predictions");
+
+const thresholds = z.array(
+	z.object({
+		threshold: z.number(),
+		positiveRate: estimate.optional(),
+		sensitivity: estimate.optional(),
+		specificity: estimate.optional(),
+		positivePredictiveValue: estimate.optional(),
+		negativePredictiveValue: estimate.optional(),
+	}),
+);
+
+export const performance = z.object({
+	records: count.describe("The rows that were evaluated"),
+	persons: count.optional().describe("Present if the rows name their person"),
+	events: count.optional().describe("The rows of the positive class, or those with an event"),
+	measures,
+	calibration: calibration.optional(),
+	thresholds: thresholds.optional(),
+	decisionCurve: z
+		.array(z.object({ threshold: z.number(), netBenefit: estimate, treatAll: z.number() }))
+		.optional(),
+	classes: z
+		.array(z.object({ name: z.string(), events: count, measures, calibration, thresholds }))
+		.optional()
+		.describe("With more than two classes, each against the others"),
+	horizons: z
+		.array(z.object({ time: z.number(), events: count, eventFree: count, measures, calibration }))
+		.optional(),
+});
+
+const sideBySide = z.object({
+	model: z.number(),
+	other: z.number(),
+	gain: estimate
+		.optional()
+		.describe("The paired difference; positive if the model is better. Absent if there are too few records"),
+});
+
+const comparedMeasures = z
+	.object(
+		Object.fromEntries(COMPARED_MEASURES.map((name) => [name, sideBySide])) as Record<
+			(typeof COMPARED_MEASURES)[number],
+			typeof sideBySide
+		>,
+	)
+	.partial();
+
+const pairedPerformance = z.object({
+	measures: comparedMeasures,
+	horizons: z.array(z.object({ time: z.number(), measures: comparedMeasures })).optional(),
+});
+
+export const comparison = z.object({
+	against: z.enum(["own", "column", "model"]),
+	name: z.string().optional().describe("The other model's ID, or the name of the column"),
+	learner: z
+		.enum(["constant", "ridge regression", "boosted trees"])
+		.optional()
+		.describe("The kind of the own model"),
+	trainingRows: z.int().optional().describe("The rows that the own model was fitted to"),
+	records: z.int().describe("The records, or persons, that both models were scored on"),
+	...pairedPerformance.shape,
+	decisionCurve: z
+		.array(z.object({ threshold: z.number(), model: z.number(), other: z.number(), treatAll: z.number() }))
+		.optional()
+		.describe("The net benefit of both models, if both predict the probability of one of two classes"),
+	other: performance.describe(
+		"The other model on these records. Scores that only rank have only the AUC or concordance",
+	),
+	verdict: z.enum(VERDICTS).describe("By the interval of the gain in AUC, R² or concordance"),
+	summary: z.string().describe("The verdict in one sentence"),
+	notes: z.array(z.string()),
+});
+
+/** The performance overall and in subgroups. */
+export const performanceReport = z.object({
+	task: z.enum(["classification", "regression", "survival"]),
+	positiveClass: z.string().optional().describe("With two classes, the one whose probability is measured"),
+	...performance.shape,
+	groups: z
+		.array(z.object({ name: z.string(), ...performance.shape, comparison: pairedPerformance.optional() }))
+		.optional(),
+	ungrouped: count.optional().describe("The evaluated rows that are in no subgroup"),
+});
+
+export type PerformanceReport = z.infer<typeof performanceReport>;
+export type Comparison = z.infer<typeof comparison>;
