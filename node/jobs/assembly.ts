@@ -77,7 +77,7 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 	}
 
 	const trials = new StudyTrials(
-		{ ...options, notes: shared.notes },
+		{ ...options, notes: shared.notes, starting: shared.starting },
 		(job) => otherExactJobs(job, ...known.exactJobs()),
 		restored,
 	);

@@ -113,14 +113,15 @@ export class JobDrafts {
 	}
 
 	/**
-	 * The submitter must have the starting model, because the others fetch it from there.
+	 * The submitter must have the model that the job starts from or validates, because the others fetch it from there.
 	 * @returns notices for the submitter
-	 * @throws AlthingError `job.no_starting_model`, `model.removed`
+	 * @throws AlthingError `job.no_starting_model`, `model.removed`, `evaluation.no_model`
 	 */
 	async #checkStart(spec: ResolvedSpecification): Promise<string[]> {
-		const { start } = traitsOf(spec);
-		if (start === undefined) return [];
+		const { start, validates } = traitsOf(spec);
 		const { startingModels } = this.#options;
+		if (validates !== undefined) await startingModels.requirePacked(validates);
+		if (start === undefined) return [];
 		if ((await startingModels.find(start)) !== undefined)
 			return await startingModels.warnings(start, spec.data.description!);
 

@@ -2,6 +2,7 @@
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import { findEvaluatedJob } from "../../src/jobs/traits.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import type { UnstartedJob } from "./admission/proposalLimits.ts";
 import type { StudyNotes } from "./admission/studyNotes.ts";
@@ -45,7 +46,7 @@ export function completedJobOf({
 	spec,
 	proposal,
 }: Pick<JobRuntime, "jobId" | "spec"> & { readonly proposal: { readonly createdAt: string } }): CompletedJob {
-	const evaluated = traitsOf(spec).evaluates?.models[0]?.job;
+	const evaluated = findEvaluatedJob(traitsOf(spec));
 	return {
 		jobId,
 		dataset: spec.data.set,

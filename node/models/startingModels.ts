@@ -1,14 +1,16 @@
 /**
  * Models that jobs start from, keyed by the hash on their card. They are imported from a file, taken from a
- * local job, or fetched from another member. They are kept until the data of every job that started from them
+ * local job, or fetched from another member. The packed models that studies validate are stored in the same way, keyed by
+ * their digest. They are kept until the data of every job that started from them
  * is removed, because a job that resumes after a restart needs them. An imported one is kept permanently.
  */
 import { z } from "zod";
+import { AlthingError } from "../../crypto/error.ts";
 import { hasSameExpressions } from "../../src/data/derivation/narrowing.ts";
 import { REHEARSAL_MODEL_WARNING } from "../../src/data/rehearsalSchema.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { isSameShape } from "../../src/jobs/keys/describedRecords.ts";
-import type { StartingModel } from "../../src/jobs/traits.ts";
+import type { StartingModel, ValidatedModel } from "../../src/jobs/traits.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
 import { float32AsBytes } from "../../src/learning/littleEndian.ts";
 import { parameterCount } from "../../src/learning/model.ts";
@@ -79,6 +81,30 @@ export class StartingModels {
 		if (elsewhere === undefined) return undefined;
 		await this.take(start, float32AsBytes(elsewhere));
 		return await this.#read(start);
+	}
+
+	/** Returns the bytes of a model that a study validates, if this node has them. */
+	async findPacked({ digest }: Pick<ValidatedModel, "digest">): Promise<Uint8Array | undefined> {
+		const kept = await this.#kept.get(digest);
+		return kept?.blob === digest ? this.#options.store.blobs.get(digest) : undefined;
+	}
+
+	/** @throws AlthingError `evaluation.no_model` */
+	async requirePacked(model: Pick<ValidatedModel, "digest">): Promise<Uint8Array> {
+		const packed = await this.findPacked(model);
+		if (packed !== undefined) return packed;
+		throw new AlthingError(
+			"evaluation.no_model",
+			"The model that the job validates is not on this node. Submit the job with `althing model evaluate JOB --federation`, on a node that has the model.",
+			{ model: model.digest },
+		);
+	}
+
+	/** @returns the digest of the bytes */
+	async keepPacked(packed: Uint8Array): Promise<string> {
+		const blob = await this.#options.store.blobs.put(packed);
+		await this.#kept.put(blob, { hash: blob, blob });
+		return blob;
 	}
 
 	/** @throws AlthingError `model.removed` if a model that {@link find} lacks was removed with its job's data */

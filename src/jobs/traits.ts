@@ -63,6 +63,8 @@ export interface JobTraits {
 	readonly start?: StartingModel | undefined;
 	/** Present if the job evaluates models. */
 	readonly evaluates?: Evaluated;
+	/** Present if the job applies a model that members fetch with it. */
+	readonly validates?: ValidatedModel | undefined;
 	/**
 	 * Refuses the job if its protocol would reveal too much with this many participants, or is no longer supported.
 	 * @throws AlthingError `job.invalid`, `job.model_mismatch`
@@ -139,6 +141,11 @@ export function protectionsOf(traits: JobTraits) {
 	return { secureAggregation, hidesInputs: secureAggregation || traits.hidesInputs === true, safeguards };
 }
 
+/** Returns the id of the job whose model this one evaluates or validates. */
+export function findEvaluatedJob({ evaluates, validates }: JobTraits): string | undefined {
+	return evaluates?.models[0]?.job ?? validates?.job;
+}
+
 /** Whether the job file allows fast rounds. The participants decide the rest (protocols/aggregation/fast/README.md). */
 export function mayRunFastRounds(traits: JobTraits): boolean {
 	const { sums, selection, cohortSize, showsContributions, revealsProjections, isQuery, rounds } = traits;
@@ -212,6 +219,17 @@ export interface Evaluated {
 	readonly models: readonly ModelName[];
 	/** The peers whose noised metrics are revealed individually. */
 	readonly sites: readonly string[];
+}
+
+export interface ValidatedModel {
+	/** The job that trained or fitted it, and that job's dataset. */
+	readonly job: string;
+	readonly trainedOn: string;
+	/** The hex SHA-256 and the size of the packed model. */
+	readonly digest: string;
+	readonly sizeBytes: number;
+	/** The peers at which only the test set is read. */
+	readonly testSetsOf?: readonly string[] | undefined;
 }
 
 /** How the participants find the records that they all hold. */

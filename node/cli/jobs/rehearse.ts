@@ -184,8 +184,8 @@ function resolved(written: OpenJob, schema: DatasetSchema, members: number): Spe
 					checkAnyJob(job, undefined, () => schema),
 					schema,
 				);
-	const { start, evaluates, alignment } = traitsOf(spec);
-	if ((start ?? evaluates) !== undefined)
+	const { start, evaluates, validates, alignment } = traitsOf(spec);
+	if ((start ?? evaluates ?? validates) !== undefined)
 		throw cannotRehearse("it needs a trained model, which mock nodes lack");
 	if (alignment !== undefined)
 		throw cannotRehearse(

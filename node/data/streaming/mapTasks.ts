@@ -2,7 +2,6 @@
 
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
-import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import { openLocation } from "../sources/openLocation.ts";
 import {
@@ -14,10 +13,8 @@ import {
 	withCohortSizes,
 } from "./cohortSet.ts";
 import { BLOCK_ROWS, passOfJob } from "./jobRecords.ts";
-import { RowsDigest } from "./rowsDigest.ts";
 import { coinsOf } from "./shards.ts";
 import type { MapTask, StreamResult } from "./streamTasks.ts";
-import { partsOf } from "./studyPasses.ts";
 
 /**
  * Tasks and results survive a structured clone, as by `v8.serialize`. Both are secret: tasks hold keys and seeds, and
@@ -35,19 +32,8 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 			);
 			return { kind: "cells", cells };
 		}
-		case "study": {
-			const { tallySources } = await import("../../../src/techniques/study/passes/studyPass.ts");
-			const { set, question } = task;
-			const schema = withClusterColumns(set.description);
-			const digest = task.digestsRows && new RowsDigest();
-			const sources = partsOf(set).map((location) => () => {
-				const open = (read: typeof schema) =>
-					openLocation(location, read, set.settings, { raw: false, signal });
-				return digest ? digest.watch(schema, open) : open(schema);
-			});
-			const tallies = await tallySources(question, sources, { ...groupingOf(set), signal });
-			return { kind: "studyTallies", tallies, ...(digest && { rowsDigest: digest.hex }) };
-		}
+		case "study":
+			return (await import("./studyTallies.ts")).tallyStudy(task, signal);
 		case "tally": {
 			const { exactTally } = await import("../../../src/techniques/evaluation/heldOutPass.ts");
 			const set = await withCohortSizes(task.set, signal);

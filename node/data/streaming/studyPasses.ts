@@ -1,5 +1,6 @@
 /** The passes of a study's rounds over a streamed dataset. See src/techniques/study/README.md. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import {
 	mergeTallies,
 	type StudyQuestion,
@@ -10,10 +11,16 @@ import { eachAnswer, type Mapper } from "./slots.ts";
 import type { RegisteredStream } from "./streamTasks.ts";
 
 /** Returns the parts of a dataset or shard that are cut into blocks separately. */
-export function partsOf(set: RegisteredStream): RegisteredStream["location"][] {
+export function partsOf(set: RegisteredStream, question: StudyQuestion): RegisteredStream["location"][] {
 	const { location } = set;
-	if (location.kind !== "folder" || !isSeparable(set)) return [location];
+	if (location.kind !== "folder" || !canReadApart(set, question)) return [location];
 	return location.files.map((file) => ({ ...location, files: [file] }));
+}
+
+/** The split numbers identical rows across files, so one reader must find the test set. A model may also need embeddings. */
+function canReadApart(set: RegisteredStream, { model }: StudyQuestion): boolean {
+	if (model === undefined) return isSeparable(set);
+	return !model.readsTestSet && isSeparable({ ...set, description: registeredSchemaOf(set.description) });
 }
 
 /** Is given the digest of the rows that a pass has summed, and rejects if the sums must not be used. */
@@ -32,7 +39,7 @@ export async function talliesOf(
 ): Promise<Tallies> {
 	const digestsRows = checkRows !== undefined && !("path" in set.location);
 	const whole = { kind: "study", set, question, ...(digestsRows && { digestsRows }) } as const;
-	const tasks = isSeparable(set) ? shardTasks(whole, mapper.executor) : [whole];
+	const tasks = canReadApart(set, question) ? shardTasks(whole, mapper.executor) : [whole];
 	const total: Tallies = new Map();
 	let digest: string | undefined;
 	await eachAnswer(mapper, tasks, "studyTallies", ({ tallies, rowsDigest }) => {

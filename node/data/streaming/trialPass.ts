@@ -1,8 +1,11 @@
 /** Runs trials within the thread of trialThread.ts, one at a time. */
 import { withClusterColumns } from "../../../src/data/features/clusterColumns.ts";
+import { withModelColumns } from "../../../src/techniques/study/contract/predictions.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import type { AppliedModel } from "../../../src/techniques/study/passes/question.ts";
 import { digestOf } from "../../../src/techniques/study/trial/digest.ts";
 import { TrialMemory } from "../../../src/techniques/study/trial/memory.ts";
-import type { TrialOutcome } from "../../../src/techniques/study/trial/question.ts";
+import type { TrialOutcome, TrialQuestion } from "../../../src/techniques/study/trial/question.ts";
 import { tryStudy } from "../../../src/techniques/study/trial/trial.ts";
 import { isOnDisk, requireUnchanged } from "../sources/location.ts";
 import { openLocation } from "../sources/openLocation.ts";
@@ -25,6 +28,8 @@ export async function runTrial(
 		"study" in other ? { ...other, study: studies.get(other.study)! } : other,
 	);
 
+	if (question.model !== undefined) return tryWithModel(set, { ...question, others }, question.model, signal);
+
 	const name = question.study.data.set;
 	const memory = memories.get(name) ?? new TrialMemory();
 	memories.delete(name);
@@ -36,6 +41,24 @@ export async function runTrial(
 		openLocation(location, withClusterColumns(description), settings, { raw: false, signal });
 	const edition = await confirmEdition(set);
 	return tryStudy({ ...question, others }, open, { ...groupingOf(set), signal, memory, edition });
+}
+
+/** The model's outputs count as registered columns. What earlier trials measured lacks them, so it is not used. */
+async function tryWithModel(
+	set: RegisteredStream,
+	question: TrialQuestion,
+	model: AppliedModel,
+	signal: AbortSignal,
+): Promise<TrialOutcome> {
+	const widen = (study: ResolvedStudyJob) => ({
+		...study,
+		data: { ...study.data, description: withModelColumns(study.data.description, study.predictions) },
+	});
+	const others = question.others.map((other) => ("study" in other ? { ...other, study: widen(other.study) } : other));
+	const widened = { ...question, study: widen(question.study), others };
+	const options = { ...groupingOf(set), signal, edition: await confirmEdition(set) };
+	const { readWithModel } = await import("./modelColumns.ts");
+	return readWithModel(set, model, (open) => tryStudy(widened, (ended) => open(set.location, ended), options));
 }
 
 /**

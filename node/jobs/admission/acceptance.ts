@@ -92,10 +92,10 @@ function needsApproval(input: Judgement): boolean {
 
 /** Whether a job does something that nobody can approve in advance. */
 export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">): boolean {
-	const { start, identifying = [] } = traitsOf(spec);
+	const { start, validates, promise, identifying = [] } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
-	const isCrafted = start !== undefined && !start.noised;
+	const isCrafted = (start !== undefined && !start.noised) || (validates !== undefined && promise === undefined);
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
 	return isCrafted || testsPersons || identifying.length > 0 || readProposal(spec) !== undefined;

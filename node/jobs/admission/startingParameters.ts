@@ -1,14 +1,15 @@
 /**
- * Distributes the model that a job starts from. A member fetches the parameters before it accepts the job,
- * and then serves them to other members.
+ * Distributes the model that a job starts from or validates. A member fetches it before it accepts the job,
+ * and then serves it to other members.
  */
 import { z } from "zod";
-import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { decodeCanonical, encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
-import type { StartingModel } from "../../../src/jobs/traits.ts";
+import type { StartingModel, ValidatedModel } from "../../../src/jobs/traits.ts";
 import { float32AsBytes } from "../../../src/learning/littleEndian.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { StartingModels } from "../../models/startingModels.ts";
@@ -46,8 +47,8 @@ export class StartingParameters {
 		return this.#network.onRequest(METHOD, async (_, { body }): Promise<Packet> => {
 			const { jobId } = questionSchema.parse(decodeCanonical(body, 1024));
 			const spec = (await jobOf(jobId))?.spec;
-			const start = spec && traitsOf(spec).start;
-			const blob = start && (await this.#bytesOf(start));
+			const { start, validates } = spec ? traitsOf(spec) : {};
+			const blob = validates ? await this.#models.findPacked(validates) : start && (await this.#bytesOf(start));
 			if (blob === undefined) return { body: encodeCanonical({ found: false }) };
 			return { body: encodeCanonical({ found: true }), blob };
 		});
@@ -70,25 +71,59 @@ export class StartingParameters {
 
 	/**
 	 * Returns a job's starting parameters, fetching them if needed. Undefined for a job that starts from random
-	 * parameters.
-	 * @throws AlthingError `job.no_starting_model` if no reachable member has them
+	 * parameters. It also fetches a model that the job validates.
+	 * @throws AlthingError `job.no_starting_model`, `evaluation.no_model` if no reachable member has them
 	 */
 	async fetch(job: StartedFrom): Promise<Float32Array | undefined> {
-		const { start, model } = traitsOf(job.spec);
+		const { start, model, validates } = traitsOf(job.spec);
+		if (validates !== undefined) await this.fetchPacked(job, validates);
 		if (start === undefined) return undefined;
-		const known = await this.#models.find(start);
-		if (known !== undefined) return known;
+
+		const answerBytes = Float32Array.BYTES_PER_ELEMENT * (model?.parameters() ?? 0);
+		const found =
+			(await this.#models.find(start)) ??
+			(await this.#request(job, answerBytes, (blob) => this.#models.take(start, blob)));
+		if (found !== undefined) return found;
+		throw new AlthingError(
+			"job.no_starting_model",
+			`no reachable member has this job's starting model ${start.hash}`,
+			{ job: job.jobId, model: start.hash },
+		);
+	}
+
+	/** @throws AlthingError `evaluation.no_model` if no reachable member has the model */
+	async fetchPacked(job: StartedFrom, model: ValidatedModel): Promise<Uint8Array> {
+		const take = async (blob: Uint8Array) => {
+			if (blob.length !== model.sizeBytes || toHex(sha256(blob)) !== model.digest)
+				throw new AlthingError("evaluation.bad_model", "The model does not have the digest that the job states.");
+			await this.#models.keepPacked(blob);
+			return blob;
+		};
+		const found = (await this.#models.findPacked(model)) ?? (await this.#request(job, model.sizeBytes, take));
+		if (found !== undefined) return found;
+		throw new AlthingError(
+			"evaluation.no_model",
+			"No reachable member has the model that this job validates. Try again when its submitter is online.",
+			{ job: job.jobId, model: model.digest },
+		);
+	}
+
+	/** Asks the submitter and then the other members, until `take` accepts an answer. */
+	async #request<Taken>(
+		job: StartedFrom,
+		answerBytes: number,
+		take: (blob: Uint8Array) => Promise<Taken>,
+	): Promise<Taken | undefined> {
 		const { submitter } = job.proposal;
 		const linked = this.#network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : []));
 		const question = { body: encodeCanonical({ jobId: job.jobId }) };
-		const answerBytes = Float32Array.BYTES_PER_ELEMENT * (model?.parameters() ?? 0);
 		for (const peer of [submitter, ...linked.filter((one) => one !== submitter)]) {
 			try {
 				const { blob } = await this.#network.request(peer, METHOD, question, {
 					timeoutMs: ANSWER_MS,
 					answerBytes,
 				});
-				if (blob !== undefined) return await this.#models.take(start, blob);
+				if (blob !== undefined) return await take(blob);
 			} catch (error) {
 				this.#log.warn(
 					{ job: job.jobId, peer, err: error },
@@ -96,10 +131,6 @@ export class StartingParameters {
 				);
 			}
 		}
-		throw new AlthingError(
-			"job.no_starting_model",
-			`no reachable member has this job's starting model ${start.hash}`,
-			{ job: job.jobId, model: start.hash },
-		);
+		return undefined;
 	}
 }

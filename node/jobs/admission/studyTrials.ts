@@ -9,6 +9,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { shownSchema } from "../../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { isSameValue } from "../../../src/data/schemaDifferences.ts";
 import {
 	analysesText,
 	isDivisible,
@@ -17,6 +18,7 @@ import {
 	runnableWithout,
 } from "../../../src/techniques/study/held/studyPart.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { applyModelAt } from "../../../src/techniques/study/passes/question.ts";
 import { nameJob } from "../../../src/techniques/study/released/trialNames.ts";
 import {
 	isExactStudy,
@@ -32,6 +34,7 @@ import { editionOf } from "../../data/deliveries/deliveryStore.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { pinnedIfPresent } from "./deliveries.ts";
 import { holdOf, type Outcome } from "./holdStates.ts";
+import type { StartingParameters } from "./startingParameters.ts";
 import { partsIn, type StudyNote, type StudyNotes } from "./studyNotes.ts";
 import { timeLimitsOf } from "./timeLimits.ts";
 
@@ -64,6 +67,7 @@ export interface StudyTrialsOptions {
 	readonly limits: { readonly taskSeconds?: number | undefined };
 	readonly notes: Pick<StudyNotes, "of">;
 	readonly log: Pick<Logger, "warn">;
+	readonly starting: Pick<StartingParameters, "fetchPacked">;
 }
 
 /** The other exact jobs on a job's records that were accepted, or still may be. */
@@ -233,7 +237,7 @@ export class StudyTrials {
 	}
 
 	async #run(job: Job): Promise<Outcome> {
-		const { datasets, limits, store } = this.#options;
+		const { datasets, limits, store, starting } = this.#options;
 		const { spec: study, agreement } = job;
 		const dataset = this.#datasetOf(job);
 		const isUndecided = agreement.isOpen && agreement.ownResponse === undefined;
@@ -241,8 +245,10 @@ export class StudyTrials {
 			throw new AlthingError("study.trial_unfinished", "the job has ended, or its dataset was removed");
 
 		const { jobs, unreadable } = this.#comparedWith(job);
-		const others = jobs.map((other) => this.#described(other, dataset));
-		const question = { study, others, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
+		const others = jobs.map((other) => this.#described(other, dataset, study));
+		const { predictions } = study;
+		const model = predictions && applyModelAt(job.self, predictions, await starting.fetchPacked(job, predictions));
+		const question = { study, others, model, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
 		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
 
 		const missed = new Set(
@@ -260,14 +266,16 @@ export class StudyTrials {
 		};
 	}
 
-	#described(job: Job, dataset: RegisteredDataset): OtherJob {
+	#described(job: Job, dataset: RegisteredDataset, tried: ResolvedStudyJob): OtherJob {
 		const { description } = dataset;
 		const { spec, proposal, self: peer } = job;
 		const named = { title: titleOf(job), isAccepted: job.agreement.ownResponse !== undefined };
 		const { review } = this.#options.notes.of(job.jobId);
 		const isReviewed =
 			named.isAccepted && spec.data.set === dataset.name && review?.edition === editionOf(dataset);
-		if (isExactStudy(spec)) return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
+		// A trial computes the outputs of one model. A study of another counts as a summary of the columns that it reads.
+		const isComputable = ({ predictions }: ResolvedStudyJob) => predictions === undefined || isSameValue(predictions, tried.predictions);
+		if (isExactStudy(spec) && isComputable(spec)) return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
 
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
 		return { ...named, description: own, columns: traitsOf(spec).columns?.() };

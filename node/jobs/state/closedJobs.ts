@@ -5,6 +5,7 @@
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { findEvaluatedJob } from "../../../src/jobs/traits.ts";
 import type { JobState, JobSummary } from "../../api/jobs/jobs.ts";
 import type { Journal } from "../../store/index.ts";
 import { type ExactJob, mayHaveExactResult } from "../runtime/exactResults.ts";
@@ -49,7 +50,7 @@ export function concernedBy(job: JobRuntime, state: JobState): readonly PeerId[]
 /** @param job has stopped */
 export function closedJobOf(job: JobRuntime, summary: JobSummary, knownSince: string | undefined): ClosedJob {
 	const { spec, agreement, proposal } = job;
-	const evaluated = traitsOf(spec).evaluates?.models[0]?.job;
+	const evaluated = findEvaluatedJob(traitsOf(spec));
 	return {
 		summary: { ...summary, dataset: spec.data.set },
 		...(knownSince !== undefined && { knownSince }),

@@ -25,7 +25,7 @@ import { isTallyPasses } from "../../../src/techniques/evaluation/passes.ts";
 import { type KeyedRecords, keyedRecords } from "../../../src/techniques/psi/keyedRecords.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
-import { isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
+import { applyModelAt, isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
 import { isTallyRound } from "../../../src/techniques/training/evaluation/finalEvaluation.ts";
 import type {
 	ModelChoice,
@@ -45,6 +45,7 @@ import { paddedSizes, withPublicSizes } from "../../data/publicSize.ts";
 import { trainerOf } from "../../data/registered.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
+import type { StartingModels } from "../../models/startingModels.ts";
 import type { Collection, CollectionDefinition } from "../../store/index.ts";
 import { processorClock } from "../../workers/processorClock.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
@@ -72,6 +73,7 @@ export interface LocalWorkOptions extends KeyQuotaOptions, TimeLimits {
 	readonly pool: WorkerPool<WorkerTask, WorkerResult>;
 	readonly datasets: Datasets;
 	readonly evaluatedModels: EvaluatedModels;
+	readonly startingModels: Pick<StartingModels, "requirePacked">;
 	readonly budgets: Budgets;
 	readonly approvals?: Pick<Standing, "withinShare">;
 	readonly notes: StudyNotes;
@@ -219,8 +221,8 @@ export class LocalWork {
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
-		if (isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || dataset.streamed !== undefined)
-			return undefined;
+		const isAlwaysStreamed = isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;
+		if (isAlwaysStreamed || dataset.streamed !== undefined) return undefined;
 		const { description } = spec.data;
 		await datasets.requireUnchanged(dataset);
 		const known = this.#records.get(jobId);
@@ -334,12 +336,14 @@ export class LocalWork {
 				return undefined;
 			}
 		}
-		const set = datasets.streamed(dataset, description);
+		const set = traitsOf(spec).validates ? datasets.source(dataset, description) : datasets.streamed(dataset, description);
 		if (set === undefined) return undefined;
 		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
 		if (isStudyPasses(passes)) {
 			await requirePinnedData(this.#options.store, jobId, this.#dataset(job));
-			const asked = { spec: passes.spec, plan: passes.plan, peer: this.self, state };
+			const { predictions } = passes.spec;
+			const model = predictions && applyModelAt(this.self, predictions, await this.#options.startingModels.requirePacked(predictions));
+			const asked = { spec: passes.spec, plan: passes.plan, peer: this.self, state, model };
 			const checkRows = sameRowsCheck(jobId, this.#options.notes);
 			return { kind: "sums", sums: await streams.study(jobId, set, asked, checkRows) };
 		}

@@ -10,6 +10,7 @@ import {
 import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
 import { listText } from "../../jobs/results/methods.ts";
 import type { AnalysisSpec } from "./contract/kind.ts";
+import type { StudyPredictions } from "./contract/predictions.ts";
 import type { StudySetting } from "./contract/table.ts";
 import { SITE } from "./formula/columns.ts";
 import { isDivisible } from "./held/studyPart.ts";
@@ -69,9 +70,10 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 	});
 	const listed = analyses.map((spec) => `${analysisText(spec)}${spec.name ? `; name: ${spec.name}` : ""}`);
 	const count = analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`;
+	const model = job.predictions !== undefined && discloseModel(job.predictions);
 	if (privacy.mechanism !== "none") {
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
-		return statementOf([item("aggregate", what, listed), DECLARED_SIZE], ["privateStudies"]);
+		return statementOf([item("aggregate", what, listed), model, DECLARED_SIZE], ["privateStudies"]);
 	}
 	const setting = settingOf(job);
 	const isWide = aggregation.sumBits !== undefined;
@@ -103,10 +105,28 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 			),
 			{ ...aggregated("round_count", rounds, privacy), to: { kind: "members" } },
 			isDivisible(job) ? FLAGGED_ANALYSES : FLAGGED,
+			model,
 			PUBLIC_SIZE,
 		],
 		["exactStudies"],
 	);
+}
+
+/** The model is an earlier release, to which this job adds nothing. The job does widen its audience. */
+function discloseModel({ model, trainedOn, testSetsOf }: StudyPredictions): DisclosedItem {
+	return {
+		id: "validated_model",
+		what: `model ${model} with the job that made it, also to members that did not take part in that job`,
+		details: [
+			`the model reveals what its own job's statement says about the records of dataset ${trainedOn}, and this job spends no budget on it`,
+			testSetsOf === undefined
+				? "every participant applies it to all of its records"
+				: "the members that trained it apply it to their test sets, and all others to all of their records",
+		],
+		to: { kind: "members" },
+		protection: { kind: "declared" },
+		assumes: [],
+	};
 }
 
 function describeSums(numbered: readonly Numbered[], setting: StudySetting): string {

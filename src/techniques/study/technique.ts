@@ -1,8 +1,10 @@
 /** A study as a technique: several analyses of one cohort, computed together from rounds of secure aggregation. */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
 import { WIDE_BITS } from "../../../crypto/masking/wideRing.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
+import { registeredSchemaOf } from "../../data/derivation/effectiveSchema.ts";
 import { capabilitiesWhere, type JobCapability } from "../../jobs/capabilities.ts";
 import { described, schemaMismatch } from "../../jobs/keys/describedRecords.ts";
 import { hashedParticipation, type Participation } from "../../jobs/participation.ts";
@@ -11,6 +13,7 @@ import type { OlderGuards, Technique } from "../../jobs/technique.ts";
 import { guaranteeOf, type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { exp } from "../../statistics/elementary.ts";
 import type { StudyAnswer } from "./contract/answer.ts";
+import { hasModelColumns, OUTCOME_COLUMN } from "./contract/predictions.ts";
 import { chooseRevision, findBehaviors, listCapabilities } from "./contract/revisions.ts";
 import { studyDisclosure } from "./disclosure.ts";
 import { describeOutdated } from "./imputation/outdated.ts";
@@ -47,6 +50,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	},
 	resolved: (spec, own) => {
 		const job = described(spec, own, "statistics");
+		requireFreeNames(job);
 		// Building the analyses refuses a bad formula or column before anyone is asked to approve.
 		const { setting } = studyOf(job);
 		return { ...job, analyses: job.analyses.map((one) => kindOf(one).resolved?.(one, setting) ?? one) };
@@ -67,6 +71,15 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	unfit: (spec, own) => (hasFixedSweeps(spec) ? describeOutdated() : schemaMismatch(spec, own)),
 	workerTasks: async (cache) => (await import("./workerTasks.ts")).studyWorkerTasks(cache),
 };
+
+function requireFreeNames({ predictions, data: { description } }: ResolvedStudyJob): void {
+	if (predictions !== undefined && [description, registeredSchemaOf(description)].some(hasModelColumns))
+		throw new AlthingError(
+			"job.invalid",
+			`The column name "${OUTCOME_COLUMN}" is reserved for the model's outcome. Rename that column.`,
+			{ key: "predictions" },
+		);
+}
 
 function listNeededCapabilities(spec: StudyJob): JobCapability[] {
 	const { sumBits, contributionTimeoutMs } = spec.aggregation;
@@ -115,22 +128,23 @@ function traitsOf(spec: ResolvedStudyJob): JobTraits {
 }
 
 function deriveTraits(spec: ResolvedStudyJob): JobTraits {
-	const { privacy, analyses, data } = spec;
+	const { privacy, analyses, data, predictions } = spec;
 	const study = studyOf(spec);
-	const names = study.columns.map(({ name }) => name);
+	const names = [...study.columns.map(({ name }) => name), ...(predictions?.columns ?? [])];
 	return {
 		...PLAIN_ROUNDS,
 		rounds: maxRounds(study),
 		finishesEarly: true,
 		fixedSet: true,
 		readsClusters: true,
+		validates: predictions,
 		analyses: analyses.length,
 		...(privacy.mechanism === "none"
 			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }
 			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),
 		// The names of positional columns match no file's header.
 		columns: () => ("count" in data.description.features ? undefined : names),
-		recorded: { privacy, mechanism: privacy.mechanism, model: { kind: "study", analyses } },
+		recorded: { privacy, mechanism: privacy.mechanism, model: { kind: "study", analyses, ...(predictions && { applies: predictions.model }) } },
 	};
 }
 

@@ -1,4 +1,5 @@
 /** The columns of a study: what every participant knows about them, and one participant's values. */
+import type { StudyPredictions } from "./predictions.ts";
 import type { Behaviors } from "./revisions.ts";
 
 /** A feature or the label, as the public schema describes it. */
@@ -60,6 +61,8 @@ export interface StudySetting {
 	readonly clusterColumns?: readonly string[] | undefined;
 	/** The participants' peer ids, in the same order at every node. */
 	readonly organizations: readonly string[];
+	/** Present if the job applies a stored model. Its outputs are then among the `columns`. */
+	readonly predictions?: StudyPredictions | undefined;
 	/** The fewest records or persons that a revealed sum may single out. */
 	readonly smallestCell: number;
 	/** Those of the job's revision and mode. */

@@ -13,6 +13,7 @@ import { type KindWithCohort, requireWithin } from "../cohort/withCohort.ts";
 import type { ExactAnalysis, PrivateAnalysis } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { AnalysisSpec, WithWeights } from "../contract/kind.ts";
+import { withModelColumns } from "../contract/predictions.ts";
 import {
 	findBehaviors,
 	findReleasedRevision,
@@ -64,7 +65,7 @@ export function kindOf({ kind }: AnalysisSpec): KindWithCohort {
  * @param where the job's file or other origin, with which the message starts
  * @throws AlthingError `job.invalid` for the first conflict among the keys that shows without the schema
  */
-export function requireConsistentStudy({ privacy, analyses }: StudyJob, where: string): void {
+export function requireConsistentStudy({ privacy, analyses, predictions, data }: StudyJob, where: string): void {
 	const refuse = (problem: string, facts?: object) =>
 		new AlthingError("job.invalid", `${where}: ${problem}`, { where, ...facts });
 	for (const [index, spec] of analyses.entries()) {
@@ -78,6 +79,10 @@ export function requireConsistentStudy({ privacy, analyses }: StudyJob, where: s
 				`kind ${spec.kind} has no differentially private form. Remove it, or set privacy.mechanism to none.`,
 			);
 	}
+	if (predictions?.trainedOn === data.set && predictions.testSetsOf === undefined)
+		throw refuse(
+			`the model was trained on dataset ${data.set}, so the study needs predictions.testSetsOf. Submit it with \`althing model evaluate JOB --federation\`.`,
+		);
 	const contradiction = privacy.mechanism === "none" ? undefined : unitContradiction(privacy);
 	if (contradiction !== undefined) throw refuse(contradiction);
 }
@@ -156,7 +161,7 @@ function weightSource(
 export function settingOf(
 	job: Pick<ResolvedStudyJob, "analyses"> &
 		RevisedJob &
-		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell">> & {
+		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "predictions">> & {
 			readonly data: Pick<ResolvedStudyJob["data"], "description">;
 		},
 	organizations: readonly string[] = PLACEHOLDERS,
@@ -169,7 +174,7 @@ export function settingOf(
 			{ key: "data.set" },
 		);
 	const behaviors = findBehaviors(job);
-	const all = readableColumns(withClusterColumns(schema));
+	const all = readableColumns(withClusterColumns(withModelColumns(schema, job.predictions)));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
 	const columns = withListedLevels(behaviors.keepsOutsideValues ? plain.map(liftClamp) : plain, job.levels);
 	return {
@@ -179,6 +184,7 @@ export function settingOf(
 		personColumn: schema.person?.normalize("NFC"),
 		clusterColumns: registeredSchemaOf(schema).clusters,
 		organizations,
+		predictions: job.predictions,
 		smallestCell: job.smallestCell ?? DEFAULT_SMALLEST_CELL,
 		behaviors,
 		hasFixedSweeps: hasFixedSweeps(job),

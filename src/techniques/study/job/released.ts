@@ -23,9 +23,9 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 /** A new kind is never added here. */
 const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
-/** Whether the study has a kind of analysis that release 0.4.0 lacks. */
-export function hasNewerKind({ analyses }: StudyJob): boolean {
-	return analyses.some(({ kind }) => !KINDS_OF_0_4.includes(kind));
+/** Whether the study has a kind of analysis that release 0.4.0 lacks, or applies a stored model. */
+export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
+	return predictions !== undefined || analyses.some(({ kind }) => !KINDS_OF_0_4.includes(kind));
 }
 
 /** Whether release 0.3 reads the study. */

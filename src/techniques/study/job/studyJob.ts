@@ -19,6 +19,7 @@ import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import { predictionsKey } from "../contract/predictions.ts";
 import { findBehaviors, REVISIONS, type RevisedJob } from "../contract/revisions.ts";
 import { MAX_LEVELS } from "../formula/columns.ts";
 import { KINDS } from "./kinds.ts";
@@ -61,6 +62,7 @@ export const studyJobSchema = z.strictObject({
 		.min(1)
 		.max(MAX_ANALYSES)
 		.describe("The analyses, in the order of the answer. One approval covers all of them."),
+	predictions: predictionsKey.optional(),
 	labels: labelsKey.optional(),
 	levels: z
 		.record(z.string().min(1).max(256), z.array(z.number()).min(2).max(MAX_LEVELS))

@@ -1,5 +1,6 @@
 /** What a study asks of a streamed dataset, as plain data. */
 import type { Passes } from "../../../jobs/passes.ts";
+import type { StudyPredictions } from "../contract/predictions.ts";
 import { type Findings, mergeTally, type Tally } from "../contract/scan.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import type { StudyPlan } from "../rounds/studyPlan.ts";
@@ -17,11 +18,24 @@ export function isStudyPasses(passes: Passes): passes is StudyPasses {
 	return passes.kind === "study";
 }
 
+/** How one participant applies the model of a study's key `predictions`. */
+export interface AppliedModel {
+	readonly predictions: StudyPredictions;
+	/** The bytes that have its digest. */
+	readonly packed: Uint8Array;
+	readonly readsTestSet: boolean;
+}
+
+export function applyModelAt(peer: string, predictions: StudyPredictions, packed: Uint8Array): AppliedModel {
+	return { predictions, packed, readsTestSet: predictions.testSetsOf?.includes(peer) ?? false };
+}
+
 /** One participant's round. */
 export interface StudyRound extends Omit<StudyPasses, "kind"> {
 	readonly peer: string;
 	/** The global state that the round starts from. */
 	readonly state: Uint8Array;
+	readonly model?: AppliedModel | undefined;
 }
 
 /** By the key of their scan. */

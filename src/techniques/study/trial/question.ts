@@ -2,6 +2,7 @@
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { Specification } from "../../../jobs/specification.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import type { AppliedModel } from "../passes/question.ts";
 
 /** After so many flagged studies of a dataset, a node holds all until a person decides on one. */
 export const MAX_FLAGGED_STUDIES = 3;
@@ -32,6 +33,8 @@ export interface TrialQuestion<OtherStudy = ResolvedStudyJob> {
 	/** The accepted ones are in the order of their acceptance. */
 	readonly others: readonly OtherJob<OtherStudy>[];
 	readonly timeoutMs: number;
+	/** Present if the study applies a model. Those of the other studies that apply one must have the same. */
+	readonly model?: AppliedModel | undefined;
 }
 
 /** It depends on the records, so it must reach this organization's approvers only. */

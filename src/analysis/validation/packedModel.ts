@@ -1,0 +1,69 @@
+/** The form in which a model travels to the members that validate it. Equal models have equal bytes. */
+import { z } from "zod";
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { checkSignedJob, resolveSpecification } from "../../catalog/specification.ts";
+import { traitsOf } from "../../catalog/techniques.ts";
+import { float32FromBytes, float32ToBytes } from "../../learning/littleEndian.ts";
+import type { PortableModel } from "../../techniques/evaluation/predictor.ts";
+import type { StudyFit } from "../../techniques/study/models/fitModel.ts";
+
+export type StoredModel = { readonly trained: PortableModel } | { readonly fit: StudyFit };
+
+const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
+const numbers = z.array(z.number()).max(2 ** 16);
+const form = z.strictObject({
+	time: z.string(),
+	event: z.string(),
+	baseline: z.object({ times: numbers, cumulative: numbers }),
+	horizons: numbers.optional(),
+});
+const packedSchema = z.union([
+	z.strictObject({ spec: z.unknown(), parameters: bytes, form: form.optional() }),
+	z.strictObject({ spec: z.unknown(), state: bytes, family: z.enum(["trees", "boosted_splines"]) }),
+	z.strictObject({ spec: z.unknown(), index: z.int().min(0), result: z.looseObject({}) }),
+]);
+
+/** A fit with the term `site()` cannot be packed, because it is another model at each organization. */
+export function packModel(model: StoredModel): Uint8Array {
+	const toPlain = (value: object) => JSON.parse(JSON.stringify(value));
+	if ("fit" in model) {
+		const { job, index, result } = model.fit;
+		return encodeCanonical(toPlain({ spec: job, index, result }));
+	}
+	const { trained } = model;
+	const spec = toPlain(trained.spec);
+	if ("state" in trained) return encodeCanonical({ spec, family: trained.family, state: trained.state });
+	const parameters = float32ToBytes(trained.parameters);
+	return encodeCanonical({ spec, parameters, form: trained.form && toPlain(trained.form) });
+}
+
+/**
+ * Checks the job in the bytes of another member. Opening a scorer checks the rest.
+ * @throws AlthingError `evaluation.bad_model`, `job.invalid`, `encoding.*`
+ */
+export function unpackModel(packed: Uint8Array): StoredModel {
+	const parsed = packedSchema.safeParse(decodeCanonical(packed)).data;
+	if (parsed === undefined) throw refusePackedModel("is malformed");
+	const spec = resolveSpecification(checkSignedJob(parsed.spec));
+	if ("result" in parsed) {
+		const { index, result } = parsed;
+		return { fit: { job: spec, index, result, members: [], organization: "" } as unknown as StudyFit };
+	}
+	if ("state" in parsed) return { trained: { ...parsed, spec } as PortableModel };
+
+	// The job decides how much memory the network takes, so it must not be larger than what was sent.
+	const parameters = float32FromBytes(parsed.parameters);
+	if (traitsOf(spec).model?.parameters() !== parameters.length)
+		throw refusePackedModel("has the wrong number of parameters");
+	return { trained: { ...parsed, spec, parameters } as PortableModel };
+}
+
+export function refusePackedModel(problem: string, cause?: unknown): AlthingError {
+	return new AlthingError(
+		"evaluation.bad_model",
+		`The model that came with the job ${problem}. Ask its submitter to run \`althing model evaluate\` again.`,
+		{},
+		{ cause },
+	);
+}
