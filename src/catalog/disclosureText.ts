@@ -116,7 +116,10 @@ function statedItem(
 function protectionText(protection: Protection, size: string): string {
 	if (protection.kind === "exact") return EXACT_TEXT;
 	if (protection.kind === "public_size") return size;
-	if (protection.kind === "declared") return "no noise: a schema, which the submitter has chosen to publish";
+	if (protection.kind === "declared")
+		return protection.isModel
+			? "no further noise: a stored model, which the submitter has chosen to share"
+			: "no noise: a schema, which the submitter has chosen to publish";
 	const { epsilon, delta, unit } = protection;
 	return `differential privacy: epsilon ${epsilon}, delta ${delta.toExponential()} ${UNITS[unit]}`;
 }

@@ -33,8 +33,8 @@ export type Protection =
 	| { readonly kind: "exact"; readonly minimumRecords?: number }
 	/** A dataset's public size: its declared capacity, or its number of records rounded up to two digits. */
 	| { readonly kind: "public_size" }
-	/** Part of a schema that the submitter read from its own file and chose to publish. */
-	| { readonly kind: "declared" };
+	/** Part of a schema that the submitter read from its own file and chose to publish, or a stored model that it chose to share. */
+	| { readonly kind: "declared"; readonly isModel?: true };
 
 export interface DisclosedItem {
 	/** Stable name in snake case. The replay audit exempts observations by this name. */

@@ -124,7 +124,7 @@ function discloseModel({ model, trainedOn, testSetsOf }: StudyPredictions): Disc
 				: "the members that trained it apply it to their test sets, and all others to all of their records",
 		],
 		to: { kind: "members" },
-		protection: { kind: "declared" },
+		protection: { kind: "declared", isModel: true },
 		assumes: [],
 	};
 }

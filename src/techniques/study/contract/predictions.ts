@@ -48,6 +48,7 @@ export const predictionsKey = z
 			.array(z.string().min(1).max(256))
 			.max(4096)
 			.describe("The registered columns from which the model's inputs and its outcome are computed."),
+		outcome: z.string().min(1).max(256).describe("The name of the outcome that the model predicts."),
 		outputs: outputs.describe("What the model predicts."),
 		testSetsOf: z
 			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))

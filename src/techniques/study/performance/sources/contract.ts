@@ -1,0 +1,42 @@
+/** What an analysis needs from any source of predictions. */
+import type { ScoredRows } from "../../../../learning/performance/localRows.ts";
+import type { Need } from "../../contract/kind.ts";
+import type { StudyTable } from "../../contract/table.ts";
+import type { Bounds } from "../../formula/types.ts";
+
+export interface Source {
+	readonly predicts:
+		| {
+				readonly task: "classification";
+				/** With two classes, the one prediction is that of the second. */
+				readonly classes: readonly string[];
+				/** Whether the prediction is a score such as points, and not a probability. It needs two classes. */
+				readonly ranksOnly?: boolean;
+		  }
+		| { readonly task: "regression" }
+		/** The horizons are ascending. Without any, only `scores` is measured. */
+		| { readonly task: "survival"; readonly horizons: readonly number[] };
+	/** A noun phrase for titles and the methods, such as `the score "news2"`. */
+	readonly subject: string;
+	/** The columns that `score` reads. */
+	readonly columns: readonly string[];
+	/** The column of the class, the number or the event. */
+	readonly outcomeColumn: string;
+	/** What a row must have, for the cohort flow. A row that fails one must have a NaN in `score`. */
+	readonly needs: readonly Need[];
+	/** Public bounds, which a value may still exceed. Either end may be infinite. */
+	readonly bounds: {
+		/** Of a regression's outcome. */
+		readonly outcome?: Bounds;
+		/** Of points, or of a survival model's `scores`. */
+		readonly score?: Bounds;
+		readonly time?: Bounds;
+	};
+	/** Whether the rows are intervals of follow-up, which keep the weight 1. */
+	readonly hasIntervals?: boolean;
+	/**
+	 * Returns one entry for each row, which depends on that row alone, without `weights` and `units`. A row is left out if
+	 * its outcome, a prediction, its time or its score is not finite. It must not throw.
+	 */
+	score(table: StudyTable): ScoredRows;
+}

@@ -1,0 +1,98 @@
+/** Predictions that the records already have in a column. */
+import { AlthingError } from "../../../../../crypto/error.ts";
+import { valueIn } from "../../cohort/needs.ts";
+import type { Need } from "../../contract/kind.ts";
+import type { StudySetting, StudyTable } from "../../contract/table.ts";
+import { columnOf, findColumn, hasTwoValues } from "../../formula/columns.ts";
+import { parseExpression } from "../../formula/parse.ts";
+import { hasStart, type Outcome, outcomeOf } from "../../formula/response.ts";
+import { isCall, quotedName } from "../../formula/syntax.ts";
+import type { Bounds } from "../../formula/types.ts";
+import { columnsIn } from "../../formula/variables.ts";
+import type { Source } from "./contract.ts";
+import type { SourceSpec } from "./keys.ts";
+import { buildUnclamping } from "./recordedValues.ts";
+
+type ScoreSpec = SourceSpec & { readonly score: string; readonly outcome: string };
+type ScoreType = NonNullable<SourceSpec["scoreType"]>;
+
+const PLURALS = { probability: "probabilities", points: "points", number: "predicted values" } as const;
+
+/** @throws AlthingError `job.invalid` */
+export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source {
+	const column = columnOf(setting, spec.score);
+	if (column.kind !== "number" && column.kind !== "yes-no")
+		throw refuse(`The score "${column.name}" must be a number or a yes-no column. Derive one from it.`);
+	const { outcome, columns } = compileOutcome(spec, setting);
+	if (columns.includes(column.name)) throw refuse("The score cannot be part of its own outcome.");
+
+	const { response, time } = outcome;
+	const bounds = column.kind === "number" ? column.bounds : ([0, 1] as const);
+	const type = spec.scoreType ?? chooseType(outcome, column.kind === "number" ? bounds : undefined, spec);
+	const predicts = describeTask(outcome, type, spec.horizons);
+	const unclamp = buildUnclamping(setting);
+	const readScores = (table: StudyTable) => {
+		const values = unclamp(table).values(column.name);
+		return type === "probability" ? values.map((value) => (value >= 0 && value <= 1 ? value : Number.NaN)) : values;
+	};
+
+	const needs: Need[] = [
+		valueIn(column.name),
+		{ subject: `${column.name} as a probability`, columns: [], cause: "not_finite", values: readScores },
+		...(time ? [...time.faults.needs, { subject: time.name, columns, cause: "not_finite" as const, values: time.values }] : []),
+		{ subject: response.name, columns, cause: response.levels ? "not_a_level" : "not_finite", values: response.values },
+	];
+	return {
+		predicts,
+		subject: `the ${PLURALS[type]} in column "${column.name}"`,
+		columns: [column.name, ...columns],
+		outcomeColumn: response.name,
+		needs: type === "probability" ? needs : needs.toSpliced(1, 1),
+		bounds: { outcome: response.bounds, score: type === "probability" ? [0, 1] : bounds, ...(time && { time: time.bounds }) },
+		score(table) {
+			const [scores, outcomes] = [readScores(table), response.values(unclamp(table))];
+			if (time === undefined) return { predictions: [scores], outcomes };
+			return { predictions: type === "probability" ? [scores] : [], outcomes, times: time.values(table), scores };
+		},
+	};
+}
+
+function compileOutcome({ outcome: text, scoreType }: ScoreSpec, setting: StudySetting) {
+	const column = findColumn(setting, text);
+	const node = parseExpression(column ? quotedName(column.name) : text, "outcome");
+	if (hasStart(node)) throw refuse("A score cannot be validated on intervals of follow-up. Write Surv(time, event).");
+	const columns = columnsIn(node, setting);
+	if (columns.length === 0) throw refuse("The outcome must name a column.");
+
+	const isEvent = scoreType === undefined ? column !== undefined && hasTwoValues(column) : scoreType !== "number";
+	return { outcome: outcomeOf(node, setting, { survival: isCall(node, "Surv"), binary: isEvent }), columns };
+}
+
+/** @param bounds undefined for a yes-no column */
+function chooseType({ response, time }: Outcome, bounds: Bounds | undefined, { horizons }: ScoreSpec): ScoreType {
+	if (time !== undefined) return horizons === undefined ? "points" : "probability";
+	if (response.levels === undefined) return "number";
+	return bounds !== undefined && bounds[0] >= 0 && bounds[1] <= 1 ? "probability" : "points";
+}
+
+function describeTask(
+	{ response, time }: Outcome,
+	type: ScoreType,
+	horizons: readonly number[] | undefined,
+): Source["predicts"] {
+	if (type === "number" && response.levels !== undefined)
+		throw refuse(`The outcome ${response.name} is not a number. The score's type must be probability or points.`);
+	const hasRisks = time !== undefined && type === "probability";
+	if (hasRisks && horizons?.length !== 1)
+		throw refuse("A column of risks needs one horizon: the time that its risks refer to.");
+	if (!hasRisks && horizons !== undefined)
+		throw refuse("Only the risks of a Surv(time, event) outcome have a horizon. Leave it out.");
+
+	if (time !== undefined) return { task: "survival", horizons: horizons ?? [] };
+	if (response.levels === undefined) return { task: "regression" };
+	return { task: "classification", classes: response.levels, ranksOnly: type === "points" };
+}
+
+function refuse(message: string): AlthingError {
+	return new AlthingError("job.invalid", message);
+}
