@@ -24,6 +24,7 @@ import type { KeyService } from "./federation/thresholdKey.ts";
 import type { ApprovalService } from "./jobs/approvals.ts";
 import type { CurveService } from "./jobs/curves.ts";
 import type { EvaluationService } from "./jobs/evaluation.ts";
+import type { FederatedValidationService } from "./jobs/federatedValidation.ts";
 import type { JobReportService } from "./jobs/jobReports.ts";
 import type { ForecastService, JobService } from "./jobs/jobService.ts";
 import type { JointTrainingService } from "./jobs/jointTraining.ts";
@@ -59,6 +60,7 @@ export interface Services {
 	readonly schedules: ScheduleService;
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;
+	readonly federatedValidations: FederatedValidationService;
 	readonly forecasts: ForecastService;
 	readonly inbox: InboxService;
 	readonly approvals: ApprovalService;

@@ -2,6 +2,7 @@
 
 import { newestDelivery } from "../../src/privacy/budget/deliveries.ts";
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
+import { FederatedValidations } from "../analysis/evaluation/federatedValidations.ts";
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
 import { TrainAccounts } from "../analysis/trainAccounts.ts";
@@ -96,6 +97,13 @@ export function servicesOf(
 		};
 	};
 	const allModels = new ModelsWithFits(models, new StudyFits({ findMembership, jobs }));
+	const federatedValidations = new FederatedValidations({
+		models: models.evaluated,
+		findFit: (name) => allModels.findFit(name),
+		shared: models.starting,
+		datasets,
+		jobs,
+	});
 	const services: RpcServices = {
 		node: {
 			status,
@@ -125,6 +133,7 @@ export function servicesOf(
 		curves: new Curves(jobs, curves),
 		schedules,
 		models: allModels,
+		federatedValidations,
 		evaluations: new Evaluations({
 			audit: store.audit,
 			models: models.evaluated,
@@ -141,6 +150,7 @@ export function servicesOf(
 			approvals,
 			files: parts.data.fileApprovals,
 			jointTrainings: onDemand.jointTrainings,
+			federatedValidations,
 			jobs,
 			federation,
 			federationCommands,

@@ -9,6 +9,7 @@ import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import type { CallContext } from "../api/call.ts";
 import type { RegisterService } from "../api/compliance/registers.ts";
 import type { OpeningService } from "../api/federation/decryption.ts";
+import type { FederatedValidationService } from "../api/jobs/federatedValidation.ts";
 import type { ForecastService } from "../api/jobs/jobService.ts";
 import type { JointTrainingService } from "../api/jobs/jointTraining.ts";
 import type { CodeRequest, TrainerService } from "../api/jobs/trainers.ts";
@@ -37,6 +38,7 @@ export interface InboxParts {
 		findLimit(job: WaitingJob): Promise<JobCircumstances["limit"]>;
 	};
 	readonly jointTrainings: Pick<JointTrainingService, "findings">;
+	readonly federatedValidations: Pick<FederatedValidationService, "warnOfOverlap">;
 	readonly federation: Pick<Federation, "chain" | "organizations">;
 	readonly federationCommands: Pick<FederationCommands, "show">;
 	readonly openings: Pick<OpeningService, "list">;
@@ -105,6 +107,7 @@ export class Inbox implements InboxService {
 					...files.explain(found),
 					...request.warnings,
 					...fileWarnings,
+					...(await this.#parts.federatedValidations.warnOfOverlap(detail.spec, context)),
 				],
 				...(trial && { trial }),
 			},

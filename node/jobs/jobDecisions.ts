@@ -47,6 +47,7 @@ import type { StartingParameters } from "./admission/startingParameters.ts";
 import type { StudyNotes } from "./admission/studyNotes.ts";
 import type { StudyTrials } from "./admission/studyTrials.ts";
 import type { TravelingCode } from "./admission/travelingCode.ts";
+import { refusalByOwnTraining } from "./admission/validatedModel.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
@@ -640,13 +641,19 @@ export class JobDecisions {
 			exactResults: () => this.#parts.exactResults(job),
 			at: new Date().toISOString(),
 		});
-		const refusal = verdict.decision === "refuse" ? undefined : await this.#refusalByModels(job);
+		const refusal = verdict.decision === "refuse" ? undefined : await this.#refusalByModels(job, dataset);
 		return { ...(refusal ?? verdict), dataset };
 	}
 
-	/** Refuses to evaluate a model that this node does not have. */
-	async #refusalByModels({ spec }: Judged): Promise<Acceptance | undefined> {
-		const { evaluates } = traitsOf(spec);
+	/** Refuses to evaluate a model that this node does not have, or to validate one on its training records. */
+	async #refusalByModels({ spec }: Judged, dataset: Verdict["dataset"]): Promise<Acceptance | undefined> {
+		const { evaluates, validates } = traitsOf(spec);
+		if (validates !== undefined && dataset !== undefined) {
+			const { evaluatedModels, budgets, self } = this.#options;
+			const trained = await evaluatedModels.findOfJob(validates.job);
+			const charged = budgets.ledger.registrationOfJob(validates.job);
+			return refusalByOwnTraining(validates, { self: self.peer, dataset, trained, charged });
+		}
 		if (evaluates === undefined) return undefined;
 		try {
 			await this.#options.evaluatedModels.released(evaluates.models, spec.data.description!);

@@ -25,6 +25,11 @@ export class EvaluatedModels {
 		return this.#recorded.find(name);
 	}
 
+	/** Returns undefined unless this organization took part in the job. @param jobId the full id */
+	findOfJob(jobId: string): Promise<LoadedModel | undefined> {
+		return this.#recorded.ofJob(jobId);
+	}
+
 	/** Also finds a checkpoint or a job's best model, as a prediction does. See {@link KeptModels.find}. */
 	findKept(name: string): Promise<LoadedModel> {
 		return new KeptModels(this.#recorded).find(name);

@@ -310,10 +310,15 @@ export class RecordedModels {
 }
 
 /** Whether the job is finished, had several participants, and left them all with the same model. */
-export function isReleased({ record, spec, model }: LoadedModel): boolean {
-	const { participants, stoppedEarly, uncertified } = factsOf(record);
+export function isReleased(loaded: LoadedModel): boolean {
+	return isFinished(loaded) && factsOf(loaded.record).participants > 1;
+}
+
+/** Whether the job is finished, and left all its participants with the same model. */
+export function isFinished({ record, spec, model }: LoadedModel): boolean {
+	const { stoppedEarly, uncertified } = factsOf(record);
 	const isLast = record.round >= spec.training.rounds || stoppedEarly !== undefined;
-	return isLast && uncertified === undefined && model.isCommon && participants > 1;
+	return isLast && uncertified === undefined && model.isCommon;
 }
 
 /** Whether a round only evaluates the model that it starts from, with which the job ends. */

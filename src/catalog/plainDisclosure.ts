@@ -46,6 +46,7 @@ const TOPICS: readonly Topic[] = [
 	{ text: "your organization's own test scores", items: "organization_metrics reported_loss" },
 	{ text: "the result", items: "result log_rank" },
 	{ text: "the model", items: "model estimates" },
+	{ text: "the model that is validated", items: "validated_model" },
 	{ text: "pooled totals", items: "aggregate column_statistics" },
 	{ text: "test scores", items: "held_out_metrics held_out_quality" },
 	{ text: "the number of shared records", items: "common_count" },

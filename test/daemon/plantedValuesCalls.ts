@@ -87,6 +87,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 			{ job, path: "/absent.csv" },
 		],
 		"model.proposeEvaluation": [{ job, by: "origin", ...gaussian }],
+		"model.proposeValidation": [{ job, by: "origin", epsilon: 1 }],
 		"query.ask": [
 			{ dataset, query: { kind: "count", privacy: { epsilon: 1 } }, where: oneRecord },
 			{

@@ -3,7 +3,6 @@
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
 import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
-import { openLocation } from "../sources/openLocation.ts";
 import {
 	groupingOf,
 	reading,

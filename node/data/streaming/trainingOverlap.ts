@@ -67,7 +67,7 @@ export class TrainingComparison {
 	 */
 	async finish(signal: AbortSignal): Promise<TrainingOverlap> {
 		const { location, description, settings } = this.#records;
-		const { key, sketches } = this.#training;
+		const { key } = this.#training;
 		const read = <Result>(use: (source: RecordSource) => Promise<Result>) =>
 			closingAfter(
 				openLocation(this.#otherNotation ?? location, description, settings, { raw: true, signal }),
@@ -83,19 +83,36 @@ export class TrainingComparison {
 			read((source) =>
 				lookUp(key, lookups, source, (raw) => chunksUntil(source, signal, { features: [], raw })),
 			);
-		const relations = await overlapping(key, sketch, sketches, reread);
-		const isIdentified = hasIds(description, description.ignore);
-		const ids = this.#persons.finish();
-		return {
-			isLarge: relations.includes("overlaps"),
-			rows: Math.max(0, ...sketches.map((earlier) => equalRowsIn(earlier, sketch, isIdentified))),
-			persons: Math.max(0, ...sketches.map((earlier) => estimateSharedPersons(ids, earlier.persons))),
-		};
+		return compareSketches(
+			{ ...sketch, persons: this.#persons.finish() },
+			this.#training,
+			description,
+			reread,
+		);
 	}
 }
 
-function estimateSharedPersons(one: PersonSketch, other: PersonSketch | undefined): number {
-	if (other === undefined) return 0;
+/** @param reread without it, two large tables with different columns may be found distinct */
+export async function compareSketches(
+	sketch: Sketch,
+	{ key, sketches }: TrainingSketches,
+	description: DatasetSchema,
+	reread?: Reread,
+): Promise<TrainingOverlap> {
+	const relations = await overlapping(key, sketch, sketches, reread);
+	const isIdentified = hasIds(description, description.ignore);
+	return {
+		isLarge: relations.includes("overlaps"),
+		rows: Math.max(0, ...sketches.map((earlier) => equalRowsIn(earlier, sketch, isIdentified))),
+		persons: Math.max(
+			0,
+			...sketches.map((earlier) => estimateSharedPersons(sketch.persons, earlier.persons)),
+		),
+	};
+}
+
+function estimateSharedPersons(one: PersonSketch | undefined, other: PersonSketch | undefined): number {
+	if (one === undefined || other === undefined) return 0;
 	const shared = new Set(one.digests).intersection(new Set(other.digests)).size;
 	return Math.round((shared * DIGEST_RANGE) / Math.min(one.threshold, other.threshold));
 }

@@ -54,11 +54,15 @@ async function tryWithModel(
 		...study,
 		data: { ...study.data, description: withModelColumns(study.data.description, study.predictions) },
 	});
-	const others = question.others.map((other) => ("study" in other ? { ...other, study: widen(other.study) } : other));
+	const others = question.others.map((other) =>
+		"study" in other ? { ...other, study: widen(other.study) } : other,
+	);
 	const widened = { ...question, study: widen(question.study), others };
 	const options = { ...groupingOf(set), signal, edition: await confirmEdition(set) };
 	const { readWithModel } = await import("./modelColumns.ts");
-	return readWithModel(set, model, (open) => tryStudy(widened, (ended) => open(set.location, ended), options));
+	return readWithModel(set, model, (open) =>
+		tryStudy(widened, (ended) => open(set.location, ended), options),
+	);
 }
 
 /**

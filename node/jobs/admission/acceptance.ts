@@ -19,6 +19,7 @@ import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
 import { requireSumProtection } from "./sumProtection.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
+import { adviseRegistration } from "./validatedModel.ts";
 
 /**
  * Returns this organization's answer to a job. Its own jobs need no further approval, unless a rule requires
@@ -95,7 +96,8 @@ export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">
 	const { start, validates, promise, identifying = [] } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
-	const isCrafted = (start !== undefined && !start.noised) || (validates !== undefined && promise === undefined);
+	const isCrafted =
+		(start !== undefined && !start.noised) || (validates !== undefined && promise === undefined);
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
 	return isCrafted || testsPersons || identifying.length > 0 || readProposal(spec) !== undefined;
@@ -111,7 +113,13 @@ function refusalByData({
 }: Judgement): Refusal | undefined {
 	const { data } = spec;
 	const dataset = registered(data.set);
-	if (dataset === undefined) return refuse("policy.no_data", `we have no dataset named ${data.set}`);
+	if (dataset === undefined) {
+		const { validates } = traitsOf(spec);
+		const advice = validates
+			? `. ${adviseRegistration(data.set, validates, registered(validates.trainedOn) !== undefined)}`
+			: "";
+		return refuse("policy.no_data", `we have no dataset named ${data.set}${advice}`);
+	}
 	const mismatch = unitMismatch(traitsOf(spec).promise, data.set, dataset.description);
 	if (mismatch !== undefined) return refuse("policy.unit", mismatch);
 	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });

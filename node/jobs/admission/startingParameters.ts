@@ -48,7 +48,9 @@ export class StartingParameters {
 			const { jobId } = questionSchema.parse(decodeCanonical(body, 1024));
 			const spec = (await jobOf(jobId))?.spec;
 			const { start, validates } = spec ? traitsOf(spec) : {};
-			const blob = validates ? await this.#models.findPacked(validates) : start && (await this.#bytesOf(start));
+			const blob = validates
+				? await this.#models.findPacked(validates)
+				: start && (await this.#bytesOf(start));
 			if (blob === undefined) return { body: encodeCanonical({ found: false }) };
 			return { body: encodeCanonical({ found: true }), blob };
 		});
@@ -95,7 +97,10 @@ export class StartingParameters {
 	async fetchPacked(job: StartedFrom, model: ValidatedModel): Promise<Uint8Array> {
 		const take = async (blob: Uint8Array) => {
 			if (blob.length !== model.sizeBytes || toHex(sha256(blob)) !== model.digest)
-				throw new AlthingError("evaluation.bad_model", "The model does not have the digest that the job states.");
+				throw new AlthingError(
+					"evaluation.bad_model",
+					"The model does not have the digest that the job states.",
+				);
 			await this.#models.keepPacked(blob);
 			return blob;
 		};

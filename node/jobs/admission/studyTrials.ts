@@ -247,7 +247,8 @@ export class StudyTrials {
 		const { jobs, unreadable } = this.#comparedWith(job);
 		const others = jobs.map((other) => this.#described(other, dataset, study));
 		const { predictions } = study;
-		const model = predictions && applyModelAt(job.self, predictions, await starting.fetchPacked(job, predictions));
+		const model =
+			predictions && applyModelAt(job.self, predictions, await starting.fetchPacked(job, predictions));
 		const question = { study, others, model, timeoutMs: timeLimitsOf(limits).taskTimeoutMs };
 		const outcome = await datasets.streams.trial(datasets.source(dataset), question, this.#stopping.signal);
 
@@ -274,8 +275,10 @@ export class StudyTrials {
 		const isReviewed =
 			named.isAccepted && spec.data.set === dataset.name && review?.edition === editionOf(dataset);
 		// A trial computes the outputs of one model. A study of another counts as a summary of the columns that it reads.
-		const isComputable = ({ predictions }: ResolvedStudyJob) => predictions === undefined || isSameValue(predictions, tried.predictions);
-		if (isExactStudy(spec) && isComputable(spec)) return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
+		const isComputable = ({ predictions }: ResolvedStudyJob) =>
+			predictions === undefined || isSameValue(predictions, tried.predictions);
+		if (isExactStudy(spec) && isComputable(spec))
+			return { ...named, isReviewed, findingKeys: review?.findingKeys, study: spec };
 
 		const own = shownSchema(spec, { description, peer, submitted: proposal.submitter === peer });
 		return { ...named, description: own, columns: traitsOf(spec).columns?.() };

@@ -221,7 +221,8 @@ export class LocalWork {
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
-		const isAlwaysStreamed = isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;
+		const isAlwaysStreamed =
+			isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;
 		if (isAlwaysStreamed || dataset.streamed !== undefined) return undefined;
 		const { description } = spec.data;
 		await datasets.requireUnchanged(dataset);
@@ -336,13 +337,17 @@ export class LocalWork {
 				return undefined;
 			}
 		}
-		const set = traitsOf(spec).validates ? datasets.source(dataset, description) : datasets.streamed(dataset, description);
+		const set = traitsOf(spec).validates
+			? datasets.source(dataset, description)
+			: datasets.streamed(dataset, description);
 		if (set === undefined) return undefined;
 		if (isNoPasses(passes)) throw new AlthingError("data.cannot_stream", passes.because);
 		if (isStudyPasses(passes)) {
 			await requirePinnedData(this.#options.store, jobId, this.#dataset(job));
 			const { predictions } = passes.spec;
-			const model = predictions && applyModelAt(this.self, predictions, await this.#options.startingModels.requirePacked(predictions));
+			const model =
+				predictions &&
+				applyModelAt(this.self, predictions, await this.#options.startingModels.requirePacked(predictions));
 			const asked = { spec: passes.spec, plan: passes.plan, peer: this.self, state, model };
 			const checkRows = sameRowsCheck(jobId, this.#options.notes);
 			return { kind: "sums", sums: await streams.study(jobId, set, asked, checkRows) };

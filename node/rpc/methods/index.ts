@@ -15,6 +15,7 @@ import { dashboardMethods } from "./dashboard.ts";
 import { dataMethods } from "./data.ts";
 import { diskMethods } from "./disk.ts";
 import { evaluationMethods } from "./evaluations.ts";
+import { federatedValidationMethods } from "./federatedValidations.ts";
 import { federationMethods } from "./federation.ts";
 import { fileMethods } from "./files.ts";
 import { inboxMethods } from "./inbox.ts";
@@ -49,6 +50,7 @@ const definitions = [
 	...scheduleMethods,
 	...modelMethods,
 	...evaluationMethods,
+	...federatedValidationMethods,
 	...mlflowMethods,
 	...trainerMethods,
 	...openingMethods,

@@ -149,14 +149,16 @@ export const jobMethods = [
 		handler: async (context, { job }) => {
 			const detail = await visibleJob(job, context);
 			const erased = (await context.services.registers.erasureWarnings()).get(detail.id);
-			const { fileWarnings, bucketLabels } = await context.services.jointTrainings.findings(
+			const { jointTrainings, federatedValidations } = context.services;
+			const { fileWarnings: ofFile = [], bucketLabels } = await jointTrainings.findings(
 				detail.dataset,
 				context,
 			);
+			const fileWarnings = [...ofFile, ...(await federatedValidations.warnOfOverlap(detail.spec, context))];
 			const data = detail.spec.data as { description?: DatasetSchema } | undefined;
 			return {
 				...detail,
-				...(fileWarnings && { fileWarnings }),
+				...(fileWarnings.length > 0 && { fileWarnings }),
 				...(bucketLabels && { bucketNames: bucketNamesOf(bucketLabels, data?.description) }),
 				...(erased !== undefined && { notices: [erased, ...(detail.notices ?? [])] }),
 				forecast: await context.services.forecasts.checked(detail),

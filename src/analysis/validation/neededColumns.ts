@@ -27,7 +27,10 @@ export class NeededColumns {
 	readonly #ofModel: readonly string[];
 
 	/** @throws AlthingError `data.bad_derivation`, `expression.*` if `where` is not a condition on the model's columns */
-	constructor({ schema, outcomeColumns }: Pick<Scorer, "schema" | "outcomeColumns">, where: string | undefined) {
+	constructor(
+		{ schema, outcomeColumns }: Pick<Scorer, "schema" | "outcomeColumns">,
+		where: string | undefined,
+	) {
 		this.derivation = schema.derivation ?? { from: schema, columns: [] };
 		this.#compiled = compileDerivation(this.derivation);
 		this.cohort = this.#compiled.where;

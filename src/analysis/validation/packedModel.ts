@@ -56,7 +56,7 @@ export function unpackModel(packed: Uint8Array): StoredModel {
 	const parameters = float32FromBytes(parsed.parameters);
 	if (traitsOf(spec).model?.parameters() !== parameters.length)
 		throw refusePackedModel("has the wrong number of parameters");
-	return { trained: { ...parsed, spec, parameters } as PortableModel };
+	return { trained: { ...parsed, spec, parameters } as unknown as PortableModel };
 }
 
 export function refusePackedModel(problem: string, cause?: unknown): AlthingError {

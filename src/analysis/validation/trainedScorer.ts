@@ -30,7 +30,11 @@ interface ScoringOptions {
  * @param asked the horizons of a survival model; by default, its own
  * @throws AlthingError `model.bad_horizon`, and as `predictorOf`
  */
-export async function openTrainedScorer(model: PortableModel, asked?: readonly number[], { fit = "final", isInJob = false }: ScoringOptions = {}): Promise<Scorer> {
+export async function openTrainedScorer(
+	model: PortableModel,
+	asked?: readonly number[],
+	{ fit = "final", isInJob = false }: ScoringOptions = {},
+): Promise<Scorer> {
 	const schema = model.spec.data.description;
 	const columns = columnsOf(schema.features);
 	const readLabels = buildLabelReader(schema);
@@ -66,7 +70,8 @@ export async function openTrainedScorer(model: PortableModel, asked?: readonly n
 
 		const all = await predictor.outputs({ codes, features });
 		const width = all.length / rows;
-		const isUsable = (output: number, at: number) => Number.isFinite(output) && !gaps.has(Math.floor(at / width));
+		const isUsable = (output: number, at: number) =>
+			Number.isFinite(output) && !gaps.has(Math.floor(at / width));
 		return all.slice(0, block.rows * width).map((output, at) => (isUsable(output, at) ? output : Number.NaN));
 	}
 
@@ -117,7 +122,12 @@ export function describeTask(
 }
 
 /** @param onGap is called for a missing value that the schema does not replace */
-function encodeFeatures(codes: Float64Array, block: Block, schema: DatasetSchema, onGap: (row: number, column: string) => void): Float32Array {
+function encodeFeatures(
+	codes: Float64Array,
+	block: Block,
+	schema: DatasetSchema,
+	onGap: (row: number, column: string) => void,
+): Float32Array {
 	const encoder = new FeatureEncoder(schema.features, block.embeddings);
 	const { columns, width } = encoder;
 	const features = new Float32Array(block.rows * width);

@@ -144,7 +144,11 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 			: { isQuery: true, promise: guaranteeOf(privacy, boundsOf(spec)) }),
 		// The names of positional columns match no file's header.
 		columns: () => ("count" in data.description.features ? undefined : names),
-		recorded: { privacy, mechanism: privacy.mechanism, model: { kind: "study", analyses, ...(predictions && { applies: predictions.model }) } },
+		recorded: {
+			privacy,
+			mechanism: privacy.mechanism,
+			model: { kind: "study", analyses, ...(predictions && { applies: predictions.model }) },
+		},
 	};
 }
 

@@ -352,6 +352,7 @@ export function sampleAnswers(state: SampleState): {
 			}),
 		},
 		jointTrainings: { findings: async () => ({}) },
+		federatedValidations: { warnOfOverlap: async () => [] },
 		trainers: {
 			add: async ({ name, folder }) => ({ ...trainer, name, folder }),
 			list: async () => [trainer],

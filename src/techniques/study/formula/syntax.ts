@@ -3,7 +3,7 @@ import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 
 export interface Place {
 	/** The key of the job that holds the text. */
-	readonly key: "formula" | "offset";
+	readonly key: "formula" | "offset" | "outcome";
 	/** Counts code points from 1. */
 	readonly position: number;
 }

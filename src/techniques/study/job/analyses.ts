@@ -65,7 +65,10 @@ export function kindOf({ kind }: AnalysisSpec): KindWithCohort {
  * @param where the job's file or other origin, with which the message starts
  * @throws AlthingError `job.invalid` for the first conflict among the keys that shows without the schema
  */
-export function requireConsistentStudy({ privacy, analyses, predictions, data }: StudyJob, where: string): void {
+export function requireConsistentStudy(
+	{ privacy, analyses, predictions, data }: StudyJob,
+	where: string,
+): void {
 	const refuse = (problem: string, facts?: object) =>
 		new AlthingError("job.invalid", `${where}: ${problem}`, { where, ...facts });
 	for (const [index, spec] of analyses.entries()) {

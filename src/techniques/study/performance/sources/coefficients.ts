@@ -39,14 +39,17 @@ export function openCoefficients(
 		};
 		const linear = spread((at) => {
 			let sum = offset[at]!;
-			for (let term = 0; term < weights.length; term++) sum += weights[term]! * x[at * weights.length + term]!;
+			for (let term = 0; term < weights.length; term++)
+				sum += weights[term]! * x[at * weights.length + term]!;
 			return Number.isFinite(sum) ? sum : Number.NaN;
 		});
 		const outcomes = spread((at) => y[at]!);
 		if (family === "linear") return { predictions: [linear], outcomes };
 		if (family === "logistic") return { predictions: [linear.map((sum) => 1 / (1 + exp(-sum)))], outcomes };
 
-		const predictions = baseline.map(({ hazard }) => linear.map((sum) => 1 - exp(-hazard * exp(sum - center))));
+		const predictions = baseline.map(({ hazard }) =>
+			linear.map((sum) => 1 - exp(-hazard * exp(sum - center))),
+		);
 		return { predictions, outcomes, times: spread((at) => time[at]!), scores: linear };
 	}
 
@@ -61,19 +64,32 @@ export function openCoefficients(
 		subject: `a ${NAMES[family]} regression with given coefficients`,
 		columns: design.columns,
 		outcomeColumn: response.name,
-		needs: needsOf(design, setting).map((need) => ({ ...need, values: (table) => need.values(unclamp(table)) })),
-		bounds: { outcome: response.bounds, score: boundPredictor(design, weights), ...(time && { time: time.bounds }) },
+		needs: needsOf(design, setting).map((need) => ({
+			...need,
+			values: (table) => need.values(unclamp(table)),
+		})),
+		bounds: {
+			outcome: response.bounds,
+			score: boundPredictor(design, weights),
+			...(time && { time: time.bounds }),
+		},
 		score,
 	};
 }
 
 /** Refuses what the coefficients alone do not determine. */
 function buildDesign({ family, formula, reference }: Coefficients, setting: StudySetting): Design {
-	const design = designOf(formula, setting, { reference, survival: family === "cox", binary: family === "logistic" });
+	const design = designOf(formula, setting, {
+		reference,
+		survival: family === "cox",
+		binary: family === "logistic",
+	});
 	if (family === "linear" && design.response.levels !== undefined)
 		throw refuse(`The outcome ${design.response.name} has two values. Set the family to logistic.`);
 	if (design.usesSite || design.strata.length > 0 || (design.grouping ?? design.errorClusters) !== undefined)
-		throw refuse("The formula of a published model cannot have site(), strata() or cluster(). Remove that term.");
+		throw refuse(
+			"The formula of a published model cannot have site(), strata() or cluster(). Remove that term.",
+		);
 	if (design.start !== undefined)
 		throw refuse("A published model cannot be validated on intervals of follow-up. Write Surv(time, event).");
 
@@ -89,7 +105,9 @@ function buildDesign({ family, formula, reference }: Coefficients, setting: Stud
 function matchCoefficients({ terms, intercept, family }: Coefficients, design: Design): number[] {
 	if (design.hasIntercept && intercept === undefined) throw refuse("The model needs its `intercept`.");
 	if (!design.hasIntercept && intercept !== undefined)
-		throw refuse(`${family === "cox" ? "A Cox model" : "The formula"} has no intercept. Remove \`intercept\`.`);
+		throw refuse(
+			`${family === "cox" ? "A Cox model" : "The formula"} has no intercept. Remove \`intercept\`.`,
+		);
 
 	const expected = design.terms.slice(Number(design.hasIntercept)).map(({ name }) => name);
 	if (new Set(expected).size < expected.length)
@@ -97,7 +115,9 @@ function matchCoefficients({ terms, intercept, family }: Coefficients, design: D
 	const unused = new Map(Object.entries(terms));
 	const squeeze = (name: string) => name.replaceAll(" ", "");
 	const findKey = (name: string) =>
-		unused.has(name) ? name : [...unused.keys()].find((key) => squeeze(key) === squeeze(name) && !expected.includes(key));
+		unused.has(name)
+			? name
+			: [...unused.keys()].find((key) => squeeze(key) === squeeze(name) && !expected.includes(key));
 	const weights = expected.map((name) => {
 		const key = findKey(name);
 		const weight = key === undefined ? undefined : unused.get(key);
@@ -106,13 +126,15 @@ function matchCoefficients({ terms, intercept, family }: Coefficients, design: D
 	});
 
 	const missing = expected.filter((_, at) => weights[at] === undefined);
-	if (missing.length + unused.size === 0) return [...(intercept === undefined ? [] : [intercept]), ...(weights as number[])];
+	if (missing.length + unused.size === 0)
+		return [...(intercept === undefined ? [] : [intercept]), ...(weights as number[])];
 	const references = design.references.map(({ column, level }) => `${column}: ${level}`);
 	const sentences = [
 		missing.length > 0 && `\`terms\` has no coefficient for ${listTerms(missing)}.`,
 		unused.size > 0 && `The formula has no term ${listTerms([...unused.keys()])}.`,
 		`Its terms are ${listTerms(expected)}. Give each a coefficient, and write 0 if the model has none.`,
-		references.length > 0 && `The reference levels are {${references.join(", ")}}, and \`reference\` chooses others.`,
+		references.length > 0 &&
+			`The reference levels are {${references.join(", ")}}, and \`reference\` chooses others.`,
 	];
 	throw refuse(sentences.filter(Boolean).join(" "));
 }
@@ -139,13 +161,17 @@ function readBaseline(
 		.map(([time, survival]) => ({ time: Number(time), hazard: -log(survival) }))
 		.sort((one, other) => one.time - other.time);
 	if (!known.every(({ time }, at) => Number.isFinite(time) && time > (known[at - 1]?.time ?? 0)))
-		throw refuse("The keys of `baselineSurvival` must be distinct times above 0, in the unit of the time column.");
+		throw refuse(
+			"The keys of `baselineSurvival` must be distinct times above 0, in the unit of the time column.",
+		);
 	if (known.some(({ hazard }, at) => hazard < (known[at - 1]?.hazard ?? 0)))
 		throw refuse("`baselineSurvival` rises with time. Give the probability of no event, and not the risk.");
 
 	const unknown = asked?.find((horizon) => !known.some(({ time }) => time === horizon));
 	if (unknown !== undefined)
-		throw refuse(`The model has no baseline survival at time ${unknown}. Add it to \`baselineSurvival\`, or leave out that horizon.`);
+		throw refuse(
+			`The model has no baseline survival at time ${unknown}. Add it to \`baselineSurvival\`, or leave out that horizon.`,
+		);
 	return known.filter(({ time }) => asked?.includes(time) ?? true);
 }
 

@@ -18,7 +18,10 @@ export const coefficientsKey = z
 		reference: referenceKey
 			.optional()
 			.describe("The reference level of a factor, by column. The default is the schema's first level."),
-		intercept: z.number().optional().describe("Required, except in a Cox model or with `- 1` in the formula."),
+		intercept: z
+			.number()
+			.optional()
+			.describe("Required, except in a Cox model or with `- 1` in the formula."),
 		terms: z
 			.record(text, z.number())
 			.refine((terms) => Object.keys(terms).length <= MAX_TERMS, `must have at most ${MAX_TERMS} entries`)
@@ -54,7 +57,9 @@ export const sourceKeys = {
 	score: text.optional().describe("A numeric column with existing predictions. It needs `outcome`."),
 	outcome: text
 		.optional()
-		.describe("What `score` predicts, written like the left side of a formula: `died` or `Surv(days, died)`."),
+		.describe(
+			"What `score` predicts, written like the left side of a formula: `died` or `Surv(days, died)`.",
+		),
 	scoreType: scoreTypeKey.optional(),
 	coefficients: coefficientsKey.optional(),
 	horizons: horizonsKey

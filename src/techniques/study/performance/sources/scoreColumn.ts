@@ -33,14 +33,26 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 	const unclamp = buildUnclamping(setting);
 	const readScores = (table: StudyTable) => {
 		const values = unclamp(table).values(column.name);
-		return type === "probability" ? values.map((value) => (value >= 0 && value <= 1 ? value : Number.NaN)) : values;
+		return type === "probability"
+			? values.map((value) => (value >= 0 && value <= 1 ? value : Number.NaN))
+			: values;
 	};
 
 	const needs: Need[] = [
 		valueIn(column.name),
 		{ subject: `${column.name} as a probability`, columns: [], cause: "not_finite", values: readScores },
-		...(time ? [...time.faults.needs, { subject: time.name, columns, cause: "not_finite" as const, values: time.values }] : []),
-		{ subject: response.name, columns, cause: response.levels ? "not_a_level" : "not_finite", values: response.values },
+		...(time
+			? [
+					...time.faults.needs,
+					{ subject: time.name, columns, cause: "not_finite" as const, values: time.values },
+				]
+			: []),
+		{
+			subject: response.name,
+			columns,
+			cause: response.levels ? "not_a_level" : "not_finite",
+			values: response.values,
+		},
 	];
 	return {
 		predicts,
@@ -48,11 +60,20 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 		columns: [column.name, ...columns],
 		outcomeColumn: response.name,
 		needs: type === "probability" ? needs : needs.toSpliced(1, 1),
-		bounds: { outcome: response.bounds, score: type === "probability" ? [0, 1] : bounds, ...(time && { time: time.bounds }) },
+		bounds: {
+			outcome: response.bounds,
+			score: type === "probability" ? [0, 1] : bounds,
+			...(time && { time: time.bounds }),
+		},
 		score(table) {
 			const [scores, outcomes] = [readScores(table), response.values(unclamp(table))];
 			if (time === undefined) return { predictions: [scores], outcomes };
-			return { predictions: type === "probability" ? [scores] : [], outcomes, times: time.values(table), scores };
+			return {
+				predictions: type === "probability" ? [scores] : [],
+				outcomes,
+				times: time.values(table),
+				scores,
+			};
 		},
 	};
 }
@@ -60,16 +81,22 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 function compileOutcome({ outcome: text, scoreType }: ScoreSpec, setting: StudySetting) {
 	const column = findColumn(setting, text);
 	const node = parseExpression(column ? quotedName(column.name) : text, "outcome");
-	if (hasStart(node)) throw refuse("A score cannot be validated on intervals of follow-up. Write Surv(time, event).");
+	if (hasStart(node))
+		throw refuse("A score cannot be validated on intervals of follow-up. Write Surv(time, event).");
 	const columns = columnsIn(node, setting);
 	if (columns.length === 0) throw refuse("The outcome must name a column.");
 
-	const isEvent = scoreType === undefined ? column !== undefined && hasTwoValues(column) : scoreType !== "number";
+	const isEvent =
+		scoreType === undefined ? column !== undefined && hasTwoValues(column) : scoreType !== "number";
 	return { outcome: outcomeOf(node, setting, { survival: isCall(node, "Surv"), binary: isEvent }), columns };
 }
 
 /** @param bounds undefined for a yes-no column */
-function chooseType({ response, time }: Outcome, bounds: Bounds | undefined, { horizons }: ScoreSpec): ScoreType {
+function chooseType(
+	{ response, time }: Outcome,
+	bounds: Bounds | undefined,
+	{ horizons }: ScoreSpec,
+): ScoreType {
 	if (time !== undefined) return horizons === undefined ? "points" : "probability";
 	if (response.levels === undefined) return "number";
 	return bounds !== undefined && bounds[0] >= 0 && bounds[1] <= 1 ? "probability" : "points";
@@ -81,7 +108,9 @@ function describeTask(
 	horizons: readonly number[] | undefined,
 ): Source["predicts"] {
 	if (type === "number" && response.levels !== undefined)
-		throw refuse(`The outcome ${response.name} is not a number. The score's type must be probability or points.`);
+		throw refuse(
+			`The outcome ${response.name} is not a number. The score's type must be probability or points.`,
+		);
 	const hasRisks = time !== undefined && type === "probability";
 	if (hasRisks && horizons?.length !== 1)
 		throw refuse("A column of risks needs one horizon: the time that its risks refer to.");

@@ -21,7 +21,8 @@ export function openSource(spec: SourceSpec, setting: StudySetting): Source {
 		requireNone(["score", "outcome", "scoreType"], "The coefficients give the predictions and the outcome");
 		return openCoefficients(coefficients, horizons, setting);
 	}
-	if (score !== undefined && outcome !== undefined) return openScoreColumn({ ...spec, score, outcome }, setting);
+	if (score !== undefined && outcome !== undefined)
+		return openScoreColumn({ ...spec, score, outcome }, setting);
 	if (score !== undefined || setting.predictions === undefined)
 		throw new AlthingError(
 			"job.invalid",

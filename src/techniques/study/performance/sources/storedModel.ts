@@ -30,6 +30,10 @@ export function openStoredModel({ model, outcome, outputs }: StudyPredictions): 
 		predicts: { task: outputs.task, horizons: outputs.horizons },
 		bounds: { score: [0, 1], time: outputs.bounds },
 		// Under proportional hazards, the risks at any horizon have the order of the model's scores.
-		score: (table) => ({ ...score(table), times: table.codes(TIME_COLUMN), scores: table.codes(names.at(-1)!) }),
+		score: (table) => ({
+			...score(table),
+			times: table.codes(TIME_COLUMN),
+			scores: table.codes(names.at(-1)!),
+		}),
 	};
 }

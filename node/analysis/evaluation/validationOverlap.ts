@@ -1,0 +1,46 @@
+/** Compares the dataset of a federated validation with this organization's training data, from their stored sketches. */
+import { hasCode } from "../../../crypto/error.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import type { CallContext } from "../../api/call.ts";
+import type { JsonObject } from "../../api/common.ts";
+import { ownsData } from "../../api/roles.ts";
+import type { Datasets } from "../../data/datasets.ts";
+import { compareSketches } from "../../data/streaming/trainingOverlap.ts";
+import type { ReleasingJobs } from "./releases.ts";
+
+interface Parts {
+	readonly datasets: Pick<Datasets, "get" | "findSketches">;
+	readonly jobs: Pick<ReleasingJobs, "show">;
+}
+
+/** The result must not decide anything that another member can see. */
+export async function warnOfOverlap(
+	spec: JsonObject,
+	{ caller }: CallContext,
+	{ datasets, jobs }: Parts,
+): Promise<string[]> {
+	const { predictions, data } = spec as Partial<ResolvedStudyJob>;
+	if (predictions === undefined || data === undefined || !ownsData(caller.role)) return [];
+	const { job, trainedOn } = predictions;
+	const dataset = datasets.get(data.set);
+	if (dataset === undefined || trainedOn === data.set) return [];
+
+	const training = await jobs.show({ job }).catch((error: unknown) => {
+		if (hasCode(error, "job.not_found")) return undefined;
+		throw error;
+	});
+	if (training?.decision !== "accepted") return [];
+	const trainedAt = training.history.at(-1)?.finishedAt ?? training.createdAt;
+	const earlier = await datasets.findSketches(trainedOn, trainedAt);
+	const own = await datasets.findSketches(data.set, new Date().toISOString());
+	const overlaps = await Promise.all(
+		(earlier && own ? own.sketches : []).map((sketch) =>
+			compareSketches(sketch, earlier!, dataset.description),
+		),
+	);
+
+	if (!overlaps.some(({ isLarge, rows, persons }) => isLarge || rows + persons > 0)) return [];
+	return [
+		`Your dataset ${data.set} has rows or persons of ${trainedOn}, which the model was trained on. Your records therefore make the metrics too optimistic. Other members are not told.`,
+	];
+}

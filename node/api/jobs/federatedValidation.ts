@@ -1,0 +1,77 @@
+/** The validation of a model at every member that agrees. It runs as a study. */
+import { z } from "zod";
+import { expressionKey, horizonsKey } from "../../../src/data/features/derivationKeys.ts";
+import { unitKeys } from "../../../src/jobs/keys/privacyUnit.ts";
+import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
+import { columnName } from "../../../src/techniques/queries/spec.ts";
+import { coefficientsKey, scoreTypeKey } from "../../../src/techniques/study/performance/sources/keys.ts";
+import type { CallContext } from "../call.ts";
+import type { JsonObject } from "../common.ts";
+import type { JobSummary } from "./jobs.ts";
+import { analysisChoice } from "./models.ts";
+
+/** The parameters that take the place of `job`, for a model that no job has made. */
+export const externalModelShape = {
+	coefficients: coefficientsKey.optional().describe("In place of `job`, a published regression"),
+	scoreColumn: z
+		.string()
+		.min(1)
+		.max(256)
+		.optional()
+		.describe("In place of `job`, a column of existing scores"),
+	outcome: z
+		.string()
+		.min(1)
+		.max(256)
+		.optional()
+		.describe(
+			"What `scoreColumn` predicts, such as `died` or `Surv(days, died)`. Default: the schema's label",
+		),
+	scoreType: scoreTypeKey.optional(),
+};
+
+export const federatedValidationRequest = z.strictObject({
+	job: z.string().min(4).max(128).optional().describe("The job that trained or fitted the model"),
+	analysis: analysisChoice,
+	...externalModelShape,
+	dataset: z
+		.string()
+		.max(64)
+		.optional()
+		.describe(
+			"The name under which the members registered their records. Default: the model's dataset, of which its trainers use only their test sets",
+		),
+	exact: z.boolean().optional().describe("Add no noise. Give either this or `epsilon`"),
+	epsilon: z.number().positive().optional().describe("The privacy budget to spend"),
+	delta: z.number().positive().optional().describe("Default: 1e-6"),
+	rowsPerPerson: unitKeys.rowsPerPerson,
+	sitesPerPerson: unitKeys.sitesPerPerson,
+	by: z
+		.union([columnName, groupsSchema])
+		.optional()
+		.describe("The subgroups: a column, or a column with categories or bin edges"),
+	where: expressionKey.optional().describe("An SQL condition that narrows the model's cohort"),
+	horizons: horizonsKey
+		.optional()
+		.describe("For a survival model: the ascending times at which it is measured"),
+	thresholds: z
+		.array(z.number())
+		.min(1)
+		.max(32)
+		.optional()
+		.describe("For a classifier: the probabilities, or the points, of the table of thresholds"),
+	sites: z.boolean().optional().describe("Also reveal each organization's own metrics, by name"),
+});
+
+export type FederatedValidationRequest = z.infer<typeof federatedValidationRequest>;
+export type ExternalModel = z.infer<z.ZodObject<typeof externalModelShape>>;
+
+export interface FederatedValidationService {
+	/** Proposes a study with one analysis of the kind `model_performance`. */
+	propose(params: FederatedValidationRequest, context: CallContext): Promise<JobSummary>;
+	/**
+	 * Returns a warning if a job validates a model on records that this organization has trained it on. It depends on the
+	 * records, so only the roles that approve get any.
+	 */
+	warnOfOverlap(spec: JsonObject, context: CallContext): Promise<string[]>;
+}
