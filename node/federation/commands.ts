@@ -28,7 +28,7 @@ import type {
 	RulesFile,
 } from "../api/federation/membership.ts";
 import { amendmentProposed, reviewFacts } from "./auditEntries.ts";
-import { requireSameCharter } from "./confirmation.ts";
+import { requireSameCharter, requireShownVersion } from "./confirmation.ts";
 import { contactAddresses, requireContact } from "./contactAddresses.ts";
 import type { Federation, FederationOptions } from "./federation.ts";
 import type { Input, MembershipDriver } from "./membershipDriver.ts";
@@ -95,10 +95,15 @@ export class FederationCommands implements FederationService {
 		return { requestId, standing: this.#federation.chain === undefined ? "candidate" : "member" };
 	}
 
-	async confirm(params: { charterHash: string }, context?: CallContext): Promise<FederationView> {
+	async confirm(
+		params: { charterHash: string; shownVersion?: number | undefined },
+		context?: CallContext,
+	): Promise<FederationView> {
 		this.#requireMember();
 		const { self, store } = this.#options;
-		const charter = requireSameCharter(this.#requireChain(), self.peer, params.charterHash);
+		const chain = this.#requireChain();
+		requireShownVersion(chain, params.shownVersion);
+		const charter = requireSameCharter(chain, self.peer, params.charterHash);
 
 		const facts = { version: charter.version, charterHash: charterHashText(charter) };
 		await store.audit.append({ type: "charter.confirmed", actor: actorOf(context?.caller), facts });

@@ -22,7 +22,7 @@ export const CONFIRMED = defineRecordKind("charter-confirmed", "discard");
 export const HOLDS_JOBS = defineRecordKind("charter-holds-jobs", "discard");
 
 export const HOW_TO_CONFIRM =
-	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`.";
+	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`. The dashboard's Charter page can do both.";
 
 export const UNCONFIRMED =
 	"This node's charter is unconfirmed: the other members could all be the founder's inventions, and secure aggregation would then hide nothing.";
@@ -116,6 +116,16 @@ export function requireSameCharter(chain: CharterChain, self: PeerId, hash: stri
 			`That is the hash of version ${charter.version}, which proves nothing, because this node joined in version ${version}. Ask for the current charter hash. If that member never sees this node join, this node's charter is forged: approve no job.`,
 		);
 	return charter;
+}
+
+/** @throws AlthingError `federation.charter_changed` if a person has read another version than the one in force */
+export function requireShownVersion({ head }: CharterChain, shownVersion = head.version): void {
+	if (shownVersion === head.version) return;
+	throw new AlthingError(
+		"federation.charter_changed",
+		`You were shown version ${shownVersion} of the charter, but version ${head.version} is in force. Read its members and rules, and then confirm it.`,
+		{ shownVersion, version: head.version },
+	);
 }
 
 function admissionOf(chain: CharterChain, self: PeerId): Charter {

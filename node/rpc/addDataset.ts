@@ -1,5 +1,4 @@
-/** Registers a dataset through a client, and waits for the reading. */
-import { setTimeout } from "node:timers/promises";
+/** Registers a dataset through a client, and waits for the reading. The dashboard uses it too. */
 import type { DatasetDetail } from "../api/data/datasets.ts";
 import type { RpcClient } from "./client.ts";
 import type { ParamsOf } from "./methods/index.ts";
@@ -18,7 +17,7 @@ export async function addDataset(
 	let added = await node.call("data.add", request);
 	if (added.reading) onLong();
 	while (added.reading) {
-		await setTimeout(POLL_MS);
+		await new Promise((resolve) => setTimeout(resolve, POLL_MS));
 		added = await node.call("data.show", { name: request.name });
 	}
 	return added;

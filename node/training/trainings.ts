@@ -7,6 +7,7 @@ import type { DatasetSchema } from "../../src/data/schema.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
+import type { DraftRequest, SchemaDraft } from "../api/data/schemaDraft.ts";
 import type { FileFit, MatchRequest } from "../api/jobs/fileFit.ts";
 import type { Outline, OutlineRequest, Proposed, ProposeRequest } from "../api/jobs/jointTraining.ts";
 import type {
@@ -95,8 +96,14 @@ export class Trainings implements TrainingService {
 		const { parts } = this.#options.joint;
 		if (request.job !== undefined)
 			return (await import("./agree/naming.ts")).matchForJob(parts, request.job, request);
+		if (request.schema !== undefined)
+			return (await import("./member/fileCheck.ts")).matchForSchema(parts, request);
 		const { matchForRetraining } = await import("./again/retraining.ts");
 		return matchForRetraining(parts, await this.#earlier.find(request.again!), request);
+	}
+
+	draft(request: DraftRequest): Promise<SchemaDraft> {
+		return this.#options.joint.parts.run("draft", request);
 	}
 
 	async outline(request: OutlineRequest): Promise<Outline> {

@@ -52,7 +52,9 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 export const SHARED_WITH_WEB: readonly string[] = [
 	"node/api/eventTypes.ts",
 	"node/api/roles.ts",
+	"node/federation/rules/terms.ts",
 	"node/network/diagnosis/failureText.ts",
+	"node/rpc/addDataset.ts",
 	"node/rpc/eventStreamReader.ts",
 	"src/audit/actor.ts",
 	"src/audit/declarations/laws.ts",
@@ -74,6 +76,7 @@ export const SHARED_WITH_WEB: readonly string[] = [
 	"src/jobs/results/bucketNames.ts",
 	"src/jobs/results/presentation.ts",
 	"src/learning/formats/modelCost.ts",
+	"src/learning/performance/rareOutcome.ts",
 	"src/statistics/presentation/digits.ts",
 	"src/jobs/progress.ts",
 	"src/privacy/budget/unitText.ts",

@@ -31,7 +31,9 @@ export function FilePicker({ label, value, onChange, allowsTyping }: FilePickerP
 		onChange(path);
 	}
 
-	if (allowsTyping && roots.data?.isRestricted === false)
+	if (roots.data === undefined) return <Loaded query={roots}>{() => null}</Loaded>;
+	const { folders, isRestricted } = roots.data;
+	if (allowsTyping && !isRestricted)
 		return (
 			<Field
 				label={label}
@@ -48,17 +50,11 @@ export function FilePicker({ label, value, onChange, allowsTyping }: FilePickerP
 	return (
 		<fieldset ref={group} class="field file-picker" tabIndex={-1} aria-labelledby={labelId}>
 			<strong id={labelId}>{label}</strong>
-			{value === undefined ? (
-				<Loaded query={roots}>
-					{({ folders }) =>
-						folders.length === 0 ? (
-							<NoFolders />
-						) : (
-							<Browser roots={folders} label={label} onOpen={keepFocus} onChoose={choose} />
-						)
-					}
-				</Loaded>
-			) : (
+			{value === undefined && folders.length === 0 && <NoFolders />}
+			{value === undefined && folders.length > 0 && (
+				<Browser roots={folders} label={label} onOpen={keepFocus} onChoose={choose} />
+			)}
+			{value !== undefined && (
 				<div class="row">
 					<code>{value}</code>
 					<button type="button" class="quiet" onClick={() => choose(undefined)}>

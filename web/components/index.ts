@@ -10,5 +10,5 @@ export { FilePicker } from "./FilePicker.tsx";
 export { Fold } from "./Fold.tsx";
 export { Facts, Meter, Stat, Status, Time, type Tone } from "./figures.tsx";
 export { Code, Page, Section, Tabs } from "./layout.tsx";
-export { Empty, Failure, Loaded, Notice, Sentence } from "./states.tsx";
+export { Empty, Failure, Loaded, Notice, Sentence, Warnings } from "./states.tsx";
 export { type Column, Table } from "./Table.tsx";

@@ -32,6 +32,19 @@ export function Sentence(props: {
 	);
 }
 
+/** Shows the node's warnings, each once. */
+export function Warnings({ texts = [] }: { readonly texts: readonly string[] | undefined }) {
+	return (
+		<>
+			{Array.from(new Set(texts), (text) => (
+				<Notice key={text} tone="warning">
+					<Sentence text={text} />
+				</Notice>
+			))}
+		</>
+	);
+}
+
 /** Shows an error's message and code, or nothing if there is no error. */
 export function Failure({ error }: { readonly error: RpcError | undefined }) {
 	if (error === undefined) return null;

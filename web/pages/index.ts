@@ -7,6 +7,7 @@ import { Alerts } from "./alerts/Alerts.tsx";
 import { Approvals } from "./approvals/Approvals.tsx";
 import { AuditLog } from "./audit/AuditLog.tsx";
 import { Budgets } from "./budgets/Budgets.tsx";
+import { Charter } from "./charter/Charter.tsx";
 import { Compare } from "./compare/Compare.tsx";
 import { Compliance } from "./compliance/Compliance.tsx";
 import { Datasets } from "./datasets/Datasets.tsx";
@@ -37,6 +38,7 @@ const privacy: PageEntry[] = [
 	{ path: "budgets", title: "Budgets", needs: "budget.tree", view: Budgets },
 	{ path: "compliance", title: "Compliance", needs: "compliance.status", view: Compliance },
 	{ path: "registers", title: "Registers", needs: "request.list", view: Registers },
+	{ path: "charter", title: "Charter", needs: "federation.show", view: Charter },
 	{ path: "rules", title: "Rules", needs: "federation.rules", view: Rules },
 ];
 

@@ -167,7 +167,10 @@ export interface FederationService {
 	 */
 	join(params: JoinParams, context: CallContext): Promise<JoinOutcome>;
 	/** Compares the charter with the hash that another member reported. Throws `federation.charter_mismatch`. */
-	confirm(params: { charterHash: string }, context: CallContext): Promise<FederationView>;
+	confirm(
+		params: { charterHash: string; shownVersion?: number | undefined },
+		context: CallContext,
+	): Promise<FederationView>;
 	pending(context: CallContext): Promise<PendingRequest[]>;
 	approve(params: { requestId: string }, context: CallContext): Promise<PendingRequest>;
 	reject(

@@ -57,6 +57,7 @@ const mismatch = z.object({
 export const fileFit = z.object({
 	mismatches: z.array(mismatch),
 	mapping: jsonObject.describe("The given mapping, with every suggestion and answer"),
+	warnings: z.array(z.string()).optional().describe("With `schema`: doubts about its unit of privacy"),
 });
 
 const answers = z
@@ -94,8 +95,14 @@ export const matchRequest = z
 			.optional()
 			.describe("What is already known. A dataset that grows has its own as the default"),
 		answers,
+		schema: jsonObject
+			.optional()
+			.describe("Instead of a job, a schema to register the file with, such as a published one"),
 	})
-	.refine(({ job, again }) => (job === undefined) !== (again === undefined), "give either job or again");
+	.refine(
+		({ job, again, schema }) => [job, again, schema].filter((one) => one !== undefined).length === 1,
+		"give one of job, again and schema",
+	);
 
 export type Mismatch = z.output<typeof mismatch>;
 export type FileFit = z.output<typeof fileFit>;

@@ -10,6 +10,7 @@ import { MODEL_KINDS } from "../../../src/learning/modelKinds.ts";
 import type { CallContext } from "../call.ts";
 import { count, jsonObject, shortName } from "../common.ts";
 import { fileFormat } from "../data/fileFormat.ts";
+import type { DraftRequest, SchemaDraft } from "../data/schemaDraft.ts";
 import { type FileFit, fitChoiceKeys, type MatchRequest } from "./fileFit.ts";
 import {
 	deliveredFile,
@@ -225,6 +226,7 @@ export interface TrainingService {
 	start(params: TrainStartRequest, context: CallContext): Promise<TrainingProgress>;
 	choices(params: z.infer<typeof trainChoicesRequest>): Promise<TrainChoices>;
 	match(params: MatchRequest): Promise<FileFit>;
+	draft(params: DraftRequest): Promise<SchemaDraft>;
 	outline(params: OutlineRequest): Promise<Outline>;
 	propose(params: ProposeRequest, context: CallContext): Promise<Proposed>;
 	continue(params: z.infer<typeof trainContinueRequest>, context: CallContext): Promise<TrainingProgress>;

@@ -188,7 +188,7 @@ export function registerData(program: Command, bind: Bind): void {
 			const { describeFile, loadRemoteSettings } = await import("../data/describeFile.ts");
 			const table = options.image ? undefined : await writeImageTable(file, out);
 			const ofImages = table && { name: basename(resolve(file)), label: CLASS_COLUMN, image: [IMAGE_COLUMN] };
-			const { splitColumnNames } = await import("../data/declaredColumns.ts");
+			const { splitColumnNames } = await import("../../training/draft/declaredColumns.ts");
 			const listed = options.columns && { columns: splitColumnNames(options.columns) };
 			const flags = { ...ofImages, ...(table?.person && { person: table.person }), ...options, ...listed };
 			const embedded = await embeddedColumns(session, flags);

@@ -7,8 +7,8 @@ import {
 	labelChoice,
 	type SchemaChoice,
 } from "../../data/describing/proposal.ts";
+import { draftedColumn } from "../../training/draft/declaredColumns.ts";
 import { type Ask, until } from "../common/prompt.ts";
-import { draftedColumn } from "./declaredColumns.ts";
 
 const KINDS = ["number", "category", "yes-no", "date", "ignore"] as const;
 

@@ -1,9 +1,9 @@
 /** `althing data add --schema-from`: registers a file against the schema that another member has published. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { statesOrder } from "../../../src/data/columnOrder.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { peerNamed } from "../../federation/roster.ts";
+import { requireNamedColumns } from "../../training/match/existingSchema.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -73,13 +73,7 @@ export async function publishedSchema(
 		);
 	});
 
-	// By position, the schema would read whatever this file holds, identifiers included.
-	const parsed = registeredSchemaShape.parse(schema);
-	if (!("columns" in parsed.features) || statesOrder(parsed))
-		throw new AlthingError(
-			"data.bad_description",
-			`The schema of ${member} matches columns by position, so your file cannot be checked against it. Ask for the schema's file, review it, and pass it with --schema.`,
-		);
+	requireNamedColumns(registeredSchemaShape.parse(schema), `The schema of ${member}`);
 	return schema;
 }
 

@@ -1,11 +1,10 @@
 /** The unit of privacy of a dataset whose schema another member chose. */
-import { keyColumnsOf } from "../../../src/data/features/keyColumns.ts";
-import { caseless } from "../../../src/data/features/text.ts";
-import { ignoredBy, mappingShape } from "../../../src/data/mapping/keys.ts";
+import { mappingShape } from "../../../src/data/mapping/keys.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { formatPersonKey, suggestsPerson } from "../../data/describing/repeatedIds.ts";
+import { formatPersonKey } from "../../data/describing/repeatedIds.ts";
+import { findOtherPersons } from "../../training/match/existingSchema.ts";
 import { printable } from "../common/text.ts";
 
 /** Says what epsilon covers under a member's schema. */
@@ -18,10 +17,7 @@ export function unitText(schema: JsonObject, member: string): string {
 	);
 }
 
-/**
- * Returns the warnings of a dataset that was registered with a member's schema, with advice that applies there. The node
- * looks for repeated ids only if the schema names no person, so under any other schema columns are judged by their names.
- */
+/** Returns the warnings of a dataset that was registered with a member's schema, with advice that applies there. */
 export function publishedWarnings(
 	{ name, mapping, summary, warnings = [] }: Pick<DatasetDetail, "name" | "mapping" | "summary" | "warnings">,
 	schema: JsonObject,
@@ -34,19 +30,9 @@ export function publishedWarnings(
 		return advised ? `${advised.problem} ${steps(advised.column)}` : warning;
 	});
 
-	const { person, key, ignore = [] } = registeredSchemaShape.parse(schema);
-	if (person === undefined) return ofNode;
-	const others = new Set([
-		...keyColumnsOf({ key }),
-		...ignore,
-		...(mapping ? ignoredBy(mappingShape.parse(mapping)) : []),
-	]);
-	const ofNames = [...others]
-		.filter((column) => suggestsPerson(column) && caseless(column) !== caseless(person))
-		.map((column) =>
-			printable(
-				`Column "${column}" looks like a person's identifier, but the schema takes "${person}" for the person. If a person can have several values of "${person}", epsilon does not cover that person. ${steps(column)}`,
-			),
-		);
-	return [...ofNode, ...ofNames];
+	const others = findOtherPersons(
+		registeredSchemaShape.parse(schema),
+		mapping && mappingShape.parse(mapping),
+	);
+	return [...ofNode, ...others.map(({ column, problem }) => printable(`${problem} ${steps(column)}`))];
 }

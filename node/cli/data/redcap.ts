@@ -31,13 +31,13 @@ import {
 import { exportMapping, formOf } from "../../data/redcap/exportMapping.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import { badDeclaration, declarationsOf, noColumn } from "../../training/declarations.ts";
+import { defaultBoundsOf } from "../../training/draft/declaredColumns.ts";
+import { unitInLabel } from "../../training/draft/variableLabels.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
-import { defaultBoundsOf } from "./declaredColumns.ts";
 import type { DescribeOptions, describeFile } from "./describeFile.ts";
 import { statedByFlags } from "./formatOptions.ts";
-import { unitInLabel } from "./variableLabels.ts";
 
 /** Enough for the first two names of the header, also in UTF-16. */
 const START_BYTES = 128;

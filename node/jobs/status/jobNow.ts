@@ -33,7 +33,7 @@ type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
 
 /** Every role reads this, so it does not say why. */
 const HELD_HERE =
-	"This organization has yet to decide. Its privacy officer or admin finds the job with `althing inbox`.";
+	"This organization has yet to decide. Its privacy officer or admin finds the job under Requests in the dashboard, or with `althing inbox`.";
 
 const START_NOW =
 	"To start with those that have approved, abort the job and submit it with `waitFor: quorum`.";

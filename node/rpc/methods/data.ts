@@ -13,6 +13,7 @@ import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";
 import { passView } from "../../api/data/passes.ts";
+import { draftRequest, schemaDraft } from "../../api/data/schemaDraft.ts";
 import { defineMethod } from "../registry.ts";
 import { withPublicCounts, withPublicValues } from "../visibility/publicValues.ts";
 
@@ -120,6 +121,25 @@ export const dataMethods = [
 				throw rehearsalSchemaRefusal();
 			return data.add(params, context);
 		},
+	}),
+	defineMethod({
+		name: "data.draft",
+		summary:
+			"Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent",
+		roles: [],
+		params: draftRequest,
+		result: schemaDraft,
+		errors: [
+			"data.unreadable",
+			"data.choose_sheet",
+			"data.past_limit",
+			"usage.no_such_column",
+			"usage.invalid",
+			"train.no_column",
+			"train.bad_declaration",
+		],
+		timeoutMs: DAY_MS,
+		service: "trainings",
 	}),
 	defineMethod({
 		name: "data.extend",

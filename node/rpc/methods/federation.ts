@@ -83,9 +83,21 @@ export const federationMethods = [
 				.string()
 				.trim()
 				.regex(/^[0-9a-fA-F]{64}$/, "must be the whole hash, of 64 hexadecimal digits"),
+			shownVersion: z
+				.int()
+				.min(1)
+				.optional()
+				.describe(
+					"The charter version that the person has read. The call is refused if there is a newer one.",
+				),
 		}),
 		result: federationView,
-		errors: ["federation.none", "federation.not_member", "federation.charter_mismatch"],
+		errors: [
+			"federation.none",
+			"federation.not_member",
+			"federation.charter_mismatch",
+			"federation.charter_changed",
+		],
 		service: "federation",
 	}),
 	defineMethod({

@@ -66,7 +66,7 @@ export const jointTrainingMethods = [
 	defineMethod({
 		name: "data.match",
 		summary:
-			"List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent",
+			"List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent",
 		roles: [],
 		params: matchRequest,
 		result: fileFit,
@@ -77,6 +77,7 @@ export const jointTrainingMethods = [
 			"train.not_found",
 			"data.unreadable",
 			"data.bad_mapping",
+			"data.bad_description",
 		],
 		timeoutMs: READING_MS,
 		service: "trainings",

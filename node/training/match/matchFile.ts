@@ -41,6 +41,8 @@ export interface MatchOptions {
 	readonly earlier?: Mapping | undefined;
 	readonly answers?: Readonly<Record<string, string>> | undefined;
 	readonly stated?: StatedFormats | undefined;
+	/** What the messages call the source of the expected columns. The default is `job`. */
+	readonly owner?: "job" | "schema";
 }
 
 export interface Match {
@@ -171,7 +173,13 @@ function compareColumns(expected: Proposal, file: SeenFile, options: MatchOption
 			.sort((one, other) => order.get(one.column)! - order.get(other.column)!)
 			.map((finding) => ({
 				...finding,
-				message: describeFinding(finding, pairs.get(finding.column)?.isTarget === true, schema, unused),
+				message: describeFinding(
+					finding,
+					pairs.get(finding.column)?.isTarget === true,
+					schema,
+					unused,
+					options.owner,
+				),
 			})),
 		mapping: buildMapping(schema, entries, file.header),
 		unchanged,

@@ -11,12 +11,14 @@ const MAX_LISTED = 20;
 /**
  * @param isTarget whether the model predicts the column
  * @param unused the file's columns that the mapping does not read
+ * @param owner what expects the columns
  */
 export function describeFinding(
 	finding: Finding,
 	isTarget: boolean,
 	{ label, features }: DatasetSchema,
 	unused: readonly string[],
+	owner: "job" | "schema" = "job",
 ): string {
 	const { column, fileColumn = column, status, values = [], share = 0, choices, conversion } = finding;
 	const [name, ownName] = [quoted([column]), quoted([fileColumn])];
@@ -24,11 +26,11 @@ export function describeFinding(
 	const others = offer || unused.length === 0 ? "" : ` Its unused columns are ${quoted(unused, MAX_LISTED)}.`;
 	switch (finding.code) {
 		case "renamed_column":
-			return `Your column ${ownName} is the job's ${name}.`;
+			return `Your column ${ownName} is the ${owner}'s ${name}.`;
 		case "absent_column":
 			return `The file lacks ${name}, which counts as missing${offer ? ` unless it is your ${offer}` : ""}.${others}`;
 		case "missing_column":
-			return `The file lacks the column ${name}, which the job requires.${offer ? ` It may be your ${offer}.` : others}`;
+			return `The file lacks the column ${name}, which the ${owner} requires.${offer ? ` It may be your ${offer}.` : others}`;
 		case "other_spelling": {
 			const pairs = finding.translations!.map(({ from, to }) => `${quoted([from])} means ${quoted([to])}`);
 			return `In ${ownName}, ${pairs.join(", ")}.`;
@@ -47,10 +49,10 @@ export function describeFinding(
 			if (offer)
 				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " If you decline them, such cells count as missing." : ""}`;
 			if (!isTarget && columnsOf(features).some((one) => one.name === column && "codes" in one))
-				return `In ${ownName}, ${percent(share)} of the cells hold categories that the job does not name, such as ${quoted(values)}. They need no change, because the default model learns from them too. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
+				return `In ${ownName}, ${percent(share)} of the cells hold categories that the ${owner} does not name, such as ${quoted(values)}. They need no change, because the default model learns from them too. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
 			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
-			return `In column ${ownName}, ${percent(share)} of the cells are not of the job's kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
+			return `In column ${ownName}, ${percent(share)} of the cells are not of the ${owner}'s kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 	}
 }
 

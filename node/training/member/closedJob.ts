@@ -27,5 +27,5 @@ export function describeFileRemedy(jobs: readonly Standing[], latest: string, is
 	const pending = open.findLast(({ decision }) => decision === "pending");
 	const command = `althing job file ${(pending?.id ?? latest).slice(0, 12)} FILE`;
 	const when = pending === undefined ? "for later jobs" : "before you approve";
-	return `To correct this ${when}, run \`${command} --accept-mapping\`, or pass your own mapping with --mapping. If a column's unit is right, add \`--answer unit:COLUMN=\`.`;
+	return `To correct this ${when}, run \`${command} --accept-mapping\`, or pass your own mapping with --mapping. If a column's unit is right, add \`--answer unit:COLUMN=\`.${pending === undefined ? "" : " In the dashboard, name the file again on the request's page."}`;
 }

@@ -1,10 +1,13 @@
 /** Compares a member's file with what a job expects, and decides through which mapping it is read. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Misfit } from "../../../protocols/agreement/index.ts";
+import { listLabelColumns } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
-import type { FitChoices, Mismatch } from "../../api/jobs/fileFit.ts";
-import { mappingFrom } from "../../data/declarations.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
+import { mappingFrom, schemaFrom } from "../../data/declarations.ts";
+import { findOtherPersons, requireNamedColumns } from "../match/existingSchema.ts";
 import type { Match } from "../match/matchFile.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { buildNamedFile, type GivenFile } from "./ownFile.ts";
@@ -41,6 +44,24 @@ export function matchGivenFile(
 			stated: file.stated,
 		},
 	});
+}
+
+/** `data.match` for a schema. @throws AlthingError `data.bad_description`, and as {@link matchGivenFile} */
+export async function matchForSchema(
+	{ run }: Pick<JointParts, "run">,
+	given: MatchRequest,
+): Promise<FileFit> {
+	const schema = schemaFrom(given.schema!);
+	requireNamedColumns(schema, "The schema");
+	const stated = mappingFrom(given.mapping, schema);
+	const file = buildNamedFile(given, schema, stated);
+	const { mismatches, mapping } = await run("match", {
+		file,
+		expected: { schema, targets: listLabelColumns(schema), ranges: [] },
+		options: { mapping: stated, answers: given.answers, stated: file.stated, owner: "schema" },
+	});
+	const warnings = findOtherPersons(schema, mapping).map(({ problem }) => problem);
+	return { mismatches, mapping: mapping as JsonObject, warnings };
 }
 
 /** How a file is read, or why it cannot be. */

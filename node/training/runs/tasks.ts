@@ -1,10 +1,11 @@
-/** The file inspections of a federated training. They run on a worker thread. */
+/** The file inspections of a federated training, and of a schema's draft. They run on a worker thread. */
 import { normalText } from "../../../src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
 import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
+import { draftFile } from "../draft/draftFile.ts";
 import { matchFileAt, measureRanges, readHeader } from "../match/readings.ts";
 import { findUnlistedCategories } from "../match/unlistedCategories.ts";
 import { createDoubtfulHeaderError } from "../read/fileFormat.ts";
@@ -40,6 +41,7 @@ export const TASKS = {
 		return (await lookInto(file, undefined, {}, [], file.given?.columns)).cells;
 	},
 
+	draft: draftFile,
 	match: matchFileAt,
 	ranges: measureRanges,
 	unlistedCategories: findUnlistedCategories,

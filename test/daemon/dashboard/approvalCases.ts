@@ -81,7 +81,7 @@ export function approvalCases(stage: Stage): void {
 
 		const page = await stage.open("admin", `#/requests/${id}`);
 		await page.getByRole("button", { name: "Name the file" }).click();
-		await page.getByLabel("Path").fill(own);
+		await page.getByLabel("Data file").fill(own);
 		expect(await violations(page)).toEqual([]);
 		await page.getByRole("button", { name: "Check the file" }).click();
 		await page.getByRole("combobox", { name: 'lacks "weight"' }).selectOption("mass");

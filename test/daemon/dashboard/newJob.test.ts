@@ -203,7 +203,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		await using request = await signIn(2, "admin");
 		await visit(request, `#/requests/${job}`);
 		await button(request, "Name the file").click();
-		await field(request, "Path").fill(await writeExport(pathAt(member), 3, "foreign"));
+		await field(request, "Data file").fill(await writeExport(pathAt(member), 3, "foreign"));
 		await button(request, "Check the file").click();
 		await request
 			.getByRole("row", { name: /weight_lb/ })

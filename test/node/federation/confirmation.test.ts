@@ -62,7 +62,12 @@ describe("a node that joins", { tags: "slow" }, () => {
 
 		await restart();
 		await until(() => b.chain?.head.version === 3, "the version");
-		await c.commands.confirm({ charterHash: (await b.commands.show()).charterHash.toUpperCase() });
+		const charterHash = (await b.commands.show()).charterHash.toUpperCase();
+		await expect(c.commands.confirm({ charterHash, shownVersion: 2 })).rejects.toMatchObject({
+			code: "federation.charter_changed",
+		});
+		expect(c.unconfirmed).toBeDefined();
+		await c.commands.confirm({ charterHash, shownVersion: 3 });
 		expect(c.unconfirmed).toBeUndefined();
 		await restart();
 		expect(c.unconfirmed).toBeUndefined();

@@ -134,7 +134,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	{ methods: "disk.show disk.free", reveals: { admin: "exact" } },
 	{
 		methods:
-			"data.add data.extend trainer.log train.continue train.open train.outline train.propose train.choices job.file data.match",
+			"data.add data.draft data.extend trainer.log train.continue train.open train.outline train.propose train.choices job.file data.match",
 		reveals: { admin: "contents" },
 	},
 ];

@@ -200,27 +200,37 @@ function Changes({ budget: { changes = [] } }: OfBudget) {
 	);
 }
 
-export function AccountActions({ balance }: { readonly balance: Balance }) {
-	const { account, epsilon, frozen, delegated } = balance;
-	if (!may("budget.set")) return null;
+export function ChangeLimit({
+	account,
+	epsilon,
+	delegated,
+}: Pick<Balance, "account" | "epsilon" | "delegated">) {
 	const setLimit = (limit: number) =>
 		delegated
 			? call("budget.delegate", { account, epsilon: limit })
 			: call("budget.set", { dataset: account, epsilon: limit });
 	return (
-		<>
-			<Confirm
-				label="Change limit"
-				title={`Change the limit of ${account}?`}
-				onConfirm={(given) => setLimit(Number(given.epsilon))}
+		<Confirm
+			label="Change limit"
+			title={`Change the limit of ${account}?`}
+			onConfirm={(given) => setLimit(Number(given.epsilon))}
+		>
+			<Field
+				label="Epsilon"
+				hint={`Currently ${epsilon}. A higher limit weakens the privacy guarantee for each person in the data.`}
 			>
-				<Field
-					label="Epsilon"
-					hint={`Currently ${epsilon}. A higher limit weakens the privacy guarantee for each person in the data.`}
-				>
-					<input name="epsilon" type="number" min="0" step="any" required />
-				</Field>
-			</Confirm>
+				<input name="epsilon" type="number" min="0" step="any" required />
+			</Field>
+		</Confirm>
+	);
+}
+
+export function AccountActions({ balance }: { readonly balance: Balance }) {
+	const { account, frozen } = balance;
+	if (!may("budget.set")) return null;
+	return (
+		<>
+			<ChangeLimit {...balance} />
 			{frozen === undefined ? (
 				<Confirm
 					label="Freeze"

@@ -129,11 +129,7 @@ export function Accounts({
 				rowKey={(one) => one.account}
 				sort={{ by: "Epsilon spent", descending: true }}
 				pageSize={15}
-				empty={
-					<>
-						No accounts yet. <code>althing data add</code> creates one for each dataset.
-					</>
-				}
+				empty="No accounts yet. Each dataset gets one when it is registered."
 			/>
 		</Section>
 	);

@@ -1,5 +1,4 @@
-/** The Datasets page: own datasets and the members' published schemas. `#/datasets/NAME` compares one. */
-import { summarizeSources } from "../../../src/data/sourceText.ts";
+/** The Datasets page: own datasets and the members' published schemas. `#/datasets/NAME` shows one. */
 import { Confirm, Loaded, Notice, Page, Section, Status, Table } from "../../components/index.ts";
 import { counted } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
@@ -8,6 +7,9 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { Differences } from "./Differences.tsx";
+import { NoDatasets, REGISTER_HREF } from "./NoDatasets.tsx";
+import { OwnDataset } from "./OwnDataset.tsx";
+import { Register } from "./Register.tsx";
 
 type Listing = ResultOf<"data.offers">;
 type Row = ReturnType<typeof rowsOf>[number];
@@ -21,14 +23,26 @@ const NAME = {
 };
 const UNIT = { title: "Unit of privacy", value: ({ unit }: Row) => unit };
 
-export function Datasets({ path: [name] }: Route) {
+export function Datasets({ path }: Route) {
+	if (href(["datasets", ...path]) === REGISTER_HREF) return <Register />;
+	const [name] = path;
 	return name === undefined ? <DatasetList /> : <DatasetPage key={name} name={name} />;
 }
 
 function DatasetList() {
 	const listing = useQuery("data.offers", {}, LIVE);
 	return (
-		<Page title="Datasets" description="This organization's datasets, and the schemas that members publish.">
+		<Page
+			title="Datasets"
+			description="This organization's datasets, and the schemas that members publish."
+			actions={
+				may("data.add") && (
+					<a class="button primary" href={REGISTER_HREF}>
+						Register a file
+					</a>
+				)
+			}
+		>
 			<Loaded query={listing}>
 				{(data) => (
 					<>
@@ -45,8 +59,20 @@ function DatasetList() {
 
 function DatasetPage({ name }: { readonly name: string }) {
 	const listing = useQuery("data.offers", { name }, LIVE);
+	const own = rowsOf(listing.data?.datasets ?? []).find(({ self }) => self);
+	const actions = own && (
+		<>
+			{may("data.publish") && listing.data!.members.length > 0 && <Publish {...own} />}
+			{may("job.submit") && (
+				<a class="button primary" href={href(["new-job"], { dataset: name })}>
+					Use in a job
+				</a>
+			)}
+		</>
+	);
 	return (
-		<Page title={name} parent={{ title: "Datasets", href: href(["datasets"]) }}>
+		<Page title={name} parent={{ title: "Datasets", href: href(["datasets"]) }} actions={actions}>
+			{own && <OwnDataset name={name} />}
 			<Loaded query={listing}>
 				{(data) =>
 					data.datasets.map(({ reference, holders, parts = [] }) => (
@@ -68,35 +94,11 @@ function DatasetPage({ name }: { readonly name: string }) {
 									]}
 								/>
 							</Section>
-							{holders.some(({ self }) => self) && may("data.show") && <Sources name={name} />}
 						</>
 					))
 				}
 			</Loaded>
 		</Page>
-	);
-}
-
-/** Only this organization's own dataset has sources. Members do not exchange them. */
-function Sources({ name }: { readonly name: string }) {
-	const dataset = useQuery("data.show", { name }, LIVE);
-	return (
-		<Section title="Sources of this organization's schema">
-			<Loaded query={dataset}>
-				{({ sources = [] }) => (
-					<Table
-						label="Sources"
-						rows={summarizeSources(sources)}
-						rowKey={({ origin }) => origin}
-						empty="The version that registered this dataset did not record its sources."
-						columns={[
-							{ title: "Source", value: (one) => one.origin },
-							{ title: "Fields", value: (one) => one.fields },
-						]}
-					/>
-				)}
-			</Loaded>
-		</Section>
 	);
 }
 
@@ -108,7 +110,7 @@ function OwnDatasets({ members, datasets }: Listing) {
 				label="Own datasets"
 				rows={rowsOf(datasets).filter(({ self }) => self)}
 				rowKey={({ name }) => name}
-				empty="No datasets. Add one with althing data add."
+				empty={<NoDatasets />}
 				columns={[
 					NAME,
 					UNIT,

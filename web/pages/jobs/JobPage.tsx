@@ -26,6 +26,7 @@ import { Cost } from "../models/Cost.tsx";
 import { Estimate } from "../models/Estimate.tsx";
 import { Quality } from "../models/Quality.tsx";
 import { Correction, DisclosedItems, Disclosure, privacyText } from "./Disclosure.tsx";
+import { FollowingTraining } from "./FollowingTraining.tsx";
 import { Answer, Charts, NoiseNotice, namesIn, RoundTable } from "./History.tsx";
 import { describePhase, isUnderWay, JobState, roundsText, techniqueName } from "./JobState.tsx";
 import { Now } from "./Now.tsx";
@@ -124,6 +125,7 @@ function Course({ job: given }: Props) {
 					Note: {notice}
 				</Notice>
 			))}
+			{job.spec.followedBy !== undefined && <FollowingTraining job={job.id} />}
 			{!hasParts && stats}
 			{isUnderWay(job) && <Now job={job.id} />}
 			{job.presentation?.result && <Answer job={job} result={job.presentation.result} />}

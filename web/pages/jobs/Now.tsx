@@ -1,6 +1,6 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 import { distinctName } from "../../../src/audit/memberNames.ts";
-import { Loaded, Notice, Section, Status, Table } from "../../components/index.ts";
+import { Loaded, Notice, Section, Sentence, Status, Table } from "../../components/index.ts";
 import { formatDuration, formatState, formatWords } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 
@@ -30,7 +30,9 @@ export function Now({ job }: { readonly job: string }) {
 						<p>The job is not waiting on this node{reason && `: ${reason}`}.</p>
 					) : (
 						<>
-							<p class="job-now">{now.message}</p>
+							<p class="job-now">
+								<Sentence text={now.message} />
+							</p>
 							{reason && !now.message.includes(reason) && <Notice tone="warning">{reason}</Notice>}
 							<Table
 								label="Member status"

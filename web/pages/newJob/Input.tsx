@@ -2,7 +2,7 @@
 import { useId, useState } from "preact/hooks";
 import { Field } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";
-import type { FormField, Options } from "./fields.ts";
+import type { FormField, Options, Typed } from "./fields.ts";
 
 /** A longer list gets a search field. */
 const MAX_UNSEARCHED = 16;
@@ -11,6 +11,25 @@ interface Props {
 	readonly field: FormField;
 	readonly error: string | undefined;
 	readonly onChange: (value: FormField["value"]) => void;
+}
+
+/** A grid of fields whose values the node checks only when they are sent. */
+export function Inputs(props: {
+	readonly fields: readonly FormField[];
+	readonly update: (change: (before: Typed) => Typed) => void;
+}) {
+	return (
+		<div class="fields">
+			{props.fields.map((field) => (
+				<Input
+					key={field.key}
+					field={field}
+					error={undefined}
+					onChange={(value) => props.update((before) => ({ ...before, [field.key]: value }))}
+				/>
+			))}
+		</div>
+	);
 }
 
 export function Input(props: Props) {

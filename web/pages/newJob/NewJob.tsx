@@ -11,9 +11,14 @@ import {
 	Page,
 	Section,
 	Sentence,
+	Tabs,
 } from "../../components/index.ts";
+import { href, type Route } from "../../route.ts";
 import { useQuery, useSettled } from "../../rpc/hooks.ts";
+import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { NoDatasets } from "../datasets/NoDatasets.tsx";
+import { TrainFile } from "../trainFile/TrainFile.tsx";
 import type { Group, Typed } from "./fields.ts";
 import { formOf, withTyped } from "./form.ts";
 import { Input } from "./Input.tsx";
@@ -29,30 +34,43 @@ interface Entered {
 	readonly update: (change: (before: Typed) => Typed) => void;
 }
 
-export function NewJob() {
-	const [typed, update] = useState<Typed>({});
+/** `#/new-job?dataset=NAME` starts with that dataset, and `#/new-job/file` trains on a file. */
+export function NewJob({ path, query }: Route) {
+	const mayNameFiles = may("file.list");
+	const isFile = mayNameFiles && path[0] === "file";
+	const tabs = [
+		{ title: "On a dataset", href: href(["new-job"]), isCurrent: !isFile },
+		{ title: "Train on a file", href: href(["new-job", "file"]), isCurrent: isFile },
+	];
+	const description = isFile
+		? "The node finds the file’s columns and chooses the model. Each other member names a file of its own."
+		: "The job is checked as you type against the charter and this organization's policy and budget. Checking spends no budget.";
+	return (
+		<Page title="New job" description={description}>
+			{mayNameFiles && <Tabs label="Source of the records" tabs={tabs} />}
+			{isFile ? <TrainFile /> : <OnDataset first={query.get("dataset")} />}
+		</Page>
+	);
+}
+
+function OnDataset({ first }: { readonly first: string | null }) {
+	const [typed, update] = useState<Typed>(first === null ? {} : { "data.set": first });
 	const surroundings = useSurroundings(typed["data.set"] as string | undefined);
 	return (
-		<Page
-			title="New job"
-			description="The job is checked as you type against the charter and this organization's policy and budget. Checking spends no budget."
-		>
-			<Loaded query={surroundings}>
-				{(around) =>
-					around === null ? (
-						<Empty>
-							A job needs a dataset. Ask the node's operator to register one with{" "}
-							<code>althing data add</code>.
-						</Empty>
-					) : (
-						<>
-							<TrainAgain key={around.dataset.name} dataset={around.dataset.name} />
-							<Editor around={around} typed={typed} update={update} />
-						</>
-					)
-				}
-			</Loaded>
-		</Page>
+		<Loaded query={surroundings}>
+			{(around) =>
+				around === null ? (
+					<Empty>
+						<NoDatasets />
+					</Empty>
+				) : (
+					<>
+						<TrainAgain key={around.dataset.name} dataset={around.dataset.name} />
+						<Editor around={around} typed={typed} update={update} />
+					</>
+				)
+			}
+		</Loaded>
 	);
 }
 

@@ -1,6 +1,6 @@
 /** Repeats the latest default training of a dataset on its new records, as `althing train --again` does. */
 import { useState } from "preact/hooks";
-import { Confirm, Facts, Failure, Field, Notice, Section, Sentence } from "../../components/index.ts";
+import { Confirm, Facts, Failure, FilePicker, Section, Warnings } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";
 import { href, navigate } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
@@ -19,6 +19,7 @@ interface Offer {
 export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 	const { data, error } = useQuery("train.choices", { name: again }, { once: true });
 	const [offer, setOffer] = useState<Offer>();
+	const [path, setPath] = useState<string>();
 	const [submitted, setSubmitted] = useState<{ job: string; warnings: string[] }>();
 
 	async function start(accepted?: Offer): Promise<void> {
@@ -33,7 +34,7 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 		if (warnings.length > 0) setSubmitted({ job: started!.job, warnings });
 		else navigate(href(["jobs", started!.job]));
 	}
-	async function check({ path }: Record<string, string | undefined>): Promise<void> {
+	async function check(): Promise<void> {
 		if (!path) return start();
 		const checked = { path, answers: {}, fit: await call("data.match", { again, path }) };
 		if (checked.fit.mismatches.length === 0) await start(checked);
@@ -49,20 +50,21 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 		return ["train.not_found", "rpc.forbidden"].includes(error?.code ?? "") ? null : (
 			<Failure error={error} />
 		);
-	const { choices, grownFile = "" } = data;
+	const { choices, grownFile } = data;
 	const action = submitted ? (
 		<a class="button primary" href={href(["jobs", submitted.job])}>
 			Show the job
 		</a>
 	) : (
-		<Confirm label="Train again" title={`Train ${choices.name ?? again} again?`} onConfirm={check}>
+		<Confirm
+			label="Train again"
+			title={`Train ${choices.name ?? again} again?`}
+			onOpen={() => setPath(grownFile)}
+			onConfirm={check}
+		>
 			<Choices choices={choices} />
-			<Field
-				label="New file"
-				hint="An absolute path on the node's machine. Empty to add whatever is new in the dataset's own files."
-			>
-				<input name="path" pattern="/.+" maxLength={4096} defaultValue={grownFile} />
-			</Field>
+			<FilePicker label="New file" value={path} onChange={setPath} allowsTyping />
+			<p>Without a new file, the node adds whatever is new in the dataset’s own files.</p>
 			<p>
 				{choices.exact
 					? "It spends no privacy budget, but its results cannot be taken back."
@@ -76,11 +78,7 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 			description={`Add new records to ${again}, and repeat its latest training with the same choices.`}
 			actions={action}
 		>
-			{submitted?.warnings.map((warning) => (
-				<Notice key={warning} tone="warning">
-					<Sentence text={warning} />
-				</Notice>
-			))}
+			<Warnings texts={submitted?.warnings} />
 			{offer && (
 				<>
 					<Mismatches fit={offer.fit} onAnswer={(id, choice) => answer.run(offer, id, choice)} />

@@ -15,7 +15,8 @@ const HINTS: Readonly<Record<string, string>> = {
 	quorum: "A quorum, or the charter’s minimum if that is more. Leaves out those who decide later.",
 };
 
-export function askStart(form: Form, members: readonly Member[]): void {
+/** @param asksExpiry false for a request that takes no expiry */
+export function askStart(form: Form, members: readonly Member[], asksExpiry = true): void {
 	const outdated = tooOldFor("waiting", members);
 	if (outdated) {
 		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without those who decide late, and it does not expire.`;
@@ -26,11 +27,12 @@ export function askStart(form: Form, members: readonly Member[]): void {
 	form.group("Start");
 	const hint = HINTS[String(form.typed.waitFor ?? "all")]!;
 	const choice = form.choose({ key: "waitFor", label: "Wait for", hint }, CHOICES);
-	form.ask(
-		"text",
-		{ key: "expires", label: "Expires", hint: "If it has not started by then: a span or a date." },
-		"14d",
-	);
+	if (asksExpiry)
+		form.ask(
+			"text",
+			{ key: "expires", label: "Expires", hint: "If it has not started by then: a span or a date." },
+			"14d",
+		);
 	if (choice !== NAMED) return;
 
 	const peers = optionsOf(

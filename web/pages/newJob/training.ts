@@ -13,6 +13,11 @@ const PROTECTIONS = new Map([
 	["private", "Differential privacy"],
 	[EXACT, "No noise"],
 ]);
+const BY_SITE = "sites";
+const VALIDATIONS = new Map([
+	["test", "On held-out records"],
+	[BY_SITE, "Also by leaving out each site"],
+]);
 const PRIVATE_HINT = "Noise limits what anyone can learn about a single record, and costs some accuracy.";
 const EXACT_HINTS = {
 	together:
@@ -35,19 +40,11 @@ export function askTraining(form: Form, { dataset, exactRefusals }: Surroundings
 	form.group("Privacy", {
 		description: refusal && `Training without noise is not offered, because ${refusal}.`,
 	});
-	const hint = isExact ? EXACT_HINTS[scope] : PRIVATE_HINT;
-	// A key of its own, so that the choice of an exact study never carries over to a training.
-	const question = {
-		key: "protection",
-		partOf: "privacy.mechanism",
-		label: "Protection",
-		hint,
-		isWide: true,
-	};
-	if (offersExact) form.choose(question, PROTECTIONS);
+	if (offersExact) askProtection(form, isAlone);
 	if (isExact) {
 		form.values.set("privacy.mechanism", "none");
 		if (isAlone) form.values.set("technique", "local_training");
+		else askSiteValidation(form);
 		return;
 	}
 
@@ -59,6 +56,29 @@ export function askTraining(form: Form, { dataset, exactRefusals }: Surroundings
 			TREES.includes(kind) ? 32 : 8,
 			"At most this many are averaged in a round. More cost time, not privacy.",
 		);
+}
+
+/** Returns whether the training has no noise. */
+export function askProtection(form: Form, isAlone: boolean): boolean {
+	const exactHint = EXACT_HINTS[isAlone ? "alone" : "together"];
+	const hint = form.typed.protection === EXACT ? exactHint : PRIVATE_HINT;
+	// A key of its own, so that the choice of an exact study never carries over to a training.
+	const question = {
+		key: "protection",
+		partOf: "privacy.mechanism",
+		label: "Protection",
+		hint,
+		isWide: true,
+	};
+	return form.choose(question, PROTECTIONS) === EXACT;
+}
+
+/** Only for a federated training without noise. */
+export function askSiteValidation(form: Form): void {
+	const hint =
+		"Leaving out each site repeats the training without each organization, and tests on its records. It takes longer, and reveals each organization’s own totals to the participants.";
+	const question = { key: "validation", partOf: "leaveSitesOut", label: "Validation", hint, isWide: true };
+	if (form.choose(question, VALIDATIONS) === BY_SITE) form.values.set("leaveSitesOut", true);
 }
 
 /** Asks for the model of a private training and its settings, and returns its kind. */

@@ -5,7 +5,7 @@ import type { Form } from "./fields.ts";
 
 export const SURVIVAL = "survival";
 
-const OUTCOMES = new Map([
+export const OUTCOMES = new Map([
 	["label", "A column’s value"],
 	[SURVIVAL, "The time to an event"],
 ]);

@@ -25,11 +25,23 @@ export function useLatest<T>(value: T | undefined): T | undefined {
 	return latest.current;
 }
 
-async function load(wanted: string | undefined, signal: AbortSignal): Promise<Surroundings | null> {
+/** Returns the known datasets, and the members with the capabilities that each lacks. */
+export async function loadOffers(signal: AbortSignal) {
 	const [offers, { peers }] = await Promise.all([
 		call("data.offers", {}, signal),
 		call("peer.list", {}, signal),
 	]);
+	return {
+		datasets: offers.datasets,
+		members: offers.members.map((member) => ({
+			...member,
+			lacks: peers.find(({ peer }) => peer === member.peer)?.lacks ?? [],
+		})),
+	};
+}
+
+async function load(wanted: string | undefined, signal: AbortSignal): Promise<Surroundings | null> {
+	const offers = await loadOffers(signal);
 	const listed = offers.datasets.toSorted((a, b) => Number(b.reference.self) - Number(a.reference.self));
 	const chosen = listed.find(({ name }) => name === wanted) ?? listed[0];
 	if (chosen === undefined) return null;
@@ -41,10 +53,7 @@ async function load(wanted: string | undefined, signal: AbortSignal): Promise<Su
 		datasets: new Map(
 			listed.map(({ name, reference }) => [name, reference.self ? name : `${name} (at other members)`]),
 		),
-		members: offers.members.map((member) => ({
-			...member,
-			lacks: peers.find(({ peer }) => peer === member.peer)?.lacks ?? [],
-		})),
+		members: offers.members,
 	};
 }
 

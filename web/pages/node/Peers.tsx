@@ -17,6 +17,7 @@ import { counted, formatBytes, formatDuration } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { UnconfirmedNotice } from "../charter/Charter.tsx";
 import { formatOffset } from "./parts.tsx";
 
 type Federation = ResultOf<"federation.show">;
@@ -90,13 +91,7 @@ function Reach({
 					detail="Can go offline without losing the quorum"
 				/>
 			</div>
-			{unconfirmed ? (
-				<Notice tone="warning">
-					<Sentence text={unconfirmed} />
-				</Notice>
-			) : (
-				<p>{protection}</p>
-			)}
+			{unconfirmed ? <UnconfirmedNotice /> : <p>{protection}</p>}
 		</>
 	);
 }

@@ -1,10 +1,11 @@
 /** The Overview page: pending requests, active jobs, budgets and members. */
-import { Facts, Loaded, Notice, Page, Section, Sentence, Stat, Time } from "../../components/index.ts";
+import { Facts, Loaded, Notice, Page, Section, Stat, Time } from "../../components/index.ts";
 import { counted, formatCount, MISSING } from "../../format.ts";
 import { href } from "../../route.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
+import { UnconfirmedNotice } from "../charter/Charter.tsx";
 import { isUnderWay } from "../jobs/JobState.tsx";
 import { omittedCount, useJobList } from "../jobs/Jobs.tsx";
 import { OpenRequests } from "../registers/SubjectRequests.tsx";
@@ -21,11 +22,7 @@ export function Overview() {
 	const inReach = members?.filter(({ connected }) => connected).length ?? 0;
 	return (
 		<Page title="Overview">
-			{unconfirmed && (
-				<Notice tone="warning">
-					<Sentence text={unconfirmed} />
-				</Notice>
-			)}
+			{unconfirmed && <UnconfirmedNotice />}
 			{standing === "member" && inReach < quorum && (
 				<Notice tone="warning">
 					Too few members are reachable for a quorum. Decisions are paused until more reconnect.

@@ -1,10 +1,12 @@
 /** Short excerpts of other pages for the overview. */
+
 import { type Column, Loaded, Section, Status, Table } from "../../components/index.ts";
 import { href } from "../../route.ts";
 import { type Query, useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { type Balance, balancesOf, shareUsed } from "../budgets/balances.ts";
 import { AccountLink, Spent, StandingOf, WHEN_CHARGED } from "../budgets/tables.tsx";
+import { NoDatasets } from "../datasets/NoDatasets.tsx";
 import { isUnderWay } from "../jobs/JobState.tsx";
 import { useJobColumns } from "../jobs/Jobs.tsx";
 
@@ -50,11 +52,7 @@ export function FullestBudgets() {
 							.slice(0, ROWS)}
 						columns={BUDGET_COLUMNS}
 						rowKey={({ account }) => account}
-						empty={
-							<>
-								No datasets yet. Add one with <code>althing data add</code>.
-							</>
-						}
+						empty={<NoDatasets />}
 					/>
 				)}
 			</Loaded>

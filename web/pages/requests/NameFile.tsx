@@ -1,10 +1,12 @@
 /** Names this organization's file for a job that asks for one, and offers a mapping. The request can be approved afterward. */
 import { useState } from "preact/hooks";
 import type { FileFit } from "../../../node/api/jobs/fileFit.ts";
-import { Confirm, Failure, Field, Notice, Section, Sentence } from "../../components/index.ts";
+import { Confirm, Failure, FilePicker, Notice, Section, Warnings } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
 import { useAction } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
+import { useReading } from "../files/FileChoice.tsx";
+import type { GivenFile } from "../files/fileQuestions.ts";
 import { Mismatches } from "./Mismatches.tsx";
 
 interface Props {
@@ -14,7 +16,7 @@ interface Props {
 
 /** A file that has been compared with the job's schema, and is not registered yet. */
 interface Offer {
-	readonly file: { readonly job: string; readonly path: string; readonly sheet: string | undefined };
+	readonly file: Omit<GivenFile, "headerLine"> & { readonly job: string };
 	readonly review: boolean;
 	readonly answers: Readonly<Record<string, string>>;
 	readonly fit: FileFit;
@@ -23,14 +25,17 @@ interface Offer {
 export function NameFile({ job, needsFile }: Props) {
 	const [warnings, setWarnings] = useState<readonly string[]>([]);
 	const [offer, setOffer] = useState<Offer>();
+	const [path, setPath] = useState<string>();
+	const { reading, options } = useReading({ hasSchema: true });
 
 	async function register({ file, review, answers }: Offer): Promise<void> {
 		const named = await call("job.file", { ...file, review, answers, acceptMapping: true });
 		setWarnings(named.warnings);
 		setOffer(undefined);
 	}
-	async function check({ path = "", sheet, review }: Record<string, string | undefined>): Promise<void> {
-		const file = { job, path, sheet: sheet || undefined };
+	async function check({ review }: Record<string, string | undefined>): Promise<void> {
+		if (path === undefined) throw new Error("Choose a file first.");
+		const file = { job, path, ...reading };
 		const checked = { file, review: review !== undefined, answers: {}, fit: await call("data.match", file) };
 		setWarnings([]);
 		if (checked.fit.mismatches.length === 0) await register(checked);
@@ -50,11 +55,7 @@ export function NameFile({ job, needsFile }: Props) {
 			description="It stays on this node, which compares it with the requested columns."
 		>
 			{!needsFile && offer === undefined && <Notice tone="neutral">The file is registered.</Notice>}
-			{warnings.map((warning) => (
-				<Notice key={warning} tone="warning">
-					<Sentence text={warning} />
-				</Notice>
-			))}
+			<Warnings texts={warnings} />
 			{offer && <Mismatches fit={offer.fit} onAnswer={(id, choice) => answer.run(offer, id, choice)} />}
 			<Failure error={answer.error ?? accept.error} />
 			{may("job.file") ? (
@@ -77,12 +78,8 @@ export function NameFile({ job, needsFile }: Props) {
 						onConfirm={check}
 						{...(offer === undefined && { kind: "primary" })}
 					>
-						<Field label="Path" hint="The absolute path on the node's machine.">
-							<input name="path" pattern="/.+" maxLength={4096} required />
-						</Field>
-						<Field label="Sheet" hint="Only for a workbook with several tables.">
-							<input name="sheet" maxLength={256} />
-						</Field>
+						<FilePicker label="Data file" value={path} onChange={setPath} allowsTyping />
+						{options}
 						<label>
 							<input type="checkbox" name="review" /> Approve the training separately, after seeing how the
 							file differs from the others’

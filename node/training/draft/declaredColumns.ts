@@ -8,7 +8,7 @@ import { missingCodesBeside } from "../../data/describing/distinctValues.ts";
 import type { FileLook } from "../../data/describing/fileLook.ts";
 import { type ColumnChoice, draftedUnit } from "../../data/describing/proposal.ts";
 import { rowsOf } from "../../data/files/separator.ts";
-import { badDeclaration, declarationsOf, noColumn, parseBounds } from "../../training/declarations.ts";
+import { badDeclaration, declarationsOf, noColumn, parseBounds } from "../declarations.ts";
 
 export interface DeclaringFlags {
 	readonly label?: string | undefined;

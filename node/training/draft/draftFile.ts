@@ -1,0 +1,51 @@
+/** `data.draft`, which runs on a worker thread. As on the command line, bounds and categories are never inferred. */
+import { overriding } from "../../../src/data/formats/statedFormats.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type { DraftRequest, SchemaDraft } from "../../api/data/schemaDraft.ts";
+import { likelyLabel, openIn, type SchemaChoice } from "../../data/describing/proposal.ts";
+import { chooseAsDeclared, inspectFile, renderDraft } from "./draftSchema.ts";
+
+type DraftedColumn = SchemaDraft["columns"][number];
+
+/** @throws AlthingError `data.*`, `usage.*`, `train.no_column`, `train.bad_declaration` */
+export async function draftFile(request: DraftRequest): Promise<SchemaDraft> {
+	const warnings: string[] = [];
+	const keep = (text: string) => void warnings.push(text);
+	const messages = { warn: keep, note: keep };
+	// The command's flag takes lists, in which a name with a comma is quoted.
+	const copyCategories = request.copyCategories?.map((name) => `"${name.replaceAll('"', '""')}"`);
+	const file = await inspectFile(
+		request.path,
+		overriding({}, request),
+		{ ...request, copyCategories },
+		messages,
+	);
+
+	const declared = chooseAsDeclared(file);
+	const isLenient = request.unreadableAsMissing === true;
+	const choice = { ...declared, columns: declared.columns.map((column) => ({ ...column, isLenient })) };
+	const { text, schema } = await renderDraft(file, choice, messages);
+	return {
+		name: file.name,
+		columns: listColumns(choice, schema),
+		likelyLabel: likelyLabel(file.looks)?.name,
+		likelyPerson: file.looks.find(({ isRepeatedId }) => isRepeatedId)?.name,
+		text,
+		schema: openIn(schema).length === 0 ? (schema as JsonObject) : undefined,
+		warnings,
+	};
+}
+
+function listColumns(
+	{ label, columns }: SchemaChoice,
+	schema: Record<string, unknown>,
+): SchemaDraft["columns"] {
+	const features = new Map(Object.entries((schema.features as { columns: object }).columns));
+	return columns.map(({ name, kind, values }): DraftedColumn => {
+		const isLabel = name === label.column;
+		const isOpen = openIn(isLabel ? schema.label : features.get(name)).length > 0;
+		const listed = { name, values: values?.slice(), isOpen };
+		if (isLabel) return { ...listed, kind: label.kind === "number" ? "number" : "category" };
+		return { ...listed, kind: features.has(name) ? (kind as DraftedColumn["kind"]) : "ignored" };
+	});
+}

@@ -1,0 +1,89 @@
+/** The questions that every form about a file asks. A hint names the flag by which the node's messages call a setting. */
+import { LEGAL_BASES } from "../../../src/audit/declarations/legalGrounds.ts";
+import type { Statement } from "../../../src/audit/declarations/statement.ts";
+import { statedText } from "../../../src/compliance/registers/wording.ts";
+import { formatWords } from "../../format.ts";
+import type { ParamsOf } from "../../rpc/types.ts";
+import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
+
+/** A file and how to read it. Only a draft takes `headerLine`, because a schema finds its own header. */
+export type GivenFile = Pick<
+	ParamsOf<"data.draft">,
+	"path" | "sheet" | "headerLine" | "decimal" | "dateFormat" | "missingValues" | "encoding" | "layout"
+>;
+
+const detected = (options: Record<string, string>) => new Map([["", "Detect"], ...Object.entries(options)]);
+
+/** Returns the fields of the reading options, and the parameters that they give. Only the node validates these. */
+export function askReading(typed: Typed, hasSchema: boolean) {
+	const form = new Form(typed);
+	form.group("");
+	form.ask("text", { key: "sheet", label: "Sheet", hint: "Of a workbook (--sheet)." });
+	if (!hasSchema)
+		form.ask("number", { key: "headerLine", label: "Header line", hint: "Counted from 1 (--header-line)." });
+	const codes = form.ask("text", {
+		key: "missingValues",
+		label: "Codes for missing values",
+		hint: "Such as -99, n.d. (--missing-values).",
+	});
+	form.choose(
+		{ key: "decimal", label: "Decimal mark", hint: "As in 1.5 or 1,5 (--decimal)." },
+		detected({ point: "Point", comma: "Comma" }),
+	);
+	form.choose(
+		{ key: "dateFormat", label: "Order of dates", hint: "As in 31/12/1980 (--date-format)." },
+		detected({ dmy: "Day, month, year", mdy: "Month, day, year", ymd: "Year, month, day" }),
+	);
+	form.ask("text", { key: "encoding", label: "Encoding", hint: "Such as windows-1250 (--encoding)." });
+	const layout = form.choose(
+		{ key: "layout", label: "Layout", hint: "For lines that can be read in two ways (--layout)." },
+		detected({
+			"row-names": "Row names come first",
+			"trailing-separator": "Lines end with a separator",
+			"literal-quotes": "Quotes are literal",
+		}),
+	);
+
+	const missingValues = codes.split(",").flatMap((code) => code.trim() || []);
+	const reading = {
+		...Object.fromEntries(form.values),
+		missingValues: missingValues.length > 0 ? missingValues : undefined,
+		layout: layout ? [layout] : undefined,
+	};
+	return { fields: form.groups[0]!.fields, reading: reading as Omit<GivenFile, "path"> };
+}
+
+/** Asks for the start of the dataset's record of processing. The page Registers has the rest. */
+export function askGrounds(form: Form): Statement | undefined {
+	const legalBasis = form.choose(
+		{
+			key: "legalBasis",
+			partOf: "statement",
+			label: "Legal basis",
+			hint: "Optional, for compliance reports.",
+		},
+		new Map([
+			["", "Not stated"],
+			...optionsOf(Object.keys(LEGAL_BASES), (one) =>
+				formatWords(statedText({ legalBasis: one } as Statement, "legalBasis")!),
+			),
+		]),
+	);
+	const hint = "Why the records are processed. It is logged permanently, so name no individual.";
+	const purpose = form
+		.ask("text", { key: "purpose", partOf: "statement", label: "Purpose", hint, isWide: true })
+		.trim();
+	if (!purpose && !legalBasis) return undefined;
+	return { ...(purpose && { purpose }), ...(legalBasis && { legalBasis }) } as Statement;
+}
+
+/** Asks which column identifies persons. @param likely the default */
+export function askPerson(
+	form: Form,
+	names: readonly string[],
+	likely: string | undefined,
+): string | undefined {
+	const hint = "If a person can have several rows, epsilon then covers them all (--person).";
+	const options = optionsOf([likely ?? "", "", ...names], (name) => name || "None: one row per person");
+	return form.choose({ key: "person", partOf: "person", label: "Person", hint }, options) || undefined;
+}

@@ -1,0 +1,91 @@
+/** The question at which a training on a file has paused, or the job that it has submitted. */
+import type { ComponentChildren } from "preact";
+import type { TrainingProgress } from "../../../node/api/jobs/trainings.ts";
+import { Notice, Table } from "../../components/index.ts";
+import { formatNumber } from "../../format.ts";
+import { href } from "../../route.ts";
+
+interface Props {
+	readonly progress: TrainingProgress;
+	/** For the whole training. */
+	readonly epsilon: number | undefined;
+	readonly onAnswer: (answer: "yes" | "no" | "cancel") => void;
+}
+
+const MEASURED =
+	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you.";
+const READ_EXACTLY =
+	"All members will see this about your file. It was read without noise, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members’ records.";
+
+export function Step({ progress, epsilon, onAnswer }: Props) {
+	const step = progress.paused?.step;
+	const ask = (question: ComponentChildren, yes: string, details?: ComponentChildren) => (
+		<>
+			<Notice tone="active">{question}</Notice>
+			{details}
+			<div class="row">
+				<button type="button" class="primary" onClick={() => onAnswer("yes")}>
+					{yes}
+				</button>
+				<button type="button" onClick={() => onAnswer("cancel")}>
+					Cancel
+				</button>
+			</div>
+		</>
+	);
+	switch (step?.kind) {
+		case undefined:
+			return <Submitted {...progress} />;
+		case "header":
+			return ask(
+				`Line ${step.line} could be a record: ${step.names.join(", ")}. Column names are public. If these are not the names of the columns, cancel and add a header to the file.`,
+				"These are the column names",
+			);
+		case "charge":
+			return ask(
+				`Measuring your file costs epsilon ${formatNumber(progress.spent.description)} of the ${formatNumber(epsilon)}. Nothing is sent until you have seen the result. If you then decline, that part stays spent, and a later proposal reuses it.`,
+				"Measure the file",
+			);
+		case "proposal":
+			return ask(
+				step.isExact ? READ_EXACTLY : MEASURED,
+				"Propose it",
+				<Table
+					label="Proposed columns"
+					rows={step.columns}
+					rowKey={({ name }) => name}
+					pageSize={Math.max(1, step.columns.length)}
+					filterable={false}
+					columns={[
+						{ title: "Column", value: ({ name }) => name },
+						{ title: "Kind", value: ({ text }) => text },
+					]}
+				/>,
+			);
+		default:
+			return ask(
+				"The warnings above weaken the privacy guarantee or the model.",
+				"Train on these rows anyway",
+			);
+	}
+}
+
+function Submitted({ started, proposed }: TrainingProgress) {
+	const job = started?.job ?? proposed?.training ?? proposed?.measurement ?? "";
+	let text = `The job is submitted, on the dataset ${started?.dataset}.`;
+	if (proposed?.earlier !== undefined)
+		text = `This was already proposed as ${proposed.name}, and is not paid for again.`;
+	else if (proposed !== undefined)
+		text = `The job ${proposed.name} is proposed. Each other member names its file and approves once, under Requests.`;
+	return (
+		<>
+			<Notice tone="good">{text}</Notice>
+			{started && <p>{started.plan.reasons.join(" ")}</p>}
+			<div class="row">
+				<a class="button primary" href={href(["jobs", job])}>
+					Show the job
+				</a>
+			</div>
+		</>
+	);
+}

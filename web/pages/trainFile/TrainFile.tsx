@@ -1,0 +1,102 @@
+/** Trains on a file that has no schema yet, alone or with the other members, as `althing train FILE` does. */
+import { useState } from "preact/hooks";
+import type { Undeclared } from "../../../node/training/read/smallTable.ts";
+import { Confirm, Empty, Notice, Section, Warnings } from "../../components/index.ts";
+import { formatNumber } from "../../format.ts";
+import type { RpcError } from "../../rpc/error.ts";
+import { useLive, useQuery } from "../../rpc/hooks.ts";
+import { ColumnTable } from "../files/ColumnTable.tsx";
+import type { Answers } from "../files/declarations.ts";
+import { FileChoice, FileFailure } from "../files/FileChoice.tsx";
+import type { GivenFile } from "../files/fileQuestions.ts";
+import type { Typed } from "../newJob/fields.ts";
+import { Inputs } from "../newJob/Input.tsx";
+import { loadOffers, useLatest } from "../newJob/useSurroundings.ts";
+import { buildFileForm } from "./fileForm.ts";
+import { Step } from "./Step.tsx";
+import { useFileRun } from "./useFileRun.ts";
+
+export function TrainFile() {
+	return <FileChoice>{(file) => <Training key={file.path} file={file} />}</FileChoice>;
+}
+
+function Training({ file }: { readonly file: GivenFile }) {
+	const [typed, update] = useState<Typed>({});
+	const [answers, setAnswers] = useState<Answers>(new Map());
+	const { run, isBusy, error, start, answer } = useFileRun();
+	// Only the names are used. The training finds the columns' kinds itself, with noise if it is private.
+	const query = useQuery("data.draft", file, { once: true });
+	const draft = useLatest(query.data);
+	const offers = useLive("offers", loadOffers, { on: ["federation.", "peer."] });
+	if (draft === undefined || offers.data === undefined) {
+		const failure = query.error ?? offers.error;
+		return failure ? <FileFailure error={failure} /> : <Empty>Reading the file…</Empty>;
+	}
+
+	const { members } = offers.data;
+	const { groups, columns, targets, request } = buildFileForm({ file, draft, members, typed, answers });
+	const undeclared = findUndeclared(error);
+	const isUnderWay = isBusy || run?.progress !== undefined;
+	return (
+		<>
+			<FileFailure error={query.error} />
+			<fieldset class="stack" disabled={isUnderWay}>
+				{groups.map(({ title, description, fields }) => (
+					<Section key={title} title={title} description={description}>
+						<Inputs fields={fields} update={update} />
+					</Section>
+				))}
+				<Section
+					title="Columns"
+					description="Ignore the columns that are not known at the time of a prediction (--ignore). The node measures the others, unless you declare their public bounds or categories (--bounds, --categories)."
+				>
+					<ColumnTable
+						columns={columns}
+						roles={targets}
+						answers={answers}
+						onChange={setAnswers}
+						invalid={[...(undeclared?.columns ?? []), error?.facts.column]}
+					/>
+				</Section>
+			</fieldset>
+			<Section title="Submission">
+				<Warnings texts={run?.warnings} />
+				<FileFailure error={error} />
+				{undeclared && (
+					<Notice tone="neutral">
+						Under Columns, choose a kind for each of these, and declare it from public knowledge or ignore it:{" "}
+						{undeclared.columns.join(", ")}.
+					</Notice>
+				)}
+				{isBusy && <Notice tone="active">The node is preparing the training. Keep this page open.</Notice>}
+				{run?.progress && <Step progress={run.progress} epsilon={run.request.epsilon} onAnswer={answer} />}
+				{!isUnderWay && (
+					<div class="row">
+						<Confirm
+							label="Train"
+							kind="primary"
+							title="Train on this file?"
+							disabled={request === undefined}
+							onConfirm={() => start(request!)}
+						>
+							<p>
+								The file becomes a dataset.{" "}
+								{request?.exact
+									? "The training has no differential privacy, and its results cannot be taken back."
+									: `The training spends at most epsilon ${formatNumber(request?.epsilon)} of its budget, which cannot be recovered.`}{" "}
+								{request?.federation && "You see the proposal before it is sent."}
+							</p>
+						</Confirm>
+						{request === undefined && <span class="muted">Choose what to predict first.</span>}
+					</div>
+				)}
+			</Section>
+		</>
+	);
+}
+
+function findUndeclared(error: RpcError | undefined): Undeclared | undefined {
+	return error?.code === "train.too_few_records" && "open" in error.facts
+		? (error.facts as Undeclared)
+		: undefined;
+}

@@ -1,0 +1,87 @@
+/** The questions of a training on a file, and the request of `train.start` that their answers make. */
+import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
+import { type Answers, listDeclarations } from "../files/declarations.ts";
+import { askGrounds, askPerson, type GivenFile } from "../files/fileQuestions.ts";
+import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
+import { askStart } from "../newJob/start.ts";
+import type { Member } from "../newJob/surroundings.ts";
+import { askProtection, askSiteValidation } from "../newJob/training.ts";
+import { OUTCOMES, SURVIVAL } from "../newJob/trainingTask.ts";
+
+interface Entered {
+	readonly file: GivenFile;
+	readonly draft: Pick<ResultOf<"data.draft">, "columns" | "likelyPerson">;
+	readonly members: readonly Member[];
+	readonly typed: Typed;
+	readonly answers: Answers;
+}
+
+const PARTICIPANTS = new Map([
+	["federation", "The federation’s members"],
+	["alone", "This organization alone"],
+]);
+
+/** `request` is undefined until the outcome's columns are chosen. Only the node validates it. */
+export function buildFileForm({ file, draft, members, typed, answers }: Entered) {
+	const names = draft.columns.map(({ name }) => name);
+	const form = new Form(typed);
+	form.group("Training");
+	const targets = askTargets(form, names);
+	const person = askPerson(form, names, draft.likelyPerson);
+
+	form.group("Participants and privacy");
+	const question = { key: "participants", partOf: "federation", label: "Train with" };
+	const federation = members.length > 1 && form.choose(question, PARTICIPANTS) === "federation";
+	if (federation) {
+		const hint = "Of the job and of each member’s dataset. Empty to name it after the outcome.";
+		form.ask("text", { key: "name", label: "Name", hint });
+	}
+	const exact = askProtection(form, !federation);
+	if (exact && federation) askSiteValidation(form);
+	if (!exact) {
+		const hint = `Per ${person === undefined ? "record" : "person"}, for measuring the columns and training together.`;
+		form.ask("number", { key: "epsilon", label: "Epsilon", hint }, 1);
+	}
+	const statement = askGrounds(form);
+	if (federation) askStart(form, members, false);
+
+	const columns = names.flatMap((name) => (name === person ? [] : { name, kind: "automatic" as const }));
+	const { bounds, categories, ignore } = listDeclarations(columns, answers);
+	const request = {
+		...Object.fromEntries(form.values),
+		...(federation && { federation }),
+		...(exact && { exact }),
+		file: { ...file, person, bounds, categories, ignore, statement },
+	} as ParamsOf<"train.start">;
+	return { groups: form.groups, columns, targets, request: targets.has("") ? undefined : request };
+}
+
+/** Returns the roles of the outcome's columns by name. The name is empty while a column is not chosen. */
+function askTargets(form: Form, names: readonly string[]): Map<string, string> {
+	const options = new Map([["", "Choose a column"], ...optionsOf(names, String)]);
+	if (form.choose({ key: "outcome", partOf: "outcome", label: "Predict" }, OUTCOMES) !== SURVIVAL)
+		return new Map([
+			[form.choose({ key: "label", label: "Label", hint: "A class or a number." }, options), "label"],
+		]);
+
+	const time = form.choose(
+		{ key: "time", label: "Time", hint: "Until the event, or the end of follow-up." },
+		options,
+	);
+	const event = form.choose({ key: "event", label: "Event", hint: "Whether the event occurred." }, options);
+	const value = form
+		.ask("text", {
+			key: "eventValue",
+			partOf: "event",
+			label: "Value of the event",
+			hint: "Empty for yes, 1 or dead. All other values count as censored.",
+		})
+		.trim();
+	if (event && value) form.values.set("event", `${event}=${value}`);
+	const hint = "Times at which to predict the risk, such as 365, 1825. Empty for the default.";
+	form.ask("numbers", { key: "horizons", label: "Horizons", hint });
+	return new Map([
+		[time, "time"],
+		[event, "event"],
+	]);
+}
