@@ -71,7 +71,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	// Jobs and queries, and their results.
 	{
 		methods:
-			"job.check job.plan job.resume model.proposeEvaluation query.ask query.release tuning.start tuning.show",
+			"job.check job.plan job.resume model.proposeEvaluation model.proposeValidation query.ask query.release tuning.start tuning.show",
 		reveals: { admin: "released", data_scientist: "released" },
 	},
 	{
