@@ -5,6 +5,7 @@ export { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
 export { glmKind } from "../glm/kind.ts";
 export { kaplanMeierKind } from "../kaplanMeier/kind.ts";
 export { metaAnalysisKind } from "../metaAnalysis/kind.ts";
+export { performanceKind } from "../performance/kind.ts";
 export { propensityKind } from "../propensity/kind.ts";
 export { tableOneKind } from "../tableOne/kind.ts";
 export { validationKind } from "../validation/kind.ts";

@@ -94,7 +94,7 @@ export function describeEvaluation({
 /** Names the classes, and calls the units persons if they are. */
 export function nameFigures(
 	{ source: { predicts }, hasPersons }: Evaluation,
-	{ records, units, classes, ...rest }: GuardedPerformance,
+	{ records, units, classes, withheld, ...rest }: GuardedPerformance,
 ): Figures {
 	const names = predicts.task === "classification" ? predicts.classes : [];
 	return {
@@ -102,5 +102,6 @@ export function nameFigures(
 		...(hasPersons && { persons: units }),
 		...rest,
 		...(classes && { classes: classes.map((one, at) => ({ name: names[at]!, ...one })) }),
+		...(withheld && { suppressed: withheld }),
 	};
 }

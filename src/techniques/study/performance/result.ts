@@ -1,11 +1,17 @@
 /** The result of the analysis `model_performance`. */
-import type { GuardedPerformance, SitePerformance } from "../../../learning/performance/pooled/result.ts";
+import type {
+	GuardedPerformance,
+	SitePerformance,
+	Withheld,
+} from "../../../learning/performance/pooled/result.ts";
 import type { ClassPerformance } from "../../../learning/performance/report.ts";
 import type { Counted } from "../contract/counts.ts";
 import type { Source } from "./sources/source.ts";
 
 /** The figures of all records, or of a subgroup. */
-export interface Figures extends Omit<GuardedPerformance, "units" | "classes"> {
+export interface Figures extends Omit<GuardedPerformance, "units" | "classes" | "withheld"> {
+	/** What the rule for small cells leaves out. */
+	readonly suppressed?: Withheld;
 	readonly persons?: number;
 	readonly classes?: (ClassPerformance & { readonly name: string })[];
 }

@@ -1,0 +1,135 @@
+/** Chooses the bins and the cuts of one prediction, for all rows and for each subgroup. */
+import { getBinFinder } from "../binFinder.ts";
+import type { ScoredRows } from "../localRows.ts";
+import type { Edges } from "../plan.ts";
+import { type Census, locateParts } from "./census.ts";
+import { type Classes, countUnits, ONE_CLASS, splitTable } from "./counts.ts";
+import { type ChosenCuts, chooseBins, chooseCuts, type WantedCuts } from "./cuts.ts";
+import { type PooledSteps, sumTogether } from "./sums.ts";
+import {
+	boundSurveyLength,
+	listRanges,
+	MAX_SURVEY_SUMS,
+	type Range,
+	type Resolution,
+	surveyValues,
+} from "./survey.ts";
+
+/** The survey, the outcomes in each bin, and the same for the subgroups. */
+export const MAX_PLAN_SUMS = MAX_SURVEY_SUMS + 2;
+
+/** A number that each row has. */
+export interface Axis {
+	readonly name: string;
+	readonly isProbability: boolean;
+	/** The numbers of bins that are wanted for all rows, and for a subgroup. */
+	readonly bins: number;
+	readonly partBins: number;
+	read(rows: ScoredRows): Float64Array;
+}
+
+export interface OutputBins extends ChosenCuts {
+	readonly fine: Edges;
+}
+
+export interface OutputPlan {
+	readonly all: OutputBins;
+	/** They share their cuts, so that no subgroup's follow by subtraction from those of all rows. */
+	readonly parts: readonly OutputBins[];
+}
+
+export function boundPlanLength(bins: number, cuts: number, classes: number, parts: number): number {
+	return Math.max(boundSurveyLength(bins, cuts), (bins + cuts) * (classes + 1) * Math.max(1, parts));
+}
+
+/** Returns the ranges of a number. @param limits the cuts that may be wanted */
+export function surveyAxis(census: Census, axis: Axis, limits: readonly number[] = []): PooledSteps<Range[]> {
+	return surveyValues({
+		...resolve(census, axis.bins),
+		isProbability: axis.isProbability,
+		limits,
+		*weigh(edges, step) {
+			return (yield* countInBins(census, { ...axis, name: `${axis.name} ${step}` }, edges, ONE_CLASS))[0]!;
+		},
+	});
+}
+
+/** Returns bins that are empty or hold the smallest number of units. */
+export function chooseAxisBins(
+	census: Census,
+	axis: Axis,
+	ranges: readonly Range[],
+	preferred?: readonly number[],
+): Edges {
+	return chooseBins(ranges, resolve(census, axis.bins), preferred);
+}
+
+/** Joins the bins of all rows for each part, in one sum. */
+export function* choosePartBins(
+	census: Census,
+	axis: Axis,
+	edges: Edges,
+): PooledSteps<(preferred?: Edges) => Edges[]> {
+	const series = yield* countInBins(census, axis, edges, ONE_CLASS, "parts");
+	const resolution = resolve(census, axis.partBins);
+	return (preferred) =>
+		series.map((units) => chooseBins(listRanges(edges, units), resolution, [...(preferred ?? [])]));
+}
+
+/**
+ * Takes up to two sums.
+ * @param fine the bins of all rows. Outcomes are never summed over less than one of them.
+ * @param outcomes the classes of which no cell may have a few units
+ */
+export function* planOutput(
+	census: Census,
+	axis: Axis,
+	fine: Edges,
+	outcomes: Classes,
+	wanted: WantedCuts,
+): PooledSteps<OutputPlan> {
+	const { smallestCell, parts } = census;
+	const cells = { ...axis, name: `${axis.name} by outcome` };
+	const all = {
+		fine,
+		...chooseCuts(fine, yield* countInBins(census, cells, fine, outcomes), wanted, smallestCell),
+	};
+	if (parts.length === 0) return { all, parts: [] };
+
+	const [series, listPartBins] = yield* sumTogether([
+		countInBins(census, cells, all.allowed, outcomes, "parts"),
+		choosePartBins(census, axis, fine),
+	]);
+	const shared = chooseCuts(all.allowed, series, wanted, smallestCell);
+	return { all, parts: listPartBins(shared.allowed).map((own) => ({ fine: own, ...shared })) };
+}
+
+function resolve({ smallestBin }: Census, bins: number): Resolution {
+	return { bins, minWeight: smallestBin, stretchesTails: true };
+}
+
+/** Returns the units in each bin, for each class of all rows or of each part. */
+function* countInBins(
+	{ all, parts }: Census,
+	axis: Axis,
+	edges: Edges,
+	classes: Classes,
+	over: "all" | "parts" = "all",
+): PooledSteps<Float64Array[]> {
+	const sets = over === "all" ? 1 : parts.length;
+	const findBin = getBinFinder(edges);
+	const table = yield* countUnits(
+		{
+			name: `${axis.name} of ${over}`,
+			lines: (edges.length + 1) * sets,
+			classes,
+			locate(rows) {
+				const values = axis.read(rows);
+				const findPart = over === "all" ? () => 0 : locateParts(parts, rows);
+				return (row) => findBin(values[row]!) * sets + findPart(row);
+			},
+		},
+		all.records,
+	);
+	return splitTable(table, sets * classes.count);
+}

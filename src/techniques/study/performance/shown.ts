@@ -1,0 +1,155 @@
+/** A result as the shared tables and figures take it, without the counts that other analyses of the study make small. */
+import type { ShownPart, ShownPerformance } from "../../../jobs/results/performance/shown.ts";
+import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
+import type { Measures } from "../../../learning/performance/report.ts";
+import type { Context, SmallCells } from "../contract/presentation.ts";
+import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
+import { labelOf, levelLabel } from "../presentation/context.ts";
+import type { Figures, GroupFigures, ModelPerformance, SiteFigures } from "./result.ts";
+
+/** The fields that count rows, or from which such a count follows at once. */
+const COUNTS = ["records", "persons", "events", "eventFree", "ungrouped"];
+const SHARES = ["meanObserved", "accuracy", "positiveRate"];
+
+export const performanceCells: SmallCells<ModelPerformance> = {
+	listCounts({ outcome, events, classes = [], by, groups = [], bySite = [] }) {
+		const totals = events === undefined ? classes.map((one) => one.events) : [events];
+		const parts = [
+			...groups.map((one) => ({ ...one, by, group: one.levels.join(SITE_SEPARATOR) })),
+			...bySite.map((one) => ({ ...("measures" in one && one), by: SITE, group: one.site })),
+		];
+		return {
+			events: totals.map((count) => ({ column: outcome, count })),
+			groups: parts.flatMap(({ by, group, records, events }) =>
+				records === undefined ? [] : { by, group, records, ...(events !== undefined && { events }) },
+			),
+		};
+	},
+	hideFields(result, context) {
+		const shown = hideCounts(result, context);
+		const fields = Object.entries(shown).filter(
+			([key, value]) => value !== result[key as keyof ModelPerformance],
+		);
+		return Object.fromEntries(fields);
+	},
+};
+
+/** Returns a result in which the counts that another analysis makes small are null, and the shares that give them absent. */
+export function hideCounts(result: ModelPerformance, context: Context): ModelPerformance {
+	if (context.isPrivate) return result;
+	const { records, persons, events, dropped, flow, warnings, ...figures } = result;
+	if (context.size !== undefined || context.events !== undefined)
+		return { ...result, ...blankCounts(figures) };
+	return hidesGroupCounts(result, context)
+		? { ...result, ...blankCounts({ groups: result.groups!, ungrouped: 0 }) }
+		: result;
+}
+
+/** Another analysis may hide a small subgroup together with a different one, and a reader could subtract the two. */
+function hidesGroupCounts({ by, groups = [], outcome }: ModelPerformance, context: Context): boolean {
+	if (by === undefined || groups.length === 0) return false;
+	const { hasOthers, hiddenColumns = [], hiddenMissing = [] } = context;
+	const isJoined = groups.some(({ levels, hasUngrouped }) => levels.length > 1 || hasUngrouped);
+	return (
+		(hasOthers && isJoined) ||
+		[...hiddenColumns, ...hiddenMissing].includes(by) ||
+		hiddenColumns.includes(outcome)
+	);
+}
+
+function blankCounts<Value>(value: Value): Value {
+	return JSON.parse(JSON.stringify(value), (key, field) => {
+		if (SHARES.includes(key) && typeof field === "object") return undefined;
+		return COUNTS.includes(key) && typeof field === "number" ? null : field;
+	});
+}
+
+/** Returns the result for the shared tables, notes and figures. */
+export function showPerformance(whole: ModelPerformance, context: Context): ShownPerformance {
+	const result = hideCounts(whole, context);
+	const { measures, calibration, thresholds, decisionCurve, classes, horizons, by, groups, bySite } = result;
+	const { size, events, isPrivate, setting } = context;
+	const few = `${setting.smallestCell} records or persons`;
+	const hidesSiteCounts = whole.bySite?.some(
+		(one) =>
+			"measures" in one &&
+			(one.records === undefined || (whole.events !== undefined && one.events === undefined)),
+	);
+	return {
+		records: size ?? result.records,
+		events: events ?? result.events,
+		measures,
+		calibration,
+		thresholds,
+		decisionCurve,
+		classes,
+		horizons,
+		groups: groups?.map((group) => showPart(nameGroup(group, by!, context), group)),
+		sites: bySite?.map((site) => showSite(site, whole, context)),
+		isNoised: isPrivate,
+		notes: [
+			...(result.ranksOnly
+				? ["The score is not a probability, so it has no calibration and no decision curve."]
+				: []),
+			...describeWithheld(result.suppressed, setting.smallestCell),
+			...describeGroupsWithheld(whole, context),
+			...(hidesSiteCounts
+				? [
+						`The sites' counts are withheld, because a count of fewer than ${few} could follow by subtraction.`,
+					]
+				: []),
+			...(result === whole
+				? []
+				: [
+						`Some counts, and the shares that would give them, are withheld, because a count of fewer than ${few} could follow with another analysis.`,
+					]),
+		],
+	};
+}
+
+/** Such as `Sex: Female`, `Stage: III or IV`, or `Sex: Female or missing`. */
+export function nameGroup({ levels, hasUngrouped }: GroupFigures, by: string, context: Context): string {
+	const names = [
+		...levels.map((level) => levelLabel(by, level, context)),
+		...(hasUngrouped ? ["missing"] : []),
+	];
+	return `${labelOf(by, context)}: ${names.join(" or ")}`;
+}
+
+function showPart(
+	name: string,
+	part: Pick<Partial<Figures>, "records" | "events"> & {
+		measures: Measures;
+		horizons?: ShownPart["horizons"];
+	},
+): ShownPart {
+	const { records, events, measures, horizons } = part;
+	return { name, records, events, measures, horizons };
+}
+
+function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, context: Context): ShownPart {
+	const name = context.nameOf(site.site);
+	const few = `fewer than ${context.setting.smallestCell} records or persons`;
+	if ("isTooSmall" in site) return { name, withheld: `it has ${few}, in all or with one of the outcomes` };
+
+	const lacking = horizons.filter(
+		({ time, measures }) => measures.auc && !site.horizons?.some((own) => own.time === time),
+	);
+	const times = lacking.map(({ time }) => time).join(" and ");
+	return {
+		...showPart(name, site),
+		withheld: times ? `only at time ${times}, for which it has ${few} with or without the event` : undefined,
+	};
+}
+
+/** The subgroups share their cuts and horizons. Their tables print only the horizons, and the CSV has the rest. */
+function describeGroupsWithheld(
+	{ groups = [], suppressed }: ModelPerformance,
+	{ setting }: Context,
+): string[] {
+	const own = groups[0]?.suppressed;
+	const horizons = own?.horizons?.filter((time) => !suppressed?.horizons?.includes(time)) ?? [];
+	const events = own?.events && !suppressed?.events;
+	const printed = { ...(horizons.length > 0 && { horizons }), ...(events && { events }) };
+	return describeWithheld(printed, setting.smallestCell, "the subgroups");
+}
