@@ -288,8 +288,8 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 					`                (on the organizations' test sets${isPrivate ? ", measured with noise" : ""})`,
 				]
 			: [
-					`  accuracy      ${percent(privateModel.accuracy ?? 0)} federated ${isPrivate ? "with" : "without"} differential privacy; ${percent(pooledModel.accuracy)} on the pooled records without privacy`,
 					...skillLines(privateModel, pooledModel),
+					`  accuracy      ${percent(privateModel.accuracy ?? 0)} federated ${isPrivate ? "with" : "without"} differential privacy; ${percent(pooledModel.accuracy)} on the pooled records without privacy`,
 					"                (on a test set that no organization had)",
 				]),
 		"  budget left   " +

@@ -26,11 +26,20 @@ export function registerModel(program: Command, bind: Bind): void {
 
 	bind(model.command("ls").description("list models"), async ({ client, out }) => {
 		const answer = await (await client()).call("model.list", {});
-		const hasErrors = answer.models.some(({ meanError }) => meanError !== undefined);
-		const score = hasErrors ? "ACCURACY OR ERROR" : "ACCURACY";
 		out.result(answer, ({ models }) =>
 			table(
-				["MODEL", "JOB", "NAME", "ROUND", "PARAMETERS", score, "EPSILON", "DELTA", "CREATED", "UNIT"],
+				[
+					"MODEL",
+					"JOB",
+					"NAME",
+					"ROUND",
+					"PARAMETERS",
+					"TEST METRICS",
+					"EPSILON",
+					"DELTA",
+					"CREATED",
+					"UNIT",
+				],
 				models.map((one) => [
 					one.id,
 					shortId(one.job),

@@ -5,6 +5,7 @@ import {
 	accuracyText,
 	errorText,
 	hasInterval,
+	hasRareOutcome,
 	includesSampling,
 	lacksInterval,
 	listMetricCaveats,
@@ -91,6 +92,7 @@ function listQualityColumns(
 	const error = { title: "MEAN ERROR", textOf: errorText };
 	// A survival model is evaluated only at the end.
 	if (Object(spec?.data).time !== undefined) return [];
+	if (evaluations.some(hasRareOutcome)) return [loss];
 	if (Object(spec?.model).kind !== "trainer") return has("meanError") ? [error] : [loss, accuracy];
 
 	const names = history.flatMap(({ namedMetrics = [], notFinite = [] }) => [

@@ -1,7 +1,7 @@
 /** The metrics of a job that trains a model, round by round. */
 import type { Figure } from "../../../src/charts/figure.ts";
 import { learningCurve } from "../../../src/charts/learningCurve.ts";
-import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
+import { hasRareOutcome, informative } from "../../../src/techniques/training/evaluation/metricText.ts";
 import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
 
@@ -39,7 +39,9 @@ export function learningFigures(given: JobDetail): Figure[] {
 	const caption = job.localMetrics
 		? "Measured on this organization's own records, without noise."
 		: `Measured over the participating organizations.${noise}${sampling}`;
+	const isRare = hasRareOutcome(job.finalEvaluation ?? {});
 	return METRICS.flatMap((metric) => {
+		if (isRare && metric.key === "accuracy") return [];
 		const measurements = measurementsOf(job, metric);
 		if (measurements.length < 2) return [];
 		return [

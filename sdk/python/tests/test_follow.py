@@ -22,6 +22,15 @@ def curve(name: str, values: list[float], reach: float) -> list[dict[str, Any]]:
 
 
 class FollowTest(unittest.TestCase):
+    def test_leads_with_discrimination_and_calibration_for_a_rare_outcome(self) -> None:
+        final = {"round": 0, "survivors": ["a"], "epsilonSpent": 1, "accuracy": 0.96, "majorityAccuracy": 0.96}
+        final |= {"auc": 0.8, "meanPredicted": 0.05, "observedRate": 0.04}
+        job = {"id": "3f2a", "name": "deaths", "state": "completed", "promise": {}, "history": []}
+        node = mock.Mock(**{"job.show.return_value": {**job, "finalEvaluation": final}})
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            althing.follow(node, "3f2a")
+        self.assertIn("organizations, AUC 0.8, mean predicted 0.05, observed 0.04, epsilon 1\n", printed.getvalue())
+
     def test_leaves_out_the_loss_of_capped_errors(self) -> None:
         final = {"round": 0, "survivors": ["a"], "epsilonSpent": 1, "evaluationLoss": 0.1, "meanError": 12}
         job = {"id": "3f2a", "name": "costs", "state": "completed", "promise": {}, "history": []}

@@ -1,6 +1,8 @@
 # A failed or waiting job may resume; the others never do.
 ENDED <- c("completed", "aborted", "rejected", "failed", "expired", "missed")
 CURVES <- c(evaluationLoss = "loss", accuracy = "accuracy", meanError = "off by", epsilonSpent = "epsilon")
+# For a rare outcome, calibration replaces accuracy.
+RARE_CURVES <- c(meanPredicted = "mean predicted", observedRate = "observed", CURVES[c("evaluationLoss", "epsilonSpent")])
 # Only a final evaluation has these.
 SKILLS <- c(auc = "AUC", r2 = "R squared", concordance = "concordance")
 # How often a job without a known number of rounds repeats its estimate.
@@ -80,9 +82,10 @@ noisy_curves <- function(one) {
 round_text <- function(one, job, title = sprintf("round %d", one$round + 1L)) {
   protections <- vapply(unclass(job$disclosure$items), function(item) item$protection, "")
   isExact <- (is.null(job$promise) || "exact" %in% protections) && isTRUE(one$epsilonSpent == 0)
-  known <- setdiff(intersect(names(CURVES), names(one)), c(noisy_curves(one), if (isExact) "epsilonSpent"))
+  titles <- if (isTRUE(one[["majorityAccuracy"]] > 0.8) && !isTRUE(one[["tooNoisy"]])) RARE_CURVES else CURVES
+  known <- setdiff(intersect(names(titles), names(one)), c(noisy_curves(one), if (isExact) "epsilonSpent"))
   texts <- vapply(known, function(name) estimate_text(one[[name]], one[[paste0(name, "Interval")]]), "")
-  figures <- c(if (isTRUE(one$tooNoisy)) "metrics too noisy to show", paste(CURVES[known], texts), describe_skills(one))
+  figures <- c(if (isTRUE(one$tooNoisy)) "metrics too noisy to show", describe_skills(one), paste(titles[known], texts))
   if (!is.null(one[["errorCap"]]) && !isTRUE(one$tooNoisy)) {
     figures <- c(figures, sprintf("errors capped at %.3g", one[["errorCap"]]))
   }

@@ -1,11 +1,11 @@
 /** When accuracy misleads. The dashboard imports this file, so it imports nothing. */
 
-/** An outcome of two classes is rare if the smaller class has less than this share. */
-const RARE_SHARE = 0.2;
+/** An outcome is rare if the common class has more than this share. The Python and R packages use the same limit. */
+const COMMON_SHARE = 0.8;
 
 /** @param share of either class */
 export function isRareOutcome(share: number): boolean {
-	return Math.min(share, 1 - share) < RARE_SHARE;
+	return Math.max(share, 1 - share) > COMMON_SHARE;
 }
 
 /**

@@ -4,16 +4,17 @@ import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
+import { isRareOutcome } from "../../learning/performance/rareOutcome.ts";
 import { type Interval, roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 import { type SideBySide, sideBySideTable, TESTED_FIT_NOTE } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 
 const LABELS = {
-	accuracy: "accuracy",
 	auc: "AUC",
+	calibrationError: "calibration error",
 	logLoss: "log loss",
 	f1: "F1",
-	calibrationError: "calibration error",
+	accuracy: "accuracy",
 	meanAbsoluteError: "mean absolute error",
 	rootMeanSquaredError: "root mean squared error",
 	r2: "R squared",
@@ -90,6 +91,7 @@ export function evaluationResult(
 		],
 		summary: [
 			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
+			...(mayBeRare(measures) ? [HIGH_ACCURACY] : []),
 			...(groups !== undefined && counted === "persons"
 				? ["A person with rows in several groups counts in each by the share of their rows."]
 				: []),
@@ -97,6 +99,14 @@ export function evaluationResult(
 			...(testedFit ? [TESTED_FIT_NOTE] : []),
 		],
 	};
+}
+
+const HIGH_ACCURACY =
+	"If the outcome is rare, a high accuracy says little. Judge the model by its discrimination and calibration.";
+
+/** These metrics lack the outcome's share, but a rare outcome gives almost any model a high accuracy. */
+function mayBeRare({ accuracy }: Metrics): boolean {
+	return accuracy !== undefined && accuracy.value > 0.5 && isRareOutcome(accuracy.value);
 }
 
 const CLAMPED_LABELS =

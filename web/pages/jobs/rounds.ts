@@ -4,6 +4,7 @@ import {
 	accuracyText,
 	errorText,
 	estimateText,
+	hasRareOutcome,
 	includesSampling,
 	informative,
 	lacksInterval,
@@ -33,6 +34,13 @@ interface Measure {
 
 const LOSS_TITLE = "Test loss";
 
+const ACCURACY: Measure = {
+	title: "Accuracy",
+	of: (round) => informative(round).accuracy,
+	format: formatPercent,
+	noisy: { interval: (round) => round.accuracyInterval, text: accuracyText },
+};
+
 const QUALITY: readonly Measure[] = [
 	{
 		title: "AUC",
@@ -61,12 +69,7 @@ const QUALITY: readonly Measure[] = [
 			text: (round) => estimateText(round.r2, round.r2Interval),
 		},
 	},
-	{
-		title: "Accuracy",
-		of: (round) => informative(round).accuracy,
-		format: formatPercent,
-		noisy: { interval: (round) => round.accuracyInterval, text: accuracyText },
-	},
+	ACCURACY,
 	{
 		title: "Mean error",
 		of: (round) => informative(round).meanError,
@@ -113,7 +116,8 @@ export function valueText({ of, format, noisy }: Measure, round: Round): string 
 export function measuresIn(rounds: readonly Round[]): Measure[] {
 	const names = new Set(rounds.flatMap(({ namedMetrics = [] }) => namedMetrics.map(({ name }) => name)));
 	const measures = [...QUALITY, ...[...names].map(namedMeasure), EPSILON, TRAFFIC];
-	return measures.filter(({ of }) => rounds.some((round) => of(round) !== undefined));
+	const misleading = rounds.some(hasRareOutcome) ? ACCURACY : undefined;
+	return measures.filter((one) => one !== misleading && rounds.some((round) => one.of(round) !== undefined));
 }
 
 function namedMeasure(title: string): Measure {

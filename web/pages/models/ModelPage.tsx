@@ -1,6 +1,7 @@
 /** The page of one model: its metrics, files and model card. */
 
 import {
+	hasRareOutcome,
 	informative,
 	intervalLabel,
 	modelCaveat,
@@ -28,7 +29,7 @@ import { CostStat } from "./Cost.tsx";
 import { type Block, cardSections } from "./card.ts";
 import { Estimate } from "./Estimate.tsx";
 import { Files } from "./Files.tsx";
-import { lossOf, scoreOf, skillOf } from "./metrics.ts";
+import { lossOf, nameScore, scoreOf, skillOf } from "./metrics.ts";
 import { Quality } from "./Quality.tsx";
 
 /** Longer nested lists, such as features, start collapsed. */
@@ -74,11 +75,12 @@ export function ModelPage({ job }: { readonly job: string }) {
 							{!model.analysis && labelIn(model)?.kind !== "survival" && (
 								<>
 									<Stat
-										label={model.meanError === undefined ? "Accuracy" : "Mean error"}
+										label={nameScore(model)}
 										value={<Estimate text={scoreOf(model)} />}
 										detail={
 											modelCaveat(model) ??
 											(!model.tooNoisy &&
+												!hasRareOutcome(model) &&
 												(model.accuracyInterval ?? model.meanErrorInterval) &&
 												intervalLabel(model))
 										}

@@ -50,7 +50,7 @@ function ModelList() {
 									numeric: true,
 								},
 								{
-									title: "Accuracy",
+									title: "Accuracy or calibration",
 									value: (one) => informative(one).accuracy,
 									cell: (one) =>
 										[

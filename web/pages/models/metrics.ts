@@ -4,18 +4,26 @@ import {
 	errorText,
 	estimateText,
 	formatAuc,
+	formatMeanCalibration,
+	hasRareOutcome,
 	informative,
 	lossText,
 	TOO_NOISY,
 } from "../../../src/techniques/training/evaluation/metricText.ts";
-import { formatNumber, formatPercent } from "../../format.ts";
+import { formatNumber, formatPercent, MISSING } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 
 type Model = ResultOf<"model.list">["models"][number];
 
-/** The accuracy, or the mean error of a regression. */
+export function nameScore(model: Model): string {
+	if (hasRareOutcome(model)) return "Calibration";
+	return model.meanError === undefined ? "Accuracy" : "Mean error";
+}
+
+/** The accuracy, the calibration for a rare outcome, or the mean error of a regression. */
 export function scoreOf(model: Model): string {
 	if (model.tooNoisy) return TOO_NOISY;
+	if (hasRareOutcome(model)) return formatMeanCalibration(model) ?? MISSING;
 	if (model.meanError !== undefined)
 		return (model.meanErrorInterval && errorText(model)) ?? formatNumber(model.meanError);
 	return (model.accuracyInterval && accuracyText(model)) ?? formatPercent(model.accuracy);

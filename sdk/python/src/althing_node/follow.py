@@ -17,6 +17,13 @@ if TYPE_CHECKING:
     from .methods import JobDetail
 
 CURVES = {"evaluationLoss": "loss", "accuracy": "accuracy", "meanError": "off by", "epsilonSpent": "epsilon"}
+# For a rare outcome, calibration replaces accuracy.
+RARE_CURVES = {
+    "meanPredicted": "mean predicted",
+    "observedRate": "observed",
+    "evaluationLoss": "loss",
+    "epsilonSpent": "epsilon",
+}
 # Only a final evaluation has these.
 SKILLS = {"auc": "AUC", "r2": "R squared", "concordance": "concordance"}
 EXACT = "exact, no differential privacy"
@@ -120,14 +127,21 @@ def _coverage_texts(job: Mapping[str, Any]) -> list[str]:
     return [printable(job["coverage"]["summary"])] if job["state"] == "completed" and "coverage" in job else []
 
 
+def _is_rare(one: Mapping[str, Any]) -> bool:
+    """Whether one class is so common that accuracy misleads. Only a final evaluation can tell."""
+    return bool(one.get("majorityAccuracy", 0) > 0.8)
+
+
 def _metrics_text(one: Mapping[str, Any]) -> str:
-    known = [name for name in CURVES if _shows(one, name)]
-    figures = [f"{CURVES[name]} {_estimate_text(one[name], one.get(f'{name}Interval'))}" for name in known]
+    figures = []
     for name, title in SKILLS.items():
         # Version 0.4.0 capped the errors, which overstates R² for a skewed label.
         low, high = one.get("aucInterval", (0.5, 0.5))
         if _shows(one, name) and "errorCap" not in one and not (low < 0.2 and high > 0.9):
             figures.append(f"{title} {_estimate_text(one[name], one.get(f'{name}Interval'))}")
+    titles = RARE_CURVES if _is_rare(one) else CURVES
+    known = [name for name in titles if _shows(one, name)]
+    figures += [f"{titles[name]} {_estimate_text(one[name], one.get(f'{name}Interval'))}" for name in known]
     if "errorCap" in one and not one.get("tooNoisy"):
         figures.append(f"errors capped at {one['errorCap']:.3g}")
     if "smoothedPoints" in one:

@@ -10,6 +10,13 @@ test_that("a noisy metric is printed with its interval, or left out", {
   expect_match(round_text(history[[2]], job), "accuracy 0.77 (0.70 to 0.84)", fixed = TRUE)
 })
 
+test_that("a rare outcome leads with discrimination and calibration", {
+  final <- list(round = 3L, survivors = list("a"), epsilonSpent = 3, accuracy = 0.96, majorityAccuracy = 0.96)
+  final <- c(final, auc = 0.8, meanPredicted = 0.05, observedRate = 0.04)
+  text <- round_text(final, list(promise = list(epsilon = 3)))
+  expect_match(text, "organizations, AUC 0.8, mean predicted 0.05, observed 0.04, epsilon 3$")
+})
+
 test_that("the loss of capped errors is left out", {
   final <- list(round = 3L, survivors = list("a"), epsilonSpent = 3, evaluationLoss = 0.1, meanError = 12, errorCap = 64)
   expect_match(round_text(final, list(promise = list(epsilon = 3))), "1 organizations, off by 12, epsilon 3, errors capped at 64$")

@@ -1,4 +1,5 @@
-/** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports only the rounding. */
+/** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports little. */
+import { isRareOutcome } from "../../../learning/performance/rareOutcome.ts";
 import {
 	type Interval,
 	intervalText,
@@ -91,6 +92,11 @@ export function informative<Metrics extends ShownMetrics>(metrics: Metrics): Met
 	return Object.fromEntries(Object.entries(metrics).filter(([name]) => !isHidden(name))) as Metrics;
 }
 
+/** Whether one class is so common that accuracy misleads. Only full metrics can tell. */
+export function hasRareOutcome({ majorityAccuracy = 0 }: ShownMetrics): boolean {
+	return majorityAccuracy > 0.5 && isRareOutcome(majorityAccuracy);
+}
+
 export const TOO_NOISY = "too noisy to show";
 export const NOT_FINITE = "not finite";
 /** The label for jobs that were started before intervals were recorded. */
@@ -168,20 +174,28 @@ export function errorText(metrics: ShownMetrics): string | undefined {
 	return estimateText(meanError, meanErrorInterval);
 }
 
-/** The accuracy, the mean error of a regression, the concordance of a survival model, or why there is none. */
+/** A model's leading metrics with their names, or why there are none. For a rare outcome, calibration replaces accuracy. */
 export function scoreText(metrics: ShownMetrics): string | undefined {
 	if (metrics.tooNoisy) return TOO_NOISY;
 	if (metrics.concordance !== undefined)
 		return `concordance ${formatAuc(metrics.concordance, metrics.concordanceInterval)}`;
-	const score = metrics.meanError === undefined ? accuracyText(metrics) : `off by ${errorText(metrics)}`;
-	return score && `${score}${skillText(metrics)}`;
+	const { auc, aucInterval, r2, r2Interval, meanError } = informative(metrics);
+	if (meanError !== undefined)
+		return `off by ${errorText(metrics)}${r2 === undefined ? capText(metrics) : `  R² ${estimateText(r2, r2Interval)}`}`;
+
+	const accuracy = accuracyText(metrics);
+	const parts = [
+		auc !== undefined && `AUC ${formatAuc(auc, aucInterval)}`,
+		hasRareOutcome(metrics) ? formatMeanCalibration(metrics) : accuracy && `accuracy ${accuracy}`,
+	];
+	return parts.filter(Boolean).join("  ") || undefined;
 }
 
-/** The AUC or R² of a final evaluation, to follow its score. */
-function skillText(metrics: ShownMetrics): string {
-	const { auc, aucInterval, r2, r2Interval } = informative(metrics);
-	if (auc !== undefined) return `  AUC ${formatAuc(auc, aucInterval)}`;
-	return r2 === undefined ? capText(metrics) : `  R² ${estimateText(r2, r2Interval)}`;
+/** Returns a text such as `predicted 4.3 %, observed 4.1 %`. */
+export function formatMeanCalibration(metrics: ShownMetrics): string | undefined {
+	const { meanPredicted, observedRate } = informative(metrics);
+	if (meanPredicted === undefined || observedRate === undefined) return undefined;
+	return `predicted ${percentText(meanPredicted)}, observed ${percentText(observedRate)}`;
 }
 
 /** All metrics on one line; undefined where there are none. */
@@ -203,8 +217,10 @@ export function namedText(metrics: ShownMetrics): string | undefined {
 function lossAndScoreText(metrics: ShownMetrics): string | undefined {
 	if ((metrics.meanError ?? metrics.concordance) !== undefined) return scoreText(metrics);
 	const loss = lossText(metrics);
-	if (metrics.accuracy === undefined) return loss && `loss ${loss}`;
-	return `${loss === undefined ? "" : `loss ${loss}  `}accuracy ${scoreText(metrics)}`;
+	const parts = [loss && `loss ${loss}`, scoreText(metrics)];
+	// A model's discrimination comes first, where it was measured.
+	if (informative(metrics).auc !== undefined || hasRareOutcome(metrics)) parts.reverse();
+	return parts.filter(Boolean).join("  ") || undefined;
 }
 
 /** Whether any metric is shown with an interval. */

@@ -7,6 +7,7 @@ import {
 	errorText,
 	estimateText,
 	formatAuc,
+	hasRareOutcome,
 	informative,
 	lossText,
 	percentText,
@@ -78,6 +79,22 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 					)),
 		];
 	const risk = ofRarerClass(metrics, label);
+	const isRare = hasRareOutcome(metrics);
+	const errors = [
+		...row("log loss", lossText(metrics), rounded(baselineLoss), "the classes' shares"),
+		...row(
+			"accuracy",
+			accuracyText(metrics),
+			percentText(majorityAccuracy),
+			isRare ? "the majority class; misleading for a rare outcome" : "the majority class",
+		),
+	];
+	const calibration = row(
+		predictedName(label, risk),
+		percentText(risk.meanPredicted, risk.meanPredictedInterval),
+		percentText(risk.observedRate, risk.observedRateInterval),
+		observedName(label),
+	);
 	return [
 		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
 		...row(
@@ -86,14 +103,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			"0.5",
 			"chance",
 		),
-		...row("log loss", lossText(metrics), rounded(baselineLoss), "the classes' shares"),
-		...row("accuracy", accuracyText(metrics), percentText(majorityAccuracy), "the majority class"),
-		...row(
-			predictedName(label, risk),
-			percentText(risk.meanPredicted, risk.meanPredictedInterval),
-			percentText(risk.observedRate, risk.observedRateInterval),
-			observedName(label),
-		),
+		...(isRare ? [...calibration, ...errors] : [...errors, ...calibration]),
 	];
 }
 

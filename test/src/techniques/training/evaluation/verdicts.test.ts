@@ -1,6 +1,10 @@
 import { beforeEach, expect, it } from "vitest";
 import { measure } from "../../../../../src/learning/measures/measures.ts";
-import { percentText, scoreText } from "../../../../../src/techniques/training/evaluation/metricText.ts";
+import {
+	metricsText,
+	percentText,
+	scoreText,
+} from "../../../../../src/techniques/training/evaluation/metricText.ts";
 import {
 	intervalNote,
 	leadMargin,
@@ -145,6 +149,20 @@ it("shows only the capped error of a regression that version 0.4.0 measured with
 	);
 });
 
+it("leads with discrimination and calibration if one class has more than 80 % of the records", () => {
+	const metrics = { testRecords: 900, accuracy: 0.81, evaluationLoss: 0.4, auc: 0.7, meanPredicted: 0.21 };
+	const rare = { ...metrics, majorityAccuracy: 0.801, observedRate: 0.199 };
+	expect(qualityRows(rare).map((row) => row.measure)).toEqual([
+		"AUC",
+		"mean predicted risk",
+		"log loss",
+		"accuracy",
+	]);
+	expect(qualityRows(rare).at(-1)!.baseline).toContain("misleading for a rare outcome");
+	expect(metricsText(rare)).toBe("AUC 0.7  predicted 21.0 %, observed 19.9 %  loss 0.4");
+	expect(metricsText({ ...rare, majorityAccuracy: 0.799 })).toBe("AUC 0.7  accuracy 81.0 %  loss 0.4");
+});
+
 it("shows no AUC whose interval covers most of the scale", () => {
 	const metrics = { testRecords: 470, accuracy: 0.95, auc: 0.3, aucInterval: [0, 1] } as const;
 	expect(qualityRows(metrics).map((row) => row.measure)).toEqual(["accuracy"]);
@@ -186,7 +204,7 @@ it("describes the rarer of two classes, whichever is listed first", () => {
 			mean(roc!.slice(1).map(([x, y], i) => (x - roc![i]![0]) * (y + roc![i]![1]))) * (roc!.length - 1);
 		expect(area / 2).toBeCloseTo(metrics.auc!, 1);
 		return [
-			qualityRows(metrics, label).at(-1),
+			qualityRows(metrics, label).find(({ measure }) => measure.includes("risk")),
 			verdictsOn(metrics, label),
 			calibration![0]!.predicted.toFixed(2),
 		];
