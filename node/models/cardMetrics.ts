@@ -18,7 +18,6 @@ import { usesAllRecords } from "../../src/techniques/training/job/statisticsChoi
 import { monitoredBy } from "./checkpoints.ts";
 import { findFamily } from "./families.ts";
 import type { ModelSpec } from "./jobModel.ts";
-import { qualityFigure } from "./qualityFigure.ts";
 import type { ModelMetrics } from "./records.ts";
 
 /** Significant digits for a metric without an interval. */
@@ -65,7 +64,7 @@ export function cardMetrics(
 	if (shown.evaluatedRounds !== undefined) metrics["rounds of the evaluated model"] = shown.evaluatedRounds;
 
 	const rows = shown.testRecords === undefined ? [] : qualityRows(shown, label);
-	const quality = { rows, warnings: verdictsOn(shown, label), figure: qualityFigure(shown, label) };
+	const quality = { rows, warnings: verdictsOn(shown, label) };
 	return {
 		metrics,
 		...(Object.keys(intervals).length > 0 && { intervals }),

@@ -1,14 +1,10 @@
 /** The files included in every model export. */
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
-import {
-	type ModelCard,
-	type ModelCardFacts,
-	modelCardJson,
-	QUALITY_FILE,
-} from "../../src/learning/formats/modelCard.ts";
+import { type ModelCard, type ModelCardFacts, modelCardJson } from "../../src/learning/formats/modelCard.ts";
 import type { ModelArtifact } from "../api/jobs/models.ts";
 import { signatureFiles } from "../threshold/signatureFiles.ts";
+import { drawCardPictures } from "./report/sections.ts";
 
 export const BINARY = "application/octet-stream";
 export const CARD_FILE = "model-card.md";
@@ -23,9 +19,9 @@ export function hashesOf(files: readonly ModelArtifact[]): Record<string, string
 	return Object.fromEntries(files.map(({ name, bytes }) => [name, toHex(sha256(bytes))]));
 }
 
-/** Returns the picture of the model's ROC and calibration curves, if it has any. */
-export function qualityFiles({ quality }: ModelCardFacts): ModelArtifact[] {
-	return quality?.figure === undefined ? [] : [textFile(QUALITY_FILE, SVG, quality.figure.svg)];
+/** Returns the pictures of the model's performance, if it has any. */
+export function qualityFiles(facts: Pick<ModelCardFacts, "reporting">): ModelArtifact[] {
+	return drawCardPictures(facts).map(([name, svg]) => textFile(name, SVG, svg));
 }
 
 /** Returns the card as Markdown and JSON, plus the federation's signature if it exists. */

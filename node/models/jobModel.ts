@@ -10,6 +10,7 @@ import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.
 import type { PersonalEvaluation } from "../../src/techniques/training/local/localState.ts";
 import type { ResolvedTreeJob } from "../../src/techniques/trees/job/treeJob.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../api/jobs/models.ts";
+import type { ModelDescription } from "./report/description.ts";
 
 /** The model id suffix that selects the personal model. */
 export const PERSONAL_SUFFIX = "-personal";
@@ -54,8 +55,8 @@ export interface JobModel {
 	readonly hasHorizons?: boolean;
 	/** Returns the model's identity. @param hash if it is known, which saves reading and hashing a large model */
 	identity(hash?: Uint8Array): Promise<ModelIdentity>;
-	/** Renders the model card as Markdown. */
-	card(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<string>;
+	/** Completes the facts with those that only the fitted model knows. */
+	describe(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<ModelDescription>;
 	/** Draws each column's effect. */
 	figures(names?: readonly CategoryName[]): Promise<Figure[]>;
 	/** Returns the personal model's evaluation, or undefined if there is no personal model. */

@@ -46,11 +46,18 @@ import {
 	type RecordedModelsOptions,
 } from "./recordedModels.ts";
 import { factsOf, shownMetrics } from "./records.ts";
+import type { ModelDescription } from "./report/description.ts";
+import type { Audience } from "./report/evaluations.ts";
+import { writeCard } from "./report/sections.ts";
+import { buildReporting } from "./report/trainedModel.ts";
+import type { FindValidations } from "./report/validations.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
 
-type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds"> & Partial<Pick<JobDetail, "participants">>;
+type KnownJob = JobMembers &
+	Pick<JobDetail, "state" | "rounds"> &
+	Partial<Pick<JobDetail, "participants" | "answer">>;
 
 export interface ModelsOptions extends RecordedModelsOptions, CostOptions, FamilyOptions {
 	readonly store: RecordedModelsOptions["store"] & CostOptions["store"];
@@ -58,6 +65,7 @@ export interface ModelsOptions extends RecordedModelsOptions, CostOptions, Famil
 	readonly signature?: (jobId: string) => Promise<FederationSignature | undefined>;
 	/** Returns whom a job covers and how far it is, if the node still knows the job. */
 	readonly job?: (jobId: string) => Promise<KnownJob | undefined>;
+	readonly validations?: FindValidations;
 	/** This node's peer ID, by which it finds its own answer to a proposal. */
 	readonly self?: string;
 	/** Returns this organization's own texts for the buckets of a dataset's categories. */
@@ -85,6 +93,7 @@ export class Models implements ModelService {
 	readonly evaluated: EvaluatedModels;
 	readonly stored: StoredModels;
 	readonly costs: ModelCosts;
+	readonly findValidations: FindValidations;
 	readonly #encodersFolder: string | undefined;
 	readonly #recorded: RecordedModels;
 	readonly #kept: KeptModels;
@@ -130,6 +139,7 @@ export class Models implements ModelService {
 		});
 		this.#signature = signature;
 		this.#job = options.job;
+		this.findValidations = options.validations ?? (async () => []);
 		this.#self = options.self;
 		this.#bucketLabels = options.bucketLabels;
 		this.#encodersFolder = options.encoders?.folder;
@@ -183,24 +193,18 @@ export class Models implements ModelService {
 		const { record, spec, model } = loaded;
 		const personal = loaded.isEarlier ? undefined : await personalView(loaded, asker);
 		const signed = loaded.isEarlier ? {} : await this.#signed(record.jobId);
+		const { facts, cost, known, validations } = await this.#collectFacts(loaded, "card");
 		// Every export starts here, so drop cached files that predate the signature, an evaluation or a better model.
-		if (this.#latest?.key.startsWith(`${record.id}/`) && this.#latest.facts !== changingFacts(loaded, signed))
+		const changing = changingFacts(loaded, signed, validations);
+		if (this.#latest?.key.startsWith(`${record.id}/`) && this.#latest.facts !== changing)
 			this.#latest = undefined;
-		const known = await this.#job?.(record.jobId);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
-		const cost = await this.costs.compute(loaded);
-		const facts = cardFacts(
-			loaded,
-			cost,
-			await this.#findMembers(known, cost),
-			await this.costs.findSchemaSources(loaded),
-		);
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
 			...summaryOf(loaded, cost),
 			architecture: record.architecture as JsonObject,
 			records: spec.data.description as unknown as JsonObject,
-			card: await model.card({ ...facts, ...signed }, listSharedNames(known?.participants)),
+			card: writeCard(await model.describe({ ...facts, ...signed }, listSharedNames(known?.participants))),
 			formats: [...model.formats],
 			...(qualityWarnings.length > 0 && { qualityWarnings }),
 			...(keepsModels(spec) && { checkpoints: (await this.#kept.list(record.jobId)).map(checkpointOf) }),
@@ -208,6 +212,29 @@ export class Models implements ModelService {
 			...signed,
 			...(personal === undefined ? {} : { personal }),
 		};
+	}
+
+	/**
+	 * Returns what the model's report is written from.
+	 * @param hasEffects whether to draw each column's effect, which reveals the model
+	 */
+	async describe(job: string, hasEffects: boolean): Promise<ModelDescription> {
+		const loaded = await this.#kept.find(job);
+		const { facts, known } = await this.#collectFacts(loaded, "report");
+		const names = listSharedNames(known?.participants);
+		const effects = hasEffects ? await loaded.model.figures(names) : [];
+		return { ...(await loaded.model.describe(facts, names)), effects };
+	}
+
+	async #collectFacts(loaded: KeptModel, audience: Audience) {
+		const { id, jobId } = loaded.record;
+		const known = await this.#job?.(jobId);
+		const cost = await this.costs.compute(loaded);
+		const members = await this.#findMembers(known, cost);
+		const general = cardFacts(loaded, cost, members, await this.costs.findSchemaSources(loaded));
+		const validations = await this.findValidations({ id, job: jobId });
+		const reporting = buildReporting(loaded, general, { job: known, validations }, audience);
+		return { facts: { ...general, reporting }, cost, known, validations };
 	}
 
 	/** Members say which columns they lack when they approve a proposal, which for a private model is its measurement. */
@@ -257,13 +284,10 @@ export class Models implements ModelService {
 		requireHorizons(loaded.model, horizons);
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
-		const cost = await this.costs.compute(loaded);
-		const sources = await this.costs.findSchemaSources(loaded);
-		const known = await this.#job?.(loaded.record.jobId);
-		const members = await this.#findMembers(known, cost);
+		const { facts: unsigned, known, validations } = await this.#collectFacts(loaded, "card");
 		// The federation signed the files with the default horizons.
 		const facts = {
-			...cardFacts(loaded, cost, members, sources),
+			...unsigned,
 			...(horizons === undefined && signed),
 		};
 		const names = this.#listNames(loaded, known, hasOwnNames);
@@ -271,7 +295,12 @@ export class Models implements ModelService {
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
-		this.#latest = { key, jobId: loaded.record.jobId, facts: changingFacts(loaded, signed), artifacts };
+		this.#latest = {
+			key,
+			jobId: loaded.record.jobId,
+			facts: changingFacts(loaded, signed, validations),
+			artifacts,
+		};
 		return artifacts;
 	}
 
@@ -434,8 +463,12 @@ function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | unde
 }
 
 /** Returns what can change about a model while its id stays the same. */
-function changingFacts({ record, isBest }: KeptModel, signed: object): string {
-	return JSON.stringify([record.metrics, isBest, "signature" in signed]);
+function changingFacts(
+	{ record, isBest }: KeptModel,
+	signed: object,
+	validations: readonly JobDetail[],
+): string {
+	return JSON.stringify([record.metrics, isBest, "signature" in signed, validations.map(({ id }) => id)]);
 }
 
 function keepsModels({ training }: LoadedModel["spec"]): boolean {

@@ -18,6 +18,7 @@ import {
 	type ModelSpec,
 	noPersonalModel,
 } from "./jobModel.ts";
+import type { ModelDescription } from "./report/description.ts";
 import { buildRiskPredictions } from "./riskPredictions.ts";
 import { codesOf, namedPredictions } from "./rows.ts";
 
@@ -37,7 +38,7 @@ type ModelRequest =
 	| { readonly kind: "predict"; readonly codes: Float64Array };
 
 interface ModelAnswers {
-	readonly card: string;
+	readonly card: ModelDescription;
 	readonly artifacts: ModelArtifact[];
 	readonly fileHashes: Record<string, string>;
 	readonly figures: Figure[];
@@ -94,7 +95,7 @@ export class WorkerModel implements JobModel {
 		return this.#family.identify(await this.#source.state());
 	}
 
-	card(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<string> {
+	describe(facts: ModelCardFacts, names?: readonly CategoryName[]): Promise<ModelDescription> {
 		return this.#ask({ kind: "card", facts }, names);
 	}
 

@@ -1,7 +1,7 @@
 /** A chart with its caption, and the parts that the charts of a report share. Lengths are in pixels. */
 import { INK } from "./colors.ts";
 import type { Scale, Tick } from "./scales.ts";
-import { type Attributes, type Box, element, line, text } from "./svg.ts";
+import { type Attributes, type Box, element, line, svgDocument, text } from "./svg.ts";
 
 export interface Figure {
 	readonly title: string;
@@ -81,6 +81,21 @@ export function pagedFigures(title: string, caption: string, pages: readonly str
 		caption,
 		svg,
 	}));
+}
+
+/** Returns one SVG document with the figures below one another, each under its title. */
+export function stackFigures(figures: readonly Figure[]): string {
+	if (figures.length === 1) return figures[0]!.svg;
+	const titlePx = 30;
+	let y = 0;
+	const parts = figures.flatMap(({ title, svg }) => {
+		const [, heightPx, content = ""] = /^<svg [^>]*? height="([\d.]+)"[^>]*>(.*)<\/svg>\s*$/s.exec(svg)!;
+		const heading = text(6, y + 22, title, { sizePx: 14, isBold: true, widthPx: FIGURE_WIDTH_PX - 12 });
+		const placed = element("g", { transform: `translate(0 ${y + titlePx})` }, [content]);
+		y += titlePx + Number(heightPx);
+		return [heading, placed];
+	});
+	return svgDocument(figures.map(({ title }) => title).join("; "), FIGURE_WIDTH_PX, y, parts);
 }
 
 function pointsText(points: readonly Point[]): string {

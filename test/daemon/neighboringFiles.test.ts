@@ -71,7 +71,10 @@ async function observe(name: string, proposersTable: string, membersTable: strin
 		...JSON.parse(
 			hideIds(JSON.stringify(seen, (key, value) => (NOISY_KEYS.includes(key) ? "noisy" : value))),
 		),
+		// The noise decides which metrics are precise enough to show.
 		card: hideIds(card)
+			.replace(/^## Results\n.*?(?=^## )/ms, "")
+			.replace(/^- Performance on the test set: .*$/m, "")
 			.replace(/-?\d[\d,.]*(?:e[+-]?\d+)?/g, "N")
 			.split("\n"),
 	};

@@ -14,7 +14,7 @@ const MODEL_FILES: Readonly<Record<ModelFormat, readonly string[]>> = {
 };
 const CARD_FILE = /^model-card\.(?:md|json)$/;
 const SIGNATURE_FILE = /^(?:signed\.txt(?:\.sig)?|federation-key\.pem)$/;
-const EXPLANATION_FILE = /^(?:effects\.json|(?:quality|importances|curves(?:-\d+)?)\.svg)$/;
+const EXPLANATION_FILE = /^(?:effects\.json|(?:quality|validation-\d+|importances|curves(?:-\d+)?)\.svg)$/;
 
 /** Returns the folder if it does not exist, and otherwise `FOLDER-2` and so on, so that an earlier model stays. */
 export function findFreeFolder(folder: string): string {

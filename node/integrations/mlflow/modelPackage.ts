@@ -82,12 +82,17 @@ function signatureOf(schema: DatasetSchema): { inputs: string | null; outputs: s
 	};
 }
 
-/** Returns the model card, dropping its longest sections until it fits. The privacy sections are short. */
+/** A shortened card must still say what its model reveals. */
+const KEPT_LONGEST = /^## (Summary|Privacy spent|Limitations)\n/;
+
+/** Returns the model card, dropping its longest sections until it fits. Those on privacy are the last to go. */
 export function versionDescription(card: string): string {
 	if (card.length <= LONGEST_DESCRIPTION) return card;
 	const sections = card.split(/^(?=## )/m);
 	const kept = new Set(sections);
-	for (const longest of sections.toSorted((a, b) => b.length - a.length))
-		if ([...kept].join("").length > LONGEST_DESCRIPTION) kept.delete(longest);
+	const rank = (section: string) => Number(KEPT_LONGEST.test(section));
+	// The first part is the title.
+	for (const next of sections.slice(1).sort((a, b) => rank(a) - rank(b) || b.length - a.length))
+		if ([...kept].join("").length > LONGEST_DESCRIPTION) kept.delete(next);
 	return `${[...kept].join("")}\nThe whole card is \`${MODEL_FOLDER}/model-card.md\` in the source run.\n`;
 }

@@ -27,12 +27,16 @@ export function fieldRows(job: JobDetail): CsvValue[][] {
 	};
 	const top: Place = ["", undefined, ""];
 	return [
-		["table", "row", "field", "value"],
-		...rowsOf(job.answer, top),
+		...listValueRows(job.answer ?? {}),
 		...metrics,
 		...rowsOf({ coverage }, top),
 		...rowsOf({ modelCost: job.modelCost }, top),
 	];
+}
+
+/** Returns any result in the same columns. */
+export function listValueRows(result: object): CsvValue[][] {
+	return [["table", "row", "field", "value"], ...rowsOf(result, ["", undefined, ""])];
 }
 
 /** Appends the result's coverage to a technique's own table. */

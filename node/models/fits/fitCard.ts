@@ -10,10 +10,8 @@ import { isRehearsalSchema, REHEARSAL_MODEL_WARNING } from "../../../src/data/re
 import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/coverage.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import {
-	cardMarkdown,
-	escapeMarkdown,
+	type CardReporting,
 	type ModelCardFacts,
-	markdownTable,
 	withGeneralLimits,
 } from "../../../src/learning/formats/modelCard.ts";
 import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
@@ -23,6 +21,8 @@ import { findColumn } from "../../../src/techniques/study/formula/columns.ts";
 import type { FitModel } from "../../../src/techniques/study/models/fitModel.ts";
 import type { FitOutputs } from "../../../src/techniques/study/models/outputs.ts";
 import { SOFTWARE } from "../../version.ts";
+import type { ModelDescription } from "../report/description.ts";
+import { createHeading, createWarning, type Part } from "../report/parts.ts";
 import type { FoundFit } from "./studyFits.ts";
 
 const NO_PREDICTION =
@@ -68,12 +68,12 @@ export function computeFitCost({ job, detail }: FoundFit): ModelCost {
 }
 
 /** @param files the hex SHA-256 of each exported file, by name */
-export function buildFitCard(
+export function describeFittedModel(
 	fit: FoundFit,
 	model: FitModel,
 	outputs: FitOutputs,
-	files: ModelCardFacts["files"],
-) {
+	{ files, reporting }: Pick<ModelCardFacts, "files" | "reporting">,
+): ModelDescription {
 	const { result, index } = fit;
 	const task = findTask(model, outputs);
 	const described = {
@@ -90,7 +90,7 @@ export function buildFitCard(
 		})),
 		...("baselineHazard" in result && { baselineHazard: result.baselineHazard }),
 	};
-	const facts = { ...listFacts(fit, model, outputs), task, files };
+	const facts = { ...listFacts(fit, model, outputs), task, files, reporting };
 	const card = {
 		...withGeneralLimits(outputs.risks ? addSurvivalFacts(facts, outputs.risks) : facts),
 		model: { ...described, task: task === "survival" ? ("regression" as const) : task },
@@ -103,8 +103,7 @@ export function buildFitCard(
 			parameters: hashParameters(fit),
 		},
 	};
-	const section = [...writePredictions(fit, model, outputs), "", ...writeResults(fit)];
-	return { card, markdown: cardMarkdown(card, ["Formula", result.formula], section) };
+	return { card, structure: ["Formula", result.formula], fitted: writeResults(fit) };
 }
 
 function findTask({ outcome }: FitModel, { classes }: FitOutputs) {
@@ -188,10 +187,17 @@ function describeColumns({ schema, setting }: FitModel): string[] {
 	});
 }
 
-function writePredictions(fit: FoundFit, model: FitModel, outputs: FitOutputs): string[] {
+/** Collects what the card and the report say about the fit's development and its validations. */
+export function buildFitReporting(
+	fit: FoundFit,
+	model: FitModel,
+	outputs: FitOutputs,
+	validations: Pick<CardReporting, "evaluations" | "omitted">,
+): CardReporting {
 	const { design, notes, isForOrganization } = model;
+	const { methods = [], sections = [] } = fit.detail.presentation?.result ?? {};
 	const organization = distinctName(fit.detail.participants, fit.organization);
-	const sentences = [
+	const output = [
 		describeOutput(model, outputs),
 		...notes,
 		...(isForOrganization
@@ -200,11 +206,29 @@ function writePredictions(fit: FoundFit, model: FitModel, outputs: FitOutputs): 
 				]
 			: []),
 		...(design.offset ? [`Each row's offset, ${design.offset.name}, is part of its prediction.`] : []),
-		NO_PREDICTION,
-		...(fit.result.imputation ? ["The fit pools imputed copies, but predictions impute nothing."] : []),
 		...describeEmptyStrata(model),
 	];
-	return ["## Predictions", "", ...sentences.map((sentence) => `- ${escapeMarkdown(sentence)}`)];
+	return {
+		outcome: design.response.name,
+		preparation: [
+			"Every organization read its records with the same schema, which fixes the type of each column.",
+			fit.result.imputation
+				? "The fit pools imputed copies, but predictions impute nothing."
+				: "No value was imputed, and records that lack a value that the formula needs were left out.",
+			NO_PREDICTION,
+		],
+		size:
+			sections[fit.index] &&
+			"The sample was the registered records. No sample size was calculated by Althing. The Results give the number of records in the fit.",
+		method: [
+			`The analyst stated the formula ${fit.result.formula}, and Althing selected no terms.`,
+			// The study's first paragraph is about all of its analyses.
+			...methods.slice(fit.index + 1, fit.index + 2),
+		],
+		partition: "All records were used for the fit, so there is no internal validation.",
+		output: output.join(" "),
+		...validations,
+	};
 }
 
 function describeOutput({ outcome, design }: FitModel, { names, risks, classes }: FitOutputs): string {
@@ -229,24 +253,20 @@ function describeEmptyStrata({ outcome }: FitModel): string[] {
 			];
 }
 
-function writeResults({ detail, index }: FoundFit): string[] {
+function writeResults({ detail, index }: FoundFit): Part[] {
 	const { sections = [] } = detail.presentation?.result ?? {};
 	const section = sections[index];
 	if (section === undefined) return [];
-	const paragraphs = [
-		`## ${escapeMarkdown(section.title)}`,
+	return [
+		createHeading(section.title),
 		...(sections.length > 1
 			? [
 					`This section is from the report of a study with ${sections.length} analyses. Where it refers to another one, such as for the cohort flow (how many records were left out, and why), \`althing job show ${detail.id.slice(0, 12)}\` has that analysis.`,
 				]
 			: []),
-		...section.summary.map(escapeMarkdown),
-		...section.warnings.map(({ message }) => `**Warning:** ${escapeMarkdown(message)}`),
-		...section.tables.flatMap(({ title, columns, rows }) => [
-			`${escapeMarkdown(title)}:`,
-			markdownTable(columns, rows).join("\n"),
-		]),
-		...section.notes.map(escapeMarkdown),
+		...section.summary,
+		...section.warnings.map(({ message }) => createWarning(message)),
+		...section.tables.map((table) => ({ kind: "results" as const, ...table })),
+		...section.notes,
 	];
-	return [paragraphs.join("\n\n")];
 }

@@ -10,6 +10,7 @@ import {
 	predictFit,
 } from "../../../src/techniques/study/models/outputs.ts";
 import type { JsonObject } from "../../api/common.ts";
+import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type {
 	ModelArtifact,
 	ModelDetail,
@@ -18,10 +19,20 @@ import type {
 	ModelSummary,
 	Predictions,
 } from "../../api/jobs/models.ts";
-import { BINARY, cardFiles, hashesOf } from "../exportedFiles.ts";
+import { BINARY, cardFiles, hashesOf, qualityFiles } from "../exportedFiles.ts";
 import { GapCounter } from "../inputGaps.ts";
+import type { ModelDescription } from "../report/description.ts";
+import type { Audience } from "../report/evaluations.ts";
+import { writeCard } from "../report/sections.ts";
+import { presentValidations } from "../report/validations.ts";
 import { codesOf, outsideCohort } from "../rows.ts";
-import { buildFitCard, computeFitCost, describeRelativeHazard, hashParameters } from "./fitCard.ts";
+import {
+	buildFitReporting,
+	computeFitCost,
+	describeFittedModel,
+	describeRelativeHazard,
+	hashParameters,
+} from "./fitCard.ts";
 import type { FoundFit } from "./studyFits.ts";
 
 export function summarizeFit(fit: FoundFit): ModelSummary {
@@ -42,14 +53,31 @@ export function summarizeFit(fit: FoundFit): ModelSummary {
 	};
 }
 
+/** Returns what the fit's card or report is written from. @throws AlthingError `model.cannot_predict` */
+export function describeFitFor(
+	audience: Audience,
+	fit: FoundFit,
+	validations: readonly JobDetail[],
+): ModelDescription {
+	const model = buildFitModel(fit);
+	const outputs = describeOutputs(model);
+	const reporting = buildFitReporting(
+		fit,
+		model,
+		outputs,
+		presentValidations(validations, computeFitCost(fit), audience),
+	);
+	return describeFittedModel(fit, model, outputs, { files: {}, reporting });
+}
+
 /** @throws AlthingError `model.cannot_predict` */
-export function showFit(fit: FoundFit): ModelDetail {
+export function showFit(fit: FoundFit, validations: readonly JobDetail[] = []): ModelDetail {
 	const model = buildFitModel(fit);
 	return {
 		...summarizeFit(fit),
 		architecture: fit.job.analyses[fit.index] as unknown as JsonObject,
 		records: JSON.parse(JSON.stringify(model.schema)),
-		card: buildFitCard(fit, model, describeOutputs(model), {}).markdown,
+		card: writeCard(describeFitFor("card", fit, validations)),
 		formats: ["onnx"],
 	};
 }
@@ -58,6 +86,7 @@ export function showFit(fit: FoundFit): ModelDetail {
 export function exportFit(
 	fit: FoundFit,
 	{ format, horizons }: { readonly format: ModelFormat; readonly horizons: readonly number[] | undefined },
+	validations: readonly JobDetail[] = [],
 ): ModelArtifact[] {
 	if (format !== "onnx")
 		throw new AlthingError("model.wrong_format", "A study's fit can be exported only as onnx.", { format });
@@ -65,8 +94,15 @@ export function exportFit(
 	const model = buildFitModel(fit);
 	const outputs = describeOutputs(model, horizons);
 	const file = { name: "model.onnx", mediaType: BINARY, bytes: exportFitOnnx(model, outputs) };
-	const { card, markdown } = buildFitCard(fit, model, outputs, hashesOf([file]));
-	return [file, ...cardFiles(card, markdown)];
+	const reporting = buildFitReporting(
+		fit,
+		model,
+		outputs,
+		presentValidations(validations, computeFitCost(fit), "card"),
+	);
+	const files = [file, ...qualityFiles({ reporting })];
+	const described = describeFittedModel(fit, model, outputs, { files: hashesOf(files), reporting });
+	return [...files, ...cardFiles(described.card, writeCard(described))];
 }
 
 /** @throws AlthingError `model.cannot_predict`, `model.bad_input`, `model.bad_horizon` */

@@ -15,17 +15,21 @@ import type {
 } from "../../api/jobs/models.ts";
 import { splitHorizons } from "../horizons.ts";
 import { noPersonalModel, PERSONAL_SUFFIX } from "../jobModel.ts";
+import type { Models } from "../models.ts";
+import type { ModelDescription } from "../report/description.ts";
 import type { FoundFit, StudyFits } from "./studyFits.ts";
+
+type TrainedModels = ModelService & Pick<Models, "describe" | "findValidations">;
 
 const loadUses = () => import("./fitUses.ts");
 
 export class ModelsWithFits implements ModelService {
-	readonly #trained: ModelService;
+	readonly #trained: TrainedModels;
 	readonly #fits: StudyFits;
 	/** By job id. A completed study's answer never changes, and reading it opens the job. */
 	readonly #summaries = new Map<string, ModelSummary[]>();
 
-	constructor(trained: ModelService, fits: StudyFits) {
+	constructor(trained: TrainedModels, fits: StudyFits) {
 		this.#trained = trained;
 		this.#fits = fits;
 	}
@@ -95,8 +99,21 @@ export class ModelsWithFits implements ModelService {
 		return this.#route(
 			params.job,
 			() => this.#trained.show(params, context),
-			async (fit) => (await loadUses()).showFit(fit),
+			async (fit) => (await loadUses()).showFit(fit, await this.#findValidations(fit)),
 		);
+	}
+
+	/** Returns what the model's report is written from. */
+	describe(name: string, hasEffects: boolean): Promise<ModelDescription> {
+		return this.#route(
+			name,
+			() => this.#trained.describe(name, hasEffects),
+			async (fit) => (await loadUses()).describeFitFor("report", fit, await this.#findValidations(fit)),
+		);
+	}
+
+	#findValidations({ id, detail }: FoundFit): ReturnType<Models["findValidations"]> {
+		return this.#trained.findValidations({ id, job: detail.id });
 	}
 
 	progress(params: { job: string }): ReturnType<ModelService["progress"]> {
@@ -118,10 +135,11 @@ export class ModelsWithFits implements ModelService {
 			() => this.#trained.artifacts(params, context),
 			async (fit) => {
 				if (isPersonal) throw refusePersonal(fit);
-				const files = (await loadUses()).exportFit(fit, {
-					format: params.format,
-					horizons,
-				});
+				const files = (await loadUses()).exportFit(
+					fit,
+					{ format: params.format, horizons },
+					await this.#findValidations(fit),
+				);
 				return files.map((file) => ({ ...file, model: fit.id, job: fit.detail.id }));
 			},
 		);

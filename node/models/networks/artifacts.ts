@@ -5,11 +5,7 @@ import { hasCode } from "../../../crypto/error.ts";
 import { hashInTurns } from "../../../crypto/primitives/hash.ts";
 import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
-import {
-	createModelCard,
-	type ModelCardFacts,
-	modelCardMarkdown,
-} from "../../../src/learning/formats/modelCard.ts";
+import { createModelCard, type ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
@@ -19,6 +15,8 @@ import { networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts"
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { collectGarbageIfLarge } from "../../workers/collectGarbage.ts";
 import { BINARY, cardFiles, hashesOf, textFile } from "../exportedFiles.ts";
+import { writeCard } from "../report/sections.ts";
+import { describeNetwork } from "./description.ts";
 
 type NetworkFormat = (typeof networkFormats)[number];
 
@@ -38,7 +36,7 @@ export function artifactsOf(
 ): ModelArtifact[] {
 	const files = modelFiles(trained, format, records, risks);
 	const card = createModelCard(trained, cardOf(hashesOf(files)));
-	return [...files, ...cardFiles(card, modelCardMarkdown(card))];
+	return [...files, ...cardFiles(card, writeCard(describeNetwork(card)))];
 }
 
 /**

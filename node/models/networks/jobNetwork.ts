@@ -8,11 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { Figure } from "../../../src/charts/figure.ts";
 import type { CategoryName } from "../../../src/data/features/codeNames.ts";
 import { FeatureEncoder } from "../../../src/data/features/featureEncoder.ts";
-import {
-	createModelCard,
-	type ModelCardFacts,
-	modelCardMarkdown,
-} from "../../../src/learning/formats/modelCard.ts";
+import { createModelCard, type ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { joinTensors, type TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
 import { parameterCount } from "../../../src/learning/model.ts";
 import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
@@ -35,8 +31,10 @@ import {
 	type ModelSource,
 	noPersonalModel,
 } from "../jobModel.ts";
+import type { ModelDescription } from "../report/description.ts";
 import { buildRiskPredictions } from "../riskPredictions.ts";
 import { featuresOf, predictionsOf } from "../rows.ts";
+import { describeNetwork } from "./description.ts";
 import { type Encoders, embeddedFeatures } from "./embeddedInputs.ts";
 import type { ExplainedNetwork } from "./explanation.ts";
 import { globalModelLimits, type PersonalModel, personalCardFacts, personalModelOf } from "./personal.ts";
@@ -85,7 +83,7 @@ export class JobNetwork implements JobModel {
 		return { hash, parameterCount: parameterCount(model) };
 	}
 
-	async card(facts: ModelCardFacts): Promise<string> {
+	async describe(facts: ModelCardFacts): Promise<ModelDescription> {
 		const [common] = await this.#common();
 		const risks = await this.#readRisks();
 		const card = createModelCard(
@@ -93,7 +91,7 @@ export class JobNetwork implements JobModel {
 			this.#facts(facts, undefined, risks),
 		);
 		releaseBuffer(common.parameters);
-		return modelCardMarkdown(card);
+		return describeNetwork(card);
 	}
 
 	async personalEvaluation(): ReturnType<JobModel["personalEvaluation"]> {

@@ -68,6 +68,14 @@ export function personalCardFacts(
 			cost &&
 			exact && { cost: { ...cost, notProtected: [...cost.notProtected, exact.what] } }),
 		...(facts.disclosure && exact && { disclosure: withExactItem(facts.disclosure, exact) }),
+		// The evaluations measured the global model.
+		reporting: facts.reporting && {
+			...facts.reporting,
+			method: [...facts.reporting.method, "This organization then personalized it on its own records."],
+			size: undefined,
+			evaluations: [],
+			omitted: undefined,
+		},
 		metrics: evaluation === undefined ? {} : listOwnMetrics(evaluation),
 		limits: [
 			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,

@@ -36,18 +36,16 @@ export function describeStructure({ curves, tables, trees }: BoostedSplinesModel
 	return `${counted(curves.length, "curve")}, ${counted(tables.length, "table")} and ${ofTrees}`;
 }
 
-/** Returns the card's section on what the model is, as lines of Markdown. */
-export function describeMethod(model: BoostedSplinesModel): string[] {
+/** Returns sentences on how the model computes a prediction. */
+export function describeComputation(model: BoostedSplinesModel): string[] {
 	const trees =
 		model.trees.length === 0
 			? "Decision trees did not improve it on validation records, so it has none."
-			: "Small decision trees add what these miss, such as interactions between columns. Their number was chosen on validation records.";
+			: "Small decision trees add what these miss, such as interactions between columns.";
 	return [
-		"## How the model works",
-		"",
-		`A record's score is the sum of a curve for each number or date and a table for each category. ${trees} ${describeLink(model)}`,
-		"",
-		'**It was trained without differential privacy.** Read "Limits of the guarantee" below before you pass it on.',
+		"A record's score is the sum of a curve for each number or date and a table for each category.",
+		trees,
+		describeLink(model),
 	];
 }
 

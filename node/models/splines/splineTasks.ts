@@ -4,7 +4,7 @@ import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { bucketOfUnlisted } from "../../../src/data/features/buckets.ts";
 import { withNames } from "../../../src/data/features/featureColumns.ts";
-import { cardMarkdown, withGeneralLimits } from "../../../src/learning/formats/modelCard.ts";
+import { withGeneralLimits } from "../../../src/learning/formats/modelCard.ts";
 import { explainSplines } from "../../../src/techniques/boostedSplines/explanation/effects.ts";
 import {
 	exportSplinesOnnx,
@@ -20,9 +20,11 @@ import { cardSection } from "../../../src/techniques/trees/explanation/tables.ts
 import type { ModelArtifact } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles } from "../exportedFiles.ts";
+import type { ModelDescription } from "../report/description.ts";
+import { writeCard } from "../report/sections.ts";
 import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 import { identifySplines } from "./identity.ts";
-import { describeMethod, describeStructure, restateFacts } from "./splineCard.ts";
+import { describeComputation, describeStructure, restateFacts } from "./splineCard.ts";
 
 /**
  * Answers with the model that was fitted to all records.
@@ -68,12 +70,13 @@ export function performOnSplines({
 			importance,
 		})),
 	};
-	const markdown = cardMarkdown(
+	const described: ModelDescription = {
 		card,
-		["Parts", describeStructure(model)],
-		[...describeMethod(model), "", ...cardSection(explanation, captions, isExported)],
-	);
-	return isExported ? [...files, ...cardFiles(card, markdown)] : markdown;
+		structure: ["Parts", describeStructure(model)],
+		computation: describeComputation(model),
+		fitted: [{ kind: "markdown", lines: cardSection(explanation, captions, isExported) }],
+	};
+	return isExported ? [...files, ...cardFiles(card, writeCard(described))] : described;
 }
 
 function listLearnedBuckets({ columns, tables, inputs }: BoostedSplinesModel): number[][] {

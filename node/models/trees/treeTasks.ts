@@ -2,11 +2,7 @@
 import { encodeCanonical, toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { columnsOf, withNames } from "../../../src/data/features/featureColumns.ts";
-import {
-	cardMarkdown,
-	type ModelCardFacts,
-	withGeneralLimits,
-} from "../../../src/learning/formats/modelCard.ts";
+import { type ModelCardFacts, withGeneralLimits } from "../../../src/learning/formats/modelCard.ts";
 import { Captions } from "../../../src/techniques/trees/explanation/captions.ts";
 import { type Explanation, explain } from "../../../src/techniques/trees/explanation/effects.ts";
 import { figuresOf } from "../../../src/techniques/trees/explanation/pictures.ts";
@@ -20,6 +16,8 @@ import { treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat } from "../../api/jobs/models.ts";
 import { explanationFiles } from "../explanationFiles.ts";
 import { BINARY, cardFiles, hashesOf, qualityFiles, textFile } from "../exportedFiles.ts";
+import type { ModelDescription } from "../report/description.ts";
+import { writeCard } from "../report/sections.ts";
 import type { ModelAnswer, ModelTask } from "../workerModel.ts";
 
 /** @throws AlthingError `training.bad_state`, `learning.not_finite` */
@@ -45,12 +43,12 @@ export function performOnTrees(task: ModelTask<ResolvedTreeJob>): ModelAnswer {
 			]
 		: [];
 	const card = cardOf(state, explanation, captions, { ...question.facts, files: hashesOf(files) });
-	const markdown = cardMarkdown(
+	const described: ModelDescription = {
 		card,
-		["Model", structureText(model)],
-		cardSection(explanation, captions, isExported),
-	);
-	return isExported ? [...files, ...cardFiles(card, markdown)] : markdown;
+		structure: ["Model", structureText(model)],
+		fitted: [{ kind: "markdown", lines: cardSection(explanation, captions, isExported) }],
+	};
+	return isExported ? [...files, ...cardFiles(card, writeCard(described))] : described;
 }
 
 function modelFile(model: TreeModel, { data }: ResolvedTreeJob, format: ModelFormat): ModelArtifact {

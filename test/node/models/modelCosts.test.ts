@@ -188,7 +188,7 @@ describe("a schema with sources", () => {
 		expect(cost.parts.slice(1)).toMatchObject([{ id: "schema-first", epsilon: expect.closeTo(0.3, 6) }]);
 		expect(cost.epsilon).toBeGreaterThan(composeExactly(DELTA, noiseFor(0.3, 1e-7), noiseFor(1)));
 		expect(card).toMatch(
-			/Sources of the schema:\n +- measured with noise .*first.*: names, kinds, bounds, classes/,
+			/Sources of the schema:\n\n- measured with noise .*first.*: names, kinds, bounds, classes/,
 		);
 		expect((await exportCard(job)).data.sources).toContainEqual({
 			source: { kind: "measured", release: "schema-first" },

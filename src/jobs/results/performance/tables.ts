@@ -17,9 +17,20 @@ import {
 	selectHorizon,
 } from "./shown.ts";
 
-/** Returns every table that has rows. With `isBrief`, it leaves out those that only list the points of a figure. */
-export function tabulatePerformance(shown: ShownPerformance, { isBrief = false } = {}): ResultTable[] {
-	const { horizons = [], groups = [], sites = [] } = shown;
+interface TableOptions {
+	/** Leaves out the tables that only list the points of a figure. */
+	readonly isBrief?: boolean;
+	/** Leaves out each site's row, but not their spread. */
+	readonly hidesSites?: boolean;
+}
+
+/** Returns every table that has rows. */
+export function tabulatePerformance(
+	shown: ShownPerformance,
+	{ isBrief, hidesSites }: TableOptions = {},
+): ResultTable[] {
+	const { horizons = [], groups = [] } = shown;
+	const sites = hidesSites ? [] : (shown.sites ?? []);
 	const curves = (table: ResultTable) => (isBrief ? [] : [table]);
 	const tables = [
 		tabulateMeasures(undefined, shown.measures),
@@ -43,9 +54,13 @@ export function tabulatePerformance(shown: ShownPerformance, { isBrief = false }
 }
 
 /** Returns the same tables as a paper prints them. */
-export function printPerformance(shown: ShownPerformance, options?: { isBrief?: boolean }): PrintedTable[] {
-	return tabulatePerformance(shown, options).map(({ title = "Performance", columns, rows }) => ({
-		title,
+export function printPerformance(shown: ShownPerformance, options?: TableOptions): PrintedTable[] {
+	return tabulatePerformance(shown, options).map((table) => convertToPrinted(table, "Performance"));
+}
+
+export function convertToPrinted({ title, columns, rows }: ResultTable, defaultTitle: string): PrintedTable {
+	return {
+		title: title ?? defaultTitle,
 		columns: columns.map(capitalized),
 		rows: rows.map((row) =>
 			row.map((cell, at) => {
@@ -53,7 +68,7 @@ export function printPerformance(shown: ShownPerformance, options?: { isBrief?: 
 				return at === 0 && columns[0] === "measure" ? capitalized(text) : text;
 			}),
 		),
-	}));
+	};
 }
 
 function describeEvents(events: ShownCount): string {

@@ -9,7 +9,7 @@ import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 export const EFFECTS_FILE = "effects.json";
-export const SECTION_TITLE = "## What the model depends on";
+export const SECTION_TITLE = "### What the model depends on";
 const MAX_ROWS = 20;
 
 const GAPS_NOTE =

@@ -8,6 +8,7 @@ import type { JsonObject } from "../../../../node/api/common.ts";
 import type { JobDetail } from "../../../../node/api/jobs/jobs.ts";
 import type { Predictions } from "../../../../node/api/jobs/models.ts";
 import { addDataset } from "../../../../node/cli/data/addDataset.ts";
+import { versionDescription } from "../../../../node/integrations/mlflow/modelPackage.ts";
 import { runCli } from "../../../node/cli/cli.ts";
 import { digitsJob, digitsSlice, Fleet, type FleetNode } from "../../fleet.ts";
 import { DESCRIPTIONS, patients } from "./patients.ts";
@@ -126,7 +127,7 @@ describe.skipIf(IS_SKIPPED)("a node with MLflow", () => {
 			shown.map(({ round, accuracyInterval }) => [round + 1, accuracyInterval![0]]),
 		);
 		expect(await mlflow.versions("althing-digits")).toMatchObject([
-			{ description: (await node.call("model.show", { job })).card },
+			{ description: versionDescription((await node.call("model.show", { job })).card) },
 		]);
 		expect(await mlflow.files(run)).toContain("model-card.md");
 		expect((await althing("mlflow", "status")).stdout).toMatch(/digits +sent +4 +models:\/althing-digits\/1/);

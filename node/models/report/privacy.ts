@@ -1,0 +1,62 @@
+/** The sections on what a model's training cost in privacy, and on what it revealed. */
+import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
+import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import { describePart, describeTotal, type ModelCost } from "../../../src/learning/formats/modelCost.ts";
+import type { Part } from "./parts.ts";
+
+const PARTS_NOTE =
+	"The accountant combines these parts, which usually gives less than the sum of their epsilons. The total of `althing train` is the limit that was chosen or approved for all parts together. An organization may have spent less, for example because only the proposer measures its own file first.";
+
+export function writePrivacy(card: ModelCardFacts): Part[] {
+	return [writeGuarantee(card), ...(card.cost ? writeCost(card.cost) : [])];
+}
+
+function writeGuarantee({ privacy, cost }: ModelCardFacts): Part {
+	if (privacy.length === 0 && cost?.counted !== undefined) return `Total: ${describeTotal(cost)}.`;
+	if (privacy.length === 0) return `None. Results are ${EXACT_TEXT}.`;
+	return {
+		kind: "table",
+		columns: ["Subject", "Unit", "Epsilon", "Delta", "Accountant"],
+		widths: [25, 20, 10, 10, 35],
+		rows: privacy.map(({ subject, unit, epsilon, delta, accountant }) => [
+			subject,
+			unit,
+			epsilon.toPrecision(4),
+			delta.toExponential(2),
+			accountant,
+		]),
+	};
+}
+
+function writeCost(cost: ModelCost): Part[] {
+	const parts: Part[] = [
+		"The model contains these releases:",
+		{ kind: "table", columns: ["Part", "Cost"], widths: [1, 1], rows: cost.parts.map(describePart) },
+		...(cost.status === "known" ? [PARTS_NOTE] : []),
+	];
+	// A training's limit can be above the epsilon of its only job.
+	const hasBreakdown = cost.parts.length > 1 || (cost.parts[0]?.epsilon ?? 0) < (cost.epsilon ?? 0);
+	return [...(hasBreakdown ? parts : []), "Not protected:", { kind: "list", items: cost.notProtected }];
+}
+
+export function writeDisclosure({ disclosure, cost }: ModelCardFacts): Part[] {
+	if (disclosure === undefined) return [];
+	const { items, status, statusReason } = disclosure;
+	return [
+		...(cost?.status === "known" && cost.parts.length > 1
+			? [`The epsilon in this table is only the training job's part of the model's ${describeTotal(cost)}.`]
+			: []),
+		{
+			kind: "table",
+			columns: ["What", "To whom", "Protection", "Assumes"],
+			widths: [44, 16, 18, 22],
+			rows: items.map(({ what, to, protectionText, assumes }) => [
+				what,
+				to,
+				protectionText,
+				assumes.join("; ") || "nothing",
+			]),
+		},
+		`Status: ${status}. ${statusReason ?? ""}`.trimEnd(),
+	];
+}
