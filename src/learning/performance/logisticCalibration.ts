@@ -38,7 +38,8 @@ export function fitCalibration(
 	const bins: Bin[] = [];
 	for (const [bin, own] of cases.entries()) {
 		const weight = own + controls[bin]!;
-		if (weight > 0) bins.push({ cases: own, weight, logit: logits[bin]! / weight });
+		// Leaving out the bins that noise has made negative would bias the fit.
+		if (weight !== 0) bins.push({ cases: own, weight, logit: logits[bin]! / weight });
 	}
 	const prevalence = toLogit(sumOf(cases) / (sumOf(cases) + sumOf(controls)));
 	return { intercept: fitIntercept(bins), slope: isSeparated(bins) ? undefined : fitSlope(bins, prevalence) };

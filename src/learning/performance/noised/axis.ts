@@ -9,7 +9,10 @@ import type { NoiseSource, NoisyTable } from "./propagation.ts";
 export interface Axis {
 	/** Ascending, with both ends. A value beyond an end counts as that end. */
 	readonly edges: Float64Array;
-	/** The number of bins at the low and at the high end that are probably empty. They count only if they stand out. */
+	/**
+	 * The number of bins at the low and at the high end that are probably empty, and whose noise would sway the figures.
+	 * Unless it stands out from that noise, the nearest one on each side counts as part of its neighbor, and the others do not count.
+	 */
 	readonly outer: readonly [low: number, high: number];
 }
 
@@ -29,7 +32,7 @@ export const SPREAD = Math.sqrt(1 / 3);
 /** The same for rows that cluster in the middle of their bin, or near its ends. */
 export const OTHER_SPREADS = [0.42, 0.75];
 /** In standard deviations of the noise. */
-const OUTER_BIN_SHOWS = 3.3;
+const OUTER_BIN_SHOWS = { nearest: 2.5, others: 3.5 };
 
 export function countBins({ edges }: Axis): number {
 	return edges.length - 1;
@@ -58,6 +61,8 @@ export function openAxis(axis: Axis) {
 export class BinnedTable {
 	/** The bins that count, in ascending order. */
 	readonly bins: readonly number[];
+	/** For the low and the high end, the outer bin that counts as part of its neighbor, if any. */
+	readonly #joined: readonly (number | undefined)[];
 	readonly #axis: Axis;
 	readonly #released: NoisyTotals;
 
@@ -66,8 +71,13 @@ export class BinnedTable {
 		this.#released = released;
 		const all = Array.from({ length: countBins(axis) }, (_, bin) => bin);
 		const lines = Array.from({ length: released.totals.length / countLineSums(axis) }, (_, line) => line);
-		const standsOut = (bin: number) => lines.some((line) => this.count(line, bin) > OUTER_BIN_SHOWS * this.countNoise);
-		this.bins = all.filter((bin) => (bin >= axis.outer[0] && bin < all.length - axis.outer[1]) || standsOut(bin));
+		const nearest = [axis.outer[0] - 1, all.length - axis.outer[1]] as const;
+		const standsOut = (bin: number) => {
+			const level = nearest.includes(bin) ? OUTER_BIN_SHOWS.nearest : OUTER_BIN_SHOWS.others;
+			return lines.some((line) => this.count(line, bin) > level * this.countNoise);
+		};
+		this.bins = all.filter((bin) => (bin > nearest[0] && bin < nearest[1]) || standsOut(bin));
+		this.#joined = nearest.map((bin) => (all.includes(bin) && !standsOut(bin) ? bin : undefined));
 	}
 
 	/** The standard deviation of the noise in one count. */
@@ -77,7 +87,7 @@ export class BinnedTable {
 
 	/** The same for the total of one line. */
 	get lineNoise(): number {
-		return this.countNoise * Math.sqrt(this.bins.length);
+		return this.countNoise * Math.sqrt(this.#listCounted().length);
 	}
 
 	count(line: number, bin: number): number {
@@ -85,7 +95,7 @@ export class BinnedTable {
 	}
 
 	sumLine(line: number): number {
-		return this.bins.reduce((total, bin) => total + this.count(line, bin), 0);
+		return this.#listCounted().reduce((total, bin) => total + this.count(line, bin), 0);
 	}
 
 	/**
@@ -103,7 +113,11 @@ export class BinnedTable {
 				const perMoment = scale / (2 * spread * WEIGHTS.moment);
 				for (const side of [-1, 1]) {
 					const prediction = toPrediction(middle + side * spread * halfWidth);
-					const weight = (scale * this.count(line, bin)) / 2 + side * perMoment * this.#read(line, bin, 1);
+					let weight = (scale * this.count(line, bin)) / 2 + side * perMoment * this.#read(line, bin, 1);
+					if (this.#joined[Number(side > 0)] === bin + side) {
+						weight += scale * this.count(line, bin + side);
+						noise.push([[weights.length, scale * this.countNoise]]);
+					}
 					predictions.push(prediction);
 					outcomes.push(typeof outcome === "number" ? outcome : outcome(prediction));
 					weights.push(weight);
@@ -118,6 +132,10 @@ export class BinnedTable {
 			weights: Float64Array.from(weights),
 		};
 		return { points, squaredWeights: Float64Array.from(squaredWeights), noise };
+	}
+
+	#listCounted(): number[] {
+		return [...this.bins, ...this.#joined.filter((bin) => bin !== undefined)];
 	}
 
 	#read(line: number, bin: number, sum: 0 | 1): number {

@@ -8,12 +8,12 @@ import type { Statistic } from "../passes.ts";
 import type { Estimate } from "../report.ts";
 import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct } from "./axis.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
-import { type Located, splitEvenly } from "./location.ts";
+import { type Located, splitBulk, splitEvenly } from "./location.ts";
 import { type NoisedStatistic, sumWithNoise } from "./passes.ts";
 import { estimateFromTable, type NoisyTable } from "./propagation.ts";
 
-const TIME_BINS = { least: 2, most: 24, perRoot: 0.6 };
-const SCORE_BINS = { least: 2, most: 10, perRoot: 0.45 };
+const TIME_BINS = { least: 3, most: 24, perRoot: 0.6 };
+const SCORE_BINS = { least: 3, most: 10, perRoot: 0.45 };
 /** The rows of a time bin are spread over this many times, so that its events are compared with one another. */
 const TIMES_PER_BIN = 4;
 
@@ -30,7 +30,7 @@ export function* estimateNoisedConcordance(
 ): NoisedStatistic<Estimate | undefined> {
 	const root = Math.sqrt(sumOf(eventTimes.counts) / eventTimes.noise);
 	const chooseBins = ({ least, most, perRoot }: typeof TIME_BINS) => clamp(Math.round(perRoot * root), least, most);
-	const axis: Axis = { edges: Float64Array.from(splitEvenly(scores, chooseBins(SCORE_BINS))), outer: [0, 0] };
+	const axis: Axis = { edges: Float64Array.from(splitBulk(scores, chooseBins(SCORE_BINS))), outer: [0, 0] };
 	const times = sortDistinct(splitEvenly(eventTimes, chooseBins(TIME_BINS)).map((time) => (isDiscrete ? Math.ceil(time) : time)));
 	const [findTime, addScore] = [getBinFinder(times.slice(1, -1)), openAxis(axis)];
 	const lines = Array.from({ length: 2 * Math.max(1, times.length - 1) }, (_, line) => ({ outcome: line % 2 }));

@@ -11,8 +11,9 @@ export const TOTAL_SHOWS = 3;
 export const PROBABILITY_LIMITS: Limits = {
 	auc: SHARE,
 	concordance: { range: [0, 1], maxNoiseReach: () => 0.25 },
-	calibrationIntercept: { range: ANY, maxNoiseReach: () => 1 },
-	calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(0.6, Math.abs(value) / 2) },
+	// It is about the logarithm of a noisy count, whose interval reaches further than the delta method says.
+	calibrationIntercept: { range: ANY, maxNoiseReach: () => 0.9, widen: (reach) => reach * (1 + 0.8 * reach) },
+	calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(1.2, Math.abs(value)) },
 	meanPredicted: SHARE,
 	meanObserved: SHARE,
 	brier: { ...SHARE, maxNoiseReach: () => 0.15 },

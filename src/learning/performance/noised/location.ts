@@ -16,7 +16,7 @@ export interface Located {
 }
 
 /** In standard deviations of the noise. Cells next to those that show are kept while they are probably not empty. */
-const SHOWS = { alone: 3.7, beside: 1 };
+const SHOWS = { alone: 5, near: 3, beside: 1 };
 /** 0, and the powers of two from 2^-24 to 2^48 with either sign. */
 export const OCTAVES: readonly number[] = listOctaves(2 ** -24, 73);
 export const MAX_ZOOM_CELLS = 48;
@@ -46,8 +46,10 @@ export function* locateValues(
 	let first = totals.findIndex((count) => count > SHOWS.alone * noise);
 	let last = totals.findLastIndex((count) => count > SHOWS.alone * noise);
 	if (first < 0) return undefined;
-	while (totals[first - 1]! > SHOWS.beside * noise) first--;
-	while (totals[last + 1]! > SHOWS.beside * noise) last++;
+	const continues = (cell: number, step: number) =>
+		totals[cell + step]! > SHOWS.beside * noise || totals[cell + 2 * step]! > SHOWS.near * noise;
+	while (continues(first, -1)) first--;
+	while (continues(last, 1)) last++;
 	const counts = Array.from(totals.subarray(first, last + 1), (count) => (count > SHOWS.beside * noise ? count : 0));
 	return { edges: edges.slice(first, last + 2), counts, noise };
 }
@@ -69,6 +71,14 @@ export function* zoomIn(coarse: Located, read: (row: Row) => number): NoisedStat
 export function splitEvenly(located: Located, bins: number): number[] {
 	const inner = Array.from({ length: bins - 1 }, (_, i) => findQuantile(located, (i + 1) / bins));
 	return [...new Set([located.edges[0]!, ...inner, located.edges.at(-1)!])];
+}
+
+/** Like {@link splitEvenly}, but the two ends follow from the deciles, because the outermost cells may be far too wide. */
+export function splitBulk(located: Located, bins: number): number[] {
+	const inner = splitEvenly(located, bins).slice(1, -1);
+	const [low, middle, high] = [0.1, 0.5, 0.9].map((share) => findQuantile(located, share)) as [number, number, number];
+	const ends = [2 * low - middle, 2 * high - middle] as const;
+	return [ends[0], ...inner.filter((edge) => edge > ends[0] && edge < ends[1]), ends[1]];
 }
 
 /** @param share strictly between 0 and 1 */

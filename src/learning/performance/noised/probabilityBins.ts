@@ -2,7 +2,6 @@
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import { fromLogit, toLogit } from "../intervals.ts";
-import { USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { Row } from "../passes.ts";
 import { clipProbability } from "../probabilities.ts";
 import { type Axis, sortDistinct } from "./axis.ts";
@@ -24,15 +23,16 @@ const LOGIT_EDGES = Array.from({ length: LOGIT_CELLS + 1 }, (_, i) => i - LOGIT_
 /** The bins that always count reach this far beyond the located logits. */
 const MARGIN = 1;
 /** The distances of the outer bins' edges from those bins. */
-const OUTER_EDGES = [2, 6, 14];
+const OUTER_EDGES = [6, 14];
 const BINS = { least: 3, most: 32, perRoot: 1.1 };
 /** A bin's size is the weighted mean of its shares of the rows, of the expected information and of the logits' range. */
 const SIZE_WEIGHTS = { rows: 0.3, information: 0.45, range: 0.25 };
 /** A bin is split if both parts keep this share of the even size. */
 const MIN_SIZE = 0.65;
 /** Without the thresholds that are asked for. */
-export const MAX_PROBABILITY_BINS = Math.ceil(BINS.most / MIN_SIZE) + 2 * OUTER_EDGES.length + 3;
+export const MAX_PROBABILITY_BINS = Math.ceil(BINS.most / MIN_SIZE) + 2 * (OUTER_EDGES.length + 1) + 1;
 
+const USUAL_THRESHOLDS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9];
 const listSteps = (steps: number) => Array.from({ length: steps - 1 }, (_, i) => (i + 1) / steps);
 const ROUND_THRESHOLDS = [...USUAL_THRESHOLDS, ...listSteps(20), ...listSteps(100)];
 const OTHER_THRESHOLDS = Array.from({ length: 8 * LOGIT_CELLS }, (_, i) => fromLogit(i / 8 - LOGIT_CELLS / 2));

@@ -24,6 +24,8 @@ export interface FigureLimits {
 	readonly range: readonly [low: number, high: number];
 	/** The figure is left out if noise alone moves it further than this, at 95%. The delta method fails beyond it. */
 	maxNoiseReach(value: number): number;
+	/** Corrects that distance for a figure that is far from linear in the sums. */
+	widen?(noiseReach: number): number;
 }
 
 /** By the name of the field that holds the estimate. */
@@ -117,11 +119,11 @@ function combineErrors(
 	sampled: Estimate,
 	noise: number,
 	otherValues: readonly number[],
-	{ range, maxNoiseReach }: FigureLimits,
+	{ range, maxNoiseReach, widen }: FigureLimits,
 ): Estimate | undefined {
 	const value = clamp(sampled.value, ...range);
-	const noiseReach = Z_95 * noise;
-	if (!(noiseReach <= maxNoiseReach(value))) return undefined;
+	if (!(Z_95 * noise <= maxNoiseReach(value))) return undefined;
+	const noiseReach = widen?.(Z_95 * noise) ?? Z_95 * noise;
 
 	// Noise can make the estimate of a small variance negative, and its root NaN.
 	const sampling = sampled.standardError || 0;

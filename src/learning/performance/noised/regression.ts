@@ -16,7 +16,7 @@ import type { Estimate, Measures } from "../report.ts";
 import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
 import { MAX_CURVE_EDGES, type SizedPerformance } from "./classification.ts";
 import { limitRegression } from "./limits.ts";
-import { findQuantile, type Located, locateValues, OCTAVES, splitEvenly, zoomIn } from "./location.ts";
+import { findQuantile, type Located, locateValues, OCTAVES, splitBulk, zoomIn } from "./location.ts";
 import { type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";
 import { estimateFromTable } from "./propagation.ts";
 
@@ -28,8 +28,10 @@ const CLIPPED_SIZE = 1.5;
 /** The histograms of errors reach this many times as far as the errors and the predictions that show. */
 const HEADROOM = 256;
 const BINS = { least: 2, most: 20, perRoot: 0.4 };
-/** The edges beyond the located predictions, in units of their range. The first bin on each side always counts. */
-const OUTER_EDGES = [0.5, 2, 8, 32];
+/** The edges beyond the located predictions, in units of their range. */
+const OUTER_EDGES = [0.75, 3, 12, 100];
+/** The share of the errors beyond the last knot. Within these limits, it is as small as the noise can tell. */
+const CLIPPED_SHARE = { least: 0.002, most: 0.05 };
 const SIZES = OCTAVES.filter((edge) => edge >= 0);
 
 export const MAX_REGRESSION_SUMS =
@@ -45,11 +47,12 @@ export function* measureNoisedRegression(): NoisedStatistic<SizedPerformance | u
 	const [predictions, errors] = yield* shareBudget([zoomIn(coarse, readPrediction), locateValues(SIZES, (row) => Math.abs(readError(row)))]);
 	if (errors === undefined) return undefined;
 
-	const errorSize = errors.edges.at(-1)!;
-	const range = predictions.edges.at(-1)! - predictions.edges[0]!;
+	const clipped = clamp(errors.noise / sumOf(errors.counts), CLIPPED_SHARE.least, CLIPPED_SHARE.most);
+	const errorSize = findQuantile(errors, 1 - clipped);
+	const range = findQuantile(predictions, 0.9) - findQuantile(predictions, 0.1);
 	const [{ records, measures }, { calibrationSlope, calibration }] = yield* shareBudget(
 		[
-			measureErrors(HEADROOM * Math.max(errorSize, range / 16), findQuantile(predictions, 0.5)),
+			measureErrors(HEADROOM * Math.max(errorSize, range / 4), findQuantile(predictions, 0.5)),
 			measureCalibration(placeBins(predictions), errorSize),
 		],
 		[0.7, 0.3],
@@ -109,10 +112,10 @@ export function toEstimate(estimated: Estimated | undefined, convert = (value: n
 
 function placeBins(located: Located): Axis {
 	const bins = clamp(Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)), BINS.least, BINS.most);
-	const edges = splitEvenly(located, bins);
+	const edges = splitBulk(located, bins);
 	const [low, high] = [edges[0]!, edges.at(-1)!];
 	const beyond = OUTER_EDGES.flatMap((distance) => [low - distance * (high - low), high + distance * (high - low)]);
-	return { edges: sortDistinct([...edges, ...beyond]), outer: [OUTER_EDGES.length - 1, OUTER_EDGES.length - 1] };
+	return { edges: sortDistinct([...edges, ...beyond]), outer: [OUTER_EDGES.length, OUTER_EDGES.length] };
 }
 
 function* measureCalibration(axis: Axis, errorSize: number) {
