@@ -19,7 +19,10 @@ export interface Population {
 
 export function createDraws(seed: number): Draws {
 	const uniform = seededRandomForTests(seed);
-	return { uniform, normal: () => Math.sqrt(-2 * Math.log(1 - uniform())) * Math.cos(2 * Math.PI * uniform()) };
+	return {
+		uniform,
+		normal: () => Math.sqrt(-2 * Math.log(1 - uniform())) * Math.cos(2 * Math.PI * uniform()),
+	};
 }
 
 export function drawRows({ draw, question }: Population, rows: number, draws: Draws): ScoredRows {
@@ -35,7 +38,11 @@ export function drawRows({ draw, question }: Population, rows: number, draws: Dr
 const toProbability = (logit: number) => 1 / (1 + Math.exp(-logit));
 
 /** @param predict turns the true logit into the model's probability */
-function describeBinary(name: string, drawLogit: (draws: Draws) => number, predict = toProbability): Population {
+function describeBinary(
+	name: string,
+	drawLogit: (draws: Draws) => number,
+	predict = toProbability,
+): Population {
 	return {
 		name,
 		question: { task: "classification", outputs: 1 },
@@ -46,7 +53,10 @@ function describeBinary(name: string, drawLogit: (draws: Draws) => number, predi
 	};
 }
 
-function describeRegression(name: string, draw: (draws: Draws) => [prediction: number, label: number]): Population {
+function describeRegression(
+	name: string,
+	draw: (draws: Draws) => [prediction: number, label: number],
+): Population {
 	return {
 		name,
 		question: { task: "regression" },
@@ -80,8 +90,16 @@ function describeSurvival(
 
 export const NOISED_POPULATIONS: readonly Population[] = [
 	describeBinary("40% events", ({ normal }) => 1.3 * normal() - 0.55),
-	describeBinary("10% events, overfitted", ({ normal }) => normal() - 2.55, (logit) => toProbability(1.6 * logit + 1.6)),
-	describeBinary("1% events, too high", ({ normal }) => 1.2 * normal() - 5.3, (logit) => toProbability(logit + 0.7)),
+	describeBinary(
+		"10% events, overfitted",
+		({ normal }) => normal() - 2.55,
+		(logit) => toProbability(1.6 * logit + 1.6),
+	),
+	describeBinary(
+		"1% events, too high",
+		({ normal }) => 1.2 * normal() - 5.3,
+		(logit) => toProbability(logit + 0.7),
+	),
 	describeBinary("AUC 0.95, skewed logits", ({ normal }) => 3 * Math.exp(0.7 * normal()) - 8),
 	describeBinary("five distinct risks", ({ uniform }) => 0.7 * Math.floor(5 * uniform() * uniform()) - 2.2),
 	{

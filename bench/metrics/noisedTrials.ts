@@ -28,20 +28,31 @@ export function validateWithNoise(rows: ScoredRows, question: PooledQuestion, mu
 		const { length, add } = step.value;
 		if (length > maxLength || index >= shares.length) throw new Error(`Pass ${index} exceeds its plan.`);
 		const noise = 1 / (mu * Math.sqrt(shares[index]!));
-		const exact = runOnRows(rows, sumRows(length, (sums, row) => add(sums, 0, row, row.weight)));
+		const exact = runOnRows(
+			rows,
+			sumRows(length, (sums, row) => add(sums, 0, row, row.weight)),
+		);
 		step = statistic.next({ totals: exact.map((total) => total + noise * normal()), noise });
 	}
 	return step.value;
 }
 
 export function sampleRows(population: ScoredRows, rows: number, { uniform }: Draws): ScoredRows {
-	return selectRows(population, new Uint32Array(rows).map(() => Math.floor(uniform() * population.outcomes.length)));
+	return selectRows(
+		population,
+		new Uint32Array(rows).map(() => Math.floor(uniform() * population.outcomes.length)),
+	);
 }
 
 /** Returns a function that pairs each estimate of a report with the population's exact figure. */
-export function createJudge(population: ScoredRows, question: PooledQuestion): (found: Performance | undefined) => Judged[] {
+export function createJudge(
+	population: ScoredRows,
+	question: PooledQuestion,
+): (found: Performance | undefined) => Judged[] {
 	const isPoints = question.task === "classification" && question.ranksOnly;
-	const rows = isPoints ? { ...population, predictions: [population.predictions[0]!.map(scalePoints)] } : population;
+	const rows = isPoints
+		? { ...population, predictions: [population.predictions[0]!.map(scalePoints)] }
+		: population;
 	const thresholds = isPoints ? POINTS.map(scalePoints) : THRESHOLDS;
 	const exact: Question = question.task === "classification" ? { task: question.task, thresholds } : question;
 	const truth = runOnRows(rows, measurePerformance(planFromRows(rows, exact)));
@@ -49,21 +60,31 @@ export function createJudge(population: ScoredRows, question: PooledQuestion): (
 	const pair = (prefix: string, found: object, known: object | undefined) =>
 		Object.entries(found).flatMap(([name, estimate]): Judged[] => {
 			const value = (known as Measures | undefined)?.[name as keyof Measures]?.value;
-			return estimate?.interval && value !== undefined ? [{ ...estimate, figure: prefix + name, truth: value }] : [];
+			return estimate?.interval && value !== undefined
+				? [{ ...estimate, figure: prefix + name, truth: value }]
+				: [];
 		});
 	const findAt = <Point extends { threshold: number }>(points: Point[] | undefined, threshold: number) =>
 		points?.find((point) => point.threshold === (isPoints ? scalePoints(threshold) : threshold));
 	return (found) => [
 		...pair("", found?.measures ?? {}, truth.measures),
 		...(found?.thresholds ?? []).flatMap((row) => pair("", row, findAt(truth.thresholds, row.threshold))),
-		...(found?.decisionCurve ?? []).flatMap((row) => pair("", row, findAt(truth.decisionCurve, row.threshold))),
-		...(found?.classes ?? []).flatMap(({ measures }, i) => pair("class ", measures, truth.classes![i]!.measures)),
-		...(found?.horizons ?? []).flatMap(({ measures }, i) => pair("horizon ", measures, truth.horizons![i]!.measures)),
+		...(found?.decisionCurve ?? []).flatMap((row) =>
+			pair("", row, findAt(truth.decisionCurve, row.threshold)),
+		),
+		...(found?.classes ?? []).flatMap(({ measures }, i) =>
+			pair("class ", measures, truth.classes![i]!.measures),
+		),
+		...(found?.horizons ?? []).flatMap(({ measures }, i) =>
+			pair("horizon ", measures, truth.horizons![i]!.measures),
+		),
 	];
 }
 
 export function findCoverage(judged: readonly Judged[]): number {
-	return judged.filter(({ interval: [low, high], truth }) => low <= truth && truth <= high).length / judged.length;
+	return (
+		judged.filter(({ interval: [low, high], truth }) => low <= truth && truth <= high).length / judged.length
+	);
 }
 
 /** Returns the mean error, in standard errors. */

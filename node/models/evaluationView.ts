@@ -6,8 +6,8 @@ import type { HeldOutMetrics } from "../api/jobs/metrics.ts";
 /** `RoundMetrics`, as they are certified and stored. */
 type Metrics = Readonly<Record<string, number | undefined>>;
 
-/** Matches the metrics that are points of the ROC or calibration curve. */
-export const CURVE_POINT = /^(roc|bin)\d/;
+/** Matches the metrics that are points of the ROC, calibration or decision curve. */
+export const CURVE_POINT = /^(roc|bin|cut)\d/;
 
 export function evaluationView(metrics: Metrics): HeldOutMetrics {
 	const named = namedMetricsIn(metrics);
@@ -43,6 +43,11 @@ export function evaluationView(metrics: Metrics): HeldOutMetrics {
 		observedRateInterval: intervalOf(metrics.rateLow, metrics.rateHigh),
 		roc: rocOf(metrics),
 		calibration: calibrationOf(metrics),
+		calibrationIntercept: metrics.intercept,
+		calibrationInterceptInterval: intervalOf(metrics.interceptLow, metrics.interceptHigh),
+		calibrationSlope: metrics.slope,
+		calibrationSlopeInterval: intervalOf(metrics.slopeLow, metrics.slopeHigh),
+		thresholds: listThresholds(metrics),
 		r2: metrics.r2,
 		r2Interval: intervalOf(metrics.r2Low, metrics.r2High),
 		baselineError: metrics.baselineError,
@@ -73,6 +78,29 @@ function calibrationOf(metrics: Metrics): HeldOutMetrics["calibration"] {
 		return [{ predicted, observed, interval }];
 	});
 	return points.length === 0 ? undefined : points;
+}
+
+function listThresholds(metrics: Metrics): HeldOutMetrics["thresholds"] {
+	const rows: NonNullable<HeldOutMetrics["thresholds"]> = [];
+	for (let i = 0; metrics[`cut${i}`] !== undefined; i++) {
+		const read = (name: string) => {
+			const interval = intervalOf(metrics[`cut${i}${name}Low`], metrics[`cut${i}${name}High`]);
+			return interval && { value: metrics[`cut${i}${name}`]!, interval };
+		};
+		const [sensitivity, specificity, positive, negative] = ["Sensitivity", "Specificity", "Ppv", "Npv"].map(
+			read,
+		);
+		rows.push({
+			threshold: metrics[`cut${i}`]!,
+			...(sensitivity && { sensitivity }),
+			...(specificity && { specificity }),
+			...(positive && { positivePredictiveValue: positive }),
+			...(negative && { negativePredictiveValue: negative }),
+			netBenefit: read("Benefit")!,
+			treatAll: metrics[`cut${i}TreatAll`]!,
+		});
+	}
+	return rows.length === 0 ? undefined : rows;
 }
 
 function intervalOf(low: number | undefined, high: number | undefined): [number, number] | undefined {

@@ -8,6 +8,7 @@ import { z } from "zod";
 const bounds = z.tuple([z.number(), z.number()]);
 const interval = bounds.optional();
 const share = z.number().min(0).max(1);
+const estimate = z.object({ value: z.number(), interval: bounds });
 
 export const heldOutMetrics = z.object({
 	evaluationLoss: z.number().optional(),
@@ -61,6 +62,25 @@ export const heldOutMetrics = z.object({
 	roc: z.array(bounds).optional(),
 	/** `meanPredicted` and `observedRate` in groups of records with similar predictions. */
 	calibration: z.array(z.object({ predicted: share, observed: share, interval: bounds })).optional(),
+	/** These and `thresholds` are about the second of two classes, in a job with noise. Jobs of earlier editions have none. */
+	calibrationIntercept: z.number().optional(),
+	calibrationInterceptInterval: interval,
+	calibrationSlope: z.number().optional(),
+	calibrationSlopeInterval: interval,
+	/** What follows from calling a record positive from each probability on. `treatAll` is the net benefit of treating everyone. */
+	thresholds: z
+		.array(
+			z.object({
+				threshold: share,
+				sensitivity: estimate.optional(),
+				specificity: estimate.optional(),
+				positivePredictiveValue: estimate.optional(),
+				negativePredictiveValue: estimate.optional(),
+				netBenefit: estimate,
+				treatAll: z.number(),
+			}),
+		)
+		.optional(),
 	/** With noise, it is absent if the few largest errors decide it. With `errorCap`, it can be far too high. */
 	r2: z.number().max(1).optional(),
 	r2Interval: interval,

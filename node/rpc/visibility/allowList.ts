@@ -53,6 +53,9 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 	meanErrorMargin tooNoisy lossTooNoisy testRecords countsPersons auc aucInterval concordance concordanceInterval riskHorizon
 	majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
+	calibrationIntercept calibrationInterceptInterval calibrationSlope calibrationSlopeInterval
+	thresholds{ threshold sensitivity{ value interval } specificity{ value interval } positivePredictiveValue{ value interval }
+	negativePredictiveValue{ value interval } netBenefit{ value interval } treatAll }
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
 	meanLabelInterval namedMetrics{ name value interval } stoppedEarly coversSampling lossCap lossAtCap notFinite
 	notMeasured`;

@@ -13,6 +13,7 @@ import type { Specification } from "../../jobs/specification.ts";
 import type { SumTasks } from "../../jobs/sumRounds.ts";
 import { Tally } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
+import { type Decisions, measureScoreBins } from "../../learning/performance/noised/releasedTallies.ts";
 import { VALUE_STEPS } from "../../privacy/kernel/cells.ts";
 import { signedSums } from "../../privacy/signedSums.ts";
 import type { QueryPlan } from "../queries/plan.ts";
@@ -32,7 +33,8 @@ export const evaluationWorkerTasks: SumTasks = {
 	},
 };
 
-export interface NoisedMetrics extends TestMetrics {
+/** Only a model of two classes has `thresholds` and `decisionCurve`. */
+export interface NoisedMetrics extends TestMetrics, Partial<Decisions> {
 	/** Standard deviation of the noise in each sum. */
 	readonly noiseRecords: number;
 	/** Present if the unit of privacy is the person. All numbers of records then count persons. */
@@ -59,5 +61,8 @@ export function metricsIn(
 	const tally = new Tally(shape, VALUE_STEPS / grain);
 	tally.sums.set(data.sums.map((sum) => sum / plan.unitsPerRecord));
 	const noiseRecords = (plan.sigmaLocal * Math.sqrt(data.survivors)) / plan.unitsPerRecord;
-	return { ...testMetricsOf(tally, noiseRecords ** 2, names), noiseRecords };
+	const metrics = testMetricsOf(tally, noiseRecords ** 2, names);
+	const hasDecisions = shape.classes === 2 && metrics.measures.accuracy !== undefined;
+	const decisions = hasDecisions && measureScoreBins(tally.histograms(noiseRecords ** 2)[0]!);
+	return { ...metrics, ...decisions, noiseRecords };
 }

@@ -36,6 +36,8 @@ export interface ClassQuality {
 	/** The accuracy of predicting the majority class, and the loss of predicting each class's share. */
 	readonly majorityAccuracy: number;
 	readonly baselineLoss: number;
+	/** The histograms behind `calibration`. */
+	readonly scores: ScoreCurves;
 }
 
 /** The half width of the noise above which a class's AUC is as good as unknown. */
@@ -84,6 +86,7 @@ export function classQualityOf(tally: QualityTally, noiseVariance: number): Clas
 		meanPredicted: stated.meanScore(),
 		observedRate,
 		calibration: stated.calibration(),
+		scores: stated,
 		...baselinesOf(isBinary && observedRate ? [1 - observedRate.value, observedRate.value] : shares),
 	};
 	return tally.shape.edition === undefined

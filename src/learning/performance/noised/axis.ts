@@ -104,12 +104,20 @@ export class BinnedTable {
 	 */
 	toPoints(lines: readonly Line[], spread: number, toPrediction = (value: number) => value): NoisyTable {
 		const { edges } = this.#axis;
-		const [predictions, outcomes, weights, squaredWeights]: [number[], number[], number[], number[]] = [[], [], [], []];
+		const [predictions, outcomes, weights, squaredWeights]: [number[], number[], number[], number[]] = [
+			[],
+			[],
+			[],
+			[],
+		];
 		const noise: NoiseSource[] = [];
 		for (const [line, { outcome, scale = 1, meanWeight = scale }] of lines.entries())
 			for (const bin of this.bins) {
 				const first = weights.length;
-				const [middle, halfWidth] = [(edges[bin]! + edges[bin + 1]!) / 2, (edges[bin + 1]! - edges[bin]!) / 2];
+				const [middle, halfWidth] = [
+					(edges[bin]! + edges[bin + 1]!) / 2,
+					(edges[bin + 1]! - edges[bin]!) / 2,
+				];
 				const perMoment = scale / (2 * spread * WEIGHTS.moment);
 				for (const side of [-1, 1]) {
 					const prediction = toPrediction(middle + side * spread * halfWidth);
@@ -124,7 +132,16 @@ export class BinnedTable {
 					squaredWeights.push(weight * meanWeight);
 				}
 				const [ofCount, ofMoment] = [(scale * this.countNoise) / 2, perMoment * this.#released.noise];
-				noise.push([[first, ofCount], [first + 1, ofCount]], [[first, -ofMoment], [first + 1, ofMoment]]);
+				noise.push(
+					[
+						[first, ofCount],
+						[first + 1, ofCount],
+					],
+					[
+						[first, -ofMoment],
+						[first + 1, ofMoment],
+					],
+				);
 			}
 		const points = {
 			predictions: [Float64Array.from(predictions)],

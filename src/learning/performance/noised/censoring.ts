@@ -54,7 +54,10 @@ export function* estimateCensoringWeights(
 	});
 	const findUncensored = (time: number) => {
 		const i = Math.min(findInterval(time), table.length - 1);
-		return uncensored[i]! * (1 - table[i]!.hazard * clamp((time - starts[i]!) / (starts[i + 1]! - starts[i]!), 0, 1));
+		return (
+			uncensored[i]! *
+			(1 - table[i]!.hazard * clamp((time - starts[i]!) / (starts[i + 1]! - starts[i]!), 0, 1))
+		);
 	};
 
 	return horizons.map((horizon) => {
@@ -62,7 +65,8 @@ export function* estimateCensoringWeights(
 		const atRisk = totals.subarray(2 * end);
 		const before = table.slice(0, end);
 		const isKnown = before.every(({ hazard, remaining }) => remaining > 0 && hazard < 1);
-		if (end === 0 || !isKnown || !(sumOf(atRisk) > TOTAL_SHOWS * noise * Math.sqrt(atRisk.length))) return undefined;
+		if (end === 0 || !isKnown || !(sumOf(atRisk) > TOTAL_SHOWS * noise * Math.sqrt(atRisk.length)))
+			return undefined;
 
 		const least = Math.min(...uncensored.slice(0, end + 1));
 		const weights = before.map((_, i) => 2 / (uncensored[i]! + uncensored[i + 1]!));
@@ -71,9 +75,17 @@ export function* estimateCensoringWeights(
 		return {
 			weighCase: (time) => clamp(least / findUncensored(time), 0, 1),
 			caseScale: 1 / least,
-			caseMeans: [total / sumOf(before.map(({ events }) => events)), sumOf(weighted.map((one, i) => one * weights[i]!)) / total],
+			caseMeans: [
+				total / sumOf(before.map(({ events }) => events)),
+				sumOf(weighted.map((one, i) => one * weights[i]!)) / total,
+			],
 			controlWeight: 1 / uncensored[end]!,
-			ratioError: findRatioError(before, weighted.map((one) => one / total), noise, atRisk.length),
+			ratioError: findRatioError(
+				before,
+				weighted.map((one) => one / total),
+				noise,
+				atRisk.length,
+			),
 		};
 	});
 }

@@ -8,10 +8,23 @@ import type { ScoredRows } from "../localRows.ts";
 import type { Statistic } from "../passes.ts";
 import { addToMean, estimateRatios, toMean } from "../ratios.ts";
 import type { ClassPerformance, Estimate, Performance } from "../report.ts";
-import { BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
+import {
+	BinnedTable,
+	countLineSums,
+	OTHER_SPREADS,
+	openAxis,
+	SPREAD,
+	sortDistinct,
+	thinEdges,
+} from "./axis.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
 import { type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";
-import { locateProbabilities, type ProbabilityAxis, placeProbabilityBins, readLogit } from "./probabilityBins.ts";
+import {
+	locateProbabilities,
+	type ProbabilityAxis,
+	placeProbabilityBins,
+	readLogit,
+} from "./probabilityBins.ts";
 import { estimateFromTable, type NoisyTable } from "./propagation.ts";
 
 /** A performance with its noisy number of records or persons. */
@@ -32,7 +45,9 @@ export function* measureNoisedClassifier(
 	thresholds: readonly number[] | undefined,
 ): NoisedStatistic<SizedPerformance | undefined> {
 	const each = yield* shareBudget(
-		Array.from({ length: outputs }, (_, output) => measureClass(output, outputs === 1 ? 1 : output, thresholds)),
+		Array.from({ length: outputs }, (_, output) =>
+			measureClass(output, outputs === 1 ? 1 : output, thresholds),
+		),
 	);
 	if (outputs === 1) return each[0]?.performance;
 
@@ -44,7 +59,10 @@ export function* measureNoisedClassifier(
 		return { events, measures: own, calibration, thresholds: table };
 	});
 	const measures = {
-		auc: addEstimates(classes.map((one) => one.measures.auc), 1 / outputs),
+		auc: addEstimates(
+			classes.map((one) => one.measures.auc),
+			1 / outputs,
+		),
 		brier: addEstimates(each.map((one) => one?.performance.measures.brier)),
 		logLoss: addEstimates(each.map((one) => one?.estimateOwnLoss())),
 	};
@@ -59,8 +77,10 @@ function* measureClass(output: number, positive: number, thresholds: readonly nu
 	const noise = located.noise * Math.sqrt(CLASSIFICATION_SHARES[0]! / CLASSIFICATION_SHARES[1]!);
 	const axis = placeProbabilityBins(located, noise, thresholds);
 	const addLogit = openAxis(axis);
-	const released = yield* sumWithNoise(OUTCOME_LINES.length * countLineSums(axis), (vector, start, row, weight) =>
-		addLogit(vector, start, Number(row.outcome === positive), readLogit(row, output), weight),
+	const released = yield* sumWithNoise(
+		OUTCOME_LINES.length * countLineSums(axis),
+		(vector, start, row, weight) =>
+			addLogit(vector, start, Number(row.outcome === positive), readLogit(row, output), weight),
 	);
 
 	const table = new BinnedTable(axis, released);
@@ -88,7 +108,11 @@ function* measureClass(output: number, positive: number, thresholds: readonly nu
 export function describeTable(
 	table: NoisyTable,
 	variants: readonly NoisyTable[],
-	{ inner, thresholds, decisionThresholds }: Pick<ProbabilityAxis, "inner" | "thresholds" | "decisionThresholds">,
+	{
+		inner,
+		thresholds,
+		decisionThresholds,
+	}: Pick<ProbabilityAxis, "inner" | "thresholds" | "decisionThresholds">,
 	hasBoth: boolean,
 ): Required<Pick<Performance, "measures" | "calibration" | "thresholds" | "decisionCurve">> {
 	const createStatistic = ({ predictions }: ScoredRows) =>

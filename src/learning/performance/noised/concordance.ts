@@ -6,7 +6,15 @@ import { estimateConcordance } from "../concordance.ts";
 import { type ScoredRows, selectRows } from "../localRows.ts";
 import type { Statistic } from "../passes.ts";
 import type { Estimate } from "../report.ts";
-import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct } from "./axis.ts";
+import {
+	type Axis,
+	BinnedTable,
+	countLineSums,
+	OTHER_SPREADS,
+	openAxis,
+	SPREAD,
+	sortDistinct,
+} from "./axis.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
 import { type Located, splitBulk, splitEvenly } from "./location.ts";
 import { type NoisedStatistic, sumWithNoise } from "./passes.ts";
@@ -29,11 +37,16 @@ export function* estimateNoisedConcordance(
 	isDiscrete: boolean,
 ): NoisedStatistic<Estimate | undefined> {
 	const root = Math.sqrt(sumOf(eventTimes.counts) / eventTimes.noise);
-	const chooseBins = ({ least, most, perRoot }: typeof TIME_BINS) => clamp(Math.round(perRoot * root), least, most);
+	const chooseBins = ({ least, most, perRoot }: typeof TIME_BINS) =>
+		clamp(Math.round(perRoot * root), least, most);
 	const axis: Axis = { edges: Float64Array.from(splitBulk(scores, chooseBins(SCORE_BINS))), outer: [0, 0] };
-	const times = sortDistinct(splitEvenly(eventTimes, chooseBins(TIME_BINS)).map((time) => (isDiscrete ? Math.ceil(time) : time)));
+	const times = sortDistinct(
+		splitEvenly(eventTimes, chooseBins(TIME_BINS)).map((time) => (isDiscrete ? Math.ceil(time) : time)),
+	);
 	const [findTime, addScore] = [getBinFinder(times.slice(1, -1)), openAxis(axis)];
-	const lines = Array.from({ length: 2 * Math.max(1, times.length - 1) }, (_, line) => ({ outcome: line % 2 }));
+	const lines = Array.from({ length: 2 * Math.max(1, times.length - 1) }, (_, line) => ({
+		outcome: line % 2,
+	}));
 	const released = yield* sumWithNoise(lines.length * countLineSums(axis), (vector, start, row, weight) =>
 		addScore(vector, start, 2 * findTime(row.time) + Number(row.outcome === 1), row.score, weight),
 	);
@@ -51,12 +64,21 @@ export function* estimateNoisedConcordance(
 	return estimateFromTable(toPoints(SPREAD), variants, measureConcordance, PROBABILITY_LIMITS).concordance;
 }
 
-function* measureConcordance({ times, scores }: ScoredRows): Statistic<{ concordance: Estimate | undefined }> {
-	return { concordance: yield* estimateConcordance({ times: sortDistinct(times!), scores: sortDistinct(scores!) }) };
+function* measureConcordance({
+	times,
+	scores,
+}: ScoredRows): Statistic<{ concordance: Estimate | undefined }> {
+	return {
+		concordance: yield* estimateConcordance({ times: sortDistinct(times!), scores: sortDistinct(scores!) }),
+	};
 }
 
 /** Divides each point equally among the times of its bin. Its prediction becomes its score. */
-function spreadOverTimes({ points, noise }: NoisyTable, pointsPerBin: number, countTimes: (bin: number) => number): NoisyTable {
+function spreadOverTimes(
+	{ points, noise }: NoisyTable,
+	pointsPerBin: number,
+	countTimes: (bin: number) => number,
+): NoisyTable {
 	const [origins, times]: [number[], number[]] = [[], []];
 	const copies = Array.from(points.weights, (_, point) => {
 		const bin = Math.floor(point / pointsPerBin);
@@ -70,7 +92,9 @@ function spreadOverTimes({ points, noise }: NoisyTable, pointsPerBin: number, co
 	return {
 		points: { ...spread, weights, times: Float64Array.from(times), scores: spread.predictions[0] },
 		noise: noise.map((source) =>
-			source.flatMap(([point, change]) => copies[point]!.map((copy) => [copy, change / copies[point]!.length] as const)),
+			source.flatMap(([point, change]) =>
+				copies[point]!.map((copy) => [copy, change / copies[point]!.length] as const),
+			),
 		),
 	};
 }

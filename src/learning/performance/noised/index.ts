@@ -24,11 +24,20 @@ export function planNoisedSums(question: PooledQuestion): { shares: readonly num
 	if (question.task === "classification") {
 		const { thresholds = [], outputs, ranksOnly } = question;
 		if (ranksOnly)
-			return { shares: RANKING_SHARES, maxLength: Math.max(OCTAVES.length, 4 * (MAX_RANKING_BINS + thresholds.length)) };
-		return { shares: CLASSIFICATION_SHARES, maxLength: 4 * (MAX_PROBABILITY_BINS + thresholds.length) * outputs };
+			return {
+				shares: RANKING_SHARES,
+				maxLength: Math.max(OCTAVES.length, 4 * (MAX_RANKING_BINS + thresholds.length)),
+			};
+		return {
+			shares: CLASSIFICATION_SHARES,
+			maxLength: 4 * (MAX_PROBABILITY_BINS + thresholds.length) * outputs,
+		};
 	}
 	const ofTables = MAX_CONCORDANCE_SUMS + 2 * HORIZON_LINES * MAX_PROBABILITY_BINS * question.horizons.length;
-	return { shares: SURVIVAL_SHARES, maxLength: 2 + Math.max(ofTables, 2 * OCTAVES.length + 2 * MAX_INTERVALS) };
+	return {
+		shares: SURVIVAL_SHARES,
+		maxLength: 2 + Math.max(ofTables, 2 * OCTAVES.length + 2 * MAX_INTERVALS),
+	};
 }
 
 /**

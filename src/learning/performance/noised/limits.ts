@@ -1,19 +1,26 @@
-/** The range of each figure, and the noise beyond which it is left out. The simulations of bench/noisedPerformance.ts check them. */
+/** The range of each figure, and the noise beyond which it is left out. The simulations of the benchmark `noised-validation` check them. */
 import type { FigureLimits, Limits } from "./propagation.ts";
 
 const ANY = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY] as const;
 const SHARE: FigureLimits = { range: [0, 1], maxNoiseReach: () => 0.3 };
-const LOSS: FigureLimits = { range: [0, Number.POSITIVE_INFINITY], maxNoiseReach: (value) => Math.max(0.1, value) };
+const LOSS: FigureLimits = {
+	range: [0, Number.POSITIVE_INFINITY],
+	maxNoiseReach: (value) => Math.max(0.1, value),
+};
 
 /** A total supports the figures that are divided by it if it is this many standard deviations of its noise. */
 export const TOTAL_SHOWS = 3;
 
+/** A logistic coefficient depends on logarithms of noisy counts, whose intervals reach further than the delta method says. */
+function widen(reach: number): number {
+	return reach * (1 + 0.8 * Math.min(1, reach));
+}
+
 export const PROBABILITY_LIMITS: Limits = {
 	auc: SHARE,
 	concordance: { range: [0, 1], maxNoiseReach: () => 0.25 },
-	// It is about the logarithm of a noisy count, whose interval reaches further than the delta method says.
-	calibrationIntercept: { range: ANY, maxNoiseReach: () => 0.9, widen: (reach) => reach * (1 + 0.8 * reach) },
-	calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(1.2, Math.abs(value)) },
+	calibrationIntercept: { range: ANY, maxNoiseReach: () => 0.9, widen },
+	calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(1, Math.abs(value) / 2), widen },
 	meanPredicted: SHARE,
 	meanObserved: SHARE,
 	brier: { ...SHARE, maxNoiseReach: () => 0.15 },
@@ -30,7 +37,7 @@ export const PROBABILITY_LIMITS: Limits = {
 /** @param errorSize about the largest error that shows, in the label's unit */
 export function limitRegression(errorSize: number): Limits {
 	return {
-		calibrationSlope: PROBABILITY_LIMITS.calibrationSlope!,
+		calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(0.75, Math.abs(value) / 2) },
 		observed: { range: ANY, maxNoiseReach: () => errorSize },
 	};
 }

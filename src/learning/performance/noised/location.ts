@@ -29,7 +29,10 @@ function listOctaves(smallest: number, count: number): number[] {
 }
 
 /** Counts the values in each cell, in one pass. A value beyond the edges counts in the nearest cell, and NaN in none. */
-export function countValues(edges: readonly number[], read: (row: Row) => number): NoisedStatistic<NoisyTotals> {
+export function countValues(
+	edges: readonly number[],
+	read: (row: Row) => number,
+): NoisedStatistic<NoisyTotals> {
 	const findCell = getBinFinder(Float64Array.from(edges.slice(1, -1)));
 	return countWithNoise(edges.length - 1, (row) => {
 		const value = read(row);
@@ -50,7 +53,9 @@ export function* locateValues(
 		totals[cell + step]! > SHOWS.beside * noise || totals[cell + 2 * step]! > SHOWS.near * noise;
 	while (continues(first, -1)) first--;
 	while (continues(last, 1)) last++;
-	const counts = Array.from(totals.subarray(first, last + 1), (count) => (count > SHOWS.beside * noise ? count : 0));
+	const counts = Array.from(totals.subarray(first, last + 1), (count) =>
+		count > SHOWS.beside * noise ? count : 0,
+	);
 	return { edges: edges.slice(first, last + 2), counts, noise };
 }
 
@@ -61,7 +66,9 @@ export function* zoomIn(coarse: Located, read: (row: Row) => number): NoisedStat
 	const { totals, noise } = yield* countValues(edges, read);
 
 	let below = 0;
-	const running = isotonic(Array.from(totals, (count) => (below += count))).map((count) => Math.max(0, count));
+	const running = isotonic(Array.from(totals, (count) => (below += count))).map((count) =>
+		Math.max(0, count),
+	);
 	// The floor keeps the quantiles distinct where the noise hides the rows.
 	const counts = running.map((count, cell) => count - (running[cell - 1] ?? 0) + noise / edges.length);
 	return { edges, counts, noise };
@@ -76,7 +83,11 @@ export function splitEvenly(located: Located, bins: number): number[] {
 /** Like {@link splitEvenly}, but the two ends follow from the deciles, because the outermost cells may be far too wide. */
 export function splitBulk(located: Located, bins: number): number[] {
 	const inner = splitEvenly(located, bins).slice(1, -1);
-	const [low, middle, high] = [0.1, 0.5, 0.9].map((share) => findQuantile(located, share)) as [number, number, number];
+	const [low, middle, high] = [0.1, 0.5, 0.9].map((share) => findQuantile(located, share)) as [
+		number,
+		number,
+		number,
+	];
 	const ends = [2 * low - middle, 2 * high - middle] as const;
 	return [ends[0], ...inner.filter((edge) => edge > ends[0] && edge < ends[1]), ends[1]];
 }
@@ -93,6 +104,8 @@ export function findQuantile({ edges, counts }: Located, share: number): number 
 
 /** Returns the share of the rows below a value. */
 export function findShareBelow({ edges, counts }: Pick<Located, "edges" | "counts">, value: number): number {
-	const below = counts.map((count, cell) => count * clamp((value - edges[cell]!) / (edges[cell + 1]! - edges[cell]!), 0, 1));
+	const below = counts.map(
+		(count, cell) => count * clamp((value - edges[cell]!) / (edges[cell + 1]! - edges[cell]!), 0, 1),
+	);
 	return sumOf(below) / sumOf(counts);
 }

@@ -55,7 +55,8 @@ export function* shareBudget<const All extends readonly NoisedStatistic<unknown>
 
 		const factors = shares.map((share) => Math.sqrt(share / allShares));
 		const { totals, noise } = yield* sumWithNoise(length, (vector, start, row, weight) => {
-			for (const { index, pass, offset } of parts) pass.add(vector, start + offset, row, weight * factors[index]!);
+			for (const { index, pass, offset } of parts)
+				pass.add(vector, start + offset, row, weight * factors[index]!);
 		});
 		for (const { index, pass, offset } of parts)
 			steps[index] = statistics[index]!.next({

@@ -2,6 +2,7 @@
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import { fromLogit, toLogit } from "../intervals.ts";
+import { USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { Row } from "../passes.ts";
 import { clipProbability } from "../probabilities.ts";
 import { type Axis, sortDistinct } from "./axis.ts";
@@ -32,10 +33,11 @@ const MIN_SIZE = 0.65;
 /** Without the thresholds that are asked for. */
 export const MAX_PROBABILITY_BINS = Math.ceil(BINS.most / MIN_SIZE) + 2 * (OUTER_EDGES.length + 1) + 1;
 
-const USUAL_THRESHOLDS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9];
 const listSteps = (steps: number) => Array.from({ length: steps - 1 }, (_, i) => (i + 1) / steps);
 const ROUND_THRESHOLDS = [...USUAL_THRESHOLDS, ...listSteps(20), ...listSteps(100)];
-const OTHER_THRESHOLDS = Array.from({ length: 8 * LOGIT_CELLS }, (_, i) => fromLogit(i / 8 - LOGIT_CELLS / 2));
+const OTHER_THRESHOLDS = Array.from({ length: 8 * LOGIT_CELLS }, (_, i) =>
+	fromLogit(i / 8 - LOGIT_CELLS / 2),
+);
 
 export function readLogit(row: Row, output: number): number {
 	return toLogit(clipProbability(row.predictions[output]!));
@@ -51,7 +53,11 @@ export function locateProbabilities(output: number): NoisedStatistic<Located | u
  * @param noise the expected standard deviation of the noise in a sum of the table
  * @param asked the thresholds that must begin a bin; by default, round ones are chosen
  */
-export function placeProbabilityBins(located: Located, noise: number, asked?: readonly number[]): ProbabilityAxis {
+export function placeProbabilityBins(
+	located: Located,
+	noise: number,
+	asked?: readonly number[],
+): ProbabilityAxis {
 	const { edges, counts } = located;
 	const askedLogits = (asked ?? []).map((threshold) => toLogit(clipProbability(threshold)));
 	const low = Math.max(-MAX_LOGIT, Math.min(edges[0]!, ...askedLogits) - MARGIN);
@@ -81,7 +87,13 @@ export function placeProbabilityBins(located: Located, noise: number, asked?: re
 	const usual = round.filter((edge) => USUAL_THRESHOLDS.includes(edge));
 	const [below, above] = [listOuterEdges(-low).map((edge) => -edge), listOuterEdges(high)];
 	return {
-		edges: sortDistinct([...below, low, ...inner.map((edge) => toLogit(clipProbability(edge))), high, ...above]),
+		edges: sortDistinct([
+			...below,
+			low,
+			...inner.map((edge) => toLogit(clipProbability(edge))),
+			high,
+			...above,
+		]),
 		outer: [below.length, above.length],
 		inner,
 		thresholds: asked ?? (usual.length > 0 ? usual : round),

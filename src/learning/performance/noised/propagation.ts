@@ -58,11 +58,18 @@ export function estimateFromTable<Result>(
 
 	const changes = noise.flat();
 	const sources = {
-		...selectRows(points, Uint32Array.from(changes, ([point]) => point)),
+		...selectRows(
+			points,
+			Uint32Array.from(changes, ([point]) => point),
+		),
 		weights: Float64Array.from(changes, ([, change]) => change),
 		units: Float64Array.from(noise.flatMap((source, unit) => source.map(() => unit))),
 	};
-	const noised = runWithVariances(points, createStatistic(points), (pass) => splitByDegree(pass, sources).quadratic);
+	const noised = runWithVariances(
+		points,
+		createStatistic(points),
+		(pass) => splitByDegree(pass, sources).quadratic,
+	);
 	const others = variants.map((variant) => runOnRows(variant.points, createStatistic(variant.points)));
 	return mergeResults("", sampled, noised, others, limits) as Result;
 }
@@ -97,7 +104,13 @@ function splitByDegree(pass: Pass, rows: NoisyTable["points"]) {
 }
 
 /** Walks results of the same shape, and combines the estimates that they have in the same place. */
-function mergeResults(name: string, sampled: unknown, noised: unknown, others: unknown[], limits: Limits): unknown {
+function mergeResults(
+	name: string,
+	sampled: unknown,
+	noised: unknown,
+	others: unknown[],
+	limits: Limits,
+): unknown {
 	if (typeof sampled !== "object" || sampled === null) return sampled;
 	if ("standardError" in sampled) {
 		const values = others.flatMap((other) => (other as Estimate | undefined)?.value ?? []);

@@ -1,7 +1,15 @@
 /** The AUC and the thresholds of a score that is not a probability, such as points, from three noised passes. */
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
+import {
+	BinnedTable,
+	countLineSums,
+	OTHER_SPREADS,
+	openAxis,
+	SPREAD,
+	sortDistinct,
+	thinEdges,
+} from "./axis.ts";
 import { describeTable, MAX_CURVE_EDGES, OUTCOME_LINES, type SizedPerformance } from "./classification.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
 import { type Located, locateValues, OCTAVES, splitEvenly, zoomIn } from "./location.ts";
@@ -27,8 +35,10 @@ export function* measureNoisedRanking(
 	const [low, high] = [least - (largest - least) / 8, largest + (largest - least) / 8];
 	const axis = { edges: sortDistinct([low, ...inner, high]), outer: [0, 0] } as const;
 	const addScore = openAxis(axis);
-	const released = yield* sumWithNoise(OUTCOME_LINES.length * countLineSums(axis), (vector, start, row, weight) =>
-		addScore(vector, start, Number(row.outcome === 1), row.predictions[0]!, weight),
+	const released = yield* sumWithNoise(
+		OUTCOME_LINES.length * countLineSums(axis),
+		(vector, start, row, weight) =>
+			addScore(vector, start, Number(row.outcome === 1), row.predictions[0]!, weight),
 	);
 
 	const table = new BinnedTable(axis, released);
@@ -56,7 +66,11 @@ export function* measureNoisedRanking(
 
 /** Returns quantiles, rounded to a power of ten that divides their range into 10 to 100 steps. */
 function chooseRoundEdges(located: Located): number[] {
-	const bins = clamp(Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)), BINS.least, BINS.most);
+	const bins = clamp(
+		Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)),
+		BINS.least,
+		BINS.most,
+	);
 	const range = located.edges.at(-1)! - located.edges[0]!;
 	const exponent = Number(range.toExponential().split("e")[1]) - 1;
 	const step = Number(`1e${exponent}`);

@@ -13,7 +13,16 @@ import { type Estimated, Z_95 } from "../../measures/shares.ts";
 import type { Row } from "../passes.ts";
 import { measureRegression } from "../regression.ts";
 import type { Estimate, Measures } from "../report.ts";
-import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
+import {
+	type Axis,
+	BinnedTable,
+	countLineSums,
+	OTHER_SPREADS,
+	openAxis,
+	SPREAD,
+	sortDistinct,
+	thinEdges,
+} from "./axis.ts";
 import { MAX_CURVE_EDGES, type SizedPerformance } from "./classification.ts";
 import { limitRegression } from "./limits.ts";
 import { findQuantile, type Located, locateValues, OCTAVES, splitBulk, zoomIn } from "./location.ts";
@@ -44,7 +53,10 @@ const readError = (row: Row) => row.outcome - row.predictions[0]!;
 export function* measureNoisedRegression(): NoisedStatistic<SizedPerformance | undefined> {
 	const coarse = yield* locateValues(OCTAVES, readPrediction);
 	if (coarse === undefined) return undefined;
-	const [predictions, errors] = yield* shareBudget([zoomIn(coarse, readPrediction), locateValues(SIZES, (row) => Math.abs(readError(row)))]);
+	const [predictions, errors] = yield* shareBudget([
+		zoomIn(coarse, readPrediction),
+		locateValues(SIZES, (row) => Math.abs(readError(row))),
+	]);
 	if (errors === undefined) return undefined;
 
 	const clipped = clamp(errors.noise / sumOf(errors.counts), CLIPPED_SHARE.least, CLIPPED_SHARE.most);
@@ -65,12 +77,17 @@ function createTally(width: number): QualityTally {
 }
 
 /** @param centre a guess of the mean label */
-function* measureErrors(width: number, centre: number): NoisedStatistic<{ records: number; measures: Measures }> {
+function* measureErrors(
+	width: number,
+	centre: number,
+): NoisedStatistic<{ records: number; measures: Measures }> {
 	const tally = createTally(width);
 	const norm = Math.sqrt(tally.squaredNorm);
 	const factors = tally
 		.layout()
-		.sections.flatMap(({ length, weight = 1 }) => new Array<number>(length).fill(weight / norm / VALUE_STEPS));
+		.sections.flatMap(({ length, weight = 1 }) =>
+			new Array<number>(length).fill(weight / norm / VALUE_STEPS),
+		);
 	const predictions = { classes: 0, outputs: new Float64Array(1), labels: new Float64Array(1) };
 	const { totals, noise } = yield* sumWithNoise(factors.length, (vector, start, row, weight) => {
 		predictions.outputs[0] = readPrediction(row);
@@ -93,7 +110,9 @@ function* measureErrors(width: number, centre: number): NoisedStatistic<{ record
 		meanPredicted: toEstimate(quality.predictionOffset, (offset) => centre + offset),
 		meanObserved: toEstimate(quality.labelOffset, (offset) => centre + offset),
 		meanAbsoluteError: toEstimate(quality.meanAbsoluteError),
-		rootMeanSquaredError: quality.isTailDecisive ? undefined : toEstimate(quality.meanSquaredError, Math.sqrt),
+		rootMeanSquaredError: quality.isTailDecisive
+			? undefined
+			: toEstimate(quality.meanSquaredError, Math.sqrt),
 	};
 	return { records, measures };
 }
@@ -102,7 +121,10 @@ function* measureErrors(width: number, centre: number): NoisedStatistic<{ record
  * Gives an estimate the standard error that its interval's width implies.
  * @param convert a monotonic function
  */
-export function toEstimate(estimated: Estimated | undefined, convert = (value: number) => value): Estimate | undefined {
+export function toEstimate(
+	estimated: Estimated | undefined,
+	convert = (value: number) => value,
+): Estimate | undefined {
 	if (estimated === undefined) return undefined;
 	const ends = estimated.interval.map(convert);
 	const [value, low, high] = [convert(estimated.value), Math.min(...ends), Math.max(...ends)];
@@ -111,20 +133,30 @@ export function toEstimate(estimated: Estimated | undefined, convert = (value: n
 }
 
 function placeBins(located: Located): Axis {
-	const bins = clamp(Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)), BINS.least, BINS.most);
+	const bins = clamp(
+		Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)),
+		BINS.least,
+		BINS.most,
+	);
 	const edges = splitBulk(located, bins);
 	const [low, high] = [edges[0]!, edges.at(-1)!];
-	const beyond = OUTER_EDGES.flatMap((distance) => [low - distance * (high - low), high + distance * (high - low)]);
+	const beyond = OUTER_EDGES.flatMap((distance) => [
+		low - distance * (high - low),
+		high + distance * (high - low),
+	]);
 	return { edges: sortDistinct([...edges, ...beyond]), outer: [OUTER_EDGES.length, OUTER_EDGES.length] };
 }
 
 function* measureCalibration(axis: Axis, errorSize: number) {
 	const addPrediction = openAxis(axis);
-	const released = yield* sumWithNoise(ERROR_KNOTS.length * countLineSums(axis), (vector, start, row, weight) => {
-		const { knot, share } = placeAmong(ERROR_KNOTS, readError(row) / errorSize);
-		addPrediction(vector, start, knot, readPrediction(row), weight * (1 - share));
-		addPrediction(vector, start, knot + 1, readPrediction(row), weight * share);
-	});
+	const released = yield* sumWithNoise(
+		ERROR_KNOTS.length * countLineSums(axis),
+		(vector, start, row, weight) => {
+			const { knot, share } = placeAmong(ERROR_KNOTS, readError(row) / errorSize);
+			addPrediction(vector, start, knot, readPrediction(row), weight * (1 - share));
+			addPrediction(vector, start, knot + 1, readPrediction(row), weight * share);
+		},
+	);
 
 	const table = new BinnedTable(axis, released);
 	const toPoints = (spread: number, lastKnot = 1) => {
@@ -136,7 +168,12 @@ function* measureCalibration(axis: Axis, errorSize: number) {
 	const variants = [...OTHER_SPREADS.map((spread) => toPoints(spread)), toPoints(SPREAD, CLIPPED_SIZE)];
 	const inner = [...axis.edges.subarray(OUTER_EDGES.length + 1, -OUTER_EDGES.length - 1)];
 	const plan = { task: "regression", curve: thinEdges(inner, MAX_CURVE_EDGES) } as const;
-	const found = estimateFromTable(toPoints(SPREAD), variants, () => measureRegression(plan), limitRegression(errorSize));
+	const found = estimateFromTable(
+		toPoints(SPREAD),
+		variants,
+		() => measureRegression(plan),
+		limitRegression(errorSize),
+	);
 	return {
 		calibrationSlope: found.measures.calibrationSlope,
 		calibration: (found.calibration ?? []).flatMap((point) =>

@@ -28,7 +28,9 @@ const MIN_INTERVALS = 3;
 const NOISE_RATIO = 0.35;
 
 /** @returns undefined if the rows are too few for the noise */
-export function* measureNoisedSurvival(horizons: readonly number[]): NoisedStatistic<SizedPerformance | undefined> {
+export function* measureNoisedSurvival(
+	horizons: readonly number[],
+): NoisedStatistic<SizedPerformance | undefined> {
 	const [coarseScores, coarseTimes, whole] = yield* shareBudget(
 		[
 			locateValues(OCTAVES, (row) => row.score),
@@ -40,7 +42,11 @@ export function* measureNoisedSurvival(horizons: readonly number[]): NoisedStati
 	if (coarseScores === undefined || coarseTimes === undefined) return undefined;
 
 	const isDiscrete = whole.totals[1]! > whole.totals[0]!;
-	const intervals = clamp(Math.round(Math.sqrt(sumOf(coarseTimes.counts) / coarseTimes.noise)), MIN_INTERVALS, MAX_INTERVALS);
+	const intervals = clamp(
+		Math.round(Math.sqrt(sumOf(coarseTimes.counts) / coarseTimes.noise)),
+		MIN_INTERVALS,
+		MAX_INTERVALS,
+	);
 	const [scores, eventTimes, [weights, risks]] = yield* shareBudget(
 		[
 			zoomIn(coarseScores, (row) => row.score),
@@ -54,12 +60,19 @@ export function* measureNoisedSurvival(horizons: readonly number[]): NoisedStati
 		[
 			countWithNoise(2, (row) => Number(row.outcome === 1)),
 			estimateNoisedConcordance(scores, eventTimes, isDiscrete),
-			shareBudget(horizons.map((time, output) => measureHorizon(time, output, risks[output], weights[output]))),
+			shareBudget(
+				horizons.map((time, output) => measureHorizon(time, output, risks[output], weights[output])),
+			),
 		],
 		[0.04, 0.36, 0.6],
 	);
 	const records = Math.max(0, Math.round(sumOf(totals)));
-	return { records, events: clamp(Math.round(totals[1]!), 0, records), measures: { concordance }, horizons: atHorizons };
+	return {
+		records,
+		events: clamp(Math.round(totals[1]!), 0, records),
+		measures: { concordance },
+		horizons: atHorizons,
+	};
 }
 
 function* prepareHorizons(
@@ -69,7 +82,10 @@ function* prepareHorizons(
 ): NoisedStatistic<[(CensoringWeights | undefined)[], (Located | undefined)[]]> {
 	if (horizons.length === 0) return [[], []];
 	return yield* shareBudget(
-		[estimateCensoringWeights(horizons, intervals, isDiscrete), shareBudget(horizons.map((_, output) => locateProbabilities(output)))],
+		[
+			estimateCensoringWeights(horizons, intervals, isDiscrete),
+			shareBudget(horizons.map((_, output) => locateProbabilities(output))),
+		],
 		[0.55, 0.45],
 	);
 }
@@ -80,7 +96,8 @@ function* measureHorizon(
 	located: Located | undefined,
 	weights: CensoringWeights | undefined,
 ): NoisedStatistic<HorizonPerformance> {
-	if (located === undefined || weights === undefined) return { time, events: 0, eventFree: 0, measures: {}, calibration: [] };
+	if (located === undefined || weights === undefined)
+		return { time, events: 0, eventFree: 0, measures: {}, calibration: [] };
 
 	const { weighCase, caseScale, caseMeans, controlWeight, ratioError } = weights;
 	const axis = placeProbabilityBins(located, NOISE_RATIO * located.noise * caseScale);
@@ -123,7 +140,10 @@ function* measureHorizon(
 
 function addRatioError(table: NoisyTable, error: number): NoisyTable {
 	const { outcomes, weights } = table.points;
-	const source = Array.from(weights, (weight, point) => [point, outcomes[point] === 0 ? error * weight : 0] as const);
+	const source = Array.from(
+		weights,
+		(weight, point) => [point, outcomes[point] === 0 ? error * weight : 0] as const,
+	);
 	return { ...table, noise: [...table.noise, source] };
 }
 

@@ -5,8 +5,10 @@
 import { classQualityOf, outcomesOf } from "../../../learning/measures/quality/classQuality.ts";
 import type { QualityTally } from "../../../learning/measures/quality/qualityTally.ts";
 import { deriveCappedQuality } from "../../../learning/measures/quality/released/cappedQuality.ts";
+import type { ScoreCurves } from "../../../learning/measures/quality/scoreCurves.ts";
 import { countValueRecords, estimateValueQuality } from "../../../learning/measures/quality/valueQuality.ts";
 import { type Estimated, mapped, Z_95 } from "../../../learning/measures/shares.ts";
+import { measureKnotHistograms } from "../../../learning/performance/noised/releasedTallies.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { MAX_LOSS_WIDTH, MAX_SCORE_WIDTH, type RoundMetrics } from "./metrics.ts";
 
@@ -48,6 +50,7 @@ function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | und
 	const [wrong, correct] = outcomesOf(tally, noiseVariance);
 	const records = wrong.value + correct.value;
 	const { roc = [], calibration } = quality;
+	const hasDecisions = tally.shape.edition !== undefined && tally.shape.classes === 2 && noiseVariance > 0;
 	return {
 		records: Math.round(records),
 		...withBounds("accuracy", quality.accuracy),
@@ -65,9 +68,31 @@ function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | und
 				...withBounds(`bin${point}Rate`, observed),
 			})),
 		),
+		...(hasDecisions && listDecisionMetrics(quality.scores)),
 		// The rule depends only on the count. A rule that used the score would show only the luckier draws.
 		...(2 * Z_95 * Math.sqrt(correct.variance) > MAX_SCORE_WIDTH * records && { tooNoisy: 1 }),
 	};
+}
+
+/** The calibration intercept and slope, and for each threshold `cutN` the figures whose names begin with it. */
+function listDecisionMetrics(scores: ScoreCurves): Metrics {
+	const found = measureKnotHistograms(scores);
+	if (found === undefined) return {};
+	return Object.assign(
+		{
+			...withBounds("intercept", found.calibrationIntercept),
+			...withBounds("slope", found.calibrationSlope),
+		},
+		...found.thresholds.map((row, i) => ({
+			[`cut${i}`]: row.threshold,
+			...withBounds(`cut${i}Sensitivity`, row.sensitivity),
+			...withBounds(`cut${i}Specificity`, row.specificity),
+			...withBounds(`cut${i}Ppv`, row.positivePredictiveValue),
+			...withBounds(`cut${i}Npv`, row.negativePredictiveValue),
+			...withBounds(`cut${i}Benefit`, found.decisionCurve[i]!.netBenefit),
+			[`cut${i}TreatAll`]: found.decisionCurve[i]!.treatAll,
+		})),
+	);
 }
 
 function valueMetrics(

@@ -1,0 +1,90 @@
+/** The thresholds and the calibration that trainings and evaluation jobs derive from the tallies that they release. */
+import { expect, it } from "vitest";
+import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
+import {
+	createJudge,
+	findBias,
+	findCoverage,
+	sampleRows,
+} from "../../../../../bench/metrics/noisedTrials.ts";
+import { heldOutMetrics } from "../../../../../node/api/jobs/metrics.ts";
+import { deriveTestPerformance } from "../../../../../node/models/testPerformance.ts";
+import { Tally } from "../../../../../src/learning/measures/tally.ts";
+import type { ScoredRows } from "../../../../../src/learning/performance/localRows.ts";
+import { measureScoreBins } from "../../../../../src/learning/performance/noised/releasedTallies.ts";
+import type { Performance } from "../../../../../src/learning/performance/report.ts";
+import { shown } from "../../../techniques/training/evaluation/simulatedEvaluation.ts";
+import { measure } from "../measure.ts";
+
+const LABEL = { kind: "class", classes: ["no", "yes"] };
+const OVERFITTED = NOISED_POPULATIONS[1]!;
+const draws = createDraws(3);
+const population = drawRows(OVERFITTED, 40_000, draws);
+
+function toPredictions({ predictions, outcomes }: ScoredRows) {
+	return {
+		classes: 2,
+		outputs: predictions[0]!,
+		labels: outcomes,
+	};
+}
+
+it("covers the population's calibration and thresholds from a private training's tally", () => {
+	const judge = createJudge(population, OVERFITTED.question);
+	const judged = Array.from({ length: 50 }, () => {
+		const metrics = shown(toPredictions(sampleRows(population, 2000, draws)));
+		return judge(deriveTestPerformance(metrics, LABEL, true) as Performance);
+	}).flat();
+
+	for (const name of [
+		"calibrationIntercept",
+		"calibrationSlope",
+		"sensitivity",
+		"positivePredictiveValue",
+		"netBenefit",
+	]) {
+		const own = judged.filter(({ figure }) => figure === name);
+		expect(own.length, name).toBeGreaterThanOrEqual(50);
+		expect(findCoverage(own), name).toBeGreaterThan(0.87);
+		expect(Math.abs(findBias(own)), name).toBeLessThan(0.5);
+	}
+});
+
+it("repeats a training's own figures, and adds none without noise or in a job of an earlier edition", () => {
+	const predictions = toPredictions(sampleRows(population, 2000, draws));
+	const metrics = shown(predictions);
+	expect(heldOutMetrics.parse(metrics)).toEqual(metrics);
+	expect(deriveTestPerformance(metrics, LABEL, true)?.measures).toMatchObject({
+		auc: { value: metrics.auc, interval: metrics.aucInterval },
+		meanObserved: { value: metrics.observedRate, interval: metrics.observedRateInterval },
+	});
+	expect(deriveTestPerformance({ ...metrics, tooNoisy: true }, LABEL, true)).toBeUndefined();
+
+	for (const options of [{ multiplier: 0 }, { edition: undefined }]) {
+		const { auc, thresholds, calibrationSlope } = shown(predictions, options);
+		expect([auc !== undefined, thresholds, calibrationSlope]).toEqual([true, undefined, undefined]);
+	}
+});
+
+it("finds an evaluation job's thresholds at the edges of its bins", () => {
+	const tally = new Tally({
+		classes: 2,
+		bounds: [0, 1],
+		scoreBins: 16,
+		groups: 0,
+		sites: 0,
+		hasReference: false,
+	});
+	tally.add({ predictions: toPredictions(population) });
+	const [slight, heavy] = [1e-6, 400].map((variance) => measureScoreBins(tally.histograms(variance)[0]!));
+	const thresholds = slight!.thresholds.map(({ threshold }) => threshold);
+	expect(thresholds.slice(0, 3)).toEqual([0.010987, 0.075859, 0.182426]);
+
+	const exact = measure(population, { task: "classification", thresholds });
+	for (const [i, { sensitivity, positivePredictiveValue }] of slight!.thresholds.entries()) {
+		const known = exact.thresholds![i]!;
+		expect(sensitivity!.value).toBeCloseTo(known.sensitivity!.value, 3);
+		expect(positivePredictiveValue!.interval[0]).toBeCloseTo(known.positivePredictiveValue!.interval[0], 3);
+		expect(heavy!.thresholds[i]!.sensitivity!.standardError).toBeGreaterThan(sensitivity!.standardError);
+	}
+});
