@@ -238,6 +238,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning erasureWarning unfinishedWarning
 		inputGaps{ column unknown unreadable missing learned } inputWarning`,
 	"model.proposeEvaluation": JOB,
+	"model.proposeValidation": JOB,
 
 	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,
 	"query.release": `id answers{ kind answer error95 } person{ rowsPerPerson sitesPerPerson } warnings{ ${MESSAGE} }
