@@ -2,8 +2,8 @@
 import { randomBytes } from "../crypto/primitives/random.ts";
 import type { Dataset } from "../src/data/dataset.ts";
 import { trainLocally } from "../src/learning/localTraining.ts";
-import { exactAuc } from "../src/learning/measures/ranking.ts";
 import { initialParameters, type Model } from "../src/learning/model.ts";
+import { computeAuc } from "../src/learning/performance/localMeasures.ts";
 import { createTrainer, type Trainer } from "../src/learning/trainer.ts";
 import { measuredOutputs } from "../src/techniques/training/quality/networkOutputs.ts";
 
@@ -103,6 +103,6 @@ async function tested(
 ): Promise<Quality> {
 	const { labels, labelNames, features } = data;
 	const outputs = measuredOutputs(model, await trainer.predict(parameters, features));
-	const auc = exactAuc({ classes: labelNames.length, outputs, labels })?.value;
+	const auc = computeAuc({ classes: labelNames.length, outputs, labels });
 	return { ...(await evaluated(trainer, parameters, data)), auc };
 }

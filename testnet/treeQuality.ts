@@ -10,7 +10,7 @@ import type { Dataset } from "../src/data/dataset.ts";
 import { gather } from "../src/data/dataset.ts";
 import { columnsOf } from "../src/data/features/featureColumns.ts";
 import { widthOf } from "../src/learning/measures/predictions.ts";
-import { exactAuc } from "../src/learning/measures/ranking.ts";
+import { computeAuc } from "../src/learning/performance/localMeasures.ts";
 import type { TreeJob } from "../src/techniques/trees/job/treeJob.ts";
 import { predict } from "../src/techniques/trees/model/treeModel.ts";
 import type { Daemon } from "./daemon.ts";
@@ -67,6 +67,6 @@ function judged(
 	return {
 		accuracy: right.length / rows,
 		loss: losses.reduce((sum, loss) => sum + loss) / rows,
-		auc: exactAuc({ classes, outputs, labels })?.value,
+		auc: computeAuc({ classes, outputs, labels }),
 	};
 }

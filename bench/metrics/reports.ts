@@ -1,12 +1,12 @@
 /** Collects the figures that each kind of report shows, under the names of truth.ts. */
 import { evaluationView } from "../../node/models/evaluationView.ts";
+import { measureRecords } from "../../src/analysis/validation/measureRecords.ts";
+import { joinBlocks, selectMeasures } from "../../src/analysis/validation/testBlocks.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { unitOf } from "../../src/learning/formats/describedRecords.ts";
 import type { Predictions } from "../../src/learning/measures/predictions.ts";
 import { Tally } from "../../src/learning/measures/tally.ts";
 import { testMetricsOf } from "../../src/learning/measures/testMetrics.ts";
-import { refineMeasures } from "../../src/learning/measures/wholeTestSet.ts";
-import { FINE_SCORE_BINS } from "../../src/techniques/evaluation/exactMetrics.ts";
 import { shapeOf } from "../../src/techniques/evaluation/request.ts";
 import { SCORE_BINS } from "../../src/techniques/evaluation/technique.ts";
 import type { RoundMetrics } from "../../src/techniques/training/evaluation/metrics.ts";
@@ -60,21 +60,38 @@ export function readFinalEvaluation(metrics: RoundMetrics, schema: DatasetSchema
 	};
 }
 
+interface TestRecords {
+	readonly predictions: Predictions;
+	readonly personStarts: Uint32Array | undefined;
+}
+
+function measureExactly({ predictions, personStarts }: TestRecords, { label }: DatasetSchema) {
+	const predicts =
+		label.kind === "class"
+			? ({ task: "classification", classes: label.classes } as const)
+			: ({ task: "regression" } as const);
+	const records = joinBlocks([{ ...predictions, personStarts }], predicts);
+	return selectMeasures(measureRecords(records, { predicts }, undefined, []).measures);
+}
+
 /** Returns what `althing model evaluate` shows: exactly at one node, or across the federation at epsilon 2. */
 export function simulateModelEvaluation(
-	records: { readonly predictions: Predictions; readonly personStarts: Uint32Array | undefined },
+	records: TestRecords,
 	schema: DatasetSchema,
 	noise: Random | undefined,
 ): Figures {
-	const scoreBins = noise === undefined ? FINE_SCORE_BINS : SCORE_BINS;
-	const tally = new Tally({ ...shapeOf(schema, undefined), scoreBins, sites: 0, hasReference: false });
+	const tally = new Tally({
+		...shapeOf(schema, undefined),
+		scoreBins: SCORE_BINS,
+		sites: 0,
+		hasReference: false,
+	});
 	tally.add(records);
 	const deviation = noise === undefined ? 0 : EVALUATION_MULTIPLIER * Math.sqrt(tally.squaredNorm);
 	if (noise !== undefined) tally.sums.set(tally.sums.map((sum) => sum + deviation * drawNormal(noise)));
 
 	const tallied = testMetricsOf(tally, deviation ** 2, { groups: [], sites: [] }).measures;
-	const isKept = noise === undefined && records.personStarts === undefined;
-	const measures = isKept ? refineMeasures(tallied, records.predictions, tally.width) : tallied;
+	const measures = noise === undefined ? { ...tallied, ...measureExactly(records, schema) } : tallied;
 	if (tally.shape.classes === 0)
 		return {
 			"R²": measures.r2,

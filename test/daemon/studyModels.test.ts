@@ -118,6 +118,6 @@ it("lists, shows, applies, exports and evaluates a study's fits", { timeout: 300
 	expect(ofCox).toMatchObject({ apparent: true, records: 745 });
 	expect(ofCox.measures.concordance.value).toBeCloseTo(EXPECTED.concordance, 8);
 	const ofGlm = await run("model", "evaluate", "outcomes", "--analysis", "dying", "--where", "nodes > 0");
-	expect(ofGlm.stdout).toMatch(/AUC[\s\S]*Apparent performance/);
+	expect(ofGlm.stdout).toMatch(/Apparent performance[\s\S]*AUC[\s\S]*calibration slope/);
 	expect((await attempt("model", "evaluate", models[0].id, "--by", "size")).stderr).toContain("`where`");
 });

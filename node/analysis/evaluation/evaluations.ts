@@ -29,11 +29,12 @@ import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
 import { markTestedFit, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
+import { requireHorizons } from "../../models/horizons.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
 import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
-import { type ValidationParts, validate } from "./validation.ts";
+import { sortThresholds, type ValidationParts, validate } from "./validation.ts";
 
 interface EvaluationParts extends ValidationParts {
 	readonly budgets: Pick<Budgets, "ledger">;
@@ -61,6 +62,11 @@ export class Evaluations implements EvaluationService {
 
 		const { datasets, audit } = this.#parts;
 		const { measured, reference, dataset, description, by } = await this.#resolved(request);
+		const { horizons } = request;
+		const thresholds = sortThresholds(request.thresholds);
+		requireHorizons(measured.model, horizons);
+		if (thresholds !== undefined && description.label.kind !== "class")
+			throw new AlthingError("rpc.invalid_params", "Only a classifier has thresholds. Leave them out.");
 		const registered = datasets.require(dataset);
 		const models = [await measured.model.portable(request.personal ?? false)];
 		if (reference !== undefined) models.push(await reference.model.portable(false));
@@ -79,8 +85,13 @@ export class Evaluations implements EvaluationService {
 		await audit.append(dataUsed(registered, "evaluation", { actor: actorOf(caller) }, description, scores));
 		const set = datasets.source(dataset, description);
 		const compared =
-			rival && (await datasets.streams.comparison({ set, question: { model: models[0]!, rival }, ...split }));
-		const testMetrics = await datasets.streams.testMetrics(set, { models, by });
+			rival &&
+			(await datasets.streams.comparison({
+				set,
+				question: { model: models[0]!, rival, thresholds },
+				...split,
+			}));
+		const testMetrics = await datasets.streams.testMetrics(set, { models, by, thresholds, horizons });
 		return {
 			model: measured.record.id,
 			dataset,
@@ -194,7 +205,7 @@ function rivalOf(
 	if (label.kind === "survival" && (against ?? column) !== undefined)
 		throw new AlthingError(
 			"rpc.invalid_params",
-			"A survival model cannot be compared with another model or a column. Evaluate each model on its own.",
+			"A survival model cannot be compared on a test set. Compare it on new records, with --data FILE or --all-records.",
 		);
 	if (column === undefined)
 		return against === OWN_MODEL ? { kind: "own" } : reference && { kind: "model", ...reference };

@@ -1,17 +1,18 @@
 /** Answers `model.evaluate` for a study's fit. A study has no test set, so this is a validation on all records. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { describeTask } from "../../../src/analysis/validation/scorer.ts";
+import { selectMeasures } from "../../../src/analysis/validation/testBlocks.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { LocalEvaluation, LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import { ownsData } from "../../api/roles.ts";
 import { accountOf } from "../../data/registered.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
-import { describeFit, openDataset, type ValidationParts } from "./validation.ts";
+import { describeFit, openDataset, sortThresholds, type ValidationParts } from "./validation.ts";
 
 const APPARENT =
 	"This is apparent performance. The study was fitted on these records, including the test set, so the model will probably perform worse on new records. For an honest estimate, pass a file of new records to --data, or add a `validation` analysis to the study.";
 const OTHER_RECORDS =
 	"All records of this dataset were used. If any of them were in the study, this is partly apparent performance.";
-const SHOWN = ["accuracy", "auc", "meanAbsoluteError", "rootMeanSquaredError", "r2", "concordance"] as const;
 
 /** @throws AlthingError `rpc.forbidden`, `evaluation.*`, `model.cannot_predict`, `data.*` */
 export async function evaluateFit(
@@ -31,24 +32,21 @@ export async function evaluateFit(
 	if (unsupported !== undefined)
 		throw new AlthingError(
 			"evaluation.not_for_fits",
-			`A study's fit cannot be evaluated with \`${unsupported}\`. Evaluate each model on its own. For subgroups, add --all-records, or select each group with \`where\`.`,
+			`A study's fit cannot be evaluated with \`${unsupported}\`. For subgroups and comparisons, add --all-records or pass a file to --data. You can also select each group with \`where\`.`,
 		);
 
 	const { datasets } = parts;
 	const validated = describeFit(fit);
 	const records = await openDataset(request.dataset, validated, context, parts);
 	const set = datasets.require(request.dataset ?? validated.data.set);
-	const { performance, notes } = await datasets.streams.validate({
+	const { predicts, performance, notes } = await datasets.streams.validate({
 		...records,
 		model: validated.model,
 		where: request.where,
+		horizons: request.horizons,
+		thresholds: sortThresholds(request.thresholds),
 	});
 
-	const measures: LocalEvaluation["measures"] = {};
-	for (const name of SHOWN) {
-		const estimate = performance.measures[name];
-		if (estimate !== undefined) measures[name] = { value: estimate.value, interval: estimate.interval };
-	}
 	const studied = datasets.get(validated.data.set);
 	const isApparent = studied !== undefined && accountOf(studied) === accountOf(set);
 	return {
@@ -56,7 +54,8 @@ export async function evaluateFit(
 		dataset: set.name,
 		...(performance.persons !== undefined && { unit: "person" }),
 		records: performance.persons ?? performance.records,
-		measures,
+		measures: selectMeasures(performance.measures),
+		performance: { ...describeTask(predicts), ...performance },
 		...(isApparent && { apparent: true }),
 		notes: [isApparent ? APPARENT : OTHER_RECORDS, ...notes],
 	};

@@ -14,10 +14,9 @@ import type { SplitKind } from "../../../src/data/split/split.ts";
 import type { SplitPart } from "../../../src/data/split/splitSurvey.ts";
 import type { DataSummary, RecordsPart } from "../../../src/data/survey/recordSurvey.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
-import type { MetricsPart } from "../../../src/techniques/evaluation/exactMetrics.ts";
+import type { ExactMetrics, MetricsPart } from "../../../src/techniques/evaluation/exactMetrics.ts";
 import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
@@ -281,7 +280,7 @@ export type StreamResult =
 	| { readonly kind: "cells"; readonly cells: CellSum }
 	| { readonly kind: "sums"; readonly sums: Float64Array }
 	| { readonly kind: "keys"; readonly result: KeyPassResult }
-	| { readonly kind: "testMetrics"; readonly testMetrics: TestMetrics }
+	| { readonly kind: "testMetrics"; readonly testMetrics: ExactMetrics }
 	| { readonly kind: "performance"; readonly report: ValidationResult }
 	| { readonly kind: "comparison"; readonly comparison: LocalComparison }
 	| { readonly kind: "studyTallies"; readonly tallies: Tallies; readonly rowsDigest?: string }

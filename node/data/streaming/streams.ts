@@ -8,8 +8,8 @@ import type { LocalComparison } from "../../../src/analysis/comparison/localComp
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
-import type { TestMetrics } from "../../../src/learning/measures/testMetrics.ts";
 import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
+import type { ExactMetrics } from "../../../src/techniques/evaluation/exactMetrics.ts";
 import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";
@@ -203,7 +203,7 @@ export class DataStreams {
 	 * Returns a model's exact metrics on the test set.
 	 * @throws AlthingError `data.*`, `learning.*`
 	 */
-	async testMetrics(set: RegisteredStream, question: EvaluationRequest): Promise<TestMetrics> {
+	async testMetrics(set: RegisteredStream, question: EvaluationRequest): Promise<ExactMetrics> {
 		return answer(await this.#once({ kind: "testMetrics", set, question }), "testMetrics").testMetrics;
 	}
 

@@ -48,6 +48,7 @@ export const evaluationMethods = [
 			"evaluation.no_records",
 			"evaluation.bad_column",
 			"evaluation.other_split",
+			"model.bad_horizon",
 			"evaluation.too_large",
 			"model.cannot_predict",
 		],

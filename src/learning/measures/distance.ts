@@ -3,15 +3,14 @@
  * non-private baseline.
  */
 import { AlthingError } from "../../../crypto/error.ts";
+import { measure } from "./measures.ts";
 import {
-	exactR2,
 	logLossAt,
 	type Predictions,
 	predictedClass,
 	probabilityOf,
 	requirePredictions,
 } from "./predictions.ts";
-import { exactAuc } from "./ranking.ts";
 
 export interface Distance<Figure = number> {
 	/**
@@ -53,7 +52,7 @@ export function distance(model: Predictions, reference: Predictions): Distance &
 		if (classes > 0) added += logLossAt(model, row) - logLossAt(reference, row);
 	}
 
-	const [own, other] = [model, reference].map((one) => (classes === 0 ? exactR2(one) : exactAuc(one)?.value));
+	const [own, other] = [model, reference].map((one) => measure(one)[classes === 0 ? "r2" : "auc"]);
 	const skillLost = own === undefined || other === undefined ? undefined : other - own;
 	const outputDistance = apart / rows;
 	if (classes === 0) return { outputDistance, r2Lost: skillLost };

@@ -1,7 +1,9 @@
 /** Exact evaluation metrics, with scikit-learn's definitions. */
 
-import { exactR2, type Predictions, requirePredictions } from "./predictions.ts";
-import { exactAuc } from "./ranking.ts";
+import { computeAuc, toScoredRows } from "../performance/localMeasures.ts";
+import { runOnRows } from "../performance/localRows.ts";
+import { measureRegressionErrors } from "../performance/regression.ts";
+import { type Predictions, requirePredictions } from "./predictions.ts";
 import { Tally } from "./tally.ts";
 import { classMeasuresOf, type Measures } from "./testMetrics.ts";
 
@@ -9,7 +11,7 @@ import { classMeasuresOf, type Measures } from "./testMetrics.ts";
 export function measure(predictions: Predictions): Measures {
 	requirePredictions(predictions);
 	const { classes } = predictions;
-	if (classes === 0) return unboundedErrors(predictions);
+	if (classes === 0) return measureErrors(predictions);
 	const tally = new Tally({
 		classes,
 		bounds: [0, 1],
@@ -22,23 +24,17 @@ export function measure(predictions: Predictions): Measures {
 	const { accuracy, f1, calibrationError } = classMeasuresOf(tally, 0);
 	return {
 		accuracy: accuracy?.value,
-		auc: exactAuc(predictions)?.value,
+		auc: computeAuc(predictions),
 		f1: f1?.value,
 		calibrationError: calibrationError?.value,
 	};
 }
 
-function unboundedErrors(predictions: Predictions): Measures {
-	const { outputs, labels } = predictions;
-	const errors = Array.from(labels, (label, row) => outputs[row]! - label);
-	const squared = mean(errors.map((error) => error * error));
+function measureErrors(predictions: Predictions): Measures {
+	const found = runOnRows(toScoredRows(predictions), measureRegressionErrors());
 	return {
-		meanAbsoluteError: mean(errors.map(Math.abs)),
-		rootMeanSquaredError: Math.sqrt(squared),
-		r2: exactR2(predictions),
+		meanAbsoluteError: found.meanAbsoluteError?.value,
+		rootMeanSquaredError: found.rootMeanSquaredError?.value,
+		r2: found.r2?.value,
 	};
-}
-
-function mean(values: readonly number[]): number {
-	return values.reduce((sum, value) => sum + value, 0) / values.length;
 }

@@ -61,14 +61,3 @@ export const MAX_LOG_LOSS = 8;
 export function logLossAt(predictions: Predictions, row: number): number {
 	return Math.min(MAX_LOG_LOSS, -Math.log(probabilityOf(predictions, row, predictions.labels[row]!)));
 }
-
-/** Returns the share of the labels' variance that a regression explains, or undefined if all labels are equal. */
-export function exactR2({ outputs, labels: given }: Predictions): number | undefined {
-	const labels = Array.from(given);
-	const mean = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
-	const centre = mean(labels);
-	const variance = mean(labels.map((label) => (label - centre) ** 2));
-	return variance > 0
-		? 1 - mean(labels.map((label, row) => (outputs[row]! - label) ** 2)) / variance
-		: undefined;
-}

@@ -34,16 +34,10 @@ export function scoreBin(probability: number, classes: number, bins: number): nu
 	return Math.min(bins - 1, Math.floor((bins * (1 + place)) / 2));
 }
 
-/** Returns the mean AUC over classes, computed by sorting, or undefined if all labels are equal. */
-export function exactAuc(predictions: Predictions): Estimated | undefined {
-	const areas = rankedPairs(predictions).map(({ ordered, positives, negatives }) => {
-		const rarer = Math.min(positives, negatives);
-		return rarer === 0 ? undefined : sampled(ordered / (positives * negatives), rarer);
-	});
-	return meanOverClasses(areas, false);
-}
-
-/** For each ranked class, counts its records, the others, and the pairs of both in which its own record scores higher. */
+/**
+ * For each ranked class, counts its records, the others, and the pairs of both in which its own record scores higher.
+ * Private tuning adds noise to these counts, so their sensitivity must not depend on bins.
+ */
 export function rankedPairs(
 	predictions: Predictions,
 ): Record<"ordered" | "positives" | "negatives", number>[] {

@@ -1,37 +1,43 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
 import { AlthingError } from "../../../crypto/error.ts";
+import { type MeasuredRecords, measureRecords } from "../../analysis/validation/measureRecords.ts";
+import { describeTask, type PredictionTask } from "../../analysis/validation/scorer.ts";
+import { joinBlocks, type ScoredBlock, shortenReport } from "../../analysis/validation/testBlocks.ts";
+import { labelNamesOf } from "../../data/schema.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
-import { refineMeasures } from "../../learning/measures/wholeTestSet.ts";
-import { measureConcordances, type ScoredBlock } from "./exactConcordance.ts";
+import { chooseHorizons, predictRisks } from "../../learning/survival/survivalForm.ts";
 import { groupNames, groupsOf } from "./groups.ts";
 import type { HeldOutRecords } from "./heldOutBlocks.ts";
 import { predicted } from "./heldOutPass.ts";
-import { ignoresBounds, notFinite } from "./predictor.ts";
+import { ignoresBounds, notFinite, predictorOf } from "./predictor.ts";
 import { type EvaluationRequest, shapeOf } from "./request.ts";
 
-/**
- * The maximum number of outputs kept in memory (64 MiB). Above it, and where rows are weighted by person, the AUC is
- * computed from a fine histogram.
- */
-const MAX_KEPT = 2 ** 23;
-export const FINE_SCORE_BINS = 2048;
+/** A test set that takes more numbers than this (128 MiB) is only tallied, as in a job, and gets no full report. */
+const MAX_KEPT_NUMBERS = 2 ** 24;
+const FINE_SCORE_BINS = 2048;
 
 type TestSet = Pick<HeldOutRecords, "description" | "heldOutRows">;
 
+export interface ExactMetrics extends TestMetrics {
+	/** Absent if the test set is too large to be held in memory. */
+	readonly performance?: Omit<MeasuredRecords, "comparison"> & ReturnType<typeof describeTask>;
+}
+
 /** What some of the test records add to the exact metrics, as plain data. */
 export interface MetricsPart {
+	/** The sums of a tally. They are 0 if the rows are kept. */
 	readonly sums: Float64Array;
-	/** Empty unless the whole test set is kept. Blocks have groups and persons only if no tally has taken them. */
 	readonly kept: readonly ScoredBlock[];
 }
 
 /**
  * Computes exact metrics, which must stay at this organization.
- * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `evaluation.no_records`
+ * @throws AlthingError `data.*`, `learning.*`, `model.not_finite`, `model.bad_horizon`, `evaluation.no_records`,
+ *   `evaluation.too_large`
  */
-export function exactMetrics(records: HeldOutRecords, question: EvaluationRequest): Promise<TestMetrics> {
+export function exactMetrics(records: HeldOutRecords, question: EvaluationRequest): Promise<ExactMetrics> {
 	return metricsOfParts(records, question, async (take) => take(await metricsPart(records, question)));
 }
 
@@ -43,23 +49,82 @@ export async function metricsOfParts(
 	set: TestSet,
 	question: EvaluationRequest,
 	read: (take: (part: MetricsPart) => void) => Promise<void>,
-): Promise<TestMetrics> {
-	const { heldOutRows } = set;
-	if (heldOutRows === 0) {
+): Promise<ExactMetrics> {
+	if (set.heldOutRows === 0)
 		throw new AlthingError(
 			"evaluation.no_records",
 			"The dataset has no test records. Evaluate on a larger dataset.",
 		);
-	}
-	if (!needsAllRows(set, question)) return await sumParts(set, question, fineTally(set, question), read);
+	if (set.heldOutRows > findMaxKeptRows(set)) return await tallyParts(set, question, read);
 
-	const blocks = await collectBlocks(heldOutRows, read);
-	if (set.description.label.kind === "survival") return measureConcordances(blocks, groupNames(question.by));
+	const { predicts, toRisks } = await findTask(set, question);
+	const parts: MetricsPart["kept"][] = [];
+	await read(({ kept }) => parts.push(kept));
+	const blocks = parts.flat();
 
-	const fine = fineTally(set, question, findBounds(blocks));
-	const tally = new Tally(fine.tally.shape);
+	const names = groupNames(question.by);
+	const subgroups = question.by && { list: () => names.map((name, group) => ({ group, name })) };
+	const measure = (some: readonly ScoredBlock[]) => {
+		const records = joinBlocks(some, predicts, toRisks);
+		return { records, report: measureRecords(records, { predicts }, subgroups, question.thresholds) };
+	};
+	const { records, report } = measure(blocks);
+	const performance = { ...describeTask(predicts), ...report };
+	if (predicts.task === "survival") return { ...shortenReport(report, records), performance };
+
+	// The short form measures a model on the labels that it was trained for.
+	const clamped = question.models.some(ignoresBounds) ? blocks : clampLabels(blocks, set);
+	const ofClamped = clamped === blocks ? report : measure(clamped).report;
+	return { ...shortenReport(ofClamped, records, tallyBlocks(clamped, set, question)), performance };
+}
+
+function findMaxKeptRows({ description }: TestSet): number {
+	return Math.floor(MAX_KEPT_NUMBERS / (widthOf(shapeOf(description, undefined)) + 3));
+}
+
+async function findTask(
+	{ description: { label } }: TestSet,
+	{ models, horizons: asked }: EvaluationRequest,
+): Promise<{ predicts: PredictionTask; toRisks?: (scores: Float64Array) => Float64Array }> {
+	if (label.kind === "class") return { predicts: { task: "classification", classes: labelNamesOf(label) } };
+	if (label.kind !== "survival") return { predicts: { task: "regression" } };
+
+	const predictor = await predictorOf(models[0]!);
+	const { form } = predictor;
+	await predictor.dispose();
+	// The model of an unfinished job has no baseline hazard, but it still ranks.
+	if (!form?.baseline.times.length && asked === undefined)
+		return { predicts: { task: "survival", horizons: [] } };
+	if (form === undefined)
+		throw new AlthingError(
+			"model.bad_horizon",
+			"This model has no baseline hazard yet. Leave out the horizons.",
+		);
+	const horizons = chooseHorizons(form, asked);
+	return {
+		predicts: { task: "survival", horizons },
+		toRisks: (scores) => predictRisks(form.baseline, scores, horizons),
+	};
+}
+
+/** Returns the same array if no label lies outside the schema's bounds. */
+function clampLabels(
+	blocks: readonly ScoredBlock[],
+	{ description: { label } }: TestSet,
+): readonly ScoredBlock[] {
+	if (label.kind !== "number") return blocks;
+	const [low, high] = label.bounds;
+	const clamp = (value: number) => Math.max(low, Math.min(high, value));
+	if (blocks.every(({ labels }) => Array.from(labels).every((value) => clamp(value) === value)))
+		return blocks;
+	return blocks.map((block) => ({ ...block, labels: Float64Array.from(block.labels, clamp) }));
+}
+
+function tallyBlocks(blocks: readonly ScoredBlock[], set: TestSet, question: EvaluationRequest): TestMetrics {
+	const isUnbounded = set.description.label.kind === "number" && question.models.some(ignoresBounds);
+	const tally = createTally(set, question, isUnbounded ? findBounds(blocks) : undefined);
 	for (const { outputs, reference, labels, groups, personStarts } of blocks) {
-		const predictions = { classes: 0, outputs, labels };
+		const predictions = { classes: tally.shape.classes, outputs, labels };
 		tally.add({
 			predictions,
 			reference: reference && { ...predictions, outputs: reference },
@@ -67,15 +132,7 @@ export async function metricsOfParts(
 			personStarts,
 		});
 	}
-	return await sumParts(set, question, fine, async (take) => take({ sums: tally.sums, kept: blocks }));
-}
-
-/**
- * A concordance ranks the rows. A tally of numbers needs bounds, which for a model that ignores those of the schema must
- * follow from the rows.
- */
-function needsAllRows({ description: { label } }: TestSet, { models }: EvaluationRequest): boolean {
-	return label.kind === "survival" || (label.kind === "number" && models.some(ignoresBounds));
+	return readTally(tally, question);
 }
 
 /** Returns distinct bounds that hold every label and prediction. */
@@ -87,51 +144,25 @@ function findBounds(blocks: readonly ScoredBlock[]): TallyShape["bounds"] {
 	return [low, high > low ? high : low + 1 + Math.abs(low)];
 }
 
-async function sumParts(
-	{ heldOutRows }: TestSet,
+/** A tally has no concordance, and that of a number needs bounds that the model keeps to. */
+async function tallyParts(
+	set: TestSet,
 	question: EvaluationRequest,
-	{ shape, tally, isKept }: ReturnType<typeof fineTally>,
 	read: (take: (part: MetricsPart) => void) => Promise<void>,
 ): Promise<TestMetrics> {
-	const width = widthOf(shape);
-	const kept = isKept
-		? { ...shape, outputs: new Float64Array(heldOutRows * width), labels: new Float64Array(heldOutRows) }
-		: undefined;
-	let row = 0;
-	await read((part) => {
-		for (let i = 0; i < tally.sums.length; i++) tally.sums[i]! += part.sums[i]!;
-		for (const { outputs, labels } of part.kept) {
-			kept?.outputs.set(outputs, row * width);
-			kept?.labels.set(labels, row);
-			row += labels.length;
-		}
-	});
-	// The exact comparison of two models is paired, and has a pass of its own (analysis/comparison).
-	const { comparison: _, ...figures } = testMetricsOf(tally, 0, {
-		groups: groupNames(question.by),
-		sites: [],
-	});
-	return kept === undefined
-		? figures
-		: { ...figures, measures: refineMeasures(figures.measures, kept, tally.width) };
-}
-
-/** A ranked row takes about 250 bytes. */
-const MAX_COLLECTED_ROWS = 2_000_000;
-
-/** @throws AlthingError `evaluation.too_large` */
-async function collectBlocks(
-	heldOutRows: number,
-	read: (take: (part: MetricsPart) => void) => Promise<void>,
-): Promise<ScoredBlock[]> {
-	if (heldOutRows > MAX_COLLECTED_ROWS)
+	const { kind } = set.description.label;
+	const needsRows = kind === "survival" || (kind === "number" && question.models.some(ignoresBounds));
+	if (needsRows || question.thresholds !== undefined)
 		throw new AlthingError(
 			"evaluation.too_large",
-			`The exact metrics of this model are limited to ${MAX_COLLECTED_ROWS.toLocaleString("en")} test records. Select fewer with --where.`,
+			`These metrics are limited to ${findMaxKeptRows(set).toLocaleString("en")} test records. Select fewer with --where.`,
 		);
-	const parts: MetricsPart["kept"][] = [];
-	await read(({ kept }) => parts.push(kept));
-	return parts.flat();
+
+	const tally = createTally(set, question);
+	await read(({ sums }) => {
+		for (let i = 0; i < sums.length; i++) tally.sums[i]! += sums[i]!;
+	});
+	return readTally(tally, question);
 }
 
 /** @throws as {@link exactMetrics} */
@@ -139,15 +170,16 @@ export async function metricsPart(
 	records: HeldOutRecords,
 	question: EvaluationRequest,
 ): Promise<MetricsPart> {
-	const { tally, isKept } = fineTally(records, question);
+	const tally = createTally(records, question);
+	const isKept = records.heldOutRows <= findMaxKeptRows(records);
 	const kept: ScoredBlock[] = [];
 	const set = { description: records.description, columns: records.source.columns };
 	for await (const { block, predictions, reference } of predicted(records, question)) {
-		const { outputs, labels } = predictions;
+		const { outputs } = predictions;
 		if (!Array.from(outputs).every(Number.isFinite)) throw notFinite();
 		const groups = question.by && groupsOf(question.by, set, { ...block, features: block.codes });
 		const { personStarts } = block;
-		if (needsAllRows(records, question))
+		if (isKept)
 			kept.push({
 				outputs,
 				reference: reference?.outputs,
@@ -155,28 +187,29 @@ export async function metricsPart(
 				groups,
 				personStarts: personStarts?.slice(),
 			});
-		else {
-			tally.add({ predictions, reference, groups, personStarts });
-			if (isKept) kept.push({ outputs, labels: new Float32Array(labels) });
-		}
+		else tally.add({ predictions, reference, groups, personStarts });
 	}
 	return { sums: tally.sums, kept };
 }
 
 /** @param bounds in place of the label's own */
-function fineTally(
-	{ description, heldOutRows }: TestSet,
+function createTally(
+	{ description }: TestSet,
 	{ by, models }: EvaluationRequest,
 	bounds?: TallyShape["bounds"],
-) {
-	const shape = { ...shapeOf(description, by), ...(bounds && { bounds }) };
-	const tally = new Tally({
-		...shape,
+): Tally {
+	return new Tally({
+		...shapeOf(description, by),
+		...(bounds && { bounds }),
 		scoreBins: FINE_SCORE_BINS,
 		sites: 0,
 		hasReference: models.length > 1,
 		isFull: by !== undefined,
 	});
-	const isKept = description.person === undefined && heldOutRows * widthOf(shape) <= MAX_KEPT;
-	return { shape, tally, isKept };
+}
+
+/** The exact comparison of two models is paired, and has a pass of its own (analysis/comparison). */
+function readTally(tally: Tally, { by }: EvaluationRequest): TestMetrics {
+	const { comparison: _, ...figures } = testMetricsOf(tally, 0, { groups: groupNames(by), sites: [] });
+	return figures;
 }

@@ -16,6 +16,9 @@ export interface EvaluationRequest {
 	/** The model to evaluate, and optionally a second one to compare it with. */
 	readonly models: readonly PortableModel[];
 	readonly by: Dimension | undefined;
+	/** For the full report of an exact evaluation. Both are ascending. */
+	readonly thresholds?: readonly number[] | undefined;
+	readonly horizons?: readonly number[] | undefined;
 }
 
 /** Returns the part of a tally's shape that the label and the groups determine. */

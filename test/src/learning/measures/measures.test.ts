@@ -4,7 +4,6 @@ import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { distance } from "../../../../src/learning/measures/distance.ts";
 import { measure } from "../../../../src/learning/measures/measures.ts";
 import type { Predictions } from "../../../../src/learning/measures/predictions.ts";
-import { exactAuc } from "../../../../src/learning/measures/ranking.ts";
 import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts";
 import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";
 import { Tally } from "../../../../src/learning/measures/tally.ts";
@@ -114,7 +113,6 @@ describe("intervals", () => {
 			...figures.measures,
 			...figures.distance,
 			...Object.fromEntries(gaps),
-			...(noise === 0 && { auc: exactAuc(predictions) }),
 		};
 	}
 

@@ -11,8 +11,8 @@ import {
 } from "../../../../src/learning/survival/survivalTally.ts";
 import { estimateSurvivalQuality } from "../../../../src/learning/survival/tallyQuality.ts";
 import { mapTotals } from "../../../../src/privacy/kernel/encodeCells.ts";
-import { measureConcordances } from "../../../../src/techniques/evaluation/exactConcordance.ts";
 import { countConcordance, createDraws, type Design, drawLabel, estimateKaplanMeier } from "./cohorts.ts";
+import { measureConcordances } from "./measureBlocks.ts";
 
 describe("from rows", () => {
 	// 60 rows with tied times and tied scores.

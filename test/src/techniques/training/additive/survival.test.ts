@@ -4,7 +4,6 @@ import { describe, expect, it } from "vitest";
 import { importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
 import { exportSurvivalNetwork } from "../../../../../src/learning/survival/onnxRisks.ts";
 import { findFollowUpEnd, predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import { measureConcordances } from "../../../../../src/techniques/evaluation/exactConcordance.ts";
 import {
 	additiveStatistic,
 	planAdditive,
@@ -13,6 +12,7 @@ import { readSurvivalForm } from "../../../../../src/techniques/training/additiv
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
 import { type Design, drawLabel, estimateKaplanMeier } from "../../../learning/survival/cohorts.ts";
+import { measureConcordances } from "../../../learning/survival/measureBlocks.ts";
 import { rowAt } from "../exactSums.ts";
 import { batchOf, drawsOf, fitted, mean, numbers, predictions } from "./fitting.ts";
 
