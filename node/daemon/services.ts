@@ -101,6 +101,7 @@ export function servicesOf(
 		models: models.evaluated,
 		findFit: (name) => allModels.findFit(name),
 		shared: models.starting,
+		audit: store.audit,
 		datasets,
 		jobs,
 	});

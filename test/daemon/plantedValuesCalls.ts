@@ -86,6 +86,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 			{ job, by: "name" },
 			{ job, path: "/absent.csv" },
 		],
+		"model.validateExternal": [{ dataset, scoreColumn: "absent", outcome: "absent" }],
 		"model.proposeEvaluation": [{ job, by: "origin", ...gaussian }],
 		"model.proposeValidation": [{ job, by: "origin", epsilon: 1 }],
 		"query.ask": [

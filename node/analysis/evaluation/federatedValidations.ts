@@ -17,28 +17,32 @@ import type { SourceSpec } from "../../../src/techniques/study/performance/sourc
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type {
+	ExternalValidationRequest,
 	FederatedValidationRequest,
 	FederatedValidationService,
 } from "../../api/jobs/federatedValidation.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
+import type { Validation } from "../../api/jobs/validation.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
+import { findFamily } from "../../models/families.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
 import { requireHorizons } from "../../models/horizons.ts";
 import { isFinished } from "../../models/recordedModels.ts";
 import { factsOf } from "../../models/records.ts";
 import type { StartingModels } from "../../models/startingModels.ts";
+import { type ExternalValidationParts, validateExternal } from "./externalValidation.ts";
 import { completedJobs, type ReleasingJobs } from "./releases.ts";
 import { warnOfOverlap } from "./validationOverlap.ts";
 
-export interface FederatedValidationParts {
+export interface FederatedValidationParts extends ExternalValidationParts {
 	readonly models: Pick<EvaluatedModels, "find">;
 	/** Returns the study's fit that a name stands for, or undefined for a trained model. */
 	readonly findFit: (name: string) => Promise<FoundFit | undefined>;
 	readonly shared: Pick<StartingModels, "keepPacked">;
-	readonly datasets: Pick<Datasets, "get" | "require" | "findSketches">;
+	readonly datasets: ExternalValidationParts["datasets"] & Pick<Datasets, "get" | "findSketches">;
 	readonly jobs: Pick<JobService, "submit"> & Pick<ReleasingJobs, "show">;
 }
 
@@ -58,6 +62,8 @@ interface FoundModel {
 	readonly id: string;
 	readonly jobId: string;
 	readonly model: StoredModel;
+	/** See `ModelFamily.hasTestedFit`. */
+	readonly hasTestedFit?: boolean | undefined;
 	readonly data: { readonly set: string; readonly description: DatasetSchema };
 }
 
@@ -92,6 +98,10 @@ export class FederatedValidations implements FederatedValidationService {
 			],
 		};
 		return this.#parts.jobs.submit({ spec: JSON.parse(JSON.stringify(spec)) }, context);
+	}
+
+	validateExternal(request: ExternalValidationRequest, context: CallContext): Promise<Validation> {
+		return validateExternal(request, context, this.#parts);
 	}
 
 	warnOfOverlap(spec: JsonObject, context: CallContext): Promise<string[]> {
@@ -147,6 +157,7 @@ export class FederatedValidations implements FederatedValidationService {
 			id: record.id,
 			jobId: record.jobId,
 			model: { trained: await model.portable(false) },
+			hasTestedFit: findFamily(spec).hasTestedFit,
 			data: spec.data,
 		};
 	}
@@ -165,10 +176,11 @@ export class FederatedValidations implements FederatedValidationService {
 			);
 
 		const testSetsOf = set === data.set ? await this.#listTrainers(found) : undefined;
+		const isSecondFit = testSetsOf !== undefined && found.hasTestedFit;
 		const { schema, ...described } = await describeStoredModel(
 			model,
 			horizons,
-			testSetsOf ? "tested" : "final",
+			isSecondFit ? "tested" : "final",
 		);
 		const packed = packModel(model);
 		if (packed.length > MAX_PACKED_MODEL_BYTES)
@@ -192,6 +204,7 @@ export class FederatedValidations implements FederatedValidationService {
 				sizeBytes: packed.length,
 				...described,
 				...(testSetsOf && { testSetsOf }),
+				...(isSecondFit && { isSecondFit }),
 			},
 		};
 	}

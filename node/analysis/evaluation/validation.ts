@@ -108,7 +108,11 @@ export function sortThresholds(thresholds: readonly number[] | undefined): numbe
 	return thresholds && [...new Set(thresholds)].sort((a, b) => a - b);
 }
 
-function requireAllowed({ path }: ValidationRequest, { caller: { role } }: CallContext): void {
+/** @throws AlthingError `rpc.forbidden` */
+export function requireAllowed(
+	{ path }: Pick<ValidationRequest, "path">,
+	{ caller: { role } }: CallContext,
+): void {
 	if (!ownsData(role))
 		throw new AlthingError(
 			"rpc.forbidden",

@@ -22,22 +22,23 @@ interface Described {
 	readonly data: { readonly set: string; readonly description: DatasetSchema };
 }
 
+/** @param validated undefined for a model that no job has made, whose training data the node cannot know */
 export function describeValidation(
 	result: ValidationResult,
-	validated: Described,
+	validated?: Described,
 	other?: Described,
 ): Pick<Validation, "overlapsTraining" | "warnings" | "notes"> {
 	const { overlap, performance } = result;
-	const { data } = validated;
 	const ofOther = other && describeModel({ ...result, ...result.other! }, other);
-	const own = describeModel(result, validated);
+	const own = validated ? describeModel(result, validated) : { overlap: undefined, gaps: undefined };
 	const aboutOther = (text: string | undefined) => text && `For the other model, ${other!.id}: ${text}`;
 	const unreached = (performance.horizons ?? []).filter(({ eventFree }) => eventFree === 0);
 	const byCode = {
 		"evaluation.training_overlap": [own.overlap, aboutOther(ofOther?.overlap)],
 		"evaluation.overlap_unknown": [
-			overlap === undefined &&
-				`This node has no record of the training data (dataset ${data.set}), so it cannot tell whether these rows were in it.`,
+			validated !== undefined &&
+				overlap === undefined &&
+				`This node has no record of the training data (dataset ${validated.data.set}), so it cannot tell whether these rows were in it.`,
 			other !== undefined &&
 				overlap !== undefined &&
 				result.other?.overlap === undefined &&

@@ -1,5 +1,6 @@
-/** The validation of a model at every member that agrees. It runs as a study. */
+/** The validation of a model at every member that agrees, and of a model that no job has made. */
 import { z } from "zod";
+import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { expressionKey, horizonsKey } from "../../../src/data/features/derivationKeys.ts";
 import { unitKeys } from "../../../src/jobs/keys/privacyUnit.ts";
 import { groupsSchema } from "../../../src/techniques/evaluation/groups.ts";
@@ -9,16 +10,12 @@ import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
 import type { JobSummary } from "./jobs.ts";
 import { analysisChoice } from "./models.ts";
+import { type Validation, validationRequest } from "./validation.ts";
 
 /** The parameters that take the place of `job`, for a model that no job has made. */
-export const externalModelShape = {
-	coefficients: coefficientsKey.optional().describe("In place of `job`, a published regression"),
-	scoreColumn: z
-		.string()
-		.min(1)
-		.max(256)
-		.optional()
-		.describe("In place of `job`, a column of existing scores"),
+const externalModelShape = {
+	coefficients: coefficientsKey.optional().describe("A published regression"),
+	scoreColumn: z.string().min(1).max(256).optional().describe("A column of existing scores"),
 	outcome: z
 		.string()
 		.min(1)
@@ -63,12 +60,34 @@ export const federatedValidationRequest = z.strictObject({
 	sites: z.boolean().optional().describe("Also reveal each organization's own metrics, by name"),
 });
 
+const { by, where, horizons, thresholds } = federatedValidationRequest.shape;
+export const externalValidationRequest = z.strictObject({
+	...externalModelShape,
+	path: validationRequest.shape.path.describe(
+		"A file or folder with the model's columns and its outcome. Only an admin may name one",
+	),
+	dataset: z
+		.string()
+		.max(64)
+		.optional()
+		.describe("In place of `path`, a registered dataset, of which all records are used"),
+	by,
+	where,
+	horizons,
+	thresholds,
+	sheet: validationRequest.shape.sheet,
+	...statedFormatsSchema.shape,
+});
+
+export type ExternalValidationRequest = z.infer<typeof externalValidationRequest>;
 export type FederatedValidationRequest = z.infer<typeof federatedValidationRequest>;
 export type ExternalModel = z.infer<z.ZodObject<typeof externalModelShape>>;
 
 export interface FederatedValidationService {
 	/** Proposes a study with one analysis of the kind `model_performance`. */
 	propose(params: FederatedValidationRequest, context: CallContext): Promise<JobSummary>;
+	/** Returns exact metrics on all rows of a file or a dataset. @throws AlthingError `rpc.forbidden` */
+	validateExternal(params: ExternalValidationRequest, context: CallContext): Promise<Validation>;
 	/**
 	 * Returns a warning if a job validates a model on records that this organization has trained it on. It depends on the
 	 * records, so only the roles that approve get any.

@@ -1,68 +1,60 @@
 /** `althing model evaluate`: evaluates a model on a file, on the local test set or across the federation. */
 
-import { existsSync } from "node:fs";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
-import type { LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
-import type { RpcClient } from "../../rpc/client.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
-import { FORMAT_KEYS, spellFlag, withInputOptions } from "../data/formatOptions.ts";
+import { FORMAT_KEYS, withInputOptions } from "../data/formatOptions.ts";
 import { withPassProgress } from "../data/passProgress.ts";
-import { registeredSchema } from "../data/registeredSchema.ts";
-import { answeredJob } from "../jobs/answeredJob.ts";
-import { type BoundOptions, classColumnsOf, dimensionOf, unitKeysOf } from "../jobs/queryArguments.ts";
-import { jobResultText, resultText } from "../jobs/resultText.ts";
+import { resultText } from "../jobs/resultText.ts";
+import {
+	type EvaluateOptions,
+	FEDERATION_KEYS,
+	LONGEST_PASS_MS,
+	modelSchema,
+	namesFile,
+	questionOf,
+	requireNone,
+} from "../models/evaluateOptions.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
-import type { FileOptions } from "../models/predictions.ts";
 import { chooseFit, createAnalysisOption, createHorizonsOption } from "./predict.ts";
-
-/** Matches the node's own timeout for this method. */
-const LONGEST_PASS_MS = 3_600_000;
-
-interface EvaluateOptions extends BoundOptions, FileOptions {
-	readonly analysis?: string;
-	readonly data?: string;
-	readonly allRecords?: boolean;
-	readonly horizons?: number[];
-	readonly thresholds?: number[];
-	readonly by?: string;
-	readonly where?: string;
-	readonly against?: string;
-	readonly againstColumn?: string;
-	readonly personal?: boolean;
-	readonly federation?: boolean;
-	readonly sites?: boolean;
-	readonly epsilon?: number;
-	readonly delta?: number;
-	readonly maximumRecords?: number;
-	readonly timeout?: number;
-}
 
 export function registerEvaluate(model: Command, bind: Bind): void {
 	bind<EvaluateOptions>(
 		withInputOptions(
 			model
-				.command("evaluate <job>")
+				.command("evaluate [job]")
 				.description(
-					"evaluate a model on a file or on this node's test set, or on all test sets with differential privacy",
+					"evaluate a model, published coefficients or a column of scores, on this node or across the federation",
 				)
 				.addOption(createAnalysisOption())
-				.option(
-					"--data <file-or-set>",
-					"evaluate on every row of this file, or on the test set of this dataset",
+				.option("--coefficients <file>", "instead of a job: a published regression, as YAML or JSON")
+				.addOption(
+					new Option("--score-column <name>", "instead of a job: a column of existing scores").conflicts(
+						"coefficients",
+					),
 				)
+				.option(
+					"--outcome <column>",
+					"what the scores predict, such as died or 'Surv(days, died)' (default: the label)",
+				)
+				.addOption(
+					new Option(
+						"--score-type <type>",
+						"what the scores are (default: by the outcome and their bounds)",
+					).choices(["probability", "points", "number"]),
+				)
+				.option("--data <file-or-set>", "evaluate on every row of this file, or on this dataset")
 				.option("--all-records", "evaluate on every record of the dataset, as on a file")
 				.addOption(createHorizonsOption())
 				.option(
 					"--thresholds <probabilities>",
-					"for a classifier on a file: the thresholds to tabulate, such as 0.05,0.1",
+					"for a classifier: the thresholds to tabulate, such as 0.05,0.1",
 					parseThresholds,
 				)
 				.option(
@@ -83,8 +75,16 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				.addOption(
 					new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
 				)
-				.option("--federation", "evaluate on all members' test sets and charge their budgets")
-				.option("--sites", "compare organizations; all of them learn each one's noisy metrics")
+				.option("--federation", "evaluate at every member that agrees, with --exact or --epsilon")
+				.addOption(
+					new Option("--exact", "with --federation: add no noise, and charge no budget").conflicts([
+						"epsilon",
+						"delta",
+						"rowsPerPerson",
+						"sitesPerPerson",
+					]),
+				)
+				.option("--sites", "compare organizations; all of them learn each one's metrics")
 				.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 				.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
 				.option(
@@ -104,7 +104,20 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					parsePositive,
 				),
 		),
-		async (session, [named = ""], given) => {
+		async (session, [named], given) => {
+			if (given.exact && !given.federation)
+				throw new AlthingError(
+					"usage.invalid",
+					"--exact requires --federation. Without it, the metrics are always exact.",
+				);
+			if (named === undefined)
+				return await (await import("../models/externalEvaluation.ts")).evaluateExternal(session, given);
+			requireNone(
+				given,
+				["coefficients", "scoreColumn", "outcome", "scoreType"],
+				"is for a model that no job has made",
+			);
+
 			const job =
 				given.analysis === undefined ? named : await chooseFit(await session.client(), named, given.analysis);
 			const against =
@@ -113,6 +126,13 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					: given.against && (await jobIdOf(session, given.against, { list: namedModels }));
 			const options = against ? { ...given, against } : given;
 			const isFile = await namesFile(session, options.data);
+			if (options.federation)
+				return await (await import("../models/federatedEvaluation.ts")).acrossFederation(
+					session,
+					job,
+					options,
+					isFile,
+				);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
 			requireNone(
 				options,
@@ -121,42 +141,15 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			);
 			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
-			const evaluate = options.federation ? acrossFederation : here;
-			return evaluate(session, job, options);
+			return here(session, job, options);
 		},
 	);
 }
 
 function parseThresholds(text: string): number[] {
 	const thresholds = text.split(",").map(Number);
-	if (thresholds.every((threshold) => threshold > 0 && threshold < 1)) return thresholds;
-	throw new InvalidArgumentError(
-		"It must be numbers between 0 and 1 with commas between them, such as 0.05,0.1.",
-	);
-}
-
-/** A registered dataset takes precedence over a file of the same name, as it did before files were accepted. */
-async function namesFile(session: Session, data: string | undefined): Promise<boolean> {
-	if (data === undefined) return false;
-	if (data === "-")
-		throw new AlthingError(
-			"usage.invalid",
-			"The node reads the file itself, so it cannot come from standard input. Save it, and pass its path to --data.",
-		);
-	if (/[/\\]/.test(data)) return true;
-	if (!existsSync(data)) return false;
-	const { datasets } = await (await session.client()).call("data.list", {});
-	return !datasets.some(({ name }) => name === data);
-}
-
-function requireNone(
-	options: EvaluateOptions,
-	keys: readonly (keyof EvaluateOptions)[],
-	problem: string,
-): void {
-	const given = keys.find((key) => options[key] !== undefined);
-	if (given !== undefined)
-		throw new AlthingError("usage.invalid", `${spellFlag(given)} ${problem}. Leave it out.`);
+	if (thresholds.every(Number.isFinite) && !/(^|,)\s*(,|$)/.test(text)) return thresholds;
+	throw new InvalidArgumentError("It must be numbers with commas between them, such as 0.05,0.1.");
 }
 
 async function onAllRows(
@@ -165,20 +158,7 @@ async function onAllRows(
 	options: EvaluateOptions,
 	isFile: boolean,
 ): Promise<Outcome> {
-	requireNone(
-		options,
-		[
-			"federation",
-			"sites",
-			"epsilon",
-			"delta",
-			"rowsPerPerson",
-			"sitesPerPerson",
-			"maximumRecords",
-			"timeout",
-		],
-		"works on test sets, and cannot be used with a file or with --all-records",
-	);
+	requireNone(options, FEDERATION_KEYS, "requires --federation");
 	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
 	const { describeFile, formatValidation } = await import("../models/validation.ts");
@@ -288,47 +268,4 @@ function suggestFederation(error: unknown): never {
 		error.facts,
 		{ cause: error },
 	);
-}
-
-async function acrossFederation(session: Session, job: string, options: EvaluateOptions): Promise<Outcome> {
-	const { epsilon, delta, sites, maximumRecords: maximumRecordsPerSite } = options;
-	if (options.against === OWN_MODEL) {
-		throw new AlthingError(
-			"usage.invalid",
-			"Your own model has no privacy and stays on this node, so --against own cannot be used with --federation.",
-		);
-	}
-	if (epsilon === undefined || delta === undefined) {
-		throw new AlthingError(
-			"usage.invalid",
-			"--federation requires --epsilon and --delta, because the metrics are charged to the privacy budget.",
-		);
-	}
-	const client = await session.client();
-	const question = await questionOf(client, job, options);
-	const { data } = options;
-	const schema = await (data === undefined ? modelSchema(client, job) : registeredSchema(client, data));
-	const { id } = await client.call("model.proposeEvaluation", {
-		...question,
-		epsilon,
-		delta,
-		...unitKeysOf(options, schema?.person !== undefined),
-		sites,
-		maximumRecordsPerSite,
-	});
-	const detail = await answeredJob(session, id, options.timeout);
-	if (detail === undefined) return exitCodes.interrupted;
-	session.out.result({ job: id, ...detail.answer }, () => jobResultText(detail, session.out));
-	return exitCodes.ok;
-}
-
-async function questionOf(client: RpcClient, job: string, { data, by, where, against }: EvaluateOptions) {
-	const question = { job, dataset: data, where, against };
-	if (by === undefined || !/[=:]/.test(by)) return { ...question, by };
-	const holdsClasses = classColumnsOf(await modelSchema(client, job));
-	return { ...question, by: dimensionOf(by, holdsClasses) as LocalEvaluationRequest["by"] };
-}
-
-async function modelSchema(client: RpcClient, job: string): Promise<DatasetSchema> {
-	return (await client.call("model.show", { job })).records as unknown as DatasetSchema;
 }

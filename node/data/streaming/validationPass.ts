@@ -1,5 +1,6 @@
 /** Validates a model on all rows of a file or a dataset, and compares it with another, in a stream thread. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { measureRanks, openExternalScorer } from "../../../src/analysis/validation/externalScorer.ts";
 import { openFitScorer } from "../../../src/analysis/validation/fitScorer.ts";
 import { measureRecords } from "../../../src/analysis/validation/measureRecords.ts";
 import {
@@ -23,29 +24,44 @@ const NO_COMMON_HORIZONS =
 
 /** @throws AlthingError `data.*`, `evaluation.*`, `expression.*`, `model.*`, `query.*` */
 export async function validateModel(task: ValidationTask, signal: AbortSignal): Promise<ValidationResult> {
-	const scorer = await openScorer(task.model, task.horizons);
+	const scorer = await openScorer(task, signal, task.horizons);
 	let otherScorer: Scorer | undefined;
 	try {
-		if (task.against !== undefined) otherScorer = await openOtherScorer(task.against.model, scorer);
+		if (task.against !== undefined) otherScorer = await openOtherScorer(task.against, scorer, signal);
 		return await validateWith(scorer, otherScorer, task, signal);
 	} finally {
 		await Promise.all([scorer.dispose(), otherScorer?.dispose()]);
 	}
 }
 
-async function openScorer(model: ValidationTask["model"], horizons?: readonly number[]): Promise<Scorer> {
-	return "fit" in model
-		? openFitScorer(model.fit, horizons)
-		: await openTrainedScorer(model.trained, horizons);
+async function openScorer(
+	{ model, set, file, where }: ModelOnRecords & Pick<ValidationTask, "where">,
+	signal: AbortSignal,
+	horizons?: readonly number[],
+): Promise<Scorer> {
+	if ("fit" in model) return openFitScorer(model.fit, horizons);
+	if ("trained" in model) return await openTrainedScorer(model.trained, horizons);
+	if (file === undefined) return openExternalScorer(model.external, { schema: set.description });
+
+	const { describeExternalColumns } = await import("../describing/externalColumns.ts");
+	const access = { copiesFolder: file.settings.copiesFolder, signal };
+	return openExternalScorer(
+		model.external,
+		await describeExternalColumns(file, model.external, where, access),
+	);
 }
 
 /** A survival model that cannot predict at the first one's horizons is opened with its own. */
-async function openOtherScorer(model: ValidationTask["model"], { predicts }: Scorer): Promise<Scorer> {
-	if (predicts.task !== "survival" || predicts.horizons.length === 0) return await openScorer(model);
+async function openOtherScorer(
+	other: ModelOnRecords,
+	{ predicts }: Scorer,
+	signal: AbortSignal,
+): Promise<Scorer> {
+	if (predicts.task !== "survival" || predicts.horizons.length === 0) return await openScorer(other, signal);
 	try {
-		return await openScorer(model, predicts.horizons);
+		return await openScorer(other, signal, predicts.horizons);
 	} catch (error) {
-		if (hasCode(error, "model.bad_horizon")) return await openScorer(model);
+		if (hasCode(error, "model.bad_horizon")) return await openScorer(other, signal);
 		throw error;
 	}
 }
@@ -60,6 +76,11 @@ async function validateWith(
 	const { predicts } = scorer;
 	if (thresholds !== undefined && predicts.task !== "classification")
 		throw new AlthingError("rpc.invalid_params", "Only a classifier has thresholds. Leave them out.");
+	if (!scorer.ranksOnly && thresholds?.some((threshold) => threshold <= 0 || threshold >= 1))
+		throw new AlthingError(
+			"rpc.invalid_params",
+			"The predictions are probabilities, so each threshold must be above 0 and below 1.",
+		);
 	if (otherScorer !== undefined) requireSameTask(scorer, otherScorer);
 	if (scoreColumn !== undefined) requireScorable(scorer, scoreColumn);
 
@@ -78,7 +99,12 @@ async function validateWith(
 		rows: scored.total,
 		excluded: { ...scored.excluded, ...(paired && { noComparison: noComparison! }) },
 		gaps: scored.gaps,
-		performance: measureRecords(paired ?? scored, scorer, own.subgroups, thresholds),
+		performance: (scorer.ranksOnly ? measureRanks : measureRecords)(
+			paired ?? scored,
+			scorer,
+			own.subgroups,
+			thresholds,
+		),
 		overlap: own.overlap,
 		warnings: [...new Set([...own.warnings, ...(other?.warnings ?? []), ...unused])],
 		notes: scorer.notes,

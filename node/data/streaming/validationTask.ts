@@ -7,6 +7,7 @@ import type { Mapping } from "../../../src/data/mapping/keys.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import type { Dimension } from "../../../src/techniques/queries/spec.ts";
 import type { StudyFit } from "../../../src/techniques/study/models/fitModel.ts";
+import type { SourceSpec } from "../../../src/techniques/study/performance/sources/keys.ts";
 import type { DurationReading } from "../sources/durationUnits.ts";
 import type { StreamSettings } from "../sources/location.ts";
 import type { OpenedRecords, TrainingOverlap, TrainingSketches } from "./trainingOverlap.ts";
@@ -29,7 +30,10 @@ export type ValidatedRecords =
 	| { readonly set: OpenedRecords; readonly file?: undefined };
 
 export type ModelOnRecords = ValidatedRecords & {
-	readonly model: { readonly trained: PortableModel } | { readonly fit: StudyFit };
+	readonly model:
+		| { readonly trained: PortableModel }
+		| { readonly fit: StudyFit }
+		| { readonly external: SourceSpec };
 	/** Without them, no overlap is sought. */
 	readonly training?: TrainingSketches | undefined;
 };

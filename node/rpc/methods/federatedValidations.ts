@@ -1,6 +1,7 @@
-/** The method that validates a model across the federation. */
-import { federatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
+/** The methods that validate a model across the federation, or one that no job has made. */
+import { externalValidationRequest, federatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
+import { validation } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
 
 export const federatedValidationMethods = [
@@ -29,5 +30,28 @@ export const federatedValidationMethods = [
 		timeoutMs: 120_000,
 		service: "federatedValidations",
 		operation: "propose",
+	}),
+	defineMethod({
+		name: "model.validateExternal",
+		summary:
+			"Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged",
+		// The service requires an admin for a path, which the daemon reads.
+		roles: ["privacy_officer"],
+		params: externalValidationRequest,
+		result: validation,
+		errors: [
+			"data.not_found",
+			"data.unreadable",
+			"data.wrong_columns",
+			"data.unknown_label",
+			"model.bad_input",
+			"evaluation.bad_model",
+			"evaluation.bad_groups",
+			"evaluation.no_records",
+			"evaluation.too_large",
+		],
+		timeoutMs: 3_600_000,
+		service: "federatedValidations",
+		operation: "validateExternal",
 	}),
 ] as const;

@@ -14,7 +14,7 @@ export function requireOneModel({ job, coefficients, scoreColumn, outcome, score
 	if ([job, coefficients, scoreColumn].filter((one) => one !== undefined).length !== 1)
 		throw new AlthingError(
 			"rpc.invalid_params",
-			"Give exactly one of `job`, `coefficients` and `scoreColumn`.",
+			"Name exactly one model: a job, coefficients or a score column.",
 		);
 	if (scoreColumn === undefined && (outcome ?? scoreType) !== undefined)
 		throw new AlthingError(
@@ -27,7 +27,7 @@ export function requireOneModel({ job, coefficients, scoreColumn, outcome, score
  * Returns the keys with which an analysis names the request's model.
  * @throws AlthingError `rpc.invalid_params` for a score without an outcome
  */
-export function buildSourceKeys(request: Request, schema: DatasetSchema): SourceSpec {
+export function buildSourceKeys(request: Request, schema: Pick<DatasetSchema, "label">): SourceSpec {
 	const { coefficients, scoreColumn: score, scoreType, horizons } = request;
 	if (score === undefined) return { coefficients, horizons };
 	const outcome = request.outcome ?? labelName(schema);

@@ -31,6 +31,8 @@ export interface Scorer {
 	readonly outcomeColumns: readonly string[];
 	/** Whether the rows are intervals of follow-up. They must keep their weight, and some may lie outside the model's time. */
 	readonly hasIntervals: boolean;
+	/** Whether a classifier's outputs are points, and not probabilities. */
+	readonly ranksOnly?: boolean;
 	/** Sentences on how to read the metrics of this model. */
 	readonly notes: readonly string[];
 	/**

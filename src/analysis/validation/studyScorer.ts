@@ -48,11 +48,11 @@ export async function openStudyScorer(
 	throw refusePackedModel("reads or predicts something else than the job states");
 }
 
-async function openPacked(packed: Uint8Array, { outputs, testSetsOf }: StudyPredictions): Promise<Scorer> {
+async function openPacked(packed: Uint8Array, { outputs, isSecondFit }: StudyPredictions): Promise<Scorer> {
 	const model = unpackModel(packed);
 	const horizons = outputs.task === "survival" ? outputs.horizons : undefined;
 	if ("fit" in model) return openFitScorer(model.fit, horizons);
-	return openTrainedScorer(model.trained, horizons, { fit: testSetsOf ? "tested" : "final", isInJob: true });
+	return openTrainedScorer(model.trained, horizons, { fit: isSecondFit ? "tested" : "final", isInJob: true });
 }
 
 /** Returns the registered columns of a model's inputs, outcome and cohort. */

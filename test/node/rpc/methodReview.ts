@@ -119,7 +119,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 		reveals: { admin: "contents", privacy_officer: "exact", data_scientist: "public", auditor: "public" },
 	},
 	// Only an admin may name a file, whose values can be the names of subgroups.
-	{ methods: "model.validate", reveals: { admin: "contents", privacy_officer: "exact" } },
+	{ methods: "model.validate model.validateExternal", reveals: { admin: "contents", privacy_officer: "exact" } },
 	{ methods: "train.progress privacy.audit", reveals: { admin: "exact", privacy_officer: "exact" } },
 	// A failing trainer's output may quote records, and only an admin gets it.
 	{

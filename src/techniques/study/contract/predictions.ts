@@ -54,8 +54,12 @@ export const predictionsKey = z
 			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
 			.max(1024)
 			.optional()
+			.describe("The members that trained the model on this dataset. The study reads only their test sets."),
+		isSecondFit: z
+			.literal(true)
+			.optional()
 			.describe(
-				"The members that trained the model on this dataset. The study reads only their test sets. If the model was then fitted to all records, its fit without the test sets is applied at every member.",
+				"Whether every member applies the fit that left out the test sets, because the final model was fitted to them too.",
 			),
 	})
 	.describe(

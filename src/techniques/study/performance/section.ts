@@ -15,7 +15,10 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 	section(result, context) {
 		const shown = showPerformance(result, context);
 		return {
-			summary: [`The performance of ${describeSubject(result, context)}.`],
+			summary: [
+				`The performance of ${describeSubject(result, context)}.`,
+				...(reopenSource(context).notes ?? []),
+			],
 			tables: printPerformance(shown),
 			notes: explainPerformance(shown),
 		};
@@ -38,9 +41,12 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 		result.bySite ? { ...result, bySite: sortBySite(result.bySite, context) } : result,
 };
 
+function reopenSource({ spec, setting }: Context) {
+	return openSource(spec as PerformanceSpec, setting);
+}
+
 function describeSubject({ outcome, positiveClass }: ModelPerformance, context: Context): string {
-	const { subject } = openSource(context.spec as PerformanceSpec, context.setting);
-	return `${subject} as a predictor of ${labelOf(outcome, context)}${levelClause(positiveClass)}`;
+	return `${reopenSource(context).subject} as a predictor of ${labelOf(outcome, context)}${levelClause(positiveClass)}`;
 }
 
 function listMethods({ task, ranksOnly, horizons = [], positiveClass }: ModelPerformance): string {

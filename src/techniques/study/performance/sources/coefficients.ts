@@ -8,6 +8,7 @@ import { productBounds } from "../../formula/intervals.ts";
 import { parseFormula } from "../../formula/parse.ts";
 import { splineCalls, splineOf } from "../../formula/splines.ts";
 import type { Bounds, Design } from "../../formula/types.ts";
+import { columnsIn } from "../../formula/variables.ts";
 import type { Source } from "./contract.ts";
 import type { Coefficients } from "./keys.ts";
 import { buildUnclamping } from "./recordedValues.ts";
@@ -64,6 +65,7 @@ export function openCoefficients(
 		subject: `a ${NAMES[family]} regression with given coefficients`,
 		columns: design.columns,
 		outcomeColumn: response.name,
+		outcomeColumns: columnsIn(parseFormula(model.formula).response, setting),
 		needs: needsOf(design, setting).map((need) => ({
 			...need,
 			values: (table) => need.values(unclamp(table)),

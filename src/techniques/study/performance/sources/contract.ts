@@ -22,6 +22,10 @@ export interface Source {
 	readonly columns: readonly string[];
 	/** The column of the class, the number or the event. */
 	readonly outcomeColumn: string;
+	/** Those of `columns` from which the outcome and its time are read. */
+	readonly outcomeColumns: readonly string[];
+	/** Sentences on which records and which model the figures describe. */
+	readonly notes?: readonly string[];
 	/** What a row must have, for the cohort flow. A row that fails one must have a NaN in `score`. */
 	readonly needs: readonly Need[];
 	/** Public bounds, which a value may still exceed. Either end may be infinite. */

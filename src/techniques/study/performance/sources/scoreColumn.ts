@@ -59,6 +59,7 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 		subject: `the ${PLURALS[type]} in column "${column.name}"`,
 		columns: [column.name, ...columns],
 		outcomeColumn: response.name,
+		outcomeColumns: columns,
 		needs: type === "probability" ? needs : needs.toSpliced(1, 1),
 		bounds: {
 			outcome: response.bounds,

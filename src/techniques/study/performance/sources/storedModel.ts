@@ -8,13 +8,16 @@ import {
 } from "../../contract/predictions.ts";
 import type { Source } from "./contract.ts";
 
-export function openStoredModel({ model, outcome, outputs }: StudyPredictions): Source {
+export function openStoredModel(predictions: StudyPredictions): Source {
+	const { model, outcome, outputs } = predictions;
 	const names = namePredictions(outputs);
 	const columns = [...names, OUTCOME_COLUMN, ...(outputs.task === "survival" ? [TIME_COLUMN] : [])];
 	const source = {
 		subject: `model ${model}`,
 		columns,
 		outcomeColumn: outcome,
+		outcomeColumns: columns.slice(names.length),
+		notes: describeRecords(predictions),
 		needs: columns.map(valueIn),
 	};
 	const score: Source["score"] = (table) => ({
@@ -36,4 +39,19 @@ export function openStoredModel({ model, outcome, outputs }: StudyPredictions): 
 			scores: table.codes(names.at(-1)!),
 		}),
 	};
+}
+
+function describeRecords({ trainedOn, testSetsOf, isSecondFit }: StudyPredictions): string[] {
+	if (testSetsOf === undefined)
+		return [
+			`The model was trained on dataset ${trainedOn}, and is measured on all records of another dataset.`,
+		];
+	return [
+		`The model was trained on this dataset, ${trainedOn}. The members that trained it used only their test sets, and any other member used all of its records.`,
+		...(isSecondFit
+			? [
+					"The final model was fitted to the test sets too, so these are the figures of a second fit that left them out.",
+				]
+			: []),
+	];
 }
