@@ -237,6 +237,12 @@ const policy = z
 			.describe(
 				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs, unless a standing approval covers the job. The stricter of this rule and the charter's applies.",
 			),
+		leftOutPerformance: z
+			.enum(["allow", "withhold"])
+			.optional()
+			.describe(
+				"Whether a training with `leaveSitesOut` may show how well its model predicts this organization's records. With `withhold`, they still count in the pooled figures, and the participants still learn this organization's own totals. To prevent that, reject the job. The default is `allow`.",
+			),
 		...unitRuleKeys,
 		maximumQueryEpsilon: epsilon
 			.optional()

@@ -127,6 +127,7 @@ export const SHARDED_TESTS = [
 	"protocols/threshold/requests/requests",
 	"protocols/training/{buffered,cohortTree,spoiledTree}",
 	"src/analysis/sweeps/{sobol,trials}",
+	"src/techniques/boostedSplines/leftOut",
 	"src/techniques/homomorphic/sums/party",
 	"src/techniques/mpc/{execution,inputBatches,pairs}",
 	"src/techniques/mpc/arithmetic/{bounds,comparison,order}",

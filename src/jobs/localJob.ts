@@ -27,6 +27,8 @@ export interface LocalJob<Spec extends Specification = Specification, Plan = unk
 	readonly submitted: boolean;
 	/** This organization's peer id, as in `Participation.organizations`. */
 	readonly peer?: string;
+	/** Whether `policy.leftOutPerformance` withholds this organization's own figures. */
+	readonly withholdsLeftOutRow?: boolean;
 	/** This node's secret 32-byte key for the train/test split. */
 	readonly splitKey: Uint8Array;
 	readonly backend: BackendName;

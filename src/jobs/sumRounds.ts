@@ -45,6 +45,8 @@ export interface SumPlan extends JobPlan {
 	screening?(state: Uint8Array): InputRules;
 	/** Extracts the job's answer from a global state. Returns undefined until the state has one. */
 	answer?(state: Uint8Array): object | undefined;
+	/** Whether large states are kept on disk although the job has an answer. Only its last state may then hold one. */
+	readonly storesLargeStates?: boolean;
 }
 
 /** The rules of input validation for one round (protocols/aggregation/inputValidation). */

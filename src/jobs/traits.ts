@@ -39,6 +39,8 @@ export interface JobTraits {
 	readonly hasNoiseHistory?: boolean;
 	/** Whether other participants see individual contributions. */
 	readonly showsContributions?: boolean;
+	/** Whether its sums with and without each participant reveal that participant's own totals, despite the masks. */
+	readonly showsOwnTotals?: boolean;
 	/** Whether input validation reveals projections of each contribution. */
 	readonly revealsProjections?: boolean;
 	/** Whether inputs leave an organization only secret-shared, encrypted or blinded. Secure aggregation implies it. */
@@ -132,7 +134,7 @@ export const PLAIN_ROUNDS = {
 
 /** Returns the protections of a job, as the audit log records them for compliance reports. */
 export function protectionsOf(traits: JobTraits) {
-	const secureAggregation = traits.sums !== "none" && !traits.showsContributions;
+	const secureAggregation = traits.sums !== "none" && !traits.showsContributions && !traits.showsOwnTotals;
 	const safeguards: Safeguard[] = [
 		...(traits.promise === undefined ? [] : ["differential_privacy" as const]),
 		...(secureAggregation ? ["secure_aggregation" as const] : []),

@@ -30,6 +30,8 @@ export interface JobPolicy extends UnitRule {
 	readonly keysQueriedPerYear?: number | undefined;
 	/** Defaults to `allow`. */
 	readonly exactDisclosures?: ExactDisclosureRule;
+	/** Defaults to `allow`. */
+	readonly leftOutPerformance?: "allow" | "withhold" | undefined;
 	readonly maximumQueryEpsilon?: number | undefined;
 	readonly autoApproveJobs: boolean;
 }

@@ -41,7 +41,8 @@ export class JobReports implements JobReportService {
 
 	async figures(job: JobDetail, { caller }: CallContext, ownNames = false): Promise<Figure[]> {
 		const quality = job.finalEvaluation && qualityFigure(job.finalEvaluation, labelOfJob(job));
-		const own = [...((await reportingOf(job))?.figures() ?? []), ...(quality ? [quality] : [])];
+		// A technique that draws its own figures includes those of its test set.
+		const own = (await reportingOf(job))?.figures() ?? (quality ? [quality] : []);
 		if (job.model === undefined || !MODEL_ROLES.includes(caller.role)) return own;
 		return [...own, ...(await this.#modelFigures(job.model, ownNames && maySeeOwnNames(caller.role)))];
 	}
@@ -84,7 +85,7 @@ async function reportingOf(job: JobDetail) {
 	const outcome = { answer, nameOf: namesIn(job), earlier: job.presentation?.result?.earlier };
 	return {
 		figures: () => reporting.figures(spec, outcome),
-		tidyRows: () => reporting.tidyRows(spec, outcome),
+		tidyRows: () => reporting.tidyRows?.(spec, outcome),
 	};
 }
 

@@ -50,6 +50,7 @@ import type { Collection, CollectionDefinition } from "../../store/index.ts";
 import { processorClock } from "../../workers/processorClock.ts";
 import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
+import type { JobPolicy } from "../admission/judgement.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
 import { sameRowsCheck } from "../admission/partRules.ts";
 import type { Standing } from "../admission/standing.ts";
@@ -82,6 +83,7 @@ export interface LocalWorkOptions extends KeyQuotaOptions, TimeLimits {
 	readonly resultsDirectory: string;
 	readonly log: Pick<Logger, "error">;
 	readonly backend: BackendName;
+	readonly policy: KeyQuotaOptions["policy"] & Pick<JobPolicy, "leftOutPerformance">;
 }
 
 type Task = (job: never, task: never) => Promise<LocalOutcome<unknown>>;
@@ -507,6 +509,7 @@ export class LocalWork {
 			paddedTo: isPadded ? paddedSizes(this.#dataset(job)) : undefined,
 			submitted: submitter === this.self,
 			peer: this.self,
+			withholdsLeftOutRow: this.#options.policy?.leftOutPerformance === "withhold",
 			splitKey: dataset?.splitKey ?? new Uint8Array(),
 			backend: this.#options.backend,
 			threads: 1,

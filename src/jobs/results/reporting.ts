@@ -8,6 +8,6 @@ export type Answered = Pick<JobOutcome, "nameOf" | "earlier"> & { readonly answe
 /** Like a presentation, it depends on its arguments only. */
 export interface Reporting<Resolved> {
 	figures(spec: Resolved, outcome: Answered): Figure[];
-	/** Returns the answer as one table with all digits. The first row names the columns, among them `quantity` and `note`. */
-	tidyRows(spec: Resolved, outcome: Answered): CsvValue[][];
+	/** Returns the answer as one table with all digits. The first row names the columns, among them `quantity` and `note`. Without it, the CSV lists every field. */
+	tidyRows?(spec: Resolved, outcome: Answered): CsvValue[][];
 }

@@ -114,7 +114,8 @@ export function describeRisks(form: SurvivalForm, horizons?: readonly number[]):
 	return `outputs: ${nameRisks(form, chooseHorizons(form, horizons)).join(", ")}; other horizons can be chosen up to ${roundDown(end)}`;
 }
 
-const ROUND_TIMES = 3;
+/** The number of default horizons. */
+export const ROUND_TIMES = 3;
 
 /** Returns three multiples of a step of 1, 2 or 5 times a power of ten. The step is the largest with which all fit in the follow-up. */
 function listRoundTimes(end: number): number[] {

@@ -4,7 +4,6 @@ import { aggregated, assuming, PUBLIC_SIZE, statementOf, summedOver } from "../.
 import { ASSUMPTIONS, type DisclosedItem, type Disclosure } from "../../jobs/disclosure.ts";
 import type { Specification } from "../../jobs/specification.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../jobs/traits.ts";
-import { finalTotals } from "../training/disclosure.ts";
 import { SPLINE_KIND } from "../training/job/exactTraining.ts";
 import type { ResolvedSplineJob } from "./job/splineJob.ts";
 
@@ -15,6 +14,13 @@ const PROPOSED_SCHEMA: DisclosedItem = {
 	protection: { kind: "declared" },
 	assumes: [],
 };
+
+const OWN_SUMS = ". The same sums without each organization reveal each organization's own totals, by name";
+const LEFT_OUT_SUMS = [
+	"the whole training is repeated without each organization. Subtraction gives that organization's exact counts of records, outcomes, ranges and categories, however small, and approximates its later sums. Secure aggregation and the charter's minimum cohort do not prevent this",
+	"each repetition's sums hold one organization fewer. With three participants, each can subtract its own part, and then sees all sums of one other",
+	"how many participants have fewer records or persons than the smallest cell. If any has, no organization is left out",
+];
 
 /**
  * Returns how many of a member's records or persons must hold an unlisted category before it may share the name, or
@@ -27,7 +33,7 @@ export function findNamingThreshold(spec: Specification): number | undefined {
 }
 
 export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
-	const { privacy, data, takesFile, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
+	const { privacy, data, takesFile, leaveSitesOut, smallestCell = DEFAULT_SMALLEST_CELL } = spec;
 	const { label } = data.description;
 	const isSurvival = label.kind === "survival";
 	const units = data.description.person === undefined ? "records" : "persons";
@@ -39,8 +45,9 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 
 	const sums = item(
 		"training_sums",
-		`exact counts and sums of the ${outcome} by ranges and categories of the columns, ${summedOver({})}; a cell can hold a single record, and then shows its ${outcome} and the ranges of its values`,
+		`exact counts and sums of the ${outcome} by ranges and categories of the columns, ${summedOver({})}; a cell can hold a single record, and then shows its ${outcome} and the ranges of its values${leaveSitesOut ? OWN_SUMS : ""}`,
 		[
+			...(leaveSitesOut ? LEFT_OUT_SUMS : []),
 			"they cover all records, including those of the test set",
 			"up to four models are fitted side by side, with and without the test set or a sixth of the other records. The difference between their sums covers only that part, so it isolates more records than either sum does",
 			"the counts of each number and date in ranges and at round values, which show extreme values even beyond the schema's bounds, and the count of every category, however rare",
@@ -54,8 +61,10 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 		"indirect",
 		"the sums over all other participants, by subtracting one's own part, which can cover a single organization or record",
 		[
-			"the sums do not say which organization holds a record, unless all others collude or only that organization has such values",
-			"whether another participant's values exceeded the range of a sum, and from its repetitions the magnitude of the largest",
+			leaveSitesOut
+				? "which organization holds a record, by comparing the sums with and without it"
+				: "the sums do not say which organization holds a record, unless all others collude or only that organization has such values",
+			`${leaveSitesOut ? "which" : "whether another"} participant's values exceeded the range of a sum, and from its repetitions the magnitude of the largest`,
 			"in the last digits of the totals, a trace of how the sums are split among the participants, because each rounds its own part",
 		],
 	);
@@ -66,12 +75,33 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 		[
 			"they hold quantiles of the numbers and dates, and the number or share of records in each category, range and leaf",
 			"the differences between the two come from the records that the second one leaves out, and can rest on a single record",
+			...(leaveSitesOut
+				? [
+						"one more model without each organization, whose difference from the first describes that organization's records",
+					]
+				: []),
 			...(isMulticlass
 				? ["a class of the label may be rarer, and its scores then describe its few records"]
 				: []),
 		],
 	);
-	const evaluated = { ...spec, training: { ...spec.training, evaluateEveryRounds: spec.training.rounds } };
+	const predicted = leaveSitesOut
+		? `the test ${units}, and of all ${units} by the models without their organization`
+		: `the test ${units}`;
+	const metrics = item(
+		"held_out_metrics",
+		`the performance figures, and exact counts and sums of the predictions for ${predicted}, by ${outcome} and in narrow bins, ${summedOver({})}; a bin can hold a single record, and then shows its prediction and its ${outcome}`,
+		[`the figures leave out counts below ${smallestCell}, but the sums behind them do not`],
+	);
+	const ownMetrics = item(
+		"organization_metrics",
+		"your organization's numbers of records and events, and how well the model without it ranks its records and is calibrated for them, by name",
+		[
+			`they are withheld if your policy.leftOutPerformance says so, or if you have too few ${units} or too few of an outcome for a smallest cell of ${smallestCell}. The participants learn which of the two applies`,
+			"if only one organization withholds them, another one's are withheld too, because the pooled figures would reveal them. That organization can still subtract its own records from the pooled sums",
+			"withholding them does not hide your own totals, from which a participant can estimate some of them",
+		],
+	);
 	const rounds = item("round_count", "the number of rounds, which shows how many trees improve the model");
 	const names: DisclosedItem = {
 		id: "category_names",
@@ -84,9 +114,10 @@ export function buildSplineDisclosure(spec: ResolvedSplineJob): Disclosure {
 	return statementOf(
 		[
 			takesFile !== undefined && PROPOSED_SCHEMA,
-			assuming(sums, ASSUMPTIONS.noFalseTotals),
+			{ ...assuming(sums, ASSUMPTIONS.noFalseTotals), ...(leaveSitesOut && { showsOwnTotals: true }) },
 			assuming(model, ASSUMPTIONS.noFalseTotals),
-			item("held_out_metrics", `the number of test ${units}, ${summedOver({})}${finalTotals(evaluated)}`),
+			metrics,
+			leaveSitesOut === true && assuming(ownMetrics, ASSUMPTIONS.noFalseTotals),
 			indirect,
 			findNamingThreshold(spec as Specification) !== undefined && names,
 			{ ...rounds, to: { kind: "members" } },

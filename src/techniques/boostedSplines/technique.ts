@@ -15,13 +15,15 @@ import type { Technique } from "../../jobs/technique.ts";
 import { type JobTraits, PLAIN_ROUNDS } from "../../jobs/traits.ts";
 import { findOpenSchemaLack } from "../queries/followedBy.ts";
 import { centralForm } from "../training/central/technique.ts";
-import { LOCAL_TRAINING, SPLINE_KIND } from "../training/job/exactTraining.ts";
+import { LOCAL_TRAINING, MAX_LEFT_OUT_SITES, SPLINE_KIND } from "../training/job/exactTraining.ts";
 import { contributionTimeContradiction } from "../training/job/scheduleChoice.ts";
 import { buildSplineDisclosure, keepReleasedItems } from "./disclosure.ts";
 import { boundParameters, requireSupported } from "./fit/limits.ts";
 import { buildFitSetting } from "./job/setting.ts";
 import { type ResolvedSplineJob, type SplineJob, splineJobSchema } from "./job/splineJob.ts";
 import { completePlan, hashSplineJob, planSplines, type SplinePlan } from "./rounds/splinePlan.ts";
+import type { SplineAnswer } from "./validation/answer.ts";
+import { addSpread, buildSection, listSplineReports } from "./validation/report.ts";
 
 export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan> = {
 	name: "federated_learning",
@@ -49,13 +51,17 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 	hash: hashSplineJob,
 	traits: deriveTraits,
 	disclosure: buildSplineDisclosure,
-	present: (spec) => ({
+	showAnswer: (_spec, answer) => addSpread(answer as SplineAnswer),
+	present: (spec, { answer, nameOf }) => ({
 		subject: inWords(SPLINE_KIND),
 		settings: [
 			modelSetting(SPLINE_KIND, "without noise"),
 			{ label: "smallest cell", value: String(buildFitSetting(spec).smallestCell) },
+			...(spec.leaveSitesOut ? [{ label: "validation", value: "each site is left out in turn" }] : []),
 		],
+		result: answer && { sections: listSplineReports(spec, answer as SplineAnswer, nameOf).map(buildSection) },
 	}),
+	reporting: async () => (await import("./validation/reporting.ts")).splineReporting,
 	plan: planSplines,
 	jobPlan: completePlan,
 	unfit: schemaMismatch,
@@ -103,9 +109,19 @@ function deriveTraits(spec: ResolvedSplineJob): JobTraits {
 		smallestCell: setting.smallestCell,
 		identifying: listIdentifyingColumns(data.description),
 		takesFile: takesFile !== undefined,
+		...(spec.leaveSitesOut && { showsOwnTotals: true, requireSafe: requireFewSites }),
 		model: { family: SPLINE_KIND, spec, isFinalOnly: true, parameters: () => boundParameters(setting) },
 		recorded: { privacy, mechanism: privacy.mechanism, model },
 	};
+}
+
+function requireFewSites(sites: number): void {
+	if (sites <= MAX_LEFT_OUT_SITES) return;
+	throw new AlthingError(
+		"job.invalid",
+		`job: leaveSitesOut supports federations of at most ${MAX_LEFT_OUT_SITES} members, because it repeats the training for each, but this one has ${sites}. Train without it, and validate the model with \`althing model evaluate JOB --federation\`.`,
+		{ where: "job" },
+	);
 }
 
 /** Returns the registered columns that the job reads, and that the schema marks as identifying. */

@@ -15,7 +15,7 @@ type Job = LocalJob<ResolvedSplineJob, SplinePlan>;
 
 export function createSplineTasks(cache: JobCache): SumTasks {
 	const open = async ({ spec, plan }: Job) => {
-		const rounds = new SplineRounds(spec, plan.participants);
+		const rounds = new SplineRounds(spec, plan);
 		return {
 			rounds,
 			get bytes() {
@@ -33,7 +33,8 @@ export function createSplineTasks(cache: JobCache): SumTasks {
 				job,
 				() => open(job),
 				async ({ rounds }) => {
-					const vector = rounds.contribute(state, records.dataset as CodedRecords);
+					const membership = { peer: job.peer, withholdsRow: job.withholdsLeftOutRow === true };
+					const vector = rounds.contribute(state, records.dataset as CodedRecords, membership);
 					return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
 				},
 			);

@@ -4,6 +4,7 @@ import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metric
 import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { isTreeJob } from "../../../../src/techniques/trees/job/treeKinds.ts";
 import { bytesText, figure, printable, shortId } from "../../common/text.ts";
+import { resultText } from "../../jobs/resultText.ts";
 import { qualityTable } from "../../jobs/roundsText.ts";
 import type { Trained } from "./trainedModel.ts";
 
@@ -16,6 +17,7 @@ export function reportText(trained: Trained): string {
 		"",
 		...settingsLines(trained),
 		...qualityLines(trained),
+		...formatLeftOutLines(trained),
 		...warnings.map((warning) => `warning: ${printable(warning)}`),
 		"",
 		...(isPrivate(trained)
@@ -75,11 +77,18 @@ function settingsLines(trained: Trained): string[] {
 	return [...lines, ""];
 }
 
+/** The first section is that of the test set, which the table of metrics has shown. */
+function formatLeftOutLines({ performanceSections = [] }: Trained): string[] {
+	const sections = performanceSections.slice(1);
+	return sections.length === 0 ? [] : ["", resultText({ sections }, { colors: { bold: String } })];
+}
+
 function qualityLines(trained: Trained): string[] {
 	const { tooNoisy, unit, label } = trained;
 	if (tooNoisy)
 		return [`On the test set, with noise: ${TOO_NOISY}; more ${unit}s or a larger epsilon would help.`];
 	const rows = qualityRows(trained, label);
-	if (rows.length === 0) return ["The model was not evaluated."];
+	const why = trained.performanceSections?.[0]?.summary ?? [];
+	if (rows.length === 0) return [["The model was not evaluated.", ...why].join(" ")];
 	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: isPrivate(trained), unit })];
 }

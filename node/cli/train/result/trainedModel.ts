@@ -5,6 +5,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../../../../src/data/derivation/derivationText.ts";
 import { type DatasetSchema, privacyUnitOf } from "../../../../src/data/schema.ts";
 import { coveredMembers } from "../../../../src/jobs/results/coverage.ts";
+import type { ResultSection } from "../../../../src/jobs/results/presentation.ts";
 import type { ModelCost } from "../../../../src/learning/formats/modelCost.ts";
 import type { AccountUnit } from "../../../../src/privacy/budget/records.ts";
 import type { ShownMetrics } from "../../../../src/techniques/training/evaluation/metricText.ts";
@@ -70,6 +71,10 @@ export interface Trained extends ExportedModel {
 	/** The job's own epsilon. It is below the training's part if the ledger would otherwise count too much. */
 	readonly jobEpsilon?: number;
 	readonly delta?: number;
+	/** For a training without noise: the job's answer, with the performance on the test set and on the left-out sites. */
+	readonly performance?: object | undefined;
+	/** The same for people, with the test set first. */
+	readonly performanceSections?: readonly ResultSection[] | undefined;
 	/** Warnings for the operator. They may contain exact counts. */
 	readonly warnings: readonly string[];
 }
@@ -110,6 +115,8 @@ export async function reportModel(
 		...listPlannedFacts(started),
 		participants: coverage && coveredMembers(coverage).map(({ organization }) => organization),
 		epsilon: spent,
+		performance: detail.answer,
+		performanceSections: detail.presentation?.result?.sections,
 		warnings: [...new Set(warnings)],
 	};
 }

@@ -47,8 +47,13 @@ export function participantsOf(
 	};
 }
 
-export function isStored(state: Uint8Array, { answer }: SumPlan): boolean {
-	return answer === undefined && state.length >= MIN_STORED_BYTES;
+export function isStored(state: Uint8Array, plan: SumPlan): boolean {
+	return mayStoreStates(plan) && state.length >= MIN_STORED_BYTES;
+}
+
+/** A state that holds a job's answer usually stays in memory, because it can be requested at any time. */
+function mayStoreStates({ answer, storesLargeStates }: SumPlan): boolean {
+	return answer === undefined || storesLargeStates === true;
 }
 
 export function machineOf(
@@ -91,8 +96,7 @@ export function machineOf(
 		comparison: { isSpokenBy: (peer) => announces(peer, "edition-5") },
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
-		// A state that holds a job's answer stays in memory, because it can be requested at any time.
-		...(plan.answer === undefined ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
+		...(mayStoreStates(plan) ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
 		hasNoise: traitsOf(spec).promise !== undefined,
 		writeAheads: records,
 		blobs,

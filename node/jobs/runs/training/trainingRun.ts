@@ -92,6 +92,8 @@ class TrainingRun implements Run {
 	readonly #estimator = new ProgressEstimator();
 	readonly #stopping = new AbortController();
 	#failedAggregations = { round: 0, iterations: new Set<number>() };
+	/** The answer of a last state that is kept on disk. */
+	#storedAnswer: object | undefined;
 	readonly #source = new StateSource({
 		read: async (state) => (await this.#read(state)).state,
 		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
@@ -126,6 +128,7 @@ class TrainingRun implements Run {
 		// The machine has kept what it needs.
 		stored.clear();
 		await run.#keepInitial(initialState);
+		await run.#loadAnswer();
 		return run;
 	}
 
@@ -260,7 +263,16 @@ class TrainingRun implements Run {
 
 	#answer(): object | undefined {
 		const { state } = this.#machine;
-		return state instanceof Uint8Array ? this.#started.plan.answer?.(state) : undefined;
+		return state instanceof Uint8Array ? this.#started.plan.answer?.(state) : this.#storedAnswer;
+	}
+
+	/** A state that is missing on disk is fetched from another participant, and read again then. */
+	async #loadAnswer(): Promise<void> {
+		const { state, lastRound } = this.#machine;
+		const { plan } = this.#started;
+		if (state instanceof Uint8Array || plan.answer === undefined || !lastRound?.finished) return;
+		const bytes = await this.#node.blobs.get(toHex(state.hash));
+		this.#storedAnswer = bytes && plan.answer(bytes);
 	}
 
 	/** Returns why a job that is done has no result. */
@@ -428,6 +440,7 @@ class TrainingRun implements Run {
 			}
 			case "recovered":
 				log.info("recovered the missing model from another participant");
+				await this.#loadAnswer();
 				await this.#reportRestored(output.content);
 				return;
 			case "withdrawn":
@@ -448,6 +461,7 @@ class TrainingRun implements Run {
 				for (const hash of output.blobs) postpone(() => blobs.delete(hash));
 				return;
 			case "done":
+				await this.#loadAnswer();
 				await onEvent({ kind: "done", failure: this.#failure() });
 				return;
 		}

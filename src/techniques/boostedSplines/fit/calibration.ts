@@ -62,8 +62,13 @@ export const calibrationStage: Stage<State> = {
 
 		const encode = (chosen: CalibratedLane[]) => encodeModel(assembleModel(setting, next, chosen));
 		const final = encode(lanes.filter((lane) => !isPilot(lane)));
-		const label = { mean: state.target.center, deviation: state.target.scale };
-		return { stage: "done", sums: state.sums, tested: encode(lanes.filter(isPilot)), final, label };
+		return {
+			stage: "done",
+			sums: state.sums,
+			tested: encode(lanes.filter(isPilot)),
+			final,
+			size: state.size,
+		};
 	},
 };
 

@@ -46,6 +46,6 @@ export interface FitResult {
 	readonly tested: Uint8Array;
 	/** Was fitted in the same way on all records. This is the model to use and to export. */
 	readonly final: Uint8Array;
-	/** The mean and the positive standard deviation of a numeric label outside the test set, and otherwise 0 and 1. */
-	readonly label: { readonly mean: number; readonly deviation: number };
+	/** What the final model was fitted to. Without a person column, each row is a person. */
+	readonly size: { readonly rows: number; readonly persons: number };
 }

@@ -50,9 +50,7 @@ export function advanceFit(setting: FitSetting, state: FitState, totals: Float64
 }
 
 export function readResult(state: FitState): FitResult | undefined {
-	return state.stage === "done"
-		? { tested: state.tested, final: state.final, label: state.label }
-		: undefined;
+	return state.stage === "done" ? { tested: state.tested, final: state.final, size: state.size } : undefined;
 }
 
 export function reportProgress(setting: FitSetting, state: FitState): FitProgress {

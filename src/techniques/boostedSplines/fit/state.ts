@@ -19,7 +19,7 @@ import {
 const doubles = bytesSchema.transform((bytes): Float64Array => float64FromBytes(bytes));
 
 /** The rows and persons of all participants. Without a person column, each row is a person. */
-const sizeSchema = z.strictObject({ rows: count, persons: count });
+export const sizeSchema = z.strictObject({ rows: count, persons: count });
 
 /** The values from `digits` up to `digits + steps`, times 10^exponent. With 0 steps, it is one exact value. */
 const rangeSchema = z.strictObject({ digits: z.int(), exponent: z.int(), steps: count, weight: number });
@@ -131,10 +131,9 @@ const stateSchema = z.discriminatedUnion("stage", [
 	}),
 	z.strictObject({
 		stage: z.literal("done"),
-		sums: count,
+		...counted,
 		tested: bytesSchema,
 		final: bytesSchema,
-		label: z.strictObject({ mean: number, deviation: number }),
 	}),
 ]);
 

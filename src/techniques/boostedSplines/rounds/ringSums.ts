@@ -39,3 +39,34 @@ function buildGrid({ span, length }: FitSum, participants: number): Grid {
 	if (span === "counts") return wideCountGrid(participants);
 	return wideGrid(typeof span === "number" ? new Float64Array(length).fill(span) : span, participants);
 }
+
+/** The factor by which a repetition widens a sum's range. */
+const WIDENING = 16;
+export const MAX_WIDENINGS = 8;
+
+/** Returns a sum with the range that it has after some repetitions. */
+export function widenSum<Sum extends FitSum>(sum: Sum, widenings: number): Sum {
+	const { span } = sum;
+	if (span === "counts" || widenings === 0) return sum;
+	let factor = 1;
+	for (let i = 0; i < widenings; i++) factor *= WIDENING;
+	return { ...sum, span: typeof span === "number" ? span * factor : span.map((one) => one * factor) };
+}
+
+/** Returns the words of a vector that holds only zeros. */
+export function createWords(elements: number): Uint32Array {
+	return new Uint32Array(wordCount(elements, WIDE_BITS));
+}
+
+/**
+ * Returns a function that cuts the consecutive parts of a round's vector, without copying. Each part is one sum with its
+ * own flag, so that a repetition of one does not change the others.
+ */
+export function cutParts(words: Uint32Array): (elements: number) => Uint32Array {
+	let at = 0;
+	return (elements) => {
+		const start = at;
+		at += wordCount(elements, WIDE_BITS);
+		return words.subarray(start, at);
+	};
+}

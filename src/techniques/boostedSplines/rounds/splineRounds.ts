@@ -1,141 +1,165 @@
 /** Both ends of a job's rounds: a participant's vector, and the next state from the sum of all vectors. */
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { hasCode } from "../../../../crypto/error.ts";
 import type { CodedRecords } from "../../../data/dataset.ts";
-import type { DatasetSchema } from "../../../data/schema.ts";
 import type { AppliedSum } from "../../../jobs/sumRounds.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { FitSetting, FitSum } from "../fit/contract.ts";
-import { advanceFit, planSum, readResult, reportProgress, startFit } from "../fit/fit.ts";
-import { FitSite } from "../fit/site.ts";
-import { decodeFitState, encodeFitState, type FitState } from "../fit/state.ts";
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";
-import { decodeJobState, encodeJobState, type JobState, type TestingState } from "./jobState.ts";
-import { countElements, decodeTotals, encodeValues } from "./ringSums.ts";
-import { buildSiteRecords, selectTestRecords } from "./siteData.ts";
-import { buildTestStep, countTestValues, type TestStep } from "./testStep.ts";
+import type { TestSetting } from "../validation/measuring.ts";
+import { type Membership, OwnSite } from "../validation/ownSite.ts";
+import { deriveRoundMetrics } from "../validation/roundMetrics.ts";
+import { buildInitialFit, FitRounds } from "./fitRounds.ts";
+import {
+	decodeJobState,
+	encodeJobState,
+	type JobState,
+	type JobStateIn,
+	type RunningFit,
+} from "./jobState.ts";
+import { countElements, createWords, cutParts, decodeTotals, encodeValues } from "./ringSums.ts";
+import { applyToTests, contributeToTests, EMPTY_TALLY, settleTests } from "./testRounds.ts";
 
-/** The factor by which a repetition widens a sum's range. */
-const WIDENING = 16;
-const MAX_WIDENINGS = 8;
-/** A state is kept as bytes and decoded, which takes about three times as much. */
-const KEPT_STATE_COPIES = 4;
+type Fitting = JobStateIn<"fitting">;
+type Fold = Fitting["folds"][number];
+
+/** The number of sites with fewer records or persons than the smallest cell. It does not say which. */
+const SMALL_SITES: FitSum = { name: "small sites", length: 1, span: "counts" };
 
 /** Returns the global state before the first round. */
 export function buildInitialState(spec: ResolvedSplineJob): Uint8Array {
-	const setting = buildFitSetting(spec);
-	return encodeJobState(wrapFit(spec.data.description, setting, startFit(setting)));
+	if (spec.leaveSitesOut)
+		return encodeJobState({ phase: "sizes", length: countElements(SMALL_SITES.length) });
+	const main = buildInitialFit(buildFitSetting(spec));
+	return encodeJobState({ phase: "fitting", length: main.length, main, folds: [] });
 }
 
 export class SplineRounds {
-	readonly #schema: DatasetSchema;
-	readonly #setting: FitSetting;
-	readonly #participants: number;
-	/** Keeps the bins and scores of the records between rounds. */
-	#site: FitSite | undefined;
-	#rows = 0;
-	/** The latest state of the fit. Both ends of a round need it, and decoding it would cost more than their own work. */
-	#latest: { readonly encoded: Uint8Array; readonly fit: FitState } | undefined;
+	readonly #fitSetting: FitSetting;
+	readonly #setting: TestSetting;
+	/** The main fit, and then the fold of each site. A fit that has ended frees its memory. */
+	readonly #fits = new Map<number, FitRounds>();
+	#own: OwnSite | undefined;
 
-	constructor(spec: ResolvedSplineJob, participants: number) {
-		this.#schema = spec.data.description;
-		this.#setting = buildFitSetting(spec);
-		this.#participants = participants;
+	/** @param sites the peer ids of all participants if they are left out in turn, and otherwise none */
+	constructor(spec: ResolvedSplineJob, { participants, sites }: Pick<TestSetting, "participants" | "sites">) {
+		this.#fitSetting = buildFitSetting(spec);
+		const { smallestCell } = this.#fitSetting;
+		const { label, person } = spec.data.description;
+		this.#setting = { label, hasPersons: person !== undefined, smallestCell, participants, sites };
 	}
 
 	/** Estimates the memory that this object keeps between rounds. */
 	estimateBytes(rowBytes: number): number {
-		return this.#rows * rowBytes + KEPT_STATE_COPIES * (this.#latest?.encoded.length ?? 0);
+		const ofFits = [...this.#fits.values()].map((fit) => fit.estimateBytes(rowBytes));
+		return sumOf(ofFits) + (this.#own?.estimateBytes() ?? 0);
 	}
 
 	/**
 	 * Returns this participant's words for the round that starts from a state.
 	 * @param records the same in every call
 	 */
-	contribute(encoded: Uint8Array, records: CodedRecords): Uint32Array {
+	contribute(encoded: Uint8Array, records: CodedRecords, membership: Membership): Uint32Array {
 		const state = decodeJobState(encoded);
-		if (state.phase === "test") {
-			const step = this.#buildTest(state);
-			return encodeValues(step.sum, step.computeValues(selectTestRecords(records)), this.#participants);
-		}
+		const { participants, smallestCell, sites } = this.#setting;
+		const index = sites.indexOf(membership.peer ?? "");
+		if (sites.length > 0 && index < 0) throw new RangeError("This node is not one of the job's sites.");
 
-		this.#site ??= new FitSite(this.#setting, buildSiteRecords(this.#setting, records));
-		this.#rows = records.rows;
-		const fit = this.#decodeFit(state.fit);
-		return encodeValues(this.#planSum(fit, state), this.#site.computeValues(fit), this.#participants);
+		switch (state.phase) {
+			case "sizes": {
+				const units = records.personStarts === undefined ? records.rows : records.personStarts.length - 1;
+				return encodeValues(SMALL_SITES, Float64Array.of(Number(units < smallestCell)), participants);
+			}
+			case "fitting":
+				return this.#contributeToFits(state, records, index);
+			case "testing":
+				this.#own ??= new OwnSite(records, index, membership);
+				return contributeToTests(this.#setting, state, this.#own);
+			case "done":
+				return createWords(state.length);
+		}
 	}
 
 	/**
 	 * Returns the state after a round, which has the same bytes at every participant.
-	 * @throws AlthingError `training.overflow`, and the fit's refusals, such as `training.too_few_records`
+	 * @throws AlthingError `training.overflow`, and the main fit's refusals, such as `training.too_few_records`
 	 */
 	apply(encoded: Uint8Array, words: Uint32Array): AppliedSum {
 		const state = decodeJobState(encoded);
-		if (state.phase === "test") {
-			const step = this.#buildTest(state);
-			const totals = decodeTotals(step.sum, words, this.#participants);
-			if (totals === undefined) return widenRange(state);
-			return { state: encoded, metrics: { ...step.deriveMetrics(totals), stoppedEarly: 1 }, finished: true };
+		if (state.phase !== "done") return { state: encodeJobState(this.#advance(state, words)), metrics: {} };
+
+		const metrics = deriveRoundMetrics(JSON.parse(state.answer).test, this.#setting);
+		return { state: encoded, metrics: { ...metrics, stoppedEarly: 1 }, finished: true };
+	}
+
+	#contributeToFits({ length, main, folds }: Fitting, records: CodedRecords, index: number): Uint32Array {
+		const words = createWords(length);
+		const take = cutParts(words);
+		for (const [at, fit] of [main, ...folds].entries()) {
+			if (fit.status !== "running") continue;
+			const part = take(fit.length);
+			// A site adds only zeros to its own fold.
+			if (at === 0 || at - 1 !== index) part.set(this.#openFit(at).contribute(fit, records));
+		}
+		return words;
+	}
+
+	#advance(state: Exclude<JobState, { phase: "done" }>, words: Uint32Array): JobState {
+		if (state.phase === "testing") return applyToTests(this.#setting, state, words);
+		if (state.phase === "sizes") {
+			const main = buildInitialFit(this.#fitSetting);
+			const allAreLarge = decodeTotals(SMALL_SITES, words, this.#setting.participants)?.[0] === 0;
+			const fold: Fold = allAreLarge ? main : { status: "failed", reason: "small_site" };
+			return this.#settleFits(
+				main,
+				this.#setting.sites.map(() => fold),
+			);
 		}
 
-		const fit = this.#decodeFit(state.fit);
-		const totals = decodeTotals(this.#planSum(fit, state), words, this.#participants);
-		if (totals === undefined) return widenRange(state);
-		const advanced = advanceFit(this.#setting, fit, totals);
-		const next = wrapFit(this.#schema, this.#setting, advanced);
-		// A restarted node decodes the state, and must get the same bits. Encoding turns -0 into 0, so a state is kept only
-		// after a step of the trees, which adds no -0 that arithmetic uses.
-		if (fit.stage === "trees" && next.phase === "trees") this.#latest = { encoded: next.fit, fit: advanced };
-		// The record that exceeded a range would do so again in the next sum of its phase.
-		const widenings = next.phase === state.phase ? state.widenings : 0;
-		return { state: encodeJobState({ ...next, widenings }), metrics: {} };
+		const take = cutParts(words);
+		const main =
+			state.main.status === "running"
+				? this.#openFit(0).apply(state.main, take(state.main.length))
+				: state.main;
+		const folds = state.folds.map((fold, site) =>
+			fold.status === "running" ? this.#advanceFold(site, fold, take(fold.length)) : fold,
+		);
+		return this.#settleFits(main, folds);
 	}
 
-	#decodeFit(encoded: Uint8Array): FitState {
-		if (this.#latest === undefined || !equalBytes(this.#latest.encoded, encoded))
-			this.#latest = { encoded, fit: decodeFitState(encoded) };
-		return this.#latest.fit;
+	#advanceFold(site: number, fold: RunningFit, words: Uint32Array): Fold {
+		try {
+			const next = this.#openFit(site + 1).apply(fold, words);
+			return next.status === "running" ? next : { status: "fitted", final: next.final };
+		} catch (error) {
+			if (hasCode(error, "training.too_few_records")) return { status: "failed", reason: "too_few_records" };
+			if (hasCode(error, "training.overflow")) return { status: "failed", reason: "overflow" };
+			throw error;
+		}
 	}
 
-	#planSum(fit: FitState, { widenings }: JobState): FitSum {
-		const sum = planSum(this.#setting, fit)!;
-		const { span } = sum;
-		if (span === "counts" || widenings === 0) return sum;
-		const factor = computeWidening(widenings);
-		return { ...sum, span: typeof span === "number" ? span * factor : span.map((one) => one * factor) };
+	/** Returns the state of the next round of fitting, or the first of testing once every fit has ended. */
+	#settleFits(main: Fitting["main"], folds: Fold[]): JobState {
+		let length = 0;
+		for (const [at, fit] of [main, ...folds].entries()) {
+			if (fit.status === "running") length += fit.length;
+			else this.#fits.delete(at);
+		}
+		if (main.status === "running" || length > 0) return { phase: "fitting", length, main, folds };
+
+		return settleTests(this.#setting, {
+			phase: "testing",
+			tested: main.tested,
+			final: main.final,
+			size: main.size,
+			folds: folds.filter((fold) => fold.status !== "running"),
+			test: EMPTY_TALLY,
+			leftOut: EMPTY_TALLY,
+		});
 	}
 
-	#buildTest(state: TestingState): TestStep {
-		return buildTestStep(this.#schema, state, computeWidening(state.widenings));
+	#openFit(at: number): FitRounds {
+		if (!this.#fits.has(at)) this.#fits.set(at, new FitRounds(this.#fitSetting, this.#setting.participants));
+		return this.#fits.get(at)!;
 	}
-}
-
-function wrapFit(schema: DatasetSchema, setting: FitSetting, fit: FitState): JobState {
-	const { phase, sumsLeft } = reportProgress(setting, fit);
-	if (phase === "done")
-		return {
-			phase: "test",
-			length: countElements(countTestValues(schema)),
-			widenings: 0,
-			...readResult(fit)!,
-		};
-
-	const length = countElements(planSum(setting, fit)!.length);
-	return { phase, length, widenings: 0, sumsLeft, fit: encodeFitState(fit) };
-}
-
-function computeWidening(widenings: number): number {
-	let factor = 1;
-	for (let i = 0; i < widenings; i++) factor *= WIDENING;
-	return factor;
-}
-
-/** Returns the state from which the same sum is repeated with a wider range. */
-function widenRange(state: JobState): AppliedSum {
-	if (state.widenings < MAX_WIDENINGS)
-		return { state: encodeJobState({ ...state, widenings: state.widenings + 1 }), metrics: {} };
-	throw new AlthingError(
-		"training.overflow",
-		"A participant's sums are much larger than expected from the distribution of all records. Check the label for extreme values, such as codes for missing data, and exclude them with data.where.",
-	);
 }

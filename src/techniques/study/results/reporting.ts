@@ -5,7 +5,7 @@ import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { studyFigures } from "./figures.ts";
 import { tidyRows } from "./tidyRows.ts";
 
-export async function loadReporting(): Promise<Reporting<ResolvedStudyJob>> {
+export async function loadReporting(): Promise<Required<Reporting<ResolvedStudyJob>>> {
 	const loading = Object.entries(KINDS).map(async ([name, kind]) => [name, await kind.loadReport()] as const);
 	const reports = new Map(await Promise.all(loading));
 	return {

@@ -3,9 +3,7 @@ import { scopedScans } from "../contract/composition.ts";
 import { raiseMaximum, type Scans, scansOf } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
-
-/** A double travels as four counts of 16 bits, so it needs no span and loses no digit. One site writes each count. */
-const PIECES = 4;
+import { countOwnPieces, decodeOwnValues, encodeOwnValues } from "./ownValues.ts";
 
 export interface OwnTask {
 	readonly name: string;
@@ -17,17 +15,14 @@ export interface OwnTask {
 
 /** Returns the words of the sum of {@link ownResults}, for `maxLength`. */
 export function ownResultsLength(length: number, { organizations }: StudySetting): number {
-	return PIECES * length * organizations.length;
+	return countOwnPieces({ values: length, sites: organizations.length });
 }
 
 /** Returns each site's values, padded with zeros. A site without rows has only zeros. */
 export function* ownResults(task: OwnTask, setting: StudySetting): Steps<ExactSum, Float64Array[]> {
 	const length = ownResultsLength(task.length, setting);
-	const encode = (site: number, values: ArrayLike<number>) => {
-		const bytes = new DataView(new ArrayBuffer(2 * length));
-		for (let i = 0; i < values.length; i++) bytes.setFloat64(8 * (site * task.length + i), values[i]!);
-		return Float64Array.from({ length }, (_, piece) => bytes.getUint16(2 * piece));
-	};
+	const shape = { values: task.length, sites: setting.organizations.length };
+	const encode = (site: number, values: ArrayLike<number>) => encodeOwnValues(shape, site, values);
 	function local(table: StudyTable): Float64Array {
 		if (table.rows === 0) return new Float64Array(length);
 		const steps = task.steps(table.organization);
@@ -41,13 +36,7 @@ export function* ownResults(task: OwnTask, setting: StudySetting): Steps<ExactSu
 		if (site < 0) return new Float64Array(length);
 		return encode(site, yield* scopedScans(scanAlone(task.steps(site)), task.name));
 	}
-	const totals = yield { name: task.name, length, span: "counts", local, scans };
-
-	const bytes = new DataView(new ArrayBuffer(2 * length));
-	for (const [piece, total] of totals.entries()) bytes.setUint16(2 * piece, total);
-	return setting.organizations.map((_, site) =>
-		Float64Array.from({ length: task.length }, (_, i) => bytes.getFloat64(8 * (site * task.length + i))),
-	);
+	return decodeOwnValues(shape, yield { name: task.name, length, span: "counts", local, scans });
 }
 
 /** Answers a sum from records in memory. As in {@link scanAlone}, the steps may catch its error. */

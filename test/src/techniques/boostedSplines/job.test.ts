@@ -1,14 +1,9 @@
 /** Runs whole jobs on this thread, from the files of three sites, and compares their test metrics with direct ones. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
-import { equalBytes } from "../../../../crypto/encoding/cbor.ts";
+import { describe, expect, it } from "vitest";
 import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
-import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { asProposed, capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
+import { checkAnyJob } from "../../../../src/catalog/specification.ts";
+import { capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { CodedRecords } from "../../../../src/data/dataset.ts";
-import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { describeProgress, ProgressEstimator } from "../../../../src/jobs/progress.ts";
 import { MAX_FIT_SUMS } from "../../../../src/techniques/boostedSplines/fit/limits.ts";
 import {
@@ -17,79 +12,20 @@ import {
 } from "../../../../src/techniques/boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../../../../src/techniques/boostedSplines/model/encoding.ts";
 import { predict } from "../../../../src/techniques/boostedSplines/model/model.ts";
-import { decodeJobState, readModels } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
+import { readModels } from "../../../../src/techniques/boostedSplines/rounds/jobState.ts";
 import { decodeTotals, encodeValues } from "../../../../src/techniques/boostedSplines/rounds/ringSums.ts";
-import { planSplines } from "../../../../src/techniques/boostedSplines/rounds/splinePlan.ts";
-import {
-	buildInitialState,
-	SplineRounds,
-} from "../../../../src/techniques/boostedSplines/rounds/splineRounds.ts";
 import { isOpenTraining } from "../../../../src/techniques/training/job/openTraining.ts";
-import {
-	buildClinicSchema,
-	CLINIC_FEATURES,
-	simulateClinic,
-} from "../../../../testnet/simulate/clinicTable.ts";
-import { readWithSides } from "../../../generated/runners/sites.ts";
-import { SETTINGS, surveyed, unread } from "../../../node/data/reading.ts";
+import { buildClinicSchema, CLINIC_FEATURES } from "../../../../testnet/simulate/clinicTable.ts";
 import { addInRing } from "../study/harness.ts";
-
-const folder = mkdtempSync(join(tmpdir(), "althing-splines-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+import { loadSites, resolveJob, runJob } from "./jobs.ts";
 
 const SITE_ROWS = [550, 300, 150];
-const WHO = { participants: 3, corruption: 1, minimumSurvivors: 3 };
 const features = CLINIC_FEATURES.slice(0, 7);
 
-function resolveJob(data: object, schema: object = buildClinicSchema("clinic")): ResolvedSplineJob {
-	const job = {
-		data: { set: "clinic", ...data },
-		model: { kind: "boosted_splines" },
-		privacy: { mechanism: "none" },
-	};
-	return resolveSpecification(
-		asProposed(checkAnyJob(job)),
-		datasetSchemaShape.parse(schema),
-	) as ResolvedSplineJob;
-}
-
-async function loadSites(spec: ResolvedSplineJob, schema: object = buildClinicSchema("clinic")) {
-	const sites: CodedRecords[] = [];
-	for (const [site, rows] of SITE_ROWS.entries()) {
-		const path = join(folder, `${site}.csv`);
-		writeFileSync(path, simulateClinic(rows, site + 1));
-		const splitKey = new Uint8Array(32).fill(site);
-		const survey = await surveyed(unread(path), datasetSchemaShape.parse(schema), splitKey, "occurrences");
-		const { location, split, trainingRows, heldOutRows } = survey;
-		const set = { location, split, trainingRows, heldOutRows, splitKey, settings: SETTINGS };
-		sites.push(await readWithSides({ ...set, description: spec.data.description }));
-	}
-	return sites;
-}
-
-/** Returns the job's metrics, and the labels and predictions of the pooled test set. */
+/** Returns the job's metrics and answer, and the labels and predictions of the pooled test set. */
 function train(spec: ResolvedSplineJob, sites: readonly CodedRecords[]) {
-	const plan = planSplines(spec, WHO);
-	const members = sites.map(() => new SplineRounds(spec, sites.length));
-	for (let round = 0, state = buildInitialState(spec); ; round++) {
-		const { length, widenings } = decodeJobState(state);
-		expect(length).toBeLessThanOrEqual(plan.length);
-		expect(state.length).toBeLessThanOrEqual(plan.stateBytes);
-		const sum = new Uint32Array(2 * length);
-		for (const [i, member] of members.entries()) addInRing(sum, member.contribute(state, sites[i]!), 64);
-
-		const applied = members[0]!.apply(state, sum);
-		// A member that keeps the state between rounds agrees with one that has just restarted.
-		if (round % 10 === 9)
-			expect(equalBytes(applied.state, new SplineRounds(spec, sites.length).apply(state, sum).state)).toBe(
-				true,
-			);
-		if (applied.finished) {
-			expect(applied.state).toEqual(state);
-			return { metrics: applied.metrics, widenings, tested: listTested(state, sites) };
-		}
-		state = applied.state;
-	}
+	const { state, metrics, answer } = runJob(spec, sites);
+	return { metrics, answer, tested: listTested(state, sites) };
 }
 
 function listTested(state: Uint8Array, sites: readonly CodedRecords[]) {
@@ -132,7 +68,7 @@ describe("the test metrics", { tags: "slow" }, () => {
 	] as const)("of a skewed label are right if its bounds are %s", async (_, bounds) => {
 		const schema = buildClinicSchema("clinic", bounds);
 		const spec = resolveJob({ label: "cost", features }, schema);
-		const trained = train(spec, await loadSites(spec, schema));
+		const trained = train(spec, await loadSites(spec, SITE_ROWS, schema));
 		expectDirectErrors(trained);
 		expect(Math.max(...trained.tested.map(({ label }) => label))).toBeGreaterThan(15_000);
 		// The interval of the mean error is about as wide as its standard error says.
@@ -147,14 +83,14 @@ describe("the test metrics", { tags: "slow" }, () => {
 
 	it("are right if one test label is a million times the others", async () => {
 		const spec = resolveJob({ label: "cost", features });
-		const sites = await loadSites(spec);
+		const sites = await loadSites(spec, SITE_ROWS);
 		sites[2]!.labels[sites[2]!.heldOut!.indexOf(1)] = 4e9;
 		expectDirectErrors(train(spec, sites));
 	});
 
 	it.each([0, 0.1, 1200])("have no R² if the label is always %d", async (label) => {
 		const spec = resolveJob({ label: "cost", features: features.slice(0, 2) });
-		const sites = await loadSites(spec);
+		const sites = await loadSites(spec, SITE_ROWS);
 		for (const { labels } of sites) labels.fill(label);
 		const { metrics } = train(spec, sites);
 		expect([metrics.r2, metrics.error]).toEqual([undefined, expect.closeTo(0, 6)]);
@@ -162,19 +98,31 @@ describe("the test metrics", { tags: "slow" }, () => {
 
 	it("of a classifier are those of its test set", async () => {
 		const spec = resolveJob({ features });
-		const { metrics, tested } = train(spec, await loadSites(spec));
-		expect(metrics.auc).toBeCloseTo(
-			measureConcordance(tested, (a, b) => a > b),
-			2,
-		);
+		const { metrics, answer, tested } = train(spec, await loadSites(spec, SITE_ROWS));
+		// The 200 test records share bins of at least 10.
+		expect(Math.abs(metrics.auc! - measureConcordance(tested, (a, b) => a > b))).toBeLessThan(0.01);
 		const losses = tested.map(({ output, label }) => -Math.log(label === 1 ? output : 1 - output));
 		expect(metrics.loss).toBeCloseTo(mean(losses), 3);
 		expect(metrics.aucLow).toBeGreaterThan(0.6);
+		expect(answer).toMatchObject({
+			fitted: { records: 1000 },
+			test: {
+				records: tested.length,
+				measures: {
+					auc: { value: metrics.auc, interval: [metrics.aucLow, metrics.aucHigh] },
+					logLoss: { value: metrics.loss },
+					calibrationSlope: { value: expect.closeTo(1, 0) },
+				},
+				thresholds: expect.arrayContaining([expect.objectContaining({ threshold: 0.5 })]),
+				decisionCurve: expect.arrayContaining([expect.objectContaining({ threshold: 0.5 })]),
+			},
+		});
+		expect(answer.leftOut).toBeUndefined();
 	});
 
 	it("of a survival model have Harrell's concordance", async () => {
 		const spec = resolveJob({ time: "days", event: "died", features });
-		const { metrics, tested } = train(spec, await loadSites(spec));
+		const { metrics, tested } = train(spec, await loadSites(spec, SITE_ROWS));
 		const direct = measureConcordance(tested, (a, b) => a > 0 && a < Math.abs(b));
 		expect(Math.abs(metrics.concordance! - direct)).toBeLessThan(0.01);
 		expect(direct).toBeGreaterThan(0.6);

@@ -1,9 +1,11 @@
 /** What a job of boosted splines may ask of the members, and what it tells them. */
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { plainDisclosure } from "../../../../src/catalog/plainDisclosure.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { asProposed, disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { ASSUMPTIONS } from "../../../../src/jobs/disclosure.ts";
+import { protectionsOf } from "../../../../src/jobs/traits.ts";
 
 const columns = {
 	age: { kind: "number", bounds: [0, 110], missing: 50, unreadable: "missing" },
@@ -54,4 +56,27 @@ it("states what the smallest cell does not protect, together and alone", () => {
 	expect(alone.assumes).toEqual([]);
 	expect(alone.details?.at(-1)).toContain("a class of the label may be rarer");
 	for (const { what } of [together, alone]) expect(what).toContain("whether a record was used");
+});
+
+describe("a job that leaves out each site", () => {
+	const spec = resolveJob({ leaveSitesOut: true });
+
+	it("tells the approver that it reveals each organization's own totals and scores", () => {
+		const { items } = disclosureOf(spec);
+		expect(items.find(({ id }) => id === "training_sums")?.what).toContain("each organization's own");
+		expect(JSON.stringify(items)).not.toContain("do not say which organization");
+		expect(plainDisclosure(spec, 1).exact).toMatch(/own totals.*own test scores/);
+		expect(plainDisclosure(resolveJob({}), 1).exact).not.toContain("organization's own");
+	});
+
+	it("is not recorded as protected by secure aggregation, so no report claims the minimum cohort for it", () => {
+		expect(protectionsOf(traitsOf(spec)).secureAggregation).toBe(false);
+		expect(protectionsOf(traitsOf(resolveJob({}))).secureAggregation).toBe(true);
+	});
+
+	it("takes ten members, and refuses eleven or one organization alone", () => {
+		expect(() => traitsOf(spec).requireSafe!(10)).not.toThrow();
+		expect(() => traitsOf(spec).requireSafe!(11)).toThrow("at most 10 members");
+		expect(() => resolveJob({ leaveSitesOut: true, technique: "local_training" })).toThrow("leaveSitesOut");
+	});
 });

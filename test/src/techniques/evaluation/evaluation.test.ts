@@ -139,8 +139,7 @@ describe("at one site", () => {
 		} as const;
 		const parts = { intercept: [0], curves: [line], tables: [], inputs: [], bins: [], trees: [] };
 		const tested = encodeModel({ task: "regression", columns: 1, ...parts });
-		const label = { mean: 507, deviation: 289 };
-		const state = encodeJobState({ phase: "test", length: 1, widenings: 0, tested, final: tested, label });
+		const state = encodeJobState({ phase: "done", length: 1, tested, final: tested, answer: "{}" });
 		const spec = { data: { description: { label: { kind: "number" } } } } as never;
 		const model = { family: "boosted_splines", spec, state } as const;
 

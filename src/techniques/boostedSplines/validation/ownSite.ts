@@ -1,0 +1,102 @@
+/** One participant's side of the tests: its records, and what the models predict for them. */
+import type { CodedRecords } from "../../../data/dataset.ts";
+import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
+import { type ScoredRows, selectRows, weighUnitsEqually } from "../../../learning/performance/localRows.ts";
+import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
+import { findFollowUpEnd, interpolateHazard, predictRisks } from "../../../learning/survival/survivalForm.ts";
+import { sumOf } from "../../../statistics/sumOf.ts";
+import { decodeModel } from "../model/encoding.ts";
+import { predict } from "../model/model.ts";
+
+export interface Membership {
+	/** This organization's peer id. */
+	readonly peer: string | undefined;
+	/** Whether its policy forbids to reveal its own performance. */
+	readonly withholdsRow: boolean;
+}
+
+/** A scored row's outcome, time, score, weight and unit. */
+const OTHER_FIELDS = 5;
+
+export class OwnSite {
+	/** The index among the job's sites. */
+	readonly index: number;
+	readonly withholdsRow: boolean;
+	readonly #records: CodedRecords;
+	#testRows: ScoredRows | undefined;
+	#allRows: ScoredRows | undefined;
+
+	constructor(records: CodedRecords, index: number, { withholdsRow }: Membership) {
+		this.#records = records;
+		this.index = index;
+		this.withholdsRow = withholdsRow;
+	}
+
+	estimateBytes(): number {
+		const kept = [this.#testRows, this.#allRows].filter((rows) => rows !== undefined);
+		return sumOf(
+			kept.map(({ outcomes, predictions }) => outcomes.byteLength * (predictions.length + OTHER_FIELDS)),
+		);
+	}
+
+	/** Returns the test set with a model's predictions. The arguments must be the same in every call. */
+	scoreTestSet(model: Uint8Array, question: PooledQuestion): ScoredRows {
+		this.#testRows ??= selectRows(scoreRecords(this.#records, model, question), listTestRows(this.#records));
+		return this.#testRows;
+	}
+
+	/** Returns all records with a model's predictions. The arguments must be the same in every call. */
+	scoreAll(model: Uint8Array, question: PooledQuestion): ScoredRows {
+		this.#allRows ??= scoreRecords(this.#records, model, question);
+		return this.#allRows;
+	}
+}
+
+/** A person's rows all belong to the side of the first, as in the fit. */
+function listTestRows({ rows, heldOut, personStarts }: CodedRecords): Uint32Array {
+	const chosen: number[] = [];
+	for (let unit = 0; unit < (personStarts ? personStarts.length - 1 : rows); unit++) {
+		const [start, end] = personStarts ? [personStarts[unit]!, personStarts[unit + 1]!] : [unit, unit + 1];
+		if (heldOut?.[start] === 1) for (let row = start; row < end; row++) chosen.push(row);
+	}
+	return Uint32Array.from(chosen);
+}
+
+function scoreRecords(records: CodedRecords, encoded: Uint8Array, question: PooledQuestion): ScoredRows {
+	const { rows, features, labels } = records;
+	const model = decodeModel(encoded);
+	const outputs = predict(model, features);
+	const persons = weighPersons(records);
+	if (question.task !== "survival")
+		return { ...persons, predictions: splitColumns(outputs, model.intercept.length, rows), outcomes: labels };
+
+	// The scores of two models have different origins. Their log cumulative hazards at one time can be compared.
+	const { horizons } = question;
+	const baseline = model.baseline!;
+	const origin = Math.log(
+		interpolateHazard(baseline, horizons[horizons.length >> 1] ?? findFollowUpEnd(baseline)),
+	);
+	return {
+		...persons,
+		predictions: splitColumns(predictRisks(baseline, outputs, horizons), horizons.length, rows),
+		outcomes: labels.map((label) => Number(isEvent(label))),
+		times: labels.map(decodeTime),
+		scores: Number.isFinite(origin) ? outputs.map((score) => score + origin) : outputs,
+	};
+}
+
+/** Gives each person the weight 1. */
+function weighPersons({ rows, personStarts }: CodedRecords): Pick<ScoredRows, "units" | "weights"> {
+	if (personStarts === undefined) return {};
+	const units = new Float64Array(rows);
+	for (let person = 0; person + 1 < personStarts.length; person++)
+		units.fill(person, personStarts[person], personStarts[person + 1]);
+	return { units, weights: weighUnitsEqually(units) };
+}
+
+/** @param matrix [rows, width] */
+function splitColumns(matrix: Float64Array, width: number, rows: number): Float64Array[] {
+	return Array.from({ length: width }, (_, column) =>
+		new Float64Array(rows).map((_, row) => matrix[row * width + column]!),
+	);
+}

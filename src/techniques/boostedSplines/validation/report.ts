@@ -1,0 +1,149 @@
+/** A training's answer for people: the job's view, its report and the model card. */
+import type { Figure } from "../../../charts/figure.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { explainPerformance } from "../../../jobs/results/performance/notes.ts";
+import type { ShownPerformance } from "../../../jobs/results/performance/shown.ts";
+import { listSpreads, printPerformance } from "../../../jobs/results/performance/tables.ts";
+import type { ResultSection } from "../../../jobs/results/presentation.ts";
+import type { GuardedPerformance } from "../../../learning/performance/pooled/result.ts";
+import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
+import { buildFitSetting } from "../job/setting.ts";
+import type { ResolvedSplineJob } from "../job/splineJob.ts";
+import type { LeftOutAnswer, SplineAnswer, Unmeasured, WithheldRow } from "./answer.ts";
+
+export interface PerformanceReport {
+	readonly kind: "test" | "leftOut";
+	readonly title: string;
+	/** Sentences that say which model was measured on which records, or why none was. */
+	readonly summary: readonly string[];
+	/** Absent if there are no figures. */
+	readonly shown?: ShownPerformance;
+	/** Sentences that say what is withheld. Those of `explainPerformance` are not among them. */
+	readonly notes: readonly string[];
+}
+
+interface Wording {
+	readonly label: DatasetSchema["label"];
+	readonly smallestCell: number;
+	readonly units: "records" | "persons";
+}
+
+/** Returns the report of the test set, and that of the left-out sites if the job has one. */
+export function listSplineReports(
+	spec: ResolvedSplineJob,
+	{ test, leftOut }: SplineAnswer,
+	nameOf: (peer: string) => string,
+): PerformanceReport[] {
+	const { label, person } = spec.data.description;
+	const { smallestCell } = buildFitSetting(spec);
+	const wording: Wording = { label, smallestCell, units: person === undefined ? "records" : "persons" };
+	const method = "The figures describe the model that was fitted without the test set, on that set.";
+	return [
+		{ kind: "test", title: "Performance on the test set", ...describePooled(test, method, wording) },
+		...(leftOut === undefined ? [] : [reportLeftOut(leftOut, wording, nameOf)]),
+	];
+}
+
+export function buildSection({ title, summary, shown, notes }: PerformanceReport): ResultSection {
+	return {
+		title,
+		warnings: [],
+		summary,
+		tables: shown === undefined ? [] : printPerformance(shown, { isBrief: true }),
+		notes: [...notes, ...(shown === undefined ? [] : explainPerformance(shown))],
+	};
+}
+
+/** Tells the figures of the two reports apart. */
+export function retitleFigures({ kind }: PerformanceReport, figures: readonly Figure[]): Figure[] {
+	const suffix = kind === "test" ? "on the test set" : "with each site left out";
+	return figures.map((figure) => ({ ...figure, title: `${figure.title}, ${suffix}` }));
+}
+
+/** Adds the spread between sites. It follows from their rows, so it is not certified. */
+export function addSpread(answer: SplineAnswer): SplineAnswer {
+	const { leftOut } = answer;
+	if (leftOut === undefined || "refused" in leftOut.pooled) return answer;
+	const sites = leftOut.sites.map(({ site, withheld: _, ...row }) => ({ ...row, name: site }));
+	return { ...answer, leftOut: { ...leftOut, spread: listSpreads({ ...leftOut.pooled, sites }) } };
+}
+
+function reportLeftOut(
+	{ pooled, sites, droppedHorizons }: LeftOutAnswer,
+	wording: Wording,
+	nameOf: (peer: string) => string,
+): PerformanceReport {
+	const heading = { kind: "leftOut", title: "Performance with each site left out" } as const;
+	const method =
+		"The whole training was repeated without each site, and that model predicted all of the site's records. The pooled figures compare records across sites too, and their intervals treat the models and the sites as fixed.";
+	const { summary, shown, notes } = describePooled(pooled, method, wording);
+	if (sites.every(({ withheld }) => withheld === "small_site")) {
+		const { smallestCell, units } = wording;
+		const reason = `No site was left out, because a participant has fewer than ${smallestCell} ${units}, which the sums without it would reveal. Train without that participant to validate across sites.`;
+		return { ...heading, summary: [reason], notes: [] };
+	}
+
+	const parts = sites.map(({ site, withheld, ...row }) => ({
+		...row,
+		name: nameOf(site),
+		withheld: withheld && describeWithheldRow(withheld, wording),
+	}));
+	if (shown === undefined) {
+		const reasons = parts.filter((_, at) => sites[at]!.withheld !== "unmeasured");
+		return {
+			...heading,
+			summary,
+			notes: reasons.map(({ name, withheld }) => `Figures for ${name} are withheld: ${withheld}.`),
+		};
+	}
+	const beyond = droppedHorizons && [
+		`There are no figures at time ${droppedHorizons.join(", ")}, because one of the models was not fitted to so long a follow-up.`,
+	];
+	return { ...heading, summary, shown: { ...shown, sites: parts }, notes: [...notes, ...(beyond ?? [])] };
+}
+
+function describePooled(
+	result: GuardedPerformance | Unmeasured,
+	method: string,
+	wording: Wording,
+): Pick<PerformanceReport, "summary" | "shown" | "notes"> {
+	if ("refused" in result)
+		return { summary: [`There are no figures, because ${describeRefusal(result, wording)}.`], notes: [] };
+
+	const { label, smallestCell, units } = wording;
+	const { withheld, ...performance } = result;
+	const names = label.kind === "class" ? label.classes : [];
+	const classes = performance.classes?.map((one, at) => ({ ...one, name: names[at]! }));
+	const persons = units === "persons" ? ` of ${result.units} persons, who each count once` : "";
+	const positive = names.length === 2 ? [`The predicted outcome is "${names[1]}".`] : [];
+	return {
+		summary: [method, `They cover ${result.records} records${persons}.`, ...positive],
+		shown: { ...performance, classes },
+		notes: describeWithheld(withheld, smallestCell),
+	};
+}
+
+function describeRefusal({ refused }: Unmeasured, { smallestCell, units }: Wording): string {
+	return {
+		few_units: `there are too few ${units} to measure for a smallest cell of ${smallestCell}`,
+		few_outcomes: `fewer than ${smallestCell} of the ${units} to measure have one of the outcomes`,
+		bad_totals: "a participant added values that no records can give",
+		overflow: "a participant's values exceeded the range of a sum",
+		no_model: "no model could be fitted without any one of the sites",
+		single_site: "only one site could be left out, and its own figures are withheld",
+	}[refused];
+}
+
+function describeWithheldRow(reason: WithheldRow, { smallestCell, units }: Wording): string {
+	const unpooled = "so no model was fitted without it, and its records are not in the pooled figures";
+	return {
+		small_site: `a participant has fewer than ${smallestCell} ${units}`,
+		too_few_records: `the other sites have too few ${units} or too few of an outcome, ${unpooled}`,
+		overflow: `the other sites' labels exceeded the range of a sum, ${unpooled}`,
+		policy: "its policy does not allow them",
+		small_cell: `it has too few ${units}, or too few of an outcome, for a smallest cell of ${smallestCell}`,
+		complement: "with the pooled figures, they would reveal those that another site withholds",
+		no_row: "it did not send any",
+		unmeasured: "there are no pooled figures",
+	}[reason];
+}
