@@ -13,6 +13,7 @@ const SCRIPTS = [
 	"node/analysis/privacy/privacyWorker.ts",
 	"node/analysis/sweeps/trialWorker.ts",
 	"node/analysis/tuning/tuningWorker.ts",
+	"node/analysis/uploads/rowsWorker.ts",
 	"node/budget/audits/replayWorker.ts",
 	"node/budget/summaryWorker.ts",
 	"node/budget/tightAccountingWorker.ts",

@@ -33,6 +33,7 @@ import type { ScheduleService } from "./jobs/schedules.ts";
 import type { TrainService } from "./jobs/train.ts";
 import type { TrainerService } from "./jobs/trainers.ts";
 import type { TrainingService } from "./jobs/trainings.ts";
+import type { UploadService } from "./jobs/uploads.ts";
 import type { AdvisoryService } from "./operations/advisories.ts";
 import type { AlertService } from "./operations/alerts.ts";
 import type { DiskService } from "./operations/disk.ts";
@@ -61,6 +62,7 @@ export interface Services {
 	readonly models: ModelService;
 	readonly evaluations: EvaluationService;
 	readonly federatedValidations: FederatedValidationService;
+	readonly uploads: UploadService;
 	readonly forecasts: ForecastService;
 	readonly inbox: InboxService;
 	readonly approvals: ApprovalService;

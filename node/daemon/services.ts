@@ -6,6 +6,7 @@ import { FederatedValidations } from "../analysis/evaluation/federatedValidation
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
 import { Queries } from "../analysis/queries/queries.ts";
 import { TrainAccounts } from "../analysis/trainAccounts.ts";
+import { Uploads } from "../analysis/uploads/uploads.ts";
 import type { PeerView } from "../api/operations/node.ts";
 import type { Services } from "../api/services.ts";
 import { Approvals } from "../approvals/approvalService.ts";
@@ -143,6 +144,13 @@ export function servicesOf(
 			datasets,
 			jobs,
 			members: () => federation.chain?.head.members ?? [],
+		}),
+		uploads: new Uploads({
+			audit: store.audit,
+			evaluated: models.evaluated,
+			models: allModels,
+			datasets,
+			jobs,
 		}),
 		forecasts,
 		approvals: approvalService,

@@ -5,6 +5,8 @@ import type { MethodName, ParamsOf } from "../../node/rpc/methods/index.ts";
 
 export const SET = "patients";
 
+const OWN_ROWS = "age,dose,origin,ill\n40,1,home,no\n50,2,home,yes\n60,3,home,no\n70,4,home,yes\n";
+
 const COMMON = {
 	technique: "federated_learning",
 	data: { set: SET },
@@ -33,6 +35,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 	const oneRecord = "origin = 'country1'";
 	const document = { documentSha256: "0".repeat(64) };
 	const future = "2999-01-01T00:00:00.000Z";
+	const file = { name: "own.csv", base64: btoa(OWN_ROWS) };
 	const gaussian = { epsilon: 1, delta: 1e-6 };
 	return {
 		"data.show": [{ name: SET }],
@@ -71,6 +74,11 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 			{ job, format: "tfjs", personal: true },
 		],
 		"model.predict": [{ job, rows: [{ age: 40, dose: 1, origin: "country1" }] }],
+		"upload.validate": [
+			{ job, file },
+			{ job, file, by: "origin", against: gossip },
+		],
+		"upload.predict": [{ job, file }],
 		"model.evaluate": [
 			{ job },
 			{ job: gossip },

@@ -78,6 +78,10 @@ export const modelDetail = modelSummary.extend({
 	architecture: jsonObject,
 	/** The public schema of the model's input. */
 	records: jsonObject.optional(),
+	task: z
+		.enum(["classification", "regression", "survival"])
+		.optional()
+		.describe("What a study's fit predicts. For a trained model, the label in `records` says it."),
 	/** Model card, Markdown. */
 	card: z.string(),
 	/** The federation's signature, once the job has ended. */

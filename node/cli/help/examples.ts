@@ -79,7 +79,11 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 		"model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6",
 	],
 	"model export": ["model export JOB --format onnx --output model"],
-	"model predict": ["model predict JOB patients.csv", "model predict JOB patients.csv --horizons 365,1825"],
+	"model predict": [
+		"model predict JOB patients.csv",
+		"model predict JOB patients.csv --threshold 0.2 --csv",
+		"model predict JOB patients.csv --horizons 365,1825",
+	],
 	"vertical score": ["vertical score JOB new-patients.csv --part 2 > laboratory.json"],
 	"vertical predict": ["vertical predict JOB insurer.json laboratory.json hospital.json"],
 	"trainer add": ["trainer add ward-cnn ./ward-cnn"],

@@ -77,9 +77,15 @@ export function showFit(fit: FoundFit, validations: readonly JobDetail[] = []): 
 		...summarizeFit(fit),
 		architecture: fit.job.analyses[fit.index] as unknown as JsonObject,
 		records: JSON.parse(JSON.stringify(model.schema)),
+		task: findTask(model),
 		card: writeCard(describeFitFor("card", fit, validations)),
 		formats: ["onnx"],
 	};
+}
+
+function findTask(model: FitModel): ModelDetail["task"] {
+	if (model.outcome.link === "hazard") return "survival";
+	return describeOutputs(model).classes === undefined ? "regression" : "classification";
 }
 
 /** Returns the ONNX file, and then the card. @throws AlthingError `model.cannot_predict`, `model.wrong_format`, `model.bad_horizon` */

@@ -36,6 +36,7 @@ import { tokenMethods } from "./tokens.ts";
 import { trainMethods } from "./train.ts";
 import { trainerMethods } from "./trainers.ts";
 import { tuningMethods } from "./tuning.ts";
+import { uploadMethods } from "./uploads.ts";
 
 const definitions = [
 	...nodeMethods,
@@ -68,6 +69,7 @@ const definitions = [
 	...registerMethods,
 	...alertMethods,
 	...tuningMethods,
+	...uploadMethods,
 	...tokenMethods,
 	...dashboardMethods,
 ] as const;

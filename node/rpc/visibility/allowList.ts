@@ -14,6 +14,8 @@
  * | `-name` | Exact, and withheld |
  */
 
+import { COMPARED_MEASURES, MEASURES as MEASURE_NAMES } from "../../../src/learning/performance/report.ts";
+
 const MEMBER = "peer organization";
 const COST = "epsilon delta";
 const MESSAGE = "code message";
@@ -77,6 +79,15 @@ const TUNING = `id dataset state charged{ ${COST} } ${RANGE} toldAt chosen{ inde
 
 const ESTIMATE = "{ value interval }";
 const WARNINGS = "erasureWarning unfinishedWarning";
+const MEASURED = "{ value interval standardError }";
+const MEASURES = `measures{ ${MEASURE_NAMES.map((name) => name + MEASURED).join(" ")} }`;
+const CURVE = `events ${MEASURES} calibration{ records predicted observed${MEASURED} }`;
+const THRESHOLDS = `thresholds{ threshold positiveRate${MEASURED} sensitivity${MEASURED} specificity${MEASURED}
+	positivePredictiveValue${MEASURED} negativePredictiveValue${MEASURED} }`;
+const PERFORMANCE = `records persons ${CURVE} ${THRESHOLDS} decisionCurve{ threshold netBenefit${MEASURED} treatAll }
+	classes{ name ${CURVE} ${THRESHOLDS} } horizons{ time eventFree ${CURVE} }`;
+const COMPARED = `measures{ ${COMPARED_MEASURES.map((name) => `${name}{ model other gain${MEASURED} }`).join(" ")} }`;
+const PAIRED = `${COMPARED} horizons{ time ${COMPARED} }`;
 const REQUEST = "id kind title askedBy askedAt expiresAt summary";
 const SHARE = `${COST} exactAnalyses`;
 const APPROVAL = `id purpose state members{ ${MEMBER} } dataset columns techniques until limits{ ${SHARE} } used{ ${SHARE} }
@@ -239,6 +250,15 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		inputGaps{ column unknown unreadable missing learned } inputWarning`,
 	"model.proposeEvaluation": JOB,
 	"model.proposeValidation": JOB,
+
+	// These depend only on the model and on the file that the caller sent.
+	"upload.validate": `model task positiveClass rows ${PERFORMANCE} ungrouped -overlapsTraining warnings{ ${MESSAGE} } notes
+		excluded{ outsideCohort notSelected noPrediction noLabel noComparison } ${WARNINGS}
+		against{ ${WARNINGS} }
+		groups{ name ${PERFORMANCE} comparison{ ${PAIRED} } }
+		comparison{ against name -learner -trainingRows records ${PAIRED} decisionCurve{ threshold model other treatAll }
+			other{ ${PERFORMANCE} } verdict summary notes }`,
+	"upload.predict": `model rows csv warnings{ ${MESSAGE} } ${WARNINGS}`,
 
 	"query.ask": `id *answer charged{ ${COST} } ${RANGE}`,
 	"query.release": `id answers{ kind answer error95 } person{ rowsPerPerson sitesPerPerson } warnings{ ${MESSAGE} }

@@ -118,8 +118,16 @@ const METHOD_REVIEWS: readonly Review[] = [
 		methods: "data.show job.keys",
 		reveals: { admin: "contents", privacy_officer: "exact", data_scientist: "public", auditor: "public" },
 	},
+	// The rows are the caller's own. Only an admin learns whether they were in the training data, or uses the mapping.
+	{
+		methods: "upload.validate upload.predict",
+		reveals: { admin: "contents", data_scientist: "released" },
+	},
 	// Only an admin may name a file, whose values can be the names of subgroups.
-	{ methods: "model.validate model.validateExternal", reveals: { admin: "contents", privacy_officer: "exact" } },
+	{
+		methods: "model.validate model.validateExternal",
+		reveals: { admin: "contents", privacy_officer: "exact" },
+	},
 	{ methods: "train.progress privacy.audit", reveals: { admin: "exact", privacy_officer: "exact" } },
 	// A failing trainer's output may quote records, and only an admin gets it.
 	{

@@ -42,6 +42,8 @@ const sample: Record<string, unknown> = {
 	"model.evaluate": { job: "abcd", by: "sex" },
 	"model.validate": { job: "abcd", path: "/srv/spring.csv" },
 	"model.predict": { job: "job-0001", rows: [[1, 2]] },
+	"upload.validate": { job: "job-0001", file: { name: "a.csv", base64: "" } },
+	"upload.predict": { job: "job-0001", file: { name: "a.csv", base64: "" } },
 	"train.start": { data: "digits", epsilon: 1 },
 	"data.match": { job: "job-0001", path: "/data/visits.csv" },
 	"trainer.add": { name: "ward-cnn", folder: "/srv/ward-cnn" },

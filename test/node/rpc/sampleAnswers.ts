@@ -457,6 +457,7 @@ export function sampleAnswers(state: SampleState): {
 			},
 		},
 		alerts: {},
+		uploads: {},
 		jobReports: {},
 		reports: {},
 		registers: {

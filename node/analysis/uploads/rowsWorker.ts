@@ -1,0 +1,33 @@
+/** The thread that reads an uploaded file for a prediction, as `althing model predict` reads one. */
+import { serialize } from "node:v8";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { uninterrupted } from "../../../src/uninterrupted.ts";
+import { splitIntoCalls } from "../../models/predictionFiles/predictionCalls.ts";
+import { type CheckedRows, type RowsFile, withCheckedRows } from "../../models/predictionFiles/rowsFile.ts";
+import type { RowsOptions } from "../../models/predictionFiles/tableFile.ts";
+import { serveTasks } from "../../workers/serveTasks.ts";
+
+export interface RowsTask {
+	readonly file: RowsFile;
+	readonly schema: DatasetSchema;
+	readonly options: Omit<RowsOptions, "warn">;
+}
+
+export interface ReadRows extends Omit<CheckedRows, "blocks"> {
+	/** The rows of each call, serialized so that the main thread need not decode all of them at once. */
+	readonly calls: readonly Uint8Array[];
+	readonly warnings: readonly string[];
+}
+
+function readRows({ file, schema, options }: RowsTask): Promise<ReadRows> {
+	const warnings: string[] = [];
+	const reading = { ...options, warn: (warning: string) => void warnings.push(warning) };
+	return withCheckedRows(file, schema, reading, async (checked) => {
+		const { blocks: _, ...counted } = checked;
+		const calls: Uint8Array[] = [];
+		for await (const rows of splitIntoCalls(checked, schema)) calls.push(serialize(rows));
+		return { ...counted, calls, warnings };
+	});
+}
+
+serveTasks<RowsTask, ReadRows>(async (task) => ({ result: await uninterrupted(() => readRows(task)) }));

@@ -1,0 +1,65 @@
+/** Methods that apply a model to a file that the caller sends. Their roles are those of `model.predict`. */
+import { appendAnalysis } from "../../api/jobs/fitNames.ts";
+import { modelWarnings } from "../../api/jobs/models.ts";
+import { MAX_UPLOAD_REQUEST_BYTES } from "../../api/jobs/uploadLimits.ts";
+import { predictedFile, uploadPredictionRequest, uploadValidationRequest } from "../../api/jobs/uploads.ts";
+import { validation } from "../../api/jobs/validation.ts";
+import { defineMethod } from "../registry.ts";
+import { warningsAbout } from "./modelWarnings.ts";
+
+const common = {
+	roles: ["data_scientist"],
+	bodyBytes: MAX_UPLOAD_REQUEST_BYTES,
+	timeoutMs: 600_000,
+} as const;
+const errors = [
+	"upload.too_large",
+	"upload.busy",
+	"upload.needs_images",
+	"model.not_found",
+	"model.removed",
+	"model.clustered",
+	"model.several_fits",
+	"model.cannot_predict",
+	"model.not_finite",
+	"model.bad_input",
+	"model.bad_horizon",
+	"data.wrong_columns",
+	"data.bad_mapping",
+];
+
+export const uploadMethods = [
+	defineMethod({
+		name: "upload.validate",
+		summary:
+			"Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data",
+		...common,
+		params: uploadValidationRequest,
+		result: validation.extend({
+			...modelWarnings.shape,
+			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
+		}),
+		errors: [...errors, "data.unknown_label", "evaluation.no_records", "evaluation.bad_groups"],
+		handler: async (context, { analysis, ...asked }) => {
+			const { services } = context;
+			const job = appendAnalysis(asked.job, analysis);
+			const warnings = await warningsAbout(job, services);
+			const found = { ...(await services.uploads.validate({ ...asked, job }, context)), ...warnings };
+			const against = asked.against === undefined ? undefined : await warningsAbout(asked.against, services);
+			return { ...found, ...(against && { against }) };
+		},
+	}),
+	defineMethod({
+		name: "upload.predict",
+		summary: "Predict every row of a file that the caller sends, and return the predictions as CSV",
+		...common,
+		params: uploadPredictionRequest,
+		result: predictedFile,
+		errors: [...errors, "model.bad_threshold", "usage.invalid_file", "usage.file_too_large"],
+		handler: async (context, { analysis, ...asked }) => {
+			const job = appendAnalysis(asked.job, analysis);
+			const warnings = await warningsAbout(job, context.services);
+			return { ...(await context.services.uploads.predict({ ...asked, job }, context)), ...warnings };
+		},
+	}),
+] as const;

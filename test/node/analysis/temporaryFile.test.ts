@@ -1,0 +1,54 @@
+import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { AlthingError } from "../../../crypto/error.ts";
+import { withTemporaryFile } from "../../../node/analysis/uploads/temporaryFile.ts";
+import { MAX_UPLOAD_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
+
+describe("an uploaded file", () => {
+	let parent: string;
+	beforeAll(async () => {
+		parent = await mkdtemp(join(tmpdir(), "althing-uploads-"));
+	});
+	afterEach(async () => expect(await readdir(parent)).toEqual([]));
+	afterAll(() => rm(parent, { recursive: true }));
+
+	const readBack = (bytes: Buffer) =>
+		withTemporaryFile({ name: "a.csv", base64: bytes.toString("base64") }, parent, ({ path }) =>
+			readFile(path),
+		);
+
+	it("is stored under a path of the node's choosing, which errors do not show", async () => {
+		const failed = withTemporaryFile({ name: "../$&.csv", base64: btoa("a,b") }, parent, async (file) => {
+			expect(dirname(dirname(file.path))).toBe(parent);
+			expect(await readFile(file.path, "utf8")).toBe("a,b");
+			throw new AlthingError("data.empty", `${file.path} is empty.`, { path: file.path });
+		});
+		await expect(failed).rejects.toMatchObject({
+			message: "../$&.csv is empty.",
+			facts: { path: "../$&.csv" },
+		});
+	});
+
+	it("may have exactly the limit's size", async () => {
+		expect((await readBack(Buffer.alloc(MAX_UPLOAD_BYTES))).length).toBe(MAX_UPLOAD_BYTES);
+		await expect(readBack(Buffer.alloc(MAX_UPLOAD_BYTES + 1))).rejects.toMatchObject({
+			code: "upload.too_large",
+		});
+	});
+
+	it("may unpack to exactly 256 MiB", { tags: "slow" }, async () => {
+		const members = Array.from<Buffer>({ length: 256 }).fill(gzipSync(Buffer.alloc(2 ** 20)));
+		await readBack(Buffer.concat(members));
+		await expect(readBack(Buffer.concat([...members, gzipSync("x")]))).rejects.toThrow(
+			/once it is decompressed/,
+		);
+	});
+
+	it("is refused unless all of it is Base64", async () => {
+		const sent = withTemporaryFile({ name: "a.csv", base64: "a,b\n1,2\n" }, parent, async () => {});
+		await expect(sent).rejects.toMatchObject({ code: "rpc.invalid_params" });
+	});
+});
