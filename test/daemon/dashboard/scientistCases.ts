@@ -81,22 +81,23 @@ function formCases(stage: Stage): void {
 
 function jobCases(stage: Stage): void {
 	it("leaves the comparison with an own model to the roles that may see exact metrics", async () => {
-		const address = `#/models/${stage.completedJob}`;
+		const address = `#/models/${stage.completedJob}?tab=evaluate`;
 		const page = await stage.open("data_scientist", address);
-		await page.getByRole("heading", { name: "Model card" }).waitFor();
-		expect(await button(page, "Compare").count()).toBe(0);
+		await field(page, "Labeled file").waitFor();
+		expect(await field(page, "A dataset’s test set").count()).toBe(0);
 
 		await stage.open("privacy_officer", address);
-		await button(page, "Compare").click();
+		await field(page, "A dataset’s test set").check();
+		await field(page, "Compare with").selectOption("A model of our records alone");
+		await button(page, "Evaluate").click();
 		await page.getByRole("status").getByText("than your own model").waitFor();
-		expect(await rowsOf(page, "Comparison").allInnerTexts()).toEqual([
-			expect.stringMatching(/^AUC/),
-			expect.stringMatching(/^log loss/),
-		]);
+		await rowsOf(page, "Comparison on the same records").filter({ hasText: "Log loss" }).waitFor();
+		await page.getByRole("table", { name: "Each class against the others" }).waitFor();
 		expect(await violations(page)).toEqual([]);
 
-		await field(page, "Column with your current model's scores").fill("score");
-		await button(page, "Compare").click();
+		await field(page, "Compare with").selectOption("A column of my scores");
+		await field(page, "Column of scores").fill("score");
+		await button(page, "Evaluate").click();
 		await page.getByText("One column cannot hold the scores of 10 classes").waitFor();
 	});
 
@@ -114,9 +115,9 @@ function jobCases(stage: Stage): void {
 			expect((await downloaded(page, file!.name)).equals(await node.client.download(file!.path))).toBe(true);
 		}
 		await stage.open("auditor", `#/models/${job}`);
-		await page.getByRole("heading", { name: "Limits of the guarantee" }).waitFor();
+		await page.getByRole("heading", { name: "Limitations" }).waitFor();
 		expect(await button(page, "ONNX").count()).toBe(0);
-		expect(await button(page, "Compare").count()).toBe(0);
+		expect(await page.getByRole("link", { name: "Evaluate" }).count()).toBe(0);
 		await visit(page, "#/jobs/unknown");
 		await page.getByText("there is no job unknown").waitFor();
 	});

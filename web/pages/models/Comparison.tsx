@@ -1,92 +1,41 @@
-/** "Is it better than mine?": compares a model with this organization's own, on request. */
-import { useState } from "preact/hooks";
+/** "Is it better than mine?": a model beside another, on the same rows. */
 import { capitalized, cellText } from "../../../src/jobs/results/presentation.ts";
-import { sideBySideTable, TESTED_FIT_NOTE } from "../../../src/techniques/evaluation/comparisonTable.ts";
-import { Field, Loaded, Notice, Section, Table, type Tone } from "../../components/index.ts";
-import { formatCount } from "../../format.ts";
-import { useQuery } from "../../rpc/hooks.ts";
-import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
+import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
+import { Notice, Section, type Tone } from "../../components/index.ts";
+import { Printed } from "../../components/Printed.tsx";
+import type { Evaluation } from "./evaluation.ts";
 
-type Evaluation = ResultOf<"model.evaluate">;
-type Verdict = NonNullable<Evaluation["comparison"]>["verdict"];
+type Compared = NonNullable<Evaluation["comparison"]>;
 
-const TONES: Readonly<Record<Verdict, Tone>> = {
+const TONES: Readonly<Record<Compared["verdict"], Tone>> = {
 	better: "good",
 	worse: "warning",
 	too_few_records: "neutral",
 };
 
-export function Comparison({ job }: { readonly job: string }) {
-	const [column, setColumn] = useState("");
-	const [dataset, setDataset] = useState("");
-	const [asked, setAsked] = useState<ParamsOf<"model.evaluate"> | undefined>(undefined);
-	const evaluation = useQuery("model.evaluate", asked, { once: true });
-
-	function compare(event: Event): void {
-		event.preventDefault();
-		const rival = column === "" ? { against: "own" } : { againstColumn: column };
-		const next = { job, ...rival, ...(dataset !== "" && { dataset }) };
-		if (JSON.stringify(next) === JSON.stringify(asked)) evaluation.refetch();
-		else setAsked(next);
-	}
-
+export function Comparison(props: {
+	readonly comparison: Compared;
+	readonly groups: Evaluation["performance"]["groups"];
+}) {
+	const { comparison, groups } = props;
+	const { verdict, summary, notes } = comparison;
+	const tables = sideBySideTable(comparison, groups).map(({ title = "", columns, rows }) => ({
+		title: capitalized(title),
+		columns: columns.map(capitalized),
+		rows: rows.map((row) =>
+			row.map((cell, at) => {
+				const text = cellText(cell) ?? "-";
+				return columns[at] === "measure" ? capitalized(text) : text;
+			}),
+		),
+	}));
 	return (
-		<Section
-			title="Is it better than mine?"
-			description="Compares this model with yours on your test records. The figures are exact, cost no budget and stay on this node, so do not share them."
-		>
-			<form class="stack" onSubmit={compare}>
-				<div class="columns">
-					<Field
-						label="Column with your current model's scores"
-						hint="Leave it empty to have a model fitted to your own records."
-					>
-						<input value={column} onInput={({ currentTarget }) => setColumn(currentTarget.value)} />
-					</Field>
-					<Field label="Dataset" hint="Leave it empty for the one that the model was trained on.">
-						<input value={dataset} onInput={({ currentTarget }) => setDataset(currentTarget.value)} />
-					</Field>
-				</div>
-				<div class="row">
-					<button type="submit" class="primary">
-						Compare
-					</button>
-				</div>
-			</form>
-			{asked && <Loaded query={evaluation}>{(found) => <Outcome {...found} />}</Loaded>}
-		</Section>
-	);
-}
-
-function Outcome({ comparison, unit, testedFit }: Evaluation) {
-	if (comparison === undefined) return null;
-	const { verdict, summary, records, notes } = comparison;
-	const scored = `Both are scored on ${formatCount(records)} test ${unit === "person" ? "persons" : "records"}.`;
-	return (
-		<>
+		<Section title="Comparison">
 			<Notice tone={TONES[verdict]}>{summary}</Notice>
-			{sideBySideTable(comparison).map(({ columns, rows }) => (
-				<Table
-					key={columns.join()}
-					label="Comparison"
-					rows={rows}
-					rowKey={([measure]) => String(measure)}
-					filterable={false}
-					columns={columns.map((title, at) => ({
-						title: capitalized(title),
-						cell: (row: (typeof rows)[number]) => cellText(row[at]!),
-						numeric: at > 0,
-					}))}
-				/>
+			{tables.map((table) => (
+				<Printed key={table.title} table={table} label={`Comparison: ${table.title}`} />
 			))}
-			<p class="muted">
-				{[
-					scored,
-					"A positive gain favors this model.",
-					...notes,
-					...(testedFit ? [TESTED_FIT_NOTE] : []),
-				].join(" ")}
-			</p>
-		</>
+			<p class="job-methods muted">{["A positive gain favors this model.", ...notes].join(" ")}</p>
+		</Section>
 	);
 }

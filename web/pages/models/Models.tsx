@@ -8,8 +8,8 @@ import { useQuery } from "../../rpc/hooks.ts";
 import { ModelPage } from "./ModelPage.tsx";
 import { lossOf, scoreOf, skillOf } from "./metrics.ts";
 
-export function Models({ path: [job] }: Route) {
-	return job === undefined ? <ModelList /> : <ModelPage key={job} job={job} />;
+export function Models({ path: [job], query }: Route) {
+	return job === undefined ? <ModelList /> : <ModelPage key={job} job={job} tab={query.get("tab") ?? ""} />;
 }
 
 function ModelList() {

@@ -1,0 +1,78 @@
+/** The form that asks every member to evaluate a model on its own records. */
+import { useRef, useState } from "preact/hooks";
+import { Confirm, Field } from "../../components/index.ts";
+import { href, navigate } from "../../route.ts";
+import { call } from "../../rpc/call.ts";
+import { readText } from "./formValues.ts";
+import { QuestionFields, readQuestion } from "./questionFields.tsx";
+import type { Usable } from "./task.ts";
+
+export function FederatedForm(usable: Usable) {
+	const form = useRef<HTMLFormElement>(null);
+	const [hasNoise, setHasNoise] = useState(usable.model.cost.status !== "not_private");
+	const [epsilon, setEpsilon] = useState("1");
+	async function propose(): Promise<void> {
+		const fields = new FormData(form.current!);
+		const { id } = await call("model.proposeValidation", {
+			...readQuestion(fields, usable),
+			dataset: readText(fields, "dataset"),
+			...(hasNoise
+				? { epsilon: Number(epsilon) }
+				: { exact: true, ...(readText(fields, "sites") && { sites: true }) }),
+		});
+		navigate(href(["jobs", id]));
+	}
+	return (
+		<>
+			<form ref={form} class="fields" onSubmit={(event) => event.preventDefault()}>
+				<Field
+					label="Dataset"
+					hint="Its name at every member. Leave it empty for the model’s own, of which its trainers use their test sets."
+				>
+					<input name="dataset" />
+				</Field>
+				<QuestionFields {...usable} />
+				<Field label="Privacy">
+					<select
+						value={hasNoise ? "noised" : "exact"}
+						onChange={({ currentTarget }) => setHasNoise(currentTarget.value === "noised")}
+					>
+						<option value="noised">With noise</option>
+						<option value="exact">Without noise</option>
+					</select>
+				</Field>
+				{!hasNoise && (
+					<Field label="Results" hint="Each member’s policy must allow its own metrics to be shown.">
+						<select name="sites">
+							<option value="">Pooled only</option>
+							<option value="yes">Also for each member</option>
+						</select>
+					</Field>
+				)}
+				{hasNoise && (
+					<Field label="Epsilon" hint="Charged to each member’s budget.">
+						<input
+							type="number"
+							min="0"
+							step="any"
+							value={epsilon}
+							onInput={({ currentTarget }) => setEpsilon(currentTarget.value)}
+						/>
+					</Field>
+				)}
+			</form>
+			<div class="row">
+				<Confirm label="Propose" kind="primary" title="Propose this evaluation?" onConfirm={propose}>
+					<p>
+						The job is signed on behalf of this organization. Each member reads what it reveals, and decides
+						whether to take part.{" "}
+						{hasNoise
+							? `It spends an epsilon of ${epsilon}, which cannot be recovered.`
+							: "It spends no privacy budget, but its exact results cannot be taken back."}
+					</p>
+				</Confirm>
+				<span class="muted">The result and its report appear on the job’s page.</span>
+			</div>
+		</>
+	);
+}

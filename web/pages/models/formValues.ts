@@ -1,0 +1,76 @@
+/** Turns the fields of the model page's forms into parameters. They take the same text as the flags of `althing model`. */
+import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
+import type { ParamsOf } from "../../rpc/types.ts";
+
+type Request = ParamsOf<"upload.validate">;
+type Reading = Omit<ParamsOf<"upload.predict">, "job" | "file" | "threshold" | "horizons" | "analysis">;
+
+/** Returns a field's text, or undefined if it is empty or not shown. */
+export function readText(form: FormData, name: string): string | undefined {
+	return String(form.get(name) ?? "").trim() || undefined;
+}
+
+function parseNumbers(text: string, problem: string): number[] {
+	const numbers = text.split(",").map((part) => (part.trim() === "" ? Number.NaN : Number(part)));
+	if (!numbers.every(Number.isFinite)) throw new Error(problem);
+	return numbers;
+}
+
+export function readHorizons(form: FormData): number[] | undefined {
+	const text = readText(form, "horizons");
+	if (text === undefined) return undefined;
+	const times = parseNumbers(
+		text,
+		"The horizons must be numbers with commas between them, such as 365,1825.",
+	);
+	return [...new Set(times)].sort((a, b) => a - b);
+}
+
+/** @param columns names that are taken whole, even if they contain a colon or an equals sign */
+export function readSubgroups(form: FormData, columns: readonly string[]): Request["by"] {
+	const text = readText(form, "by");
+	const [, column, mark, rest = ""] = /^([^:=]+)([:=])(.*)$/.exec(text ?? "") ?? [];
+	if (column === undefined || columns.includes(text!)) return text;
+	if (mark === "=") return { column: column.trim(), categories: rest.split(",").map((one) => one.trim()) };
+	const problem =
+		"The edges of the subgroups must be numbers with commas between them, such as age:18,65,100.";
+	return { column: column.trim(), edges: parseNumbers(rest, problem) };
+}
+
+/** Reads the fields of `ReadingOptions`. The node checks the values. */
+export function readFormats(form: FormData): Reading {
+	const forAll: Record<string, unknown> = {};
+	const byColumn = new Map<string, object>();
+	for (const key of ["decimal", "dateFormat", "missingValues"])
+		for (const entry of readText(form, key)?.split(";") ?? []) {
+			const equals = entry.lastIndexOf("=");
+			const text = entry.slice(equals + 1).trim();
+			const value = key === "missingValues" ? text.split(",").map((code) => code.trim()) : text;
+			const column = entry.slice(0, equals).trim();
+			if (equals < 0) forAll[key] = value;
+			else byColumn.set(column, { ...byColumn.get(column), [key]: value });
+		}
+
+	const layout = readText(form, "layout");
+	return {
+		...forAll,
+		...(byColumn.size > 0 && { formats: Object.fromEntries(byColumn) }),
+		...(layout && { layout: [layout] as Reading["layout"] }),
+		...(form.has("unmapped") && { mapping: {} }),
+		encoding: readText(form, "encoding"),
+		sheet: readText(form, "sheet"),
+	};
+}
+
+/** Refuses a large file before reading it. */
+export async function readUpload(form: FormData): Promise<Request["file"]> {
+	const file = form.get("file") as File;
+	if (file.size > MAX_UPLOAD_BYTES) throw new Error(describeLargeUpload(file.name));
+
+	const reader = new FileReader();
+	reader.readAsDataURL(file);
+	await new Promise((resolve) => reader.addEventListener("loadend", resolve));
+	if (reader.error) throw new Error(`${file.name} has changed or cannot be read. Choose it again.`);
+	const url = String(reader.result);
+	return { name: file.name, base64: url.includes(",") ? url.slice(url.lastIndexOf(",") + 1) : "" };
+}
