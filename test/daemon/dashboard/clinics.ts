@@ -26,7 +26,7 @@ const GBSG2 = {
 	recurred: { kind: "yes-no" },
 };
 
-const ROTTERDAM = {
+export const ROTTERDAM = {
 	year: { ...number(1975, 1995), description: "Year of surgery" },
 	age: { ...number(18, 100), description: "Age at surgery", unit: "years" },
 	meno: { kind: "yes-no", description: "After menopause" },
