@@ -10,9 +10,15 @@ import { estimateDecisionCurve, tabulateThresholds } from "./thresholds.ts";
 
 export function* measureClassifier(plan: ClassificationPlan): Statistic<Performance> {
 	const isBinary = plan.outputs.length === 1;
-	const targets = plan.outputs.map(({ fine }, output): Target => {
+	const targets = plan.outputs.map(({ fine, refinements }, output): Target => {
 		const positive = isBinary ? 1 : output;
-		return { output, edges: fine, isCase: (row) => row.outcome === positive, weigh: (row) => row.weight };
+		return {
+			output,
+			edges: fine,
+			refinements,
+			isCase: (row) => row.outcome === positive,
+			weigh: (row) => row.weight,
+		};
 	});
 
 	const [{ each, meanAuc }, errors, decisionCurve, described] = yield* combineStatistics([

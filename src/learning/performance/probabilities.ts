@@ -14,6 +14,7 @@ import { fitCalibration } from "./logisticCalibration.ts";
 import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
 import { placeBins } from "./placements.ts";
 import type { Edges } from "./plan.ts";
+import { refineCalibration } from "./refinedCalibration.ts";
 import type { Estimate, Measures } from "./report.ts";
 
 /** A yes-or-no outcome that one of the predictions is the probability of. */
@@ -21,6 +22,8 @@ export interface Target {
 	/** The index among a row's predictions. */
 	readonly output: number;
 	readonly edges: Edges;
+	/** As in the plan. */
+	readonly refinements?: number | undefined;
 	isCase(row: Row): boolean;
 	/** Returns the row's weight, which is 0 if its outcome is unknown. */
 	weigh(row: Row): number;
@@ -37,7 +40,7 @@ export function clipProbability(probability: number): number {
 }
 
 /**
- * Measures each target in two passes. A target without a case or without a control has no measures.
+ * Measures each target in two passes besides its refinements. A target without a case or without a control has no measures.
  * @returns also the mean of the AUCs that exist
  */
 export function* measureProbabilities(
@@ -78,7 +81,7 @@ function buildAucInterval(auc: Measured, size: number): Estimate {
 	return size < MIN_DELONG_SIZE ? buildWilsonIntervalOfSize(auc, size) : buildLogitInterval(auc, size);
 }
 
-function* fitTarget({ output, edges, isCase, weigh }: Target) {
+function* fitTarget({ output, edges, refinements = 0, isCase, weigh }: Target) {
 	const findBin = getBinFinder(edges);
 	const bins = edges.length + 1;
 	const table = yield* sumRows(3 * bins, (sums, row) => {
@@ -94,7 +97,9 @@ function* fitTarget({ output, edges, isCase, weigh }: Target) {
 	if (placed === undefined) return undefined;
 
 	const { auc, size, findInfluence } = placed;
-	const calibration = fitCalibration(cases, controls, table.subarray(2 * bins));
+	const readLogit = (row: Row) => toLogit(clipProbability(row.predictions[output]!));
+	const ofBins = fitCalibration(cases, controls, table.subarray(2 * bins));
+	const calibration = yield* refineCalibration(ofBins, { isCase, weigh, readLogit }, refinements);
 	const { intercept, slope } = calibration;
 
 	/** @returns the influence on the AUC */

@@ -22,6 +22,7 @@ import {
 	type OutputBins,
 	type OutputPlan,
 	planOutput,
+	REFINEMENTS,
 	surveyAxis,
 } from "./outputPlan.ts";
 import type { GuardedPerformance, PooledPerformance } from "./result.ts";
@@ -40,7 +41,7 @@ type Question = Extract<PooledQuestion, { task: "classification" }>;
 const BINARY_BINS = 256;
 const CLASS_BINS = 128;
 const PART_BINS = 64;
-const PASSES = 2;
+const PASSES = 2 + REFINEMENTS;
 /** The accuracy of two classes counts the rows above one half. */
 const ACCURACY_CUT = stepAbove(0.5);
 /** Bounds what a pass holds for each cut, and for each output besides its bins and cuts. */

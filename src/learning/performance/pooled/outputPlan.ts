@@ -18,6 +18,9 @@ import {
 /** The survey, the outcomes in each bin, and the same for the subgroups. */
 export const MAX_PLAN_SUMS = MAX_SURVEY_SUMS + 2;
 
+/** The passes that make the calibration intercept and slope independent of the bins. */
+export const REFINEMENTS = 2;
+
 /** A number that each row has. */
 export interface Axis {
 	readonly name: string;
@@ -30,6 +33,7 @@ export interface Axis {
 
 export interface OutputBins extends ChosenCuts {
 	readonly fine: Edges;
+	readonly refinements?: number;
 }
 
 export interface OutputPlan {
@@ -92,6 +96,7 @@ export function* planOutput(
 	const cells = { ...axis, name: `${axis.name} by outcome` };
 	const all = {
 		fine,
+		refinements: REFINEMENTS,
 		...chooseCuts(fine, yield* countInBins(census, cells, fine, outcomes), wanted, smallestCell),
 	};
 	if (parts.length === 0) return { all, parts: [] };
@@ -101,7 +106,7 @@ export function* planOutput(
 		choosePartBins(census, axis, fine),
 	]);
 	const shared = chooseCuts(all.allowed, series, wanted, smallestCell);
-	return { all, parts: listPartBins(shared.allowed).map((own) => ({ fine: own, ...shared })) };
+	return { all, parts: listPartBins(shared.allowed).map((own) => ({ ...all, fine: own, ...shared })) };
 }
 
 function resolve({ smallestBin }: Census, bins: number): Resolution {

@@ -17,6 +17,7 @@ import {
 	MAX_PLAN_SUMS,
 	type OutputPlan,
 	planOutput,
+	REFINEMENTS,
 	surveyAxis,
 } from "./outputPlan.ts";
 import type { GuardedPerformance, PooledPerformance } from "./result.ts";
@@ -28,7 +29,7 @@ import { listTenths } from "./usualCuts.ts";
 const TIME_BINS = 320;
 const RISK_BINS = 128;
 const PART_RISK_BINS = 64;
-const PASSES = 3;
+const PASSES = 3 + REFINEMENTS;
 /** Bounds what a pass holds for each horizon besides its bins. */
 const VALUES_PER_HORIZON = 96;
 

@@ -39,7 +39,7 @@ export function listRevealed(spec: PerformanceSpec, setting: StudySetting): stri
 		"the numbers of records and persons, also with each outcome, even if the analysis is then refused",
 		`a histogram of each prediction without its outcomes, with counts however small: by order of magnitude and between the thresholds and hundredths, and with one more digit wherever a range holds twice ${cell}`,
 		...listTaskSums(question, cell),
-		"sums of each record's or person's squared influence on each figure",
+		"the sums of two steps of each calibration fit, and of each record's or person's squared influence on each figure",
 		...(by
 			? [
 					`all of this but the first histogram for each subgroup of ${by.name}, after small ones are joined; and, however small, each subgroup's counts in the bins of all records and by outcome between their cuts. Differences between these tables can cover a single record`,
@@ -79,7 +79,7 @@ export function listSummedSets(spec: PerformanceSpec, setting: StudySetting): Su
 	const all = { columns: source.columns, quantities: listQuantities(evaluation, setting) };
 	if (by === undefined) return [all];
 
-	const levels = summedColumn(columnOf(setting, source.outcomeColumn), {
+	const levels = summedColumn(columnOf(setting, by.name), {
 		...by,
 		columns: [by.name],
 	}).quantities.slice(-by.levels.length);
@@ -130,7 +130,7 @@ function listQuantities({ source }: Evaluation, setting: StudySetting): Quantity
 				({ outcomes }) => outcomes.map((own) => Number(own === output)),
 				[1],
 			),
-			column: outcomeColumn,
+			column: findColumn(setting, outcomeColumn)?.name,
 		},
 		predict(output, ` for ${name}`),
 	]);

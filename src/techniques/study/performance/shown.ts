@@ -5,6 +5,7 @@ import type { Measures } from "../../../learning/performance/report.ts";
 import type { Context, SmallCells } from "../contract/presentation.ts";
 import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
 import { labelOf, levelLabel } from "../presentation/context.ts";
+import { listModelEvents } from "../presentation/groupCounts.ts";
 import type { Figures, GroupFigures, ModelPerformance, SiteFigures } from "./result.ts";
 
 /** The fields that count rows, or from which such a count follows at once. */
@@ -19,7 +20,7 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 			...bySite.map((one) => ({ ...("measures" in one && one), by: SITE, group: one.site })),
 		];
 		return {
-			events: totals.map((count) => ({ column: outcome, count })),
+			events: totals.flatMap((count) => listModelEvents({ formula: outcome, events: count })),
 			groups: parts.flatMap(({ by, group, records, events }) =>
 				records === undefined ? [] : { by, group, records, ...(events !== undefined && { events }) },
 			),
@@ -138,7 +139,7 @@ function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, contex
 	const times = lacking.map(({ time }) => time).join(" and ");
 	return {
 		...showPart(name, site),
-		withheld: times ? `only at time ${times}, for which it has ${few} with or without the event` : undefined,
+		withheld: times ? `only at time ${times}, where a count of ${few} would follow` : undefined,
 	};
 }
 

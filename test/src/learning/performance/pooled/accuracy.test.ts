@@ -1,0 +1,214 @@
+/** The pooled figures against other libraries (test/vectors/performance) and against the figures of one file. */
+import { readFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import type { Question } from "../../../../../src/learning/performance/localPlan.ts";
+import type { GuardedPerformance } from "../../../../../src/learning/performance/pooled/result.ts";
+import type { GroupedRows } from "../../../../../src/learning/performance/pooled/sums.ts";
+import {
+	type CountedPerformance,
+	MEASURES,
+	type Measures,
+} from "../../../../../src/learning/performance/report.ts";
+import { measure } from "../measure.ts";
+import {
+	BINARY,
+	drawBinary,
+	drawClasses,
+	drawRegression,
+	drawSurvival,
+	drawUniforms,
+	filterRows,
+	groupIntoPersons,
+	pool,
+} from "./pooling.ts";
+
+const REFERENCE = JSON.parse(
+	readFileSync(new URL("../../../../vectors/performance/reference.json", import.meta.url), "utf8"),
+);
+const CLASSIFIER: Question = { task: "classification", thresholds: [] };
+const SURVIVAL = { task: "survival", horizons: [2, 5] } as const;
+const REGRESSION = { task: "regression" } as const;
+
+/** Ten values, as the points of a clinical score have. */
+const toPoints = (x: number) => Math.max(0, Math.min(9, Math.round(4 + 2 * x)));
+const toSteps = (x: number) => (toPoints(x) - 4) / 2;
+
+/** Only ranks depend on the bins of predictions. @param otherwise the tolerance of the other measures */
+function expectClose(found: Measures, expected: Measures, ranks: number, otherwise: number): void {
+	for (const name of MEASURES) {
+		const [own, other] = [found[name], expected[name]];
+		if (name === "accuracy" && own === undefined) continue;
+		expect(own === undefined, name).toBe(other === undefined);
+		if (own === undefined || other === undefined) continue;
+		const tolerance = name === "auc" || name === "concordance" ? ranks : otherwise;
+		expect(Math.abs(own.value - other.value), name).toBeLessThan(tolerance);
+		expect(Math.abs(own.standardError / other.standardError - 1), name).toBeLessThan(0.05);
+	}
+}
+
+function expectSameReport(found: GuardedPerformance, expected: CountedPerformance, ranks = 0.002): void {
+	const otherwise = expected.horizons ? 0.01 : 1e-4;
+	expect(found).toMatchObject({ records: expected.records, units: expected.units });
+	expectClose(found.measures, expected.measures, ranks, otherwise);
+	for (const field of ["classes", "horizons"] as const) {
+		expect(found[field]?.map(({ events }) => events)).toEqual(expected[field]?.map(({ events }) => events));
+		for (const [at, one] of found[field]?.entries() ?? [])
+			expectClose(one.measures, expected[field]![at]!.measures, ranks, otherwise);
+	}
+}
+
+describe("on the 240 rows of the test vectors", () => {
+	type Lists = { predictions: number[][]; outcomes: number[]; times?: number[]; scores?: number[] };
+	const toRows = ({ predictions, outcomes, times, scores }: Lists): GroupedRows => ({
+		predictions: predictions.map((one) => Float64Array.from(one)),
+		outcomes: Float64Array.from(outcomes),
+		times: times && Float64Array.from(times),
+		scores: scores && Float64Array.from(scores),
+	});
+
+	it.each([
+		["binary", BINARY],
+		["classes", { ...BINARY, outputs: 3 }],
+		["regression", REGRESSION],
+	] as const)("the measures of %s agree with other libraries", (name, question) => {
+		const { measures } = pool(toRows(REFERENCE[name]), question);
+		const expected = Object.entries<{ value: number }>(REFERENCE[name].expected.measures);
+		expect(expected.length).toBeGreaterThan(2);
+		for (const [key, { value }] of expected)
+			expect(measures[key as keyof Measures]?.value, key).toBeCloseTo(value, key === "auc" ? 2 : 5);
+	});
+
+	it("the concordance agrees with lifelines", () => {
+		const { measures } = pool(toRows(REFERENCE.survival), { task: "survival", horizons: REFERENCE.horizons });
+		expect(measures.concordance!.value).toBeCloseTo(REFERENCE.survival.concordance, 2);
+	});
+});
+
+describe("equals the report of one file", () => {
+	it.each([
+		["two classes", drawBinary(1000, 1)],
+		["a 1% outcome", drawBinary(3000, 2, -5.2)],
+		["ten distinct predictions", drawBinary(1000, 3, -1, toSteps)],
+		["predictions near 0 and 1", drawBinary(1000, 4, 0, (x) => 4 * x)],
+		["persons with three rows", groupIntoPersons(drawBinary(3000, 5), 3)],
+	])("for %s, with its thresholds and decision curve", (_, rows) => {
+		const found = pool(rows, BINARY);
+		const thresholds = found.thresholds!.map(({ threshold }) => threshold);
+		const expected = measure(rows, { task: "classification", thresholds });
+		expectSameReport(found, expected);
+
+		const round = (value: unknown) =>
+			JSON.parse(JSON.stringify(value), (_, one) => (typeof one === "number" ? expect.closeTo(one, 6) : one));
+		expect(thresholds.length).toBeGreaterThan(1);
+		expect(found.thresholds).toEqual(round(expected.thresholds));
+		expect(expected.decisionCurve).toEqual(expect.arrayContaining(round(found.decisionCurve)));
+	});
+
+	it("in its default thresholds and ten calibration groups, if no cell is small", () => {
+		const rows = drawBinary(20_000, 1, 0, (x) => 0.6 * x);
+		const { thresholds, calibration, withheld } = pool(rows, BINARY);
+		expect(thresholds!.map(({ threshold }) => threshold)).toEqual(
+			[0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9].slice(0, thresholds!.length),
+		);
+		expect(withheld?.calibrationGroups).toBeUndefined();
+		const expected = measure(rows, CLASSIFIER).calibration!;
+		for (const [at, { predicted, observed }] of calibration!.entries()) {
+			expect(predicted).toBeCloseTo(expected[at]!.predicted, 2);
+			expect(Math.abs(observed!.value - expected[at]!.observed!.value)).toBeLessThan(0.01);
+		}
+	});
+
+	it("for three classes", () => {
+		const rows = drawClasses(1000, 1);
+		expectSameReport(pool(rows, { ...BINARY, outputs: 3 }), measure(rows, CLASSIFIER));
+	});
+
+	it("for points, which get no calibration", () => {
+		const { predictions, outcomes } = drawBinary(3000, 1, -1, toSteps);
+		const distinct = [...new Set(predictions[0])].sort((one, other) => one - other);
+		const points = predictions[0]!.map((value) => distinct.indexOf(value));
+		const found = pool(
+			{ predictions: [points], outcomes },
+			{ ...BINARY, ranksOnly: true, thresholds: [3, 5.5] },
+		);
+		const expected = measure(
+			{ predictions, outcomes },
+			{ task: "classification", thresholds: [distinct[3]!, distinct[6]!] },
+		);
+
+		expect(Object.keys(found.measures)).toEqual(["auc", "meanObserved"]);
+		expect(found.measures.auc!.value).toBeCloseTo(expected.measures.auc!.value, 9);
+		expect(found).not.toHaveProperty("calibration");
+		expect(found.thresholds!.map(({ threshold, sensitivity }) => [threshold, sensitivity!.value])).toEqual(
+			[3, 5.5].map((threshold, at) => [threshold, expected.thresholds![at]!.sensitivity!.value]),
+		);
+		const usual = pool({ predictions: [points], outcomes }, { ...BINARY, ranksOnly: true });
+		const asked = [
+			...usual.thresholds!.map(({ threshold }) => threshold),
+			...(usual.withheld?.thresholds ?? []),
+		];
+		expect(asked.sort()).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+	});
+
+	it.each([
+		[0, 1],
+		[0, 1e-12],
+		[1e12, 1e8],
+		[-37, 0.001],
+	])("for a regression around %d in steps of %d", (shift, unit) => {
+		const rows = drawRegression(600, 1, shift, unit);
+		const [found, expected] = [pool(rows, REGRESSION), measure(rows, REGRESSION)];
+		for (const [name, own] of Object.entries(expected.measures)) {
+			const estimate = found.measures[name as keyof Measures]!;
+			expect((estimate.value - own!.value) / own!.standardError, name).toBeCloseTo(0, 5);
+			expect(estimate.standardError / own!.standardError, name).toBeCloseTo(1, 5);
+		}
+		expect(found.calibration).toHaveLength(10);
+	});
+
+	it("for a regression with one label that is a code for a missing value", () => {
+		const rows = drawRegression(600, 1);
+		rows.outcomes[0] = 999_999;
+		const [found, expected] = [pool(rows, REGRESSION), measure(rows, REGRESSION)];
+		expectClose(found.measures, expected.measures, 0, 0.01);
+		for (const { observed } of found.calibration!) expect(observed!.standardError).toBeGreaterThan(0.05);
+	});
+
+	it.each([
+		["distinct times", drawSurvival(1000, 1, SURVIVAL)],
+		["months and points", drawSurvival(1000, 2, { ...SURVIVAL, step: 1 / 12, shape: toSteps })],
+		["no censoring", drawSurvival(1000, 3, { ...SURVIVAL, followUp: 1e9, shape: (x) => 1.5 * x })],
+		["persons with two rows", groupIntoPersons(drawSurvival(2000, 4, SURVIVAL), 2)],
+	])("for survival with %s", (_, rows) => {
+		expectSameReport(pool(rows, SURVIVAL), measure(rows, SURVIVAL));
+	});
+
+	it("for the concordance with delayed entry", () => {
+		const question = { task: "survival", horizons: [] } as const;
+		const cohort = drawSurvival(1000, 1, question);
+		const rows = {
+			...cohort,
+			entries: drawUniforms(1000, 9).map((share, row) => share * cohort.times![row]!),
+		};
+		expectSameReport(pool(rows, question), measure(rows, question));
+	});
+
+	it.each([
+		["two classes", drawBinary(3000, 1), BINARY, CLASSIFIER],
+		["three classes", drawClasses(3000, 1), { ...BINARY, outputs: 3 }, CLASSIFIER],
+		["a regression", drawRegression(3000, 1), REGRESSION, REGRESSION],
+		["survival", drawSurvival(3000, 1, SURVIVAL), SURVIVAL, SURVIVAL],
+	] as const)("for the subgroups of %s", (_, all, question, local) => {
+		const rows = { ...all, groups: Int32Array.from(all.outcomes, (_, row) => [0, 1, 0, 1, -1][row % 5]!) };
+		const { groups, ungrouped } = pool(rows, question, 2);
+		expect([groups!.map(({ members }) => members), ungrouped]).toEqual([[[0], [1]], 600]);
+		for (const [at, group] of groups!.entries())
+			expectSameReport(
+				group,
+				measure(
+					filterRows(rows, (row) => rows.groups[row] === at),
+					local,
+				),
+			);
+	});
+});
