@@ -9,7 +9,7 @@ export interface ProbabilityBins {
 	readonly fine: Edges;
 	/** The groups of the calibration curve. */
 	readonly curve: Edges;
-	/** If the bins are wide, the number of further passes that refine the calibration intercept and slope. */
+	/** If the bins are wide, the most further passes that refine the calibration intercept and slope. */
 	readonly refinements?: number | undefined;
 	/** For a class, the thresholds of its table in place of the plan's. */
 	readonly thresholds?: Edges;

@@ -99,7 +99,11 @@ function* fitTarget({ output, edges, refinements = 0, isCase, weigh }: Target) {
 	const { auc, size, findInfluence } = placed;
 	const readLogit = (row: Row) => toLogit(clipProbability(row.predictions[output]!));
 	const ofBins = fitCalibration(cases, controls, table.subarray(2 * bins));
-	const calibration = yield* refineCalibration(ofBins, { isCase, weigh, readLogit }, refinements);
+	const calibration = yield* refineCalibration(
+		ofBins,
+		{ isVaried: auc !== 0.5, isCase, weigh, readLogit },
+		refinements,
+	);
 	const { intercept, slope } = calibration;
 
 	/** @returns the influence on the AUC */

@@ -75,8 +75,9 @@ function* measureTwoClasses(census: Census, question: Question): PooledSteps<Poo
 		...steps,
 	]);
 	const thresholds = question.thresholds ?? chooseUsualThresholds([ranges]);
-	const wanted = { first: [...thresholds, ACCURACY_CUT], hasCurve: true, last: steps };
-	const fine = chooseAxisBins(census, axis, ranges, [...wanted.first, ...listTenths(ranges), ...steps]);
+	const first = question.thresholds ? [...thresholds, ACCURACY_CUT] : [ACCURACY_CUT, ...thresholds];
+	const wanted = { first, hasCurve: true, last: steps };
+	const fine = chooseAxisBins(census, axis, ranges, [...first, ...listTenths(ranges), ...steps]);
 	const plan = yield* planOutput(census, axis, fine, selectClass(1), wanted);
 
 	const decisions = [...mergeEdges([...steps, ...thresholds])];

@@ -18,8 +18,8 @@ import {
 /** The survey, the outcomes in each bin, and the same for the subgroups. */
 export const MAX_PLAN_SUMS = MAX_SURVEY_SUMS + 2;
 
-/** The passes that make the calibration intercept and slope independent of the bins. */
-export const REFINEMENTS = 2;
+/** The most passes that make the calibration intercept and slope independent of the bins. */
+export const REFINEMENTS = 8;
 
 /** A number that each row has. */
 export interface Axis {

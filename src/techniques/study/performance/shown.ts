@@ -39,11 +39,22 @@ export const performanceCells: SmallCells<ModelPerformance> = {
 export function hideCounts(result: ModelPerformance, context: Context): ModelPerformance {
 	if (context.isPrivate) return result;
 	const { records, persons, events, dropped, flow, warnings, ...figures } = result;
-	if (context.size !== undefined || context.events !== undefined)
+	if (
+		context.size !== undefined ||
+		context.events !== undefined ||
+		(context.hasOthers && hidesLateEvents(result))
+	)
 		return { ...result, ...blankCounts(figures) };
 	return hidesGroupCounts(result, context)
 		? { ...result, ...blankCounts({ groups: result.groups!, ungrouped: 0 }) }
 		: result;
+}
+
+/** Another analysis may print the total of the events, from which a reader could subtract those up to a horizon. */
+function hidesLateEvents(result: ModelPerformance): boolean {
+	return [result, ...(result.groups ?? [])].some(
+		({ suppressed, horizons }) => suppressed?.events && horizons?.length,
+	);
 }
 
 /** Another analysis may hide a small subgroup together with a different one, and a reader could subtract the two. */
@@ -71,11 +82,13 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 	const { measures, calibration, thresholds, decisionCurve, classes, horizons, by, groups, bySite } = result;
 	const { size, events, isPrivate, setting } = context;
 	const few = `${setting.smallestCell} records or persons`;
-	const hidesSiteCounts = whole.bySite?.some(
-		(one) =>
-			"measures" in one &&
-			(one.records === undefined || (whole.events !== undefined && one.events === undefined)),
-	);
+	const hidesSiteCounts =
+		!isPrivate &&
+		whole.bySite?.some(
+			(one) =>
+				"measures" in one &&
+				(one.records === undefined || (whole.events !== undefined && one.events === undefined)),
+		);
 	return {
 		records: size ?? result.records,
 		events: events ?? result.events,
@@ -131,7 +144,10 @@ function showPart(
 function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, context: Context): ShownPart {
 	const name = context.nameOf(site.site);
 	const few = `fewer than ${context.setting.smallestCell} records or persons`;
-	if ("isTooSmall" in site) return { name, withheld: `it has ${few}, in all or with one of the outcomes` };
+	const [ofAll, ofHorizon] = context.isPrivate
+		? ["it has too few records for the noise", "for which it has too few records for the noise"]
+		: [`it has ${few}, in all or with one of the outcomes`, `where a count of ${few} would follow`];
+	if ("isTooSmall" in site) return { name, withheld: ofAll };
 
 	const lacking = horizons.filter(
 		({ time, measures }) => measures.auc && !site.horizons?.some((own) => own.time === time),
@@ -139,7 +155,7 @@ function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, contex
 	const times = lacking.map(({ time }) => time).join(" and ");
 	return {
 		...showPart(name, site),
-		withheld: times ? `only at time ${times}, where a count of ${few} would follow` : undefined,
+		withheld: times ? `only at time ${times}, ${ofHorizon}` : undefined,
 	};
 }
 

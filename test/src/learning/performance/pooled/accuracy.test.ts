@@ -46,6 +46,15 @@ function expectClose(found: Measures, expected: Measures, ranks: number, otherwi
 	}
 }
 
+/** Compares in units of the standard errors, whatever the unit of the label is. */
+function expectSameInErrors(found: Measures, expected: Measures, digits: number): void {
+	for (const [name, own] of Object.entries(expected)) {
+		const estimate = found[name as keyof Measures]!;
+		expect((estimate.value - own!.value) / own!.standardError, name).toBeCloseTo(0, digits);
+		expect(estimate.standardError / own!.standardError, name).toBeCloseTo(1, digits);
+	}
+}
+
 function expectSameReport(found: GuardedPerformance, expected: CountedPerformance, ranks = 0.002): void {
 	const otherwise = expected.horizons ? 0.01 : 1e-4;
 	expect(found).toMatchObject({ records: expected.records, units: expected.units });
@@ -118,6 +127,23 @@ describe("equals the report of one file", () => {
 		}
 	});
 
+	it("in the slope of a few nearly separated rows, and in its absence", () => {
+		const slopes = Array.from({ length: 12 }, (_, seed) => {
+			const rows = drawBinary(60, seed, 0, (x) => 10 * x);
+			const [found, expected] = [pool(rows, BINARY), measure(rows, CLASSIFIER)].map(
+				({ measures }) => measures.calibrationSlope?.value,
+			);
+			expect(found, `seed ${seed}`).toEqual(expected && expect.closeTo(expected, 3));
+			return found;
+		});
+		expect(new Set(slopes.map((slope) => typeof slope)).size).toBe(2);
+
+		const { outcomes } = drawBinary(100, 1);
+		expect(
+			pool({ predictions: [outcomes.map(() => 0.3)], outcomes }, BINARY).measures.calibrationSlope,
+		).toBeUndefined();
+	});
+
 	it("for three classes", () => {
 		const rows = drawClasses(1000, 1);
 		expectSameReport(pool(rows, { ...BINARY, outputs: 3 }), measure(rows, CLASSIFIER));
@@ -158,11 +184,7 @@ describe("equals the report of one file", () => {
 	])("for a regression around %d in steps of %d", (shift, unit) => {
 		const rows = drawRegression(600, 1, shift, unit);
 		const [found, expected] = [pool(rows, REGRESSION), measure(rows, REGRESSION)];
-		for (const [name, own] of Object.entries(expected.measures)) {
-			const estimate = found.measures[name as keyof Measures]!;
-			expect((estimate.value - own!.value) / own!.standardError, name).toBeCloseTo(0, 5);
-			expect(estimate.standardError / own!.standardError, name).toBeCloseTo(1, 5);
-		}
+		expectSameInErrors(found.measures, expected.measures, 5);
 		expect(found.calibration).toHaveLength(10);
 	});
 
@@ -170,7 +192,7 @@ describe("equals the report of one file", () => {
 		const rows = drawRegression(600, 1);
 		rows.outcomes[0] = 999_999;
 		const [found, expected] = [pool(rows, REGRESSION), measure(rows, REGRESSION)];
-		expectClose(found.measures, expected.measures, 0, 0.01);
+		expectSameInErrors(found.measures, expected.measures, 3);
 		for (const { observed } of found.calibration!) expect(observed!.standardError).toBeGreaterThan(0.05);
 	});
 

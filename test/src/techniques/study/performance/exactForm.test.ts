@@ -165,25 +165,39 @@ describe("small cells", () => {
 			withCases(({ site }) => site === 2, 9),
 			{ ...RISK, sites: true },
 		);
-		expect(result.bySite![2]).toEqual({ site: "site-3", isTooSmall: true });
+		expect(result.bySite![2]).toEqual({ site: "site-2", isTooSmall: true });
 		expect(result.bySite![0]).not.toHaveProperty("events");
-		expect(text).toContain("Figures for site-3 are withheld: it has fewer than 10 records or persons");
+		expect(text).toContain("Figures for site-2 are withheld: it has fewer than 10 records or persons");
 		expect(text).toContain("The sites' counts are withheld");
 	});
 
 	it("join a few records without a level to a subgroup, and say so", () => {
-		const { text } = run(
+		const { result, text } = run(
 			ROWS.map((row, at) => (at < 6 && at % 2 === 1 ? { ...row, sex: null } : row)),
 			{ ...RISK, by: "sex" },
 		);
 		expect(text).toContain("sex: m or missing | 450 | ");
-		expect(text).toContain('Some subgroups of "sex" are shown together');
-		expect(
-			run(
-				withCases(({ sex }) => sex === "f", 9),
-				{ ...RISK, by: "sex" },
-			).text,
-		).toContain('The subgroups of "sex" are withheld');
+		expect(result.warnings).toMatchObject([{ code: "study.small_groups", facts: { variant: "joined" } }]);
+	});
+
+	it("withhold the subgroups if they would all be joined, and say so", () => {
+		const study = finishedStudy([{ ...NODES, by: "horTh", where: "age < 40" }], undefined, {
+			revision: 5,
+		});
+		expect(study.answer.analyses[0]).toMatchObject({ groups: [], measures: { concordance: {} } });
+		expect(detailOfStudy(study).presentation!.result!.sections![0]!.warnings).toMatchObject([
+			{ message: expect.stringContaining('The subgroups of "horTh" are withheld') },
+		]);
+	});
+
+	it("hide the events up to a horizon if another analysis could show that a few come later", () => {
+		const rows = ROWS.map((row, at) => ({ ...row, years: row.died === 1 && at > 9 ? 1 : 3 }));
+		const analysis = { ...RISK, outcome: "Surv(years, died)", horizons: [2] };
+		expect(run(rows, analysis).text).toMatch(/the total number of events/);
+		expect(run(rows, analysis).csv).toMatch(/model_performance,events,,,,2,\d/);
+		expect(run(rows, [analysis, { kind: "table_one", columns: ["died"] }]).csv).toMatch(
+			/model_performance,events,,,,2,,/,
+		);
 	});
 
 	it("hide the counts that differ from another analysis's by a few", () => {
