@@ -3,6 +3,7 @@
 import { join, resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import { findValidations } from "../analysis/evaluation/federatedValidations.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
 import { Tunings } from "../analysis/tuning/tunings.ts";
@@ -247,6 +248,10 @@ function createModels(
 				if (hasCode(error, "job.not_found") || hasCode(error, "federation.not_member")) return undefined;
 				throw error;
 			}),
+		validations: async ({ id, job }) => {
+			const studies = later.jobs === undefined ? [] : await findValidations(later.jobs, job);
+			return studies.filter(({ spec }) => Object(spec.predictions).model === id);
+		},
 		unfinished: async () => {
 			const jobs = await later.jobs?.list().catch((error: unknown) => {
 				if (hasCode(error, "federation.not_member")) return [];

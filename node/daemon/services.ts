@@ -202,7 +202,11 @@ export function servicesOf(
 		},
 		jobReports: () => {
 			jobReports ??= import("../jobs/reporting/jobReports.ts").then(
-				({ JobReports }) => new JobReports((job, hasOwnNames) => models.figures(job, hasOwnNames)),
+				({ JobReports }) =>
+					new JobReports(
+						(job, hasOwnNames) => models.figures(job, hasOwnNames),
+						(model, hasEffects) => allModels.describe(model, hasEffects),
+					),
 			);
 			return jobReports;
 		},

@@ -7,10 +7,12 @@ import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
+import { requireNew } from "../common/outputFiles.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 import { FORMAT_KEYS, withInputOptions } from "../data/formatOptions.ts";
 import { withPassProgress } from "../data/passProgress.ts";
+import { chooseRequestedFormat, createFontOption, formatOf, writeReport } from "../jobs/reportFile.ts";
 import { resultText } from "../jobs/resultText.ts";
 import {
 	type EvaluateOptions,
@@ -102,7 +104,13 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					"--timeout <seconds>",
 					"stop waiting for the federation after this long, with exit code 7",
 					parsePositive,
-				),
+				)
+				.option(
+					"--out <file>",
+					"with a file or --all-records: also write the model's report with this validation (.html, .pdf, .docx or .csv)",
+				)
+				.addOption(createFontOption())
+				.option("--force", "overwrite an existing report"),
 		),
 		async (session, [named], given) => {
 			if (given.exact && !given.federation)
@@ -110,6 +118,14 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					"usage.invalid",
 					"--exact requires --federation. Without it, the metrics are always exact.",
 				);
+			if (given.out === undefined) requireNone(given, ["font", "force"], "requires --out");
+			if (given.federation)
+				requireNone(
+					given,
+					["out"],
+					"does not apply to --federation, whose result `althing job report` writes",
+				);
+			if (named === undefined) requireNone(given, ["out"], "needs a model that a job has made");
 			if (named === undefined)
 				return await (await import("../models/externalEvaluation.ts")).evaluateExternal(session, given);
 			requireNone(
@@ -136,7 +152,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
 			requireNone(
 				options,
-				["horizons", "thresholds"],
+				["horizons", "thresholds", "out"],
 				"applies only to a file in --data, or with --all-records",
 			);
 			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
@@ -161,6 +177,10 @@ async function onAllRows(
 	requireNone(options, FEDERATION_KEYS, "requires --federation");
 	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
+	const format = options.out === undefined ? undefined : formatOf(options.out);
+	const asked = format && chooseRequestedFormat(format, options);
+	requireNew(options.out, options.force);
+
 	const { describeFile, formatValidation } = await import("../models/validation.ts");
 	const { out } = session;
 	const client = await session.client();
@@ -170,12 +190,19 @@ async function onAllRows(
 		? await describeFile(dataset!, options, () => modelSchema(client, job), out)
 		: { dataset };
 	const request = { job, ...records, by, where, horizons, thresholds, personal, against, againstColumn };
-	const found = await client.call("model.validate", request, { timeoutMs: LONGEST_PASS_MS });
+	const { report, ...found } = await client.call(
+		"model.validate",
+		{ ...request, report: asked },
+		{ timeoutMs: LONGEST_PASS_MS },
+	);
+	const written = format && report && (await writeReport(report, format, options, out));
 
 	warnAboutModel(out, found);
 	warnAboutModel(out, found.against ?? {}, "--against");
 	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);
-	out.result(found, () => formatValidation(found, out));
+	out.result({ ...found, report: written }, () => formatValidation(found, out));
+	if (written)
+		out.note(printable(`Wrote ${written.file}. It holds exact figures of this organization's records.`));
 	return exitCodes.ok;
 }
 

@@ -6,7 +6,7 @@ import type { JobReportFormat } from "../../../src/jobs/results/reportFormats.ts
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { typeset } from "../../jobs/reporting/typeset.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { fetchDocument } from "./localReport.ts";
+import { readDocument } from "./reportFile.ts";
 
 export const MOCK_NOTICE =
 	"MOCK RESULT: computed from random rows that fit the schema. It says nothing about any real record.";
@@ -21,7 +21,9 @@ export async function mockReport(
 		return Buffer.from(markedCsv(Buffer.from(base64, "base64").toString()));
 	}
 
-	const document = markedDocument(await fetchDocument(client, job));
+	const document = markedDocument(
+		readDocument(await client.call("job.report", { job: job.id, format: "json" })),
+	);
 	return Buffer.from(format === "html" ? htmlOf(document) : (await typeset({ document, format })).bytes);
 }
 

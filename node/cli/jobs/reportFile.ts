@@ -3,11 +3,17 @@ import { readFile } from "node:fs/promises";
 import { basename, extname } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
-import { JOB_REPORT_FORMATS, type JobReportFormat } from "../../../src/jobs/results/reportFormats.ts";
+import type { Document } from "../../../src/documents/blocks.ts";
+import {
+	JOB_REPORT_FORMATS,
+	type JobReportFormat,
+	REPORT_MEDIA_TYPES,
+} from "../../../src/jobs/results/reportFormats.ts";
+import type { ReportFile, ReportFormat } from "../../api/jobs/jobReports.ts";
 import type { Typesetting } from "../../jobs/reporting/typeset.ts";
-import type { RpcClient } from "../../rpc/client.ts";
 import { repeated } from "../common/arguments.ts";
 import { unreadableFile } from "../common/inputFile.ts";
+import type { Output } from "../common/output.ts";
 import { writeOutput } from "../common/outputFiles.ts";
 import type { Bind } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -30,49 +36,63 @@ export function registerJobReport(job: Command, bind: Bind): void {
 				),
 			)
 			.option("--out <file>", "output file (default: named after the job, in the current directory)")
-			.option(
-				"--font <file>",
-				"a font for the characters that a PDF or a Word figure lacks; repeatable",
-				repeated,
-			)
+			.addOption(createFontOption())
 			.option("--force", "overwrite an existing file"),
 		async ({ client, out }, [id = ""], options) => {
-			const path = options.out;
-			const format = options.format ?? formatOf(path);
-			const isTypeset = format === "pdf" || format === "docx";
-			if (options.font !== undefined && !isTypeset)
-				throw new AlthingError(
-					"usage.bad_font",
-					"--font applies to PDF and Word only. Remove it, or name the file .pdf or .docx.",
-				);
-
-			const made = await (await client()).call("job.report", { job: id, format });
-			const { base64, warning } =
-				options.font && isTypeset ? await withFonts(await client(), id, format, options.font) : made;
-
-			const file = path ?? basename(made.name);
-			await writeOutput(file, base64, options.force);
-			if (warning !== undefined) out.note(`Warning: ${warning}`);
-			out.result({ file, format, mediaType: made.mediaType, warning }, () => printable(`Wrote ${file}.`));
+			const format = options.format ?? formatOf(options.out);
+			const asked = chooseRequestedFormat(format, options);
+			const made = await (await client()).call("job.report", { job: id, format: asked });
+			const written = await writeReport(made, format, options, out);
+			out.result(written, () => printable(`Wrote ${written.file}.`));
 		},
 	);
 }
 
-async function withFonts(
-	client: RpcClient,
-	job: string,
-	format: Typesetting["format"],
-	paths: readonly string[],
+export function createFontOption(): Option {
+	return new Option(
+		"--font <file>",
+		"a font for the characters that a PDF or a Word figure lacks; repeatable",
+	).argParser(repeated);
+}
+
+/**
+ * The node cannot read the caller's fonts, so with any it sends the document for this process to typeset.
+ * @throws AlthingError `usage.bad_font`
+ */
+export function chooseRequestedFormat(format: JobReportFormat, { font }: ReportOptions): ReportFormat {
+	if (font === undefined) return format;
+	if (format === "pdf" || format === "docx") return "json";
+	throw new AlthingError(
+		"usage.bad_font",
+		"--font applies to PDF and Word only. Remove it, or name the file .pdf or .docx.",
+	);
+}
+
+/** @param made in the format of {@link chooseRequestedFormat} */
+export async function writeReport(
+	made: ReportFile,
+	format: JobReportFormat,
+	{ out: path, font, force }: ReportOptions,
+	out: Pick<Output, "note">,
 ) {
+	const { base64, warning } =
+		font === undefined ? made : await typesetWithFonts(made, format as Typesetting["format"], font);
+	const file = path ?? basename(made.name).replace(/\.json$/, `.${format}`);
+	await writeOutput(file, base64, force);
+	if (warning !== undefined) out.note(`Warning: ${warning}`);
+	return { file, format, mediaType: REPORT_MEDIA_TYPES[format], warning };
+}
+
+/** @param made a report in the format `json` */
+export function readDocument({ base64 }: ReportFile): Document {
+	return JSON.parse(Buffer.from(base64, "base64").toString());
+}
+
+async function typesetWithFonts(made: ReportFile, format: Typesetting["format"], paths: readonly string[]) {
 	const read = (path: string) => readFile(path).catch((cause) => Promise.reject(unreadableFile(path, cause)));
 	const { typeset } = await import("../../jobs/reporting/typeset.ts");
-	const { fetchDocument } = await import("./localReport.ts");
-	const document = await fetchDocument(client, await client.call("job.show", { job }));
-	const { bytes, warning } = await typeset({
-		document,
-		format,
-		fallbacks: await Promise.all(paths.map(read)),
-	});
+	const fallbacks = await Promise.all(paths.map(read));
+	const { bytes, warning } = await typeset({ document: readDocument(made), format, fallbacks });
 	return { base64: Buffer.from(bytes).toString("base64"), warning };
 }
 

@@ -9,6 +9,7 @@ import { readInput } from "../common/inputFile.ts";
 import type { Session } from "../common/session.ts";
 import { spellFlag } from "../data/formatOptions.ts";
 import { type BoundOptions, classColumnsOf, dimensionOf } from "../jobs/queryArguments.ts";
+import type { ReportOptions } from "../jobs/reportFile.ts";
 import type { FileOptions } from "./predictions.ts";
 
 /** Matches the node's own timeout for this method. */
@@ -29,7 +30,11 @@ interface ExternalOptions extends Omit<ExternalModel, "coefficients"> {
 	readonly coefficients?: string | undefined;
 }
 
-export interface EvaluateOptions extends BoundOptions, FileOptions, ExternalOptions {
+export interface EvaluateOptions
+	extends BoundOptions,
+		FileOptions,
+		ExternalOptions,
+		Omit<ReportOptions, "format"> {
 	readonly exact?: boolean;
 	readonly analysis?: string;
 	readonly data?: string;

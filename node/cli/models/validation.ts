@@ -2,7 +2,7 @@
 import { resolve } from "node:path";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
+import { describeValidatedRows, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
 import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
 import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -38,17 +38,8 @@ export function formatValidation(found: Validation, out: Pick<Output, "colors">)
 	const summary = [
 		...(comparison ? [comparison.summary, ...comparison.notes] : []),
 		...explainPerformance(found),
-		...found.notes,
 		"Add --json to get all metrics and curves for each subgroup.",
 		"These metrics are exact and not charged to a privacy budget, so do not share them.",
 	];
-	return `${printable(describeRows(found))}\n\n${resultText({ tables, summary }, out)}`;
-}
-
-function describeRows({ model, rows, records, persons, events, positiveClass }: Validation): string {
-	const evaluated = records === rows ? `all ${rows} rows` : `${records} of ${rows} rows`;
-	const ofPersons = persons === undefined ? "" : ` (${persons} persons)`;
-	const outcome = positiveClass === undefined ? "the event" : `the label "${positiveClass}"`;
-	const ofEvents = events === undefined ? "" : `, of which ${events} have ${outcome}`;
-	return `Model ${model} on ${evaluated}${ofPersons}${ofEvents}.`;
+	return `${printable(describeValidatedRows(found))}\n\n${resultText({ tables, summary }, out)}`;
 }

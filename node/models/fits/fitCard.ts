@@ -219,7 +219,7 @@ export function buildFitReporting(
 		],
 		size:
 			sections[fit.index] &&
-			"The sample was the registered records. No sample size was calculated by Althing. The Results give the number of records in the fit.",
+			"Althing did not calculate a required sample size. The Results give the number of records in the fit.",
 		method: [
 			`The analyst stated the formula ${fit.result.formula}, and Althing selected no terms.`,
 			// The study's first paragraph is about all of its analyses.

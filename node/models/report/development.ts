@@ -64,7 +64,7 @@ function describePartition({ model, training, data }: ModelSpec): string {
 	const persons = data.description.person === undefined ? "" : " All rows of a person are in the same set.";
 	const split = `For internal validation, each organization divided its records at random into a training set and a test set, which is a fifth by default.${persons}`;
 	if (model.kind !== "boosted_splines") return `${split} The model was fitted to the training set.`;
-	return `${split} One fit left out the outcomes of the test set, and was evaluated on it. The final model was fitted in the same way to all records.`;
+	return `${split} The final model was fitted to all records. The test metrics therefore belong to a second model, which was fitted in the same way without the outcomes of the test set.`;
 }
 
 /** Lists the job's keys that have a single value, as a job file writes them. */

@@ -11,14 +11,21 @@ import {
 import { listSpreads, printPerformance } from "../../../src/jobs/results/performance/tables.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { CardEvaluation, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import {
+	listCalibrationRows,
+	type ShownLabel,
+} from "../../../src/techniques/training/evaluation/qualityText.ts";
+import { qualityFigure } from "../qualityFigure.ts";
+import type { ModelMetrics } from "../records.ts";
+import { deriveTestPerformance } from "../testPerformance.ts";
 
 /** A card leaves the federation with its model. A report stays with the person who asked for it. */
 export type Audience = "card" | "report";
 
+export const UNNAMED_SITE = "one center";
+
 export type Measurement = Pick<CardEvaluation, "kind" | "title" | "summary"> &
 	Partial<Pick<CardEvaluation, "warnings" | "notes">> & { readonly shown?: ShownPerformance | undefined };
-
-export const TEST_TITLE = "Performance on the test set";
 
 /** A card has the spread between sites, but does not say how each one fared. */
 export function presentMeasurement(
@@ -29,7 +36,7 @@ export function presentMeasurement(
 
 	const hidesSites = audience === "card";
 	const visible = hidesSites ? { ...shown, sites: [] } : shown;
-	const unnamed = shown.sites?.map(({ measures, horizons }) => ({ name: "", measures, horizons }));
+	const unnamed = shown.sites?.map((site) => ({ ...site, name: UNNAMED_SITE }));
 	return {
 		...measurement,
 		warnings,
@@ -52,43 +59,38 @@ function writeHeadline({ measures, horizons = [] }: ShownPerformance): string | 
 	return parts.filter(Boolean).join("; ") || undefined;
 }
 
-/**
- * Presents the metrics that a training's last round measured. Its first table is the one that `althing train` prints.
- * @param shown the same metrics, for the tables and figures that it lacks
- */
+/** Presents the metrics that a training's last round measured. Its first table is the one that `althing train` prints. */
 export function presentTestMetrics(
-	{ quality, metricNotes = [] }: Pick<ModelCardFacts, "quality" | "metricNotes">,
-	{
-		figure,
-		shown,
-	}: {
-		readonly figure: CardEvaluation["figures"][number] | undefined;
-		readonly shown: ShownPerformance | undefined;
-	},
+	{ quality, metricNotes = [] }: ModelCardFacts,
+	metrics: ModelMetrics,
+	label: ShownLabel,
+	hasNoise: boolean,
 ): CardEvaluation[] {
 	if (quality === undefined) return [];
-	const rows = quality.rows.map(({ measure, model, baseline = "none" }) => [
-		capitalized(measure),
-		model,
-		baseline,
-	]);
-	const others = { measures: {}, thresholds: shown?.thresholds, decisionCurve: shown?.decisionCurve };
-	const leading = quality.rows.slice(0, 1).map(({ measure, model }) => `${measure} ${model}`);
-	const { calibrationIntercept, calibrationSlope } = shown?.measures ?? {};
-	const calibration = writeHeadline({ measures: { calibrationIntercept, calibrationSlope } });
+	const { rows, warnings } = quality;
+	const { thresholds, decisionCurve } = deriveTestPerformance(metrics, label, hasNoise) ?? {};
+	const decisions = { measures: {}, thresholds, decisionCurve };
+	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics, label)];
+	const figure = qualityFigure(metrics, label);
 	return [
 		{
 			kind: "test",
-			title: TEST_TITLE,
-			headline: [...leading, calibration].filter(Boolean).join(", "),
+			title: "Performance on the test set",
+			headline: listText(leading.map(({ measure, model }) => `${measure} ${model}`)),
 			summary: metricNotes,
-			warnings: quality.warnings,
+			warnings,
 			tables: [
-				{ title: "Performance", columns: ["Metric", "Value (95 % interval)", "Baseline"], rows },
-				...printPerformance(others, { isBrief: true }),
+				{
+					title: "Performance",
+					columns: ["Metric", "Value (95 % interval)", "Baseline"],
+					rows: rows.map(({ measure, model, baseline = "none" }) => [capitalized(measure), model, baseline]),
+				},
+				...printPerformance(decisions, { isBrief: true }),
 			],
-			notes: [],
-			figures: [...(figure ? [figure] : []), ...drawPerformance(others)],
+			notes: thresholds?.length
+				? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
+				: [],
+			figures: [...(figure ? [figure] : []), ...drawPerformance(decisions)],
 		},
 	];
 }

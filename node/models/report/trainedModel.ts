@@ -1,12 +1,22 @@
 /** Collects what the card and the report of a trained model say about its development and its performance. */
-import type { CardReporting, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import type {
+	CardEvaluation,
+	CardReporting,
+	ModelCardFacts,
+} from "../../../src/learning/formats/modelCard.ts";
+import type { ResolvedSplineJob } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
+import type { SplineAnswer } from "../../../src/techniques/boostedSplines/validation/answer.ts";
+import {
+	listSplineReports,
+	type PerformanceReport,
+} from "../../../src/techniques/boostedSplines/validation/report.ts";
 import { informative } from "../../../src/techniques/training/evaluation/metricText.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { qualityFigure } from "../qualityFigure.ts";
 import type { LoadedModel } from "../recordedModels.ts";
 import { factsOf, type ModelMetrics, shownMetrics } from "../records.ts";
 import { describeDevelopment } from "./development.ts";
-import { type Audience, presentTestMetrics } from "./evaluations.ts";
+import { type Audience, presentMeasurement, presentTestMetrics, UNNAMED_SITE } from "./evaluations.ts";
 import { presentValidations } from "./validations.ts";
 
 export interface Evidence {
@@ -18,32 +28,62 @@ export interface Evidence {
 export function buildReporting(
 	{ spec, record }: LoadedModel,
 	facts: ModelCardFacts,
-	{ validations }: Evidence,
+	{ job, validations }: Evidence,
 	audience: Audience,
 ): CardReporting {
 	const stored = factsOf(record);
 	const metrics = informative(shownMetrics(stored, spec));
-	const own = presentTestMetrics(facts, {
-		figure: qualityFigure(metrics, spec.data.description.label),
-		shown: undefined,
-	});
+	const hasNoise = spec.privacy.mechanism !== "none";
+	const answer =
+		spec.model.kind === "boosted_splines" ? (job?.answer as SplineAnswer | undefined) : undefined;
+	const nameOf = (peer: string) =>
+		audience === "card" ? UNNAMED_SITE : distinctName(job?.participants ?? [], peer);
+	const own = answer
+		? listSplineReports(spec as ResolvedSplineJob, answer, nameOf).map((report) =>
+				presentSplineReport(report, facts, audience),
+			)
+		: presentTestMetrics(facts, metrics, spec.data.description.label, hasNoise);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
 		...describeDevelopment(spec, stored.participants),
-		size: describeSize(metrics, spec.privacy.mechanism !== "none"),
+		size: describeSize(metrics, hasNoise, answer),
 		evaluations: [...own, ...evaluations],
 		omitted,
 	};
 }
 
+function presentSplineReport(
+	report: PerformanceReport,
+	{ quality }: ModelCardFacts,
+	audience: Audience,
+): CardEvaluation {
+	const events = report.shown?.events;
+	const ofEvents = typeof events === "number" ? [`There were ${formatCount(events)} events.`] : [];
+	const warnings = report.kind === "test" ? (quality?.warnings ?? []) : [];
+	return presentMeasurement({ ...report, summary: [...report.summary, ...ofEvents], warnings }, audience);
+}
+
 function describeSize(
 	{ testRecords, countsPersons, tooNoisy }: ModelMetrics,
 	hasNoise: boolean,
+	answer: SplineAnswer | undefined,
 ): string | undefined {
-	if (testRecords === undefined || tooNoisy) return undefined;
+	const { records, persons } = answer?.fitted ?? {};
 	const units = countsPersons ? "persons" : "records";
-	const lead = "The sample was the registered records. No sample size was calculated by Althing.";
-	if (!hasNoise) return `${lead} The test set had ${testRecords.toLocaleString("en")} ${units}.`;
-	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
-	return `${lead} The test set had about ${count} ${units}. Exact counts of records and events were not released, because of differential privacy.`;
+	const sentences = [
+		records !== undefined &&
+			`The final model was fitted to ${formatCount(records)} records${persons === undefined ? "" : ` of ${formatCount(persons)} persons`}.`,
+		testRecords !== undefined &&
+			!tooNoisy &&
+			(hasNoise
+				? `The test set had about ${formatCount(Number(testRecords.toPrecision(2)))} ${units}. Under differential privacy, exact counts of records and events were not released.`
+				: `The test set had ${formatCount(testRecords)} ${units}.`),
+	].filter(Boolean);
+	return sentences.length === 0
+		? undefined
+		: `Althing did not calculate a required sample size. ${sentences.join(" ")}`;
+}
+
+function formatCount(count: number): string {
+	return Math.round(count).toLocaleString("en");
 }

@@ -1,15 +1,78 @@
 /** Presents the completed federated validations of a model. */
+import { distinctName } from "../../../src/audit/memberNames.ts";
+import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/coverage.ts";
 import type { CardEvaluation, CardReporting } from "../../../src/learning/formats/modelCard.ts";
 import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
+import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
+import { listStoredModelResults } from "../../../src/techniques/study/performance/storedModel.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import type { Audience } from "./evaluations.ts";
+import { type Audience, presentMeasurement } from "./evaluations.ts";
 
+/** Returns the newest completed studies that validated the model, newest first. */
 export type FindValidations = (model: { readonly id: string; readonly job: string }) => Promise<JobDetail[]>;
 
+/** Fewer than a lookup returns, so that a document knows when it leaves some out. */
+const MAX_VALIDATIONS = 5;
+
+/** The card of a private model travels as a private release, such as to MLflow. It therefore gets no exact figures. */
 export function presentValidations(
-	_jobs: readonly JobDetail[],
-	_cost: ModelCost,
-	_audience: Audience,
-): Pick<CardReporting, "omitted"> & { evaluations: CardEvaluation[] } {
-	return { evaluations: [] };
+	jobs: readonly JobDetail[],
+	cost: ModelCost,
+	audience: Audience,
+): Pick<CardReporting, "evaluations" | "omitted"> {
+	const hidesExact = audience === "card" && cost.counted !== undefined;
+	const newest = jobs.slice(0, MAX_VALIDATIONS);
+	const shown = newest.filter(({ promise }) => promise !== undefined || !hidesExact);
+	const omitted = [
+		shown.length < newest.length &&
+			"The model was also validated across the federation without noise. Those figures are not differentially private, so only the training job's report has them.",
+		newest.length < jobs.length &&
+			`Only the ${MAX_VALIDATIONS} newest federated validations are considered. \`althing job ls\` lists the earlier ones.`,
+	];
+	return {
+		evaluations: shown.toReversed().flatMap((job) => presentStudy(job, audience)),
+		omitted: omitted.filter(Boolean).join(" ") || undefined,
+	};
+}
+
+function presentStudy(job: JobDetail, audience: Audience): CardEvaluation[] {
+	const { id, answer, coverage, participants, presentation } = job;
+	if (answer === undefined) return [];
+	const spec = job.spec as unknown as ResolvedStudyJob;
+	const { sections = [], earlier } = presentation?.result ?? {};
+	const nameOf = (peer: string) => distinctName(participants, peer);
+	const results = listStoredModelResults(spec, { answer, nameOf, earlier });
+	return results.map(({ index, shown }) => {
+		const { summary = [], warnings = [] } = sections[index] ?? {};
+		const analysis = results.length === 1 ? "" : `, analysis ${index + 1}`;
+		return presentMeasurement(
+			{
+				kind: "federation",
+				title: `Federated validation on ${spec.data.set} (job ${id.slice(0, 12)}${analysis})`,
+				summary: [
+					...summary,
+					...(coverage ? [coverageSummary(coverage)] : []),
+					describeRecords(spec),
+					describeProtection(job),
+				],
+				warnings: [...(coverage ? coverageWarnings(coverage, audience === "report") : []), ...warnings].map(
+					({ message }) => message,
+				),
+				shown,
+			},
+			audience,
+		);
+	});
+}
+
+function describeRecords({ predictions, data }: ResolvedStudyJob): string {
+	if (predictions?.testSetsOf === undefined)
+		return `It used all records of the dataset "${data.set}". The figures are optimistic if some of them were also among the training records.`;
+	return "At the organizations that trained the model, it used only the test set, and a model that had not seen that set. For them, this is an internal validation.";
+}
+
+function describeProtection({ promise }: JobDetail): string {
+	if (promise === undefined)
+		return "The figures have no noise, and follow the study's rules for small cells.";
+	return `The figures are differentially private, with a further epsilon ${promise.epsilon} at delta ${promise.delta}.`;
 }

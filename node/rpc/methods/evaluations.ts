@@ -1,5 +1,7 @@
 /** Methods that evaluate a model on test sets or on a file. */
 
+import { basename } from "node:path";
+import { AlthingError } from "../../../crypto/error.ts";
 import { COHORT_ERRORS } from "../../api/data/queries.ts";
 import {
 	federatedEvaluationRequest,
@@ -7,6 +9,7 @@ import {
 	localEvaluationRequest,
 } from "../../api/jobs/evaluation.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
+import { jobReportFile, reportFormat } from "../../api/jobs/jobReports.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
@@ -29,6 +32,10 @@ const errors = [
 const otherModelWarnings = modelWarnings
 	.optional()
 	.describe("The warnings about the model that it is compared against");
+
+function nameDataset(name: string | undefined): string {
+	return name === undefined ? "the model's own dataset" : `the dataset ${name}`;
+}
 
 export const evaluationMethods = [
 	defineMethod({
@@ -72,8 +79,16 @@ export const evaluationMethods = [
 			"Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged",
 		// The service requires an admin for a path, which the daemon reads.
 		roles: ["privacy_officer"],
-		params: validationRequest,
-		result: validation.extend({ ...modelWarnings.shape, against: otherModelWarnings }),
+		params: validationRequest.extend({
+			report: reportFormat
+				.optional()
+				.describe("Also write the model's report with this validation, in this format"),
+		}),
+		result: validation.extend({
+			...modelWarnings.shape,
+			against: otherModelWarnings,
+			report: jobReportFile.optional().describe("It holds the exact figures too"),
+		}),
 		errors: [
 			...errors.filter((code) => code !== "evaluation.not_for_fits"),
 			"model.removed",
@@ -91,14 +106,24 @@ export const evaluationMethods = [
 			"evaluation.too_large",
 		],
 		timeoutMs: 3_600_000,
-		handler: async (context, { analysis, ...asked }) => {
+		handler: async (context, { analysis, report: format, ...asked }) => {
 			const { services } = context;
+			if (format !== undefined && asked.personal)
+				throw new AlthingError(
+					"rpc.invalid_params",
+					"A report describes the global model, so it cannot hold the validation of a personalized one. Leave out --personal or --out.",
+				);
 			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
 			const warnings = await warningsAbout(params.job, services);
 			const found = await services.evaluations.validate(params, context);
 			const against =
 				params.against === undefined ? undefined : await warningsAbout(params.against, services);
-			return { ...found, ...warnings, ...(against && { against }) };
+			const result = { ...found, ...warnings, ...(against && { against }) };
+			if (format === undefined) return result;
+
+			const source = asked.path === undefined ? nameDataset(asked.dataset) : basename(asked.path);
+			const reports = await services.jobReports();
+			return { ...result, report: await reports.validationFile(result, { source, format }, context) };
 		},
 	}),
 	defineMethod({

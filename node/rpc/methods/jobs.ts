@@ -3,7 +3,6 @@
 import { z } from "zod";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { bucketNamesOf } from "../../../src/jobs/results/bucketNames.ts";
-import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { keyReportSchema } from "../../../src/techniques/psi/report/schema.ts";
 import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
@@ -11,7 +10,7 @@ import { MAX_ANALYSES } from "../../../src/techniques/study/job/limits.ts";
 import type { CallContext } from "../../api/call.ts";
 import { jsonObject } from "../../api/common.ts";
 import { jobList, jobListRequest, newestOf } from "../../api/jobs/jobList.ts";
-import { jobFigure, jobReportFile } from "../../api/jobs/jobReports.ts";
+import { jobFigure, jobReportFile, reportFormat } from "../../api/jobs/jobReports.ts";
 import { jobCheck, jobStatus } from "../../api/jobs/jobStatus.ts";
 import {
 	type JobDetail,
@@ -185,7 +184,7 @@ export const jobMethods = [
 		name: "job.report",
 		summary: "Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: z.strictObject({ job, format: z.enum(JOB_REPORT_FORMATS).default("html") }),
+		params: z.strictObject({ job, format: reportFormat.default("html") }),
 		result: jobReportFile,
 		errors: ["job.not_found", "job.not_finished"],
 		timeoutMs: 300_000,

@@ -3,3 +3,11 @@
 /** Each is also the file's extension. */
 export const JOB_REPORT_FORMATS = ["html", "pdf", "docx", "csv"] as const;
 export type JobReportFormat = (typeof JOB_REPORT_FORMATS)[number];
+
+export const REPORT_MEDIA_TYPES = {
+	html: "text/html",
+	pdf: "application/pdf",
+	docx: "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+	csv: "text/csv",
+	json: "application/json",
+} as const;

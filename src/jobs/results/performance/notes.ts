@@ -26,6 +26,31 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 	].filter((sentence) => typeof sentence === "string");
 }
 
+interface ValidatedRows {
+	readonly model: string;
+	readonly rows: number;
+	readonly records: number;
+	readonly persons?: number | undefined;
+	readonly events?: number | undefined;
+	readonly positiveClass?: string | undefined;
+}
+
+/** Says which rows of a file or a dataset were evaluated. */
+export function describeValidatedRows({
+	model,
+	rows,
+	records,
+	persons,
+	events,
+	positiveClass,
+}: ValidatedRows): string {
+	const evaluated = records === rows ? `all ${rows} rows` : `${records} of ${rows} rows`;
+	const ofPersons = persons === undefined ? "" : ` (${persons} persons)`;
+	const outcome = positiveClass === undefined ? "the event" : `the label "${positiveClass}"`;
+	const ofEvents = events === undefined ? "" : `, of which ${events} have ${outcome}`;
+	return `Model ${model} on ${evaluated}${ofPersons}${ofEvents}.`;
+}
+
 function explainAccuracy({ accuracy, meanObserved }: ShownMeasures): string | undefined {
 	return accuracy && meanObserved && remarkOnAccuracy(meanObserved.value);
 }

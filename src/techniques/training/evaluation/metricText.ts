@@ -42,6 +42,10 @@ export interface ShownMetrics {
 	readonly meanPredictedInterval?: Interval | undefined;
 	readonly observedRate?: number | undefined;
 	readonly observedRateInterval?: Interval | undefined;
+	readonly calibrationIntercept?: number | undefined;
+	readonly calibrationInterceptInterval?: Interval | undefined;
+	readonly calibrationSlope?: number | undefined;
+	readonly calibrationSlopeInterval?: Interval | undefined;
 	readonly roc?: readonly Interval[] | undefined;
 	readonly calibration?:
 		| readonly { readonly predicted: number; readonly observed: number; readonly interval: Interval }[]

@@ -89,12 +89,15 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			isRare ? "the majority class; misleading for a rare outcome" : "the majority class",
 		),
 	];
-	const calibration = row(
-		predictedName(label, risk),
-		percentText(risk.meanPredicted, risk.meanPredictedInterval),
-		percentText(risk.observedRate, risk.observedRateInterval),
-		observedName(label),
-	);
+	const calibration = [
+		...row(
+			predictedName(label, risk),
+			percentText(risk.meanPredicted, risk.meanPredictedInterval),
+			percentText(risk.observedRate, risk.observedRateInterval),
+			observedName(label),
+		),
+		...listCalibrationRows(metrics, label),
+	];
 	return [
 		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
 		...row(
@@ -105,6 +108,18 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		),
 		...(isRare ? [...calibration, ...errors] : [...errors, ...calibration]),
 	];
+}
+
+/** Returns the rows of the calibration intercept and slope, if the evaluation has them. */
+export function listCalibrationRows(metrics: ShownMetrics, label?: ShownLabel): QualityRow[] {
+	const risk = ofRarerClass(informative(metrics), label);
+	const rows = [
+		["calibration intercept", estimateText(risk.calibrationIntercept, risk.calibrationInterceptInterval), 0],
+		["calibration slope", estimateText(risk.calibrationSlope, risk.calibrationSlopeInterval), 1],
+	] as const;
+	return rows.flatMap(([measure, model, ideal]) =>
+		model === undefined ? [] : [{ measure, model, baseline: `${ideal}, a calibrated model` }],
+	);
 }
 
 /** A mean whose interval reaches this many times further one way than the other is mostly a guess about the tail. */
@@ -134,6 +149,7 @@ export function ofRarerClass(
 	if (classes === undefined || observedRateInterval === undefined || observedRateInterval[0] <= 0.5)
 		return { ...metrics, className: classes?.[1] };
 
+	const { calibrationIntercept: intercept, calibrationInterceptInterval: interceptInterval } = metrics;
 	const mirrored = ([low, high]: Interval): Interval => [1 - high, 1 - low];
 	return {
 		...metrics,
@@ -142,6 +158,8 @@ export function ofRarerClass(
 		meanPredictedInterval: mirrored(meanPredictedInterval!),
 		observedRate: 1 - observedRate!,
 		observedRateInterval: mirrored(observedRateInterval),
+		calibrationIntercept: intercept && -intercept,
+		calibrationInterceptInterval: interceptInterval && [-interceptInterval[1], -interceptInterval[0]],
 		roc: metrics.roc?.map(mirrored).reverse(),
 		calibration: metrics.calibration
 			?.map(({ predicted, observed, interval }) => ({
