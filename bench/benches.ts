@@ -28,6 +28,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	exploring: async () => (await import("./studies/exploring/exploring.ts")).exploring as unknown as AnyBench,
 	coverage: async () => (await import("./studies/coverage.ts")).coverage as unknown as AnyBench,
 	metrics: async () => (await import("./metrics/metrics.ts")).metrics as unknown as AnyBench,
+	"noised-validation": async () =>
+		(await import("./metrics/noisedValidation.ts")).noisedValidation as unknown as AnyBench,
 	validation: async () => (await import("./metrics/validation.ts")).validation as unknown as AnyBench,
 	imputation: async () => (await import("./studies/imputation.ts")).imputation as unknown as AnyBench,
 	audit: async () => (await import("./privacy/audit.ts")).audit as unknown as AnyBench,

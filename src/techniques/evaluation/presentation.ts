@@ -2,6 +2,7 @@
 
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
+import { tabulatePerformance } from "../../jobs/results/performance/tables.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
 import { isRareOutcome } from "../../learning/performance/rareOutcome.ts";
@@ -112,21 +113,30 @@ function mayBeRare({ accuracy }: Metrics): boolean {
 const CLAMPED_LABELS =
 	"Labels and predictions are clamped to the schema's bounds here, so these metrics can differ from those of the training.";
 
+const FIXED_THRESHOLDS =
+	"The thresholds are probabilities of the second class, at the edges of this job's fixed bins. The bins are too wide for a calibration intercept or slope.";
+
 function federatedResult(
 	answer: NoisedMetrics,
 	{ contributors, nameOf }: JobOutcome,
 	{ comparisons, testedFit }: EvaluationKeys,
 ): ResultView {
 	const isFull = comparisons === "full";
-	const { sites, records, noiseRecords, person } = answer;
+	const { thresholds, decisionCurve, ...metrics } = answer;
+	const { sites, records, noiseRecords, person } = metrics;
 	const counted = person === undefined ? "records" : "persons";
 	const { tables = [], summary = [] } = evaluationResult({ ...answer, testedFit }, counted);
 	const named = sites && { ...sites, each: sites.each.map((one) => ({ ...one, name: nameOf(one.name) })) };
 	return {
 		warnings: warningsIn(answer),
-		tables: named === undefined ? tables : [...tables, comparison("organization", named, counted)],
+		tables: [
+			...tables,
+			...(named === undefined ? [] : [comparison("organization", named, counted)]),
+			...tabulatePerformance({ measures: {}, thresholds, decisionCurve }),
+		],
 		summary: [
 			...summary,
+			...(thresholds?.length ? [FIXED_THRESHOLDS] : []),
 			...(testedFit && answer.measures.meanAbsoluteError ? [CLAMPED_LABELS] : []),
 			...(!isFull && (answer.distance ?? answer.groups ?? sites) ? [BASIC_COMPARISONS] : []),
 			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
@@ -139,7 +149,7 @@ function federatedResult(
 						...(person.sitesPerPerson > 1 ? [SHARED_PERSONS] : []),
 					]),
 		],
-		details: answerDetails(answer),
+		details: answerDetails(metrics),
 	};
 }
 

@@ -73,7 +73,14 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 	const model = job.predictions !== undefined && discloseModel(job.predictions);
 	if (privacy.mechanism !== "none") {
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
-		return statementOf([item("aggregate", what, listed), model, DECLARED_SIZE], ["privateStudies"]);
+		const own =
+			analyses.some((spec) => "sites" in spec && spec.sites === true) &&
+			item(
+				"organization_metrics",
+				"each organization's own noisy sums, record count and metrics, by name",
+				[],
+			);
+		return statementOf([item("aggregate", what, listed), own, model, DECLARED_SIZE], ["privateStudies"]);
 	}
 	const setting = settingOf(job);
 	const isWide = aggregation.sumBits !== undefined;

@@ -52,9 +52,9 @@ export function* measureNoisedClassifier(
 	if (outputs === 1) return each[0]?.performance;
 
 	const known = each.filter((one) => one !== undefined);
-	if (known.length === 0) return undefined;
-	const classes = each.map((one): ClassPerformance => {
-		const { events = 0, measures = {}, calibration = [], thresholds: table = [] } = one?.performance ?? {};
+	if (known.length < outputs) return undefined;
+	const classes = known.map((one): ClassPerformance => {
+		const { events, measures, calibration, thresholds: table } = one.performance;
 		const { brier: _brier, logLoss: _logLoss, ...own } = measures;
 		return { events, measures: own, calibration, thresholds: table };
 	});
@@ -63,8 +63,8 @@ export function* measureNoisedClassifier(
 			classes.map((one) => one.measures.auc),
 			1 / outputs,
 		),
-		brier: addEstimates(each.map((one) => one?.performance.measures.brier)),
-		logLoss: addEstimates(each.map((one) => one?.estimateOwnLoss())),
+		brier: addEstimates(known.map((one) => one.performance.measures.brier)),
+		logLoss: addEstimates(known.map((one) => one.estimateOwnLoss())),
 	};
 	const records = Math.round(sumOf(known.map(({ performance }) => performance.records)) / known.length);
 	return { records, measures, classes };

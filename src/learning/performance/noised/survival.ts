@@ -27,7 +27,10 @@ const MIN_INTERVALS = 3;
 /** The noise in a horizon's table, as a share of that in the histogram that places its bins. */
 const NOISE_RATIO = 0.35;
 
-/** @returns undefined if the rows are too few for the noise */
+/**
+ * A horizon is left out if the rows that reach it are too few for the noise.
+ * @returns undefined if all rows are
+ */
 export function* measureNoisedSurvival(
 	horizons: readonly number[],
 ): NoisedStatistic<SizedPerformance | undefined> {
@@ -71,7 +74,7 @@ export function* measureNoisedSurvival(
 		records,
 		events: clamp(Math.round(totals[1]!), 0, records),
 		measures: { concordance },
-		horizons: atHorizons,
+		horizons: atHorizons.filter((one) => one !== undefined),
 	};
 }
 
@@ -95,9 +98,8 @@ function* measureHorizon(
 	output: number,
 	located: Located | undefined,
 	weights: CensoringWeights | undefined,
-): NoisedStatistic<HorizonPerformance> {
-	if (located === undefined || weights === undefined)
-		return { time, events: 0, eventFree: 0, measures: {}, calibration: [] };
+): NoisedStatistic<HorizonPerformance | undefined> {
+	if (located === undefined || weights === undefined) return undefined;
 
 	const { weighCase, caseScale, caseMeans, controlWeight, ratioError } = weights;
 	const axis = placeProbabilityBins(located, NOISE_RATIO * located.noise * caseScale);

@@ -5,6 +5,7 @@ import { prepareEvaluation } from "./evaluation.ts";
 import { buildExactPerformance } from "./exactForm.ts";
 import { performanceFindings } from "./findings.ts";
 import { type PerformanceSpec, performanceKeys } from "./keys.ts";
+import { buildPrivatePerformance, foreseePerformance } from "./privateForm.ts";
 import type { ModelPerformance } from "./result.ts";
 import { performancePresentation } from "./section.ts";
 import { performanceCells } from "./shown.ts";
@@ -24,6 +25,8 @@ export const performanceKind: AnalysisKind<PerformanceSpec, ModelPerformance> = 
 	},
 	needs: (spec, setting) => prepareEvaluation(spec, setting).source.needs,
 	exact: buildExactPerformance,
+	private: buildPrivatePerformance,
+	foresee: foreseePerformance,
 	findings: performanceFindings,
 	disclosedAs: performanceSums,
 	reveals: listRevealed,

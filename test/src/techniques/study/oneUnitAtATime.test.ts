@@ -21,6 +21,12 @@ const ANALYSES = [
 	{ kind: "glm", family: "poisson", formula: "stage ~ ward + offset(log(months))" },
 	{ kind: "glm", family: "binomial", formula: "died ~ ns(age, knots = c(50)) + I(months >= 30)" },
 	{ kind: "cox", formula: "Surv(months, died) ~ age + smoker + offset(age / 100)" },
+	{ kind: "model_performance", score: "age", outcome: "died", by: "ward", sites: true },
+	{ kind: "model_performance", score: "age", outcome: "months" },
+	...[
+		{ family: "logistic", formula: "died ~ age", intercept: -2 },
+		{ family: "cox", formula: "Surv(months, died) ~ age", center: 1, baselineSurvival: { 24: 0.8 } },
+	].map((model) => ({ kind: "model_performance", coefficients: { ...model, terms: { age: 0.02 } } })),
 ];
 
 test.each(ANALYSES)("%j writes each unit as if it were alone", (spec) => {
