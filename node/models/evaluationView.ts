@@ -92,6 +92,7 @@ function listThresholds(metrics: Metrics): HeldOutMetrics["thresholds"] {
 		);
 		rows.push({
 			threshold: metrics[`cut${i}`]!,
+			positiveRate: read("Positive")!,
 			...(sensitivity && { sensitivity }),
 			...(specificity && { specificity }),
 			...(positive && { positivePredictiveValue: positive }),

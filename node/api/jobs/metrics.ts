@@ -72,6 +72,7 @@ export const heldOutMetrics = z.object({
 		.array(
 			z.object({
 				threshold: share,
+				positiveRate: estimate,
 				sensitivity: estimate.optional(),
 				specificity: estimate.optional(),
 				positivePredictiveValue: estimate.optional(),

@@ -26,7 +26,7 @@ export function planNoisedSums(question: PooledQuestion): { shares: readonly num
 		if (ranksOnly)
 			return {
 				shares: RANKING_SHARES,
-				maxLength: Math.max(OCTAVES.length, 4 * (MAX_RANKING_BINS + thresholds.length)),
+				maxLength: Math.max(OCTAVES.length + 1, 4 * (MAX_RANKING_BINS + thresholds.length)),
 			};
 		return {
 			shares: CLASSIFICATION_SHARES,

@@ -19,7 +19,8 @@ export interface Located {
 const SHOWS = { alone: 5, near: 3, beside: 1 };
 /** 0, and the powers of two from 2^-24 to 2^48 with either sign. */
 export const OCTAVES: readonly number[] = listOctaves(2 ** -24, 73);
-export const MAX_ZOOM_CELLS = 48;
+const WHOLE_ODDS = 2;
+const MAX_ZOOM_CELLS = 48;
 const MIN_ZOOM_CELLS = 6;
 
 function listOctaves(smallest: number, count: number): number[] {
@@ -29,10 +30,7 @@ function listOctaves(smallest: number, count: number): number[] {
 }
 
 /** Counts the values in each cell, in one pass. A value beyond the edges counts in the nearest cell, and NaN in none. */
-export function countValues(
-	edges: readonly number[],
-	read: (row: Row) => number,
-): NoisedStatistic<NoisyTotals> {
+function countValues(edges: readonly number[], read: (row: Row) => number): NoisedStatistic<NoisyTotals> {
 	const findCell = getBinFinder(Float64Array.from(edges.slice(1, -1)));
 	return countWithNoise(edges.length - 1, (row) => {
 		const value = read(row);
@@ -57,6 +55,12 @@ export function* locateValues(
 		count > SHOWS.beside * noise ? count : 0,
 	);
 	return { edges: edges.slice(first, last + 2), counts, noise };
+}
+
+/** Takes one pass. @returns whether most values are whole numbers */
+export function* detectWholeNumbers(read: (row: Row) => number): NoisedStatistic<boolean> {
+	const { totals } = yield* countWithNoise(2, (row) => Number(Number.isInteger(read(row))));
+	return totals[1]! > WHOLE_ODDS * totals[0]!;
 }
 
 /** Takes one pass over finer cells, of which each held about as many rows. It may count only some of those rows. */

@@ -1,6 +1,7 @@
 /** The AUC and the thresholds of a score that is not a probability, such as points, from three noised passes. */
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
+import type { Row } from "../passes.ts";
 import {
 	BinnedTable,
 	countLineSums,
@@ -12,33 +13,39 @@ import {
 } from "./axis.ts";
 import { describeTable, MAX_CURVE_EDGES, OUTCOME_LINES, type SizedPerformance } from "./classification.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
-import { type Located, locateValues, OCTAVES, splitEvenly, zoomIn } from "./location.ts";
-import { type NoisedStatistic, sumWithNoise } from "./passes.ts";
+import { detectWholeNumbers, type Located, locateValues, OCTAVES, splitBulk, zoomIn } from "./location.ts";
+import { type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";
 
 export const RANKING_SHARES = [0.08, 0.1, 0.82];
 const BINS = { least: 3, most: 24, perRoot: 0.6 };
 /** Without the thresholds that are asked for. */
 export const MAX_RANKING_BINS = BINS.most + 2;
 
+/** Gives whole scores steps of at least 1. */
+const MIN_WHOLE_RANGE = 10;
+
+const readScore = (row: Row) => row.predictions[0]!;
+
 /** @returns undefined if the rows are too few for the noise */
 export function* measureNoisedRanking(
 	asked: readonly number[] | undefined,
 ): NoisedStatistic<SizedPerformance | undefined> {
-	const coarse = yield* locateValues(OCTAVES, (row) => row.predictions[0]!);
+	const [coarse, isWhole] = yield* shareBudget(
+		[locateValues(OCTAVES, readScore), detectWholeNumbers(readScore)],
+		[0.88, 0.12],
+	);
 	if (coarse === undefined) return undefined;
-	const located = yield* zoomIn(coarse, (row) => row.predictions[0]!);
 
-	const round = chooseRoundEdges(located);
+	const { round, bulkRange } = chooseRoundEdges(yield* zoomIn(coarse, readScore), isWhole);
 	const inner = sortDistinct([...round, ...(asked ?? [])]);
-	const [least, largest] = [Math.min(located.edges[0]!, ...inner), Math.max(located.edges.at(-1)!, ...inner)];
 	// Scores beyond the ends count as tied.
-	const [low, high] = [least - (largest - least) / 8, largest + (largest - least) / 8];
+	const [low, high] = [inner[0]! - bulkRange / 2, inner.at(-1)! + bulkRange];
 	const axis = { edges: sortDistinct([low, ...inner, high]), outer: [0, 0] } as const;
 	const addScore = openAxis(axis);
 	const released = yield* sumWithNoise(
 		OUTCOME_LINES.length * countLineSums(axis),
 		(vector, start, row, weight) =>
-			addScore(vector, start, Number(row.outcome === 1), row.predictions[0]!, weight),
+			addScore(vector, start, Number(row.outcome === 1), readScore(row), weight),
 	);
 
 	const table = new BinnedTable(axis, released);
@@ -64,16 +71,16 @@ export function* measureNoisedRanking(
 	};
 }
 
-/** Returns quantiles, rounded to a power of ten that divides their range into 10 to 100 steps. */
-function chooseRoundEdges(located: Located): number[] {
-	const bins = clamp(
-		Math.round(BINS.perRoot * Math.sqrt(sumOf(located.counts) / located.noise)),
-		BINS.least,
-		BINS.most,
-	);
-	const range = located.edges.at(-1)! - located.edges[0]!;
-	const exponent = Number(range.toExponential().split("e")[1]) - 1;
+/**
+ * Returns quantiles, rounded up to a power of ten that divides the bulk of the scores into 10 to 100 steps. A bin thus ends
+ * after a score that many rows share.
+ */
+function chooseRoundEdges(located: Located, isWhole: boolean): { round: number[]; bulkRange: number } {
+	const root = Math.sqrt(sumOf(located.counts) / located.noise);
+	const edges = splitBulk(located, clamp(Math.round(BINS.perRoot * root), BINS.least, BINS.most));
+	const bulkRange = Math.max(isWhole ? MIN_WHOLE_RANGE : 0, edges.at(-1)! - edges[0]!);
+	const exponent = Number(bulkRange.toExponential().split("e")[1]) - 1;
 	const step = Number(`1e${exponent}`);
-	const quantiles = splitEvenly(located, bins).slice(1, -1);
-	return [...sortDistinct(quantiles.map((edge) => Number(`${Math.round(edge / step)}e${exponent}`)))];
+	const round = edges.slice(1, -1).map((edge) => Number(`${Math.ceil(edge / step)}e${exponent}`));
+	return { round: [...sortDistinct(round)], bulkRange };
 }

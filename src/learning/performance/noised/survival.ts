@@ -14,7 +14,7 @@ import { type CensoringWeights, estimateCensoringWeights, MAX_INTERVALS } from "
 import { describeTable, type SizedPerformance } from "./classification.ts";
 import { estimateNoisedConcordance } from "./concordance.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
-import { type Located, locateValues, OCTAVES, zoomIn } from "./location.ts";
+import { detectWholeNumbers, type Located, locateValues, OCTAVES, zoomIn } from "./location.ts";
 import { countWithNoise, type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";
 import { locateProbabilities, placeProbabilityBins, readLogit } from "./probabilityBins.ts";
 import { estimateFromTable, type NoisyTable } from "./propagation.ts";
@@ -34,17 +34,16 @@ const NOISE_RATIO = 0.35;
 export function* measureNoisedSurvival(
 	horizons: readonly number[],
 ): NoisedStatistic<SizedPerformance | undefined> {
-	const [coarseScores, coarseTimes, whole] = yield* shareBudget(
+	const [coarseScores, coarseTimes, isDiscrete] = yield* shareBudget(
 		[
 			locateValues(OCTAVES, (row) => row.score),
 			locateValues(OCTAVES, (row) => row.time),
-			countWithNoise(2, (row) => Number(Number.isInteger(row.time))),
+			detectWholeNumbers((row) => row.time),
 		],
 		[0.5, 0.42, 0.08],
 	);
 	if (coarseScores === undefined || coarseTimes === undefined) return undefined;
 
-	const isDiscrete = whole.totals[1]! > whole.totals[0]!;
 	const intervals = clamp(
 		Math.round(Math.sqrt(sumOf(coarseTimes.counts) / coarseTimes.noise)),
 		MIN_INTERVALS,

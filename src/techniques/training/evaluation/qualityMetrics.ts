@@ -85,6 +85,7 @@ function listDecisionMetrics(scores: ScoreCurves): Metrics {
 		},
 		...found.thresholds.map((row, i) => ({
 			[`cut${i}`]: row.threshold,
+			...withBounds(`cut${i}Positive`, row.positiveRate),
 			...withBounds(`cut${i}Sensitivity`, row.sensitivity),
 			...withBounds(`cut${i}Specificity`, row.specificity),
 			...withBounds(`cut${i}Ppv`, row.positivePredictiveValue),

@@ -4,7 +4,7 @@ import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/
 import { checkAnyJob, resolveSpecification } from "../../../../../src/catalog/specification.ts";
 import { asProposed } from "../../../../../src/catalog/techniques.ts";
 import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
-import { writeSentences } from "../../../../../src/techniques/study/findings/writeSentences.ts";
+import { writeSentence } from "../../../../../src/techniques/study/findings/table.ts";
 import type { ResolvedStudyJob } from "../../../../../src/techniques/study/job/studyJob.ts";
 import type { PerformanceSpec } from "../../../../../src/techniques/study/performance/keys.ts";
 import { performanceKind } from "../../../../../src/techniques/study/performance/kind.ts";
@@ -42,10 +42,11 @@ function validate(
 ) {
 	const { setting, tables } = splitStudy(columns, split);
 	const analysis = performanceKind.private!({ ...SPEC, ...keys }, makePrivate(setting, 5), undefined);
-	return writeSentences(
-		runPrivate(analysis, tables, { epsilon: 2, seed: 1, ...(onSum && { onSum }) }),
-		performanceKind.findings,
-	);
+	const result = runPrivate(analysis, tables, { epsilon: 2, seed: 1, ...(onSum && { onSum }) });
+	return {
+		...result,
+		warnings: result.warnings.map((one) => ({ message: writeSentence(one, [performanceKind.findings!]) })),
+	};
 }
 
 it("measures a score overall, by subgroup and by site, and names what the noise hides", () => {
