@@ -14,7 +14,6 @@ import { USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { DecisionPoint, Measures, ThresholdRow } from "../report.ts";
 import { OTHER_SPREADS, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
 import { describeTable } from "./classification.ts";
-import { TOTAL_SHOWS } from "./limits.ts";
 import type { NoiseSource, NoisyTable } from "./propagation.ts";
 
 /** Both lists have the same thresholds. */
@@ -28,6 +27,18 @@ const MAX_TALLY_THRESHOLDS = 8;
 const MIN_SIDE = 0.01;
 /** In log-odds. */
 const MAX_BIN_WIDTH = 2.5;
+/**
+ * A record is split between two knots, so it may lie on the other side of a threshold that is near. For smooth scores, these
+ * errors cancel. The shift is in log-odds.
+ */
+const ALLOWANCES = {
+	smooth: { spreads: OTHER_SPREADS, shift: SCORE_STEP / 2 },
+	clustered: { spreads: [0.3, 0.98], shift: 1.5 * SCORE_STEP },
+};
+/** Compares two knots with the two on either side of them. */
+const PEAK = [-0.5, -0.5, 1, 1, -0.5, -0.5];
+/** In standard deviations. The calibration rests on the tails of the rarer class, which show only if it is this large. */
+const [PEAK_SHOWS, CLASS_SHOWS] = [3.5, 12];
 /** Keeps the covariance of the points positive definite, as a share of each variance. */
 const RIDGE = 1e-9;
 const EDGE_STEPS = 1_000_000;
@@ -56,15 +67,15 @@ export function measureKnotHistograms({
 	const noise = occupied.map((histogram, side) => listNoiseSources(histogram, terms, side * terms.length));
 	if (noise.includes(undefined)) return undefined;
 
-	// A record is split between two knots, so it may lie on the other side of a threshold that is near.
-	const variants = OTHER_SPREADS.map(
-		(spread, i) => gatherKnots(occupied, logits, edges, spread, (i - 0.5) * SCORE_STEP).table,
+	const { spreads, shift } = hasClusters(occupied) ? ALLOWANCES.clustered : ALLOWANCES.smooth;
+	const variants = spreads.map(
+		(spread, i) => gatherKnots(occupied, logits, edges, spread, (2 * i - 1) * shift).table,
 	);
 	const found = describeTable(
 		{ ...table, noise: noise.flatMap((sources) => sources!) },
 		variants,
 		{ inner: [], thresholds, decisionThresholds: thresholds },
-		occupied.every(({ total }) => total.value > TOTAL_SHOWS * Math.sqrt(total.variance)),
+		occupied.every(({ total }) => total.value > CLASS_SHOWS * Math.sqrt(total.variance)),
 	);
 	const { calibrationIntercept, calibrationSlope } = found.measures;
 	return { calibrationIntercept, calibrationSlope, ...selectDecisions(found) };
@@ -105,6 +116,20 @@ function listScoreEdges(bins: number): number[] {
 			else low = middle;
 		}
 		return high / EDGE_STEPS;
+	});
+}
+
+/** Whether some score has more records than its neighbors, by more than noise and chance explain. */
+function hasClusters(histograms: readonly KnotHistogram[]): boolean {
+	const counts = histograms[0]!.counts.map((count, knot) => count + histograms[1]!.counts[knot]!);
+	const middle = (counts.length - PEAK.length) >> 1;
+	const noise = sumOf(
+		histograms.map((one) => one.noiseIn(counts.map((_, knot) => PEAK[knot - middle] ?? 0))),
+	);
+	return counts.slice(PEAK.length - 1).some((_, first) => {
+		const terms = PEAK.map((term, i) => term * counts[first + i]!);
+		const chance = Math.max(0, sumOf(terms.map((term, i) => term * PEAK[i]!)));
+		return sumOf(terms) > PEAK_SHOWS * Math.sqrt(noise + chance);
 	});
 }
 

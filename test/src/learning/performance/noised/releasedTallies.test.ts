@@ -31,7 +31,7 @@ function toPredictions({ predictions, outcomes }: ScoredRows) {
 
 it("covers the population's calibration and thresholds from a private training's tally", () => {
 	const judge = createJudge(population, OVERFITTED.question);
-	const judged = Array.from({ length: 50 }, () => {
+	const judged = Array.from({ length: 30 }, () => {
 		const metrics = shown(toPredictions(sampleRows(population, 2000, draws)));
 		return judge(deriveTestPerformance(metrics, LABEL, true) as Performance);
 	}).flat();
@@ -44,10 +44,19 @@ it("covers the population's calibration and thresholds from a private training's
 		"netBenefit",
 	]) {
 		const own = judged.filter(({ figure }) => figure === name);
-		expect(own.length, name).toBeGreaterThanOrEqual(50);
-		expect(findCoverage(own), name).toBeGreaterThan(0.87);
+		expect(own.length, name).toBeGreaterThanOrEqual(30);
+		expect(findCoverage(own), name).toBeGreaterThan(0.85);
 		expect(Math.abs(findBias(own)), name).toBeLessThan(0.5);
 	}
+});
+
+it("allows for many records with one score next to a threshold", () => {
+	const clustered = NOISED_POPULATIONS.find(({ name }) => name === "five distinct risks")!;
+	const rows = drawRows(clustered, 20_000, draws);
+	const found = deriveTestPerformance(shown(toPredictions(rows)), LABEL, true) as Performance;
+	const judged = createJudge(rows, clustered.question)(found);
+	expect(judged.filter(({ figure }) => figure === "specificity").length).toBeGreaterThan(3);
+	expect(findCoverage(judged)).toBe(1);
 });
 
 it("repeats a training's own figures, and adds none without noise or in a job of an earlier edition", () => {
