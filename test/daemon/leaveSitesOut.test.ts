@@ -43,7 +43,6 @@ it("reports every site, and withholds one whose policy changes during a restart"
 
 	const flags = `train --data clinic --features ${REQUEST.features.join()} --exact --federation --leave-sites-out`;
 	const printed = await althing(0, ...flags.split(" "), "--output", join(fleet.base, "model"));
-	if (process.env.SITES_OUT) await writeFile(`${process.env.SITES_OUT}/train.txt`, printed);
 	expect(printed).toMatch(/Performance with each site left out.*900 records.*Spread between sites/s);
 	for (const { organization } of fleet.nodes) expect(printed).toMatch(new RegExp(`${organization} +\\d00 `));
 
@@ -52,10 +51,6 @@ it("reports every site, and withholds one whose policy changes during a restart"
 	expect(answer.leftOut!.spread!.map(({ label }) => label)).toContain("AUC");
 	const report = await other.call("job.report", { job: first, format: "html" });
 	expect(Buffer.from(report.base64, "base64").toString()).toContain("AUC by site, with each site left out");
-	if (process.env.SITES_OUT)
-		await writeFile(`${process.env.SITES_OUT}/report.html`, Buffer.from(report.base64, "base64"));
-	if (process.env.SITES_OUT)
-		await writeFile(`${process.env.SITES_OUT}/show.txt`, await althing(1, "job", "show", first));
 
 	const { started } = await submitter.call("train.start", { ...REQUEST, leaveSitesOut: true });
 	const { job } = started!;
