@@ -24,7 +24,7 @@ const charter = charterOf(keys, {
 });
 const description = { label: { kind: "none" }, features: { count: 1 } };
 const dataset = { description, trainingRows: 80, heldOutRows: 20, content: "same" };
-const nodes: { readonly jobs: Jobs; readonly store: Store }[] = [];
+const nodes: { jobs: Jobs; readonly store: Store; reopen(): Promise<Jobs> }[] = [];
 const events: { readonly type: string; readonly job?: string; readonly data: object }[] = [];
 const fatal: unknown[] = [];
 let directory: string;
@@ -59,7 +59,8 @@ beforeAll(async () => {
 			onFatal: (error) => fatal.push(error),
 		});
 		const policy = { ...options.policy, autoApproveJobs: place < 3 };
-		nodes.push({ jobs: await Jobs.open({ ...options, policy }), store });
+		const reopen = () => Jobs.open({ ...options, policy });
+		nodes.push({ jobs: await reopen(), store, reopen });
 	}
 });
 
@@ -140,6 +141,16 @@ it("names a member that the job runs without, and aborts while one decides", { t
 it("fails a job whose rounds run out before it has an answer", { tags: "slow" }, async () => {
 	const job = await run("endless", "failed");
 	expect((await nodes[1]!.jobs.show({ job })).reason).toContain("no result after its 4 rounds");
+});
+
+it("shows the answer of a last state that is kept on disk, also after a restart", { tags: "slow" }, async () => {
+	const job = await run("large", "completed");
+	for (const { jobs } of nodes) expect((await jobs.show({ job })).answer).toEqual({ places: 0b1111 });
+
+	const node = nodes[1]!;
+	await node.jobs.stop();
+	node.jobs = await node.reopen();
+	expect((await node.jobs.show({ job })).answer).toEqual({ places: 0b1111 });
 });
 
 it.each([
