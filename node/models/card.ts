@@ -180,6 +180,10 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 		if (isSingleOrganization) return [];
 		if (traitsOf(spec).showsContributions)
 			return ["Other participants saw each organization's update individually and without noise."];
+		if (traitsOf(spec).showsOwnTotals)
+			return [
+				"The sums contain no noise, and were taken with and without each organization. The participants therefore learned each organization's own totals.",
+			];
 		return [
 			"Secure aggregation hid each participant's update, but the round sums contain no noise. A sum over few participants, or a coalition of all other participants, can reveal a lot about one participant.",
 		];

@@ -62,7 +62,7 @@ export const heldOutMetrics = z.object({
 	roc: z.array(bounds).optional(),
 	/** `meanPredicted` and `observedRate` in groups of records with similar predictions. */
 	calibration: z.array(z.object({ predicted: share, observed: share, interval: bounds })).optional(),
-	/** These and `thresholds` are about the second of two classes, in a job with noise. Jobs of earlier editions have none. */
+	/** These and `thresholds` are about the second of two classes, in a job with noise or a default training without. Jobs of earlier editions have none. */
 	calibrationIntercept: z.number().optional(),
 	calibrationInterceptInterval: interval,
 	calibrationSlope: z.number().optional(),

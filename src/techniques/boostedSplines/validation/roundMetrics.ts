@@ -3,7 +3,7 @@ import type { GuardedPerformance } from "../../../learning/performance/pooled/re
 import type { Estimate, Measures } from "../../../learning/performance/report.ts";
 import { log } from "../../../statistics/elementary.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { keepFinite, withBounds } from "../../training/evaluation/qualityMetrics.ts";
+import { flattenDecisions, keepFinite, withBounds } from "../../training/evaluation/qualityMetrics.ts";
 import type { SplineAnswer } from "./answer.ts";
 import type { TestSetting } from "./measuring.ts";
 
@@ -38,7 +38,8 @@ function limitToShare(estimate: Bounded | undefined): Bounded | undefined {
 	return transform(estimate, (value) => Math.min(1, Math.max(0, value)));
 }
 
-function restateClassifier({ measures, classes, calibration = [] }: GuardedPerformance): Metrics {
+function restateClassifier(performance: GuardedPerformance): Metrics {
+	const { measures, classes, calibration = [], thresholds, decisionCurve } = performance;
 	const rate = measures.meanObserved?.value;
 	const shares =
 		rate === undefined ? classes?.map((one) => one.measures.meanObserved?.value ?? 0) : [1 - rate, rate];
@@ -48,6 +49,7 @@ function restateClassifier({ measures, classes, calibration = [] }: GuardedPerfo
 		...withBounds("loss", measures.logLoss),
 		...withBounds("accuracy", measures.accuracy),
 		...restateRisks(measures),
+		...flattenDecisions({ ...measures, thresholds, decisionCurve }),
 		baselineAccuracy: shares && Math.max(...shares),
 		baselineLoss: shares && -sumOf(shares.map((share) => (share > 0 ? share * log(share) : 0))),
 		...Object.assign(

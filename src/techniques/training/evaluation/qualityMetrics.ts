@@ -9,6 +9,7 @@ import type { ScoreCurves } from "../../../learning/measures/quality/scoreCurves
 import { countValueRecords, estimateValueQuality } from "../../../learning/measures/quality/valueQuality.ts";
 import { type Estimated, mapped, Z_95 } from "../../../learning/measures/shares.ts";
 import { measureKnotHistograms } from "../../../learning/performance/noised/releasedTallies.ts";
+import type { DecisionPoint, Measures, ThresholdRow } from "../../../learning/performance/report.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { MAX_LOSS_WIDTH, MAX_SCORE_WIDTH, type RoundMetrics } from "./metrics.ts";
 
@@ -77,21 +78,34 @@ function classMetrics(tally: QualityTally, noiseVariance: number): Metrics | und
 /** The calibration intercept and slope, and for each threshold `cutN` the figures whose names begin with it. */
 function listDecisionMetrics(scores: ScoreCurves): Metrics {
 	const found = measureKnotHistograms(scores);
-	if (found === undefined) return {};
+	return found === undefined ? {} : flattenDecisions(found);
+}
+
+interface Decisions extends Pick<Measures, "calibrationIntercept" | "calibrationSlope"> {
+	readonly thresholds?: readonly ThresholdRow[] | undefined;
+	readonly decisionCurve?: readonly DecisionPoint[] | undefined;
+}
+
+/** Returns a classifier's calibration, and its thresholds that are points of the decision curve, as a round's metrics. */
+export function flattenDecisions({ thresholds = [], decisionCurve = [], ...measures }: Decisions): Metrics {
+	const rows = thresholds.flatMap((row) => {
+		const point = decisionCurve.find(({ threshold }) => threshold === row.threshold);
+		return point === undefined ? [] : { ...row, ...point };
+	});
 	return Object.assign(
 		{
-			...withBounds("intercept", found.calibrationIntercept),
-			...withBounds("slope", found.calibrationSlope),
+			...withBounds("intercept", measures.calibrationIntercept),
+			...withBounds("slope", measures.calibrationSlope),
 		},
-		...found.thresholds.map((row, i) => ({
+		...rows.map((row, i) => ({
 			[`cut${i}`]: row.threshold,
 			...withBounds(`cut${i}Positive`, row.positiveRate),
 			...withBounds(`cut${i}Sensitivity`, row.sensitivity),
 			...withBounds(`cut${i}Specificity`, row.specificity),
 			...withBounds(`cut${i}Ppv`, row.positivePredictiveValue),
 			...withBounds(`cut${i}Npv`, row.negativePredictiveValue),
-			...withBounds(`cut${i}Benefit`, found.decisionCurve[i]!.netBenefit),
-			[`cut${i}TreatAll`]: found.decisionCurve[i]!.treatAll,
+			...withBounds(`cut${i}Benefit`, row.netBenefit),
+			[`cut${i}TreatAll`]: row.treatAll,
 		})),
 	);
 }

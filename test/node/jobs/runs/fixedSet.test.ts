@@ -59,7 +59,12 @@ beforeAll(async () => {
 			onFatal: (error) => fatal.push(error),
 		});
 		const policy = { ...options.policy, autoApproveJobs: place < 3 };
-		const reopen = () => Jobs.open({ ...options, policy });
+		const reopen = async () => {
+			const records = new Map<string, Uint8Array[]>();
+			for await (const { kind, body } of store.journal.replay())
+				records.set(kind, [...(records.get(kind) ?? []), body]);
+			return Jobs.open({ ...options, policy, records });
+		};
 		nodes.push({ jobs: await reopen(), store, reopen });
 	}
 });
@@ -143,7 +148,9 @@ it("fails a job whose rounds run out before it has an answer", { tags: "slow" },
 	expect((await nodes[1]!.jobs.show({ job })).reason).toContain("no result after its 4 rounds");
 });
 
-it("shows the answer of a last state that is kept on disk, also after a restart", { tags: "slow" }, async () => {
+it("shows the answer of a last state that is kept on disk, also after a restart", {
+	tags: "slow",
+}, async () => {
 	const job = await run("large", "completed");
 	for (const { jobs } of nodes) expect((await jobs.show({ job })).answer).toEqual({ places: 0b1111 });
 

@@ -17,7 +17,10 @@ const tasks: SumTasks = {
 	},
 	apply: async ({ spec }, { sum, round, state }) => {
 		const finished = round === 1 && spec.name !== "endless";
-		const last = { places: sum[0]!, ...(spec.name === "large" && { padding: new Uint8Array(PADDING_BYTES) }) };
+		const last = {
+			places: sum[0]!,
+			...(spec.name === "large" && { padding: new Uint8Array(PADDING_BYTES) }),
+		};
 		return { result: { state: finished ? encodeCanonical(last) : state, finished, metrics: {} } };
 	},
 };
@@ -35,7 +38,12 @@ export const tally: typeof sample = {
 	...unpresented,
 	traits: (spec) => ({ ...sample.traits(spec), rounds: ROUNDS, finishesEarly: true, fixedSet: true }),
 	plan: (_spec, who) => who.organizations,
-	jobPlan: (spec, who, planned) => ({ ...sample.jobPlan(spec, who, planned), rounds: ROUNDS, planned, ...(spec.name === "large" && LARGE_PLAN) }),
+	jobPlan: (spec, who, planned) => ({
+		...sample.jobPlan(spec, who, planned),
+		rounds: ROUNDS,
+		planned,
+		...(spec.name === "large" && LARGE_PLAN),
+	}),
 	foresee: (_spec, _plan, units) => (units < 1000 ? ["Too few records."] : []),
 	workerTasks: async () => tasks,
 };

@@ -1,10 +1,13 @@
 /** Runs whole jobs on this thread, from the files of three sites, and compares their test metrics with direct ones. */
 import { describe, expect, it } from "vitest";
+import { heldOutMetrics } from "../../../../node/api/jobs/metrics.ts";
 import { floorViolation } from "../../../../node/jobs/admission/charterFloor.ts";
+import { evaluationView } from "../../../../node/models/evaluationView.ts";
 import { checkAnyJob } from "../../../../src/catalog/specification.ts";
 import { capabilitiesOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import type { CodedRecords } from "../../../../src/data/dataset.ts";
 import { describeProgress, ProgressEstimator } from "../../../../src/jobs/progress.ts";
+import type { GuardedPerformance } from "../../../../src/learning/performance/pooled/result.ts";
 import { MAX_FIT_SUMS } from "../../../../src/techniques/boostedSplines/fit/limits.ts";
 import {
 	MAX_ROUNDS,
@@ -118,6 +121,13 @@ describe("the test metrics", { tags: "slow" }, () => {
 			},
 		});
 		expect(answer.leftOut).toBeUndefined();
+
+		const { measures, thresholds } = answer.test as GuardedPerformance;
+		const shown = heldOutMetrics.parse(evaluationView(metrics));
+		expect(shown.calibrationSlope).toBe(measures.calibrationSlope!.value);
+		expect(shown.thresholds!.map(({ threshold, sensitivity }) => [threshold, sensitivity!.value])).toEqual(
+			thresholds!.map(({ threshold, sensitivity }) => [threshold, sensitivity!.value]),
+		);
 	});
 
 	it("of a survival model have Harrell's concordance", async () => {
