@@ -25,6 +25,10 @@ export const draftRequest = z.strictObject({
 		"Columns whose categories you declare public, and which are copied from the file without noise",
 	),
 	ignore: texts,
+	units: z
+		.record(z.string(), z.string().min(1).max(64))
+		.optional()
+		.describe("The units of numeric features, by column"),
 	unreadableAsMissing: z
 		.boolean()
 		.optional()
@@ -37,6 +41,7 @@ export const schemaDraft = z.object({
 		z.object({
 			name: z.string(),
 			kind: z.enum(["number", "date", "category", "yes-no", "ignored"]),
+			unit: z.string().optional(),
 			values: z.array(z.string()).optional().describe("The declared or copied categories"),
 			isOpen: z.boolean().describe("Whether its bounds or categories must still be declared"),
 		}),

@@ -3,6 +3,7 @@ import { overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { DraftRequest, SchemaDraft } from "../../api/data/schemaDraft.ts";
 import { likelyLabel, openIn, type SchemaChoice } from "../../data/describing/proposal.ts";
+import { badDeclaration } from "../declarations.ts";
 import { chooseAsDeclared, inspectFile, renderDraft } from "./draftSchema.ts";
 
 type DraftedColumn = SchemaDraft["columns"][number];
@@ -23,7 +24,16 @@ export async function draftFile(request: DraftRequest): Promise<SchemaDraft> {
 
 	const declared = chooseAsDeclared(file);
 	const isLenient = request.unreadableAsMissing === true;
-	const choice = { ...declared, columns: declared.columns.map((column) => ({ ...column, isLenient })) };
+	const units = new Map(Object.entries(request.units ?? {}));
+	const numbers = declared.columns.filter(({ name, kind }) => kind === "number" && name !== request.label);
+	const [stray] = new Set(units.keys()).difference(new Set(numbers.map(({ name }) => name)));
+	if (stray !== undefined) throw badDeclaration(stray, "only a numeric feature can have a unit");
+	const columns = declared.columns.map((one) => ({
+		...one,
+		isLenient,
+		unit: units.get(one.name) ?? one.unit,
+	}));
+	const choice = { ...declared, columns };
 	const { text, schema } = await renderDraft(file, choice, messages);
 	return {
 		name: file.name,
@@ -41,10 +51,10 @@ function listColumns(
 	schema: Record<string, unknown>,
 ): SchemaDraft["columns"] {
 	const features = new Map(Object.entries((schema.features as { columns: object }).columns));
-	return columns.map(({ name, kind, values }): DraftedColumn => {
+	return columns.map(({ name, kind, unit, values }): DraftedColumn => {
 		const isLabel = name === label.column;
 		const isOpen = openIn(isLabel ? schema.label : features.get(name)).length > 0;
-		const listed = { name, values: values?.slice(), isOpen };
+		const listed = { name, unit, values: values?.slice(), isOpen };
 		if (isLabel) return { ...listed, kind: label.kind === "number" ? "number" : "category" };
 		return { ...listed, kind: features.has(name) ? (kind as DraftedColumn["kind"]) : "ignored" };
 	});

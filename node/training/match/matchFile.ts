@@ -41,7 +41,7 @@ export interface MatchOptions {
 	readonly earlier?: Mapping | undefined;
 	readonly answers?: Readonly<Record<string, string>> | undefined;
 	readonly stated?: StatedFormats | undefined;
-	/** What the messages call the source of the expected columns. The default is `job`. */
+	/** What expects the columns. The default is `job`. A schema alone has no ranges that would reveal another unit. */
 	readonly owner?: "job" | "schema";
 }
 
@@ -150,7 +150,12 @@ function compareColumns(expected: Proposal, file: SeenFile, options: MatchOption
 
 	const pairs = new Map([...entries.keys()].map((name) => [name, findPair(name)]));
 	const hasOtherAges = [...pairs.values()].some((pair) => pair && holdsOtherAges(pair));
-	const context = { answers, isInherited: options.isInherited === true, hasOtherAges };
+	const context = {
+		answers,
+		isInherited: options.isInherited === true,
+		hasOtherAges,
+		asksForUnknownUnits: options.owner === "schema",
+	};
 	for (const [name, pair] of pairs) {
 		if (entries.get(name)!.absent && targets.includes(name))
 			findings.push({ id: `column:${name}`, column: name, code: "missing_column", status: "blocking" });

@@ -36,8 +36,10 @@ export function describeFinding(
 			return `In ${ownName}, ${pairs.join(", ")}.`;
 		}
 		case "other_unit": {
+			if (conversion === undefined)
+				return `The name of your column ${ownName} states a unit, but the ${owner} states none for ${name}. Find out which unit it expects. Choose a conversion, or none if the units are the same.`;
 			const verb = status === "question" ? "may need" : "needs";
-			return `Column ${ownName} ${verb} the conversion ${nameConversion(conversion!)}.${compareRanges(finding)}`;
+			return `Column ${ownName} ${verb} the conversion ${nameConversion(conversion)}.${compareRanges(finding)}`;
 		}
 		case "other_range": {
 			const applied = conversion ? `, even after the conversion ${nameConversion(conversion)}` : "";

@@ -32,6 +32,8 @@ export interface UnitContext {
 	readonly isInherited: boolean;
 	/** Whether the file's persons are much younger or older than the expected ones. */
 	readonly hasOtherAges: boolean;
+	/** Whether to ask about a unit that only the file's header states. Set it if there are no ranges to compare. */
+	readonly asksForUnknownUnits?: boolean;
 }
 
 /** The quantity and the units that the names in the file and in the schema state. */
@@ -64,7 +66,8 @@ const OCTAVES = {
 const REMAINDER_SHARES = { sure: 0.3, doubtful: 0.5 };
 
 /** Compares a numeric column's unit with the schema's. */
-export function matchUnit(pair: Pair, { answers, isInherited, hasOtherAges }: UnitContext): Outcome {
+export function matchUnit(pair: Pair, context: UnitContext): Outcome {
+	const { answers, isInherited, hasOtherAges, asksForUnknownUnits } = context;
 	const { column, fileColumn, entry, expectedRange } = pair;
 	const numbers = readNumbers(pair.cells);
 	const current = { factor: entry.factor ?? 1, offset: entry.offset ?? 0 };
@@ -89,6 +92,18 @@ export function matchUnit(pair: Pair, { answers, isInherited, hasOtherAges }: Un
 		const found = { ...facts, code: "other_unit", conversion } as const;
 		if (answer === undefined) return { findings: [{ ...found, status: "question", choices }], entry };
 		return { findings: [{ ...found, status: "suggested" }], entry: setConversion(entry, conversion) };
+	}
+
+	const possible = asksForUnknownUnits && !isStated ? listPossibleConversions(pair) : [];
+	if (possible.length > 0) {
+		const conversion = possible.find((one) => nameConversion(one) === answers.get(id));
+		const found = { ...facts, code: "other_unit" } as const;
+		if (conversion === undefined)
+			return { findings: [{ ...found, status: "question", choices: possible.map(nameConversion) }], entry };
+		return {
+			findings: [{ ...found, status: "suggested", conversion }],
+			entry: setConversion(entry, conversion),
+		};
 	}
 
 	const isFar = isComparable && areFarApart(findCoarseRange(convert(numbers, current)), expectedRange);
@@ -180,6 +195,13 @@ function readStatedUnits({ column, fileColumn }: Pair): Stated {
 		text ? findUnit(quantity, text) : undefined,
 	);
 	return { quantity, from, to };
+}
+
+/** Lists the conversions from the unit that a file's header states, if the schema states none. */
+function listPossibleConversions(pair: Pair): Conversion[] {
+	const { quantity, from, to } = readStatedUnits(pair);
+	if (from === undefined || to !== undefined) return [];
+	return quantity!.usual.flatMap((unit) => (unit === from ? [] : buildConversion(from, unit)));
 }
 
 /** Whether both medians are plausible in one unit, as the ages of children and of adults are in years. */

@@ -2,7 +2,7 @@
  * From a new member to finished models without a terminal, in Chromium. The cases build on each other.
  * Set ALTHING_PICTURES to a folder to get a screenshot of each page that is audited.
  */
-import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, Locator, Page } from "playwright-core";
@@ -31,7 +31,10 @@ async function confirm(page: Page, label: string): Promise<void> {
 
 async function auditPage(page: Page, name: string): Promise<void> {
 	const folder = process.env.ALTHING_PICTURES;
-	if (folder) await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
+	if (folder) {
+		await page.evaluate(() => scrollTo(0, 0));
+		await page.screenshot({ path: join(folder, `${name}.png`), fullPage: true });
+	}
 	expect(await violations(page)).toEqual([]);
 }
 
@@ -101,7 +104,12 @@ describe.skipIf(CHROMIUM === undefined)(
 			await fleet?.end();
 			await rm(exports, { recursive: true });
 		});
-		afterEach(() => expect(faults.splice(0)).toEqual([]));
+		afterEach(async ({ task }) => {
+			// A timeout does not say which error the page shows instead.
+			if (task.result?.state === "fail")
+				for (const page of admins) faults.push(...(await page.locator("main .notice").allTextContents()));
+			expect(faults.splice(0)).toEqual([]);
+		});
 
 		async function signIn(node: number, role: Role): Promise<Page> {
 			const page = await (await watchedContext(browser, faults)).newPage();
@@ -171,8 +179,9 @@ describe.skipIf(CHROMIUM === undefined)(
 				await field(page, `Minimum of ${name}`).fill("0");
 				await field(page, `Maximum of ${name}`).fill(String(max));
 			}
+			await field(page, "Unit of age").fill("years");
 			await page.getByLabel("Copy from the file for sex").check();
-			await field(page, "Purpose").fill("Predict mortality");
+			await field(page, "Purpose of processing").fill("Predict mortality");
 			await button(page, "Check the schema").click();
 			await page.getByText("no epsilon covers that").first().waitFor();
 			await auditPage(page, "register-file");
@@ -209,6 +218,10 @@ describe.skipIf(CHROMIUM === undefined)(
 					.getByText(node === 1 ? `Your column "Gender" is the schema's "sex".` : "The file fits")
 					.waitFor();
 				await auditPage(page, `published-schema-${node}`);
+				if (node === 1) {
+					expect(await button(page, "Register").isDisabled()).toBe(true);
+					await page.getByRole("combobox", { name: "states a unit" }).selectOption("lb to kg (× 0.4536)");
+				}
 				await button(page, "Register").click();
 				await link(page, "Use in a job").waitFor();
 			}
@@ -218,7 +231,7 @@ describe.skipIf(CHROMIUM === undefined)(
 			);
 			expect(mapped!.records).toEqual(own!.records);
 			expect(mapped!.mapping).toMatchObject({
-				weight: { column: "weight_lb" },
+				weight: { column: "weight_lb", factor: 0.45359237 },
 				died: { column: "Deceased" },
 			});
 		});
@@ -269,6 +282,7 @@ describe.skipIf(CHROMIUM === undefined)(
 			await visit(page, "#/datasets/patients");
 			await link(page, "Use in a job").click();
 			await choose(page, choices);
+			if (!("Protection" in choices)) await field(page, "Rounds").fill("3");
 			await page.getByText("Ready to submit").waitFor();
 			await confirm(page, "Submit");
 			const job = await readJobId(page);
@@ -288,6 +302,7 @@ describe.skipIf(CHROMIUM === undefined)(
 			await choose(page, { Predict: "The time to an event", Time: "days", Event: "died" });
 			await choose(page, { "Kind of marker": "Ignored" });
 			await field(page, "Epsilon").fill("5");
+			await field(page, "Rounds").fill("50");
 			await confirm(page, "Train");
 			await button(page, "Measure the file").click();
 			await button(page, "Propose it").waitFor();
@@ -327,6 +342,30 @@ describe.skipIf(CHROMIUM === undefined)(
 			await link(page, "Show the job").click();
 			await fleet.node(0).untilCompleted(await readJobId(page));
 			await link(page, "Model").waitFor();
+		});
+
+		it("asks for the declarations that a small file needs", async () => {
+			const [page] = admins;
+			const rows = Array.from({ length: 60 }, (_, row) => `${20 + row * 0.7},${row % 3 ? "no" : "yes"}`);
+			await writeFile(join(exports, "northfield", "small.csv"), ["age,ill", ...rows].join("\n"));
+			await visit(page, "#/new-job");
+			await link(page, "Train on a file").click();
+			await button(page, "small.csv").click();
+			await choose(page, { Label: "ill", "Train with": "This organization alone" });
+			await field(page, "Rounds").fill("50");
+			await confirm(page, "Train");
+			await page.getByText("Under Columns, choose a kind for each of these").waitFor();
+			await auditPage(page, "small-file");
+
+			await choose(page, { "Kind of age": "Number", "Kind of ill": "Category" });
+			await field(page, "Minimum of age").fill("0");
+			await field(page, "Maximum of age").fill("110");
+			await field(page, "Categories of ill").fill("no, yes");
+			await confirm(page, "Train");
+			await link(page, "Show the job").waitFor();
+			expect((await fleet.node(0).call("data.show", { name: "small" })).records).toMatchObject({
+				features: { columns: [{ name: "age", bounds: [0, 110] }] },
+			});
 		});
 	},
 );

@@ -28,7 +28,7 @@ async function draftWith(answers: Record<string, Answer>) {
 		{ name: "died", kind: "category" },
 	] as const;
 	const declared = listDeclarations(columns, new Map(Object.entries(answers)));
-	return draftFile({ path, label: "died", person: "patient_id", ...declared });
+	return draftFile({ path, label: "died", person: "patient_id", units: { age: "years" }, ...declared });
 }
 
 describe("the draft of a schema", () => {
@@ -56,7 +56,12 @@ describe("the draft of a schema", () => {
 		expect(schemaFrom(schema!)).toMatchObject({
 			person: "patient_id",
 			label: { classes: ["no", "yes"] },
-			features: { columns: [{ bounds: [0, 110] }, { name: "ward, first", values: ["east", "west"] }] },
+			features: {
+				columns: [
+					{ bounds: [0, 110], unit: "years" },
+					{ name: "ward, first", values: ["east", "west"] },
+				],
+			},
 		});
 		expect(warnings).toEqual([expect.stringContaining("no epsilon covers that")]);
 	});

@@ -42,7 +42,7 @@ export function ExistingSchema({ file, dataset, peer, member }: Props) {
 		<>
 			<Section
 				title="Comparison with your file"
-				description="The mapping stays on this node. Registering accepts it."
+				description="Registering accepts this mapping, which stays on this node. A different unit is found only if the column’s name states it, so check the others against the schema."
 			>
 				<FileFailure error={error} />
 				{mismatches.length === 0 ? (

@@ -5,7 +5,7 @@ import { call } from "../../rpc/call.ts";
 import { useAction, useQuery } from "../../rpc/hooks.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
 import { ColumnTable } from "../files/ColumnTable.tsx";
-import { type Answers, listDeclarations } from "../files/declarations.ts";
+import { type Answers, listDeclarations, listUnits } from "../files/declarations.ts";
 import { FileFailure } from "../files/FileChoice.tsx";
 import { askPerson, type GivenFile } from "../files/fileQuestions.ts";
 import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
@@ -38,7 +38,11 @@ export function NewSchema({ file }: { readonly file: GivenFile }) {
 
 	const { fields, choices } = askAboutSchema(typed, proposal);
 	const columns = proposal.columns.filter(({ name }) => name !== choices.person);
-	const request = { ...file, ...choices, ...listDeclarations(columns, answers) };
+	const units = listUnits(
+		columns.filter(({ name }) => name !== choices.label),
+		answers,
+	);
+	const request = { ...file, ...choices, units, ...listDeclarations(columns, answers) };
 	const key = JSON.stringify(request);
 	const isCurrent = checked?.key === key;
 	const draft = isCurrent ? checked.draft : undefined;
@@ -48,7 +52,7 @@ export function NewSchema({ file }: { readonly file: GivenFile }) {
 		<>
 			<Section
 				title="Columns"
-				description="The schema is public: members can read it, and models include it. Answer from public knowledge, never from the records. Bounds may be loose, and values outside them are clamped."
+				description="The schema is public: members can read it, and models include it. Answer from public knowledge, never from the records. Bounds may be loose, and values outside them are clamped. State units, so that other members can convert theirs."
 			>
 				<FileFailure error={query.error} />
 				<Inputs fields={fields} update={update} />
@@ -58,7 +62,7 @@ export function NewSchema({ file }: { readonly file: GivenFile }) {
 					answers={answers}
 					onChange={setAnswers}
 					invalid={[...open.filter((name) => isCurrent || !answers.has(name)), error?.facts.column]}
-					offersCopy
+					isSchema
 				/>
 				<FileFailure error={error} />
 				{draft && <Findings draft={draft} open={open} copied={request.copyCategories} />}
@@ -93,7 +97,7 @@ function askAboutSchema(typed: Typed, { columns, likelyLabel, likelyPerson }: Dr
 	const names = columns.map(({ name }) => name);
 	const form = new Form(typed);
 	form.group("");
-	const guess = likelyLabel === undefined ? "" : ` It may be “${likelyLabel}”.`;
+	const guess = likelyLabel === undefined || typed.label ? "" : ` It may be “${likelyLabel}”.`;
 	const label = form.choose(
 		{ key: "label", label: "Label", hint: `The column that models predict by default.${guess}` },
 		new Map([["", "None: each job chooses"], ...optionsOf(names, String)]),

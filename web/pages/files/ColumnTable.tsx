@@ -20,10 +20,11 @@ interface Props {
 	readonly onChange: (answers: Answers) => void;
 	/** The columns that the node has refused. */
 	readonly invalid: readonly unknown[];
-	readonly offersCopy?: boolean;
+	/** Whether it describes a schema, which has units and may have copied categories. */
+	readonly isSchema?: boolean;
 }
 
-export function ColumnTable({ columns, roles, answers, onChange, invalid, offersCopy }: Props) {
+export function ColumnTable({ columns, roles, answers, onChange, invalid, isSchema }: Props) {
 	const findAnswer = ({ name, kind }: ProposedColumn) => ({ kind, ...answers.get(name) });
 	const change = (name: string, part: Answer) =>
 		onChange(new Map(answers).set(name, { ...answers.get(name), ...part }));
@@ -54,15 +55,15 @@ export function ColumnTable({ columns, roles, answers, onChange, invalid, offers
 	function renderValues(column: ProposedColumn) {
 		const { name } = column;
 		const answer = findAnswer(column);
-		const input = (key: "min" | "max" | "categories", title: string, placeholder = title) => (
+		const input = (key: "min" | "max" | "unit" | "categories", title: string, placeholder = title) => (
 			<input
 				{...(answer.kind === "date" && { type: "date" })}
 				class={key}
 				aria-label={`${title} of ${name}`}
-				aria-invalid={invalid.includes(name)}
+				aria-invalid={key !== "unit" && invalid.includes(name)}
 				placeholder={placeholder}
 				disabled={key === "categories" && answer.isCopied}
-				value={answer[key] ?? ""}
+				value={key === "categories" && answer.isCopied ? "" : (answer[key] ?? "")}
 				onInput={(event) => change(name, { [key]: event.currentTarget.value })}
 			/>
 		);
@@ -70,13 +71,14 @@ export function ColumnTable({ columns, roles, answers, onChange, invalid, offers
 			return (
 				<div class="row">
 					{input("min", "Minimum")} to {input("max", "Maximum")}
+					{isSchema && !roles.has(name) && input("unit", "Unit", column.unit)}
 				</div>
 			);
 		if (answer.kind !== "category") return undefined;
 		return (
 			<div class="row">
-				{input("categories", "Categories", "Separated by commas")}
-				{offersCopy && (
+				{input("categories", "Categories", answer.isCopied ? "As in the file" : "Separated by commas")}
+				{isSchema && (
 					<label class="nowrap">
 						<input
 							type="checkbox"

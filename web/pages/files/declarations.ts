@@ -7,12 +7,14 @@ export type ColumnKind = ResultOf<"data.draft">["columns"][number]["kind"] | "au
 export interface ProposedColumn {
 	readonly name: string;
 	readonly kind: ColumnKind;
+	readonly unit?: string | undefined;
 }
 
 export interface Answer {
 	readonly kind?: ColumnKind;
 	readonly min?: string;
 	readonly max?: string;
+	readonly unit?: string;
 	/** Separated by commas, and quoted as in CSV. */
 	readonly categories?: string;
 	readonly isCopied?: boolean;
@@ -44,4 +46,14 @@ export function listDeclarations(columns: readonly ProposedColumn[], answers: An
 		}
 	}
 	return declared;
+}
+
+/** Returns the units that were entered for numeric features. */
+export function listUnits(features: readonly ProposedColumn[], answers: Answers): Record<string, string> {
+	return Object.fromEntries(
+		features.flatMap(({ name, kind: proposed }) => {
+			const { kind = proposed, unit = "" } = answers.get(name) ?? {};
+			return kind === "number" && unit.trim() !== "" ? [[name, unit.trim()]] : [];
+		}),
+	);
 }

@@ -1,6 +1,6 @@
 /** The control of one field of the job form. */
 import { useId, useState } from "preact/hooks";
-import { Field } from "../../components/index.ts";
+import { Field, Sentence } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";
 import type { FormField, Options, Typed } from "./fields.ts";
 
@@ -38,7 +38,7 @@ export function Input(props: Props) {
 	if (typeof value !== "string") return <Checklist {...props} options={options!} chosen={value} />;
 	return (
 		<div class={isWide ? "wide" : ""}>
-			<Field label={label} hint={hint} error={error}>
+			<Field label={label} hint={hint && <Sentence text={hint} />} error={error}>
 				{options ? (
 					<select value={value} onChange={(event) => onChange(event.currentTarget.value)}>
 						{Array.from(options, ([option, name]) => (

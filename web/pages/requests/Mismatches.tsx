@@ -23,7 +23,11 @@ export function Mismatches({ fit: { mismatches, mapping }, onAnswer }: Props) {
 	const columns: Column<Mismatch>[] = [
 		{ title: "Column", value: ({ column }) => column },
 		{ title: "Difference", value: ({ message }) => message },
-		{ title: "Status", value: ({ status }) => STATUSES[status] },
+		{
+			title: "Status",
+			value: ({ status }) => STATUSES[status],
+			cell: ({ status }) => <span class="nowrap">{STATUSES[status]}</span>,
+		},
 	];
 	const answers: Column<Mismatch> = {
 		title: "Your answer",

@@ -1,7 +1,7 @@
 /** Trains on a file that has no schema yet, alone or with the other members, as `althing train FILE` does. */
 import { useState } from "preact/hooks";
 import type { Undeclared } from "../../../node/training/read/smallTable.ts";
-import { Confirm, Empty, Notice, Section, Warnings } from "../../components/index.ts";
+import { Confirm, Empty, Notice, Section, Sentence, Warnings } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import { useLive, useQuery } from "../../rpc/hooks.ts";
@@ -48,7 +48,9 @@ function Training({ file }: { readonly file: GivenFile }) {
 				))}
 				<Section
 					title="Columns"
-					description="Ignore the columns that are not known at the time of a prediction (--ignore). The node measures the others, unless you declare their public bounds or categories (--bounds, --categories)."
+					description={
+						<Sentence text="Ignore the columns that are not known at the time of a prediction (`--ignore`). The node measures the others, unless you declare their public bounds or categories (`--bounds`, `--categories`)." />
+					}
 				>
 					<ColumnTable
 						columns={columns}

@@ -41,9 +41,11 @@ export function buildFileForm({ file, draft, members, typed, answers }: Entered)
 	if (!exact) {
 		const hint = `Per ${person === undefined ? "record" : "person"}, for measuring the columns and training together.`;
 		form.ask("number", { key: "epsilon", label: "Epsilon", hint }, 1);
+		form.ask("number", { key: "rounds", label: "Rounds", hint: "Empty for the default (`--rounds`)." });
 	}
-	const statement = askGrounds(form);
 	if (federation) askStart(form, members, false);
+	form.group("Record of processing");
+	const statement = askGrounds(form);
 
 	const columns = names.flatMap((name) => (name === person ? [] : { name, kind: "automatic" as const }));
 	const { bounds, categories, ignore } = listDeclarations(columns, answers);

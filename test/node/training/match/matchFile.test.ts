@@ -55,6 +55,23 @@ function match(proposer: Table, file: Table, options: MatchOptions = {}, targets
 	};
 }
 
+it("asks about a unit that only the file states, if there is only a schema to compare with", () => {
+	const matchWeight = (unit: string | undefined, answer?: string) => {
+		const columns = { weight: { kind: "number", bounds: [0, 250], ...(unit && { unit }) } };
+		const schema = datasetSchemaShape.parse({ name: "wards", features: { scale: "symmetric", columns } });
+		const file = { header: ["weight_lb"], cells: new Map([["weight_lb", count(spread(110, 240))]]) };
+		const answers = answer === undefined ? {} : { "unit:weight": answer };
+		return matchFile({ schema, targets: [], ranges: [] }, file, { owner: "schema", answers });
+	};
+	const converted = { weight: { column: "weight_lb", factor: 0.45359237 } };
+
+	const question = matchWeight(undefined).mismatches.find(({ status }) => status === "question");
+	expect(question?.choices).toEqual(["lb to kg (× 0.4536)", "lb to g (× 453.6)"]);
+	expect(matchWeight(undefined, question!.choices![0]).mapping).toEqual(converted);
+	expect(matchWeight(undefined, "").mismatches.map(({ code }) => code)).toEqual(["renamed_column"]);
+	expect(matchWeight("kg").mapping).toEqual(converted);
+});
+
 const matchFeatures = (proposer: Table, file: Table, options?: MatchOptions) =>
 	match({ ...proposer, ...ILL }, { ...file, ...ILL }, options);
 
