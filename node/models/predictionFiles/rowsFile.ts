@@ -17,9 +17,11 @@ import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
+import { caseless } from "../../../src/data/features/text.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { type DatasetSchema, isEffective } from "../../../src/data/schema.ts";
+import { shortList } from "../../../src/data/shortList.ts";
 import { decodedText, encodingOf } from "../../../src/data/textEncoding.ts";
 import type { PredictedRow } from "../../api/jobs/models.ts";
 import { unreadableFile } from "../../data/files/unreadableFile.ts";
@@ -208,7 +210,7 @@ async function tablePass(
 	options: Reading,
 ): Promise<Pass> {
 	const embedded = new EmbeddedCells(description);
-	const openTable = await tableOpener(path, folder, embedded.schema, options, strictSchema(embedded.schema));
+	const openTable = await openDespiteFurtherColumns(path, folder, embedded.schema, options);
 	const columns = columnsOf(description.features);
 	const writers = columns.map((column) =>
 		isEmbedded(column) ? (code: number) => embedded.of(column.name)[code] ?? null : cellWriter(column),
@@ -226,6 +228,38 @@ async function tablePass(
 			await source.close();
 		}
 	};
+}
+
+/** Ignores the columns that the schema does not know, with a warning, unless one that it needs is missing. */
+async function openDespiteFurtherColumns(
+	path: string,
+	folder: string,
+	schema: DatasetSchema,
+	options: Reading,
+): ReturnType<typeof tableOpener> {
+	// A column of the schema is unexpected only if the mapping says that the file lacks it or has it under another name.
+	const known = [...columnsOf(schema.features).map(({ name }) => name), ...(schema.ignore ?? [])];
+	const excluded = new Set(known.map(caseless));
+	const further: string[] = [];
+	// Each file of a folder may have other further columns.
+	for (;;) {
+		const widened =
+			further.length === 0 ? schema : { ...schema, ignore: [...(schema.ignore ?? []), ...further] };
+		try {
+			const opener = await tableOpener(path, folder, widened, options, strictSchema(widened));
+			const names = shortList(further.map((name) => `"${name}"`));
+			if (further.length > 0)
+				options.warn?.(`These columns are not in the model's schema, and were ignored: ${names}.`);
+			return opener;
+		} catch (error) {
+			if (!hasCode(error, "data.wrong_columns")) throw error;
+			const { missing = [], extra = [] } = error.facts as { missing?: string[]; extra?: string[] };
+			const added = extra.filter((name) => !excluded.has(caseless(name)));
+			if (missing.length > 0 || added.length === 0) throw error;
+			further.push(...added);
+			for (const name of added) excluded.add(caseless(name));
+		}
+	}
 }
 
 async function jsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {

@@ -241,7 +241,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 
 	"model.list": `models{ ${MODEL} }`,
 	// A personal model has `rounds` only if the test set has a record.
-	"model.show": `${MODEL} *architecture *records card ${SIGNATURE} formats qualityWarnings unfinishedWarning
+	"model.show": `${MODEL} *architecture *records task card ${SIGNATURE} formats qualityWarnings unfinishedWarning
 		checkpoints{ id round hash best ${METRICS} }
 		personal{ id -rounds -records -personal -common -measured }`,
 	"model.export":

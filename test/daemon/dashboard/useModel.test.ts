@@ -11,6 +11,7 @@ import type { Role } from "../../../node/api/common.ts";
 import { MAX_UPLOAD_BYTES, MAX_UPLOAD_REQUEST_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { formatEstimate } from "../../../src/jobs/results/performance/shown.ts";
+import type { Performance } from "../../../src/learning/performance/report.ts";
 import { runCli } from "../../node/cli/cli.ts";
 import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";
 import { type Centres, foundCentres } from "./centres.ts";
@@ -109,6 +110,17 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		const { training: job, newFile, fleet } = centres;
 		await using page = await open("data_scientist", job);
 		await checkLooks(page, "overview");
+		await openTab(page, "Threshold and predictions");
+		const chooser = section(page, "Choose a threshold");
+		await chooser.getByText("Measured on the training’s test set").waitFor();
+		await button(chooser, "0.3").click();
+		const { test } = (await fleet.node(0).call("job.show", { job })).answer as unknown as {
+			test: Performance;
+		};
+		await chooser
+			.getByText(formatEstimate(test.thresholds!.find((one) => one.threshold === 0.3)!.sensitivity!))
+			.waitFor();
+
 		await openTab(page, "Evaluate");
 		expect((await listSources(page)).map(flatten)).toEqual([
 			"A file on this computer",
@@ -127,7 +139,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		const auc = formatEstimate(expected.measures.auc!).replace(/[()]/g, "");
 		await result.getByRole("row", { name: `AUC ${auc}`, exact: true }).waitFor();
 		expect(await result.getByRole("row", { name: /^age/ }).count()).toBe(2);
-		await section(page, "Comparison").getByText(expected.comparison!.summary).waitFor();
+		await result.getByText(expected.comparison!.summary).waitFor();
 		await checkLooks(page, "evaluate");
 		const report = await download(page, "HTML");
 		expect(report).toContain("spring.csv");
@@ -135,9 +147,8 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		expect(report).not.toContain(fleet.node(0).directory);
 
 		await openTab(page, "Threshold and predictions");
-		const chooser = section(page, "Choose a threshold");
 		await field(page, "Threshold").fill("0.35");
-		await chooser.getByText("The model was not measured at 0.35.").waitFor();
+		await chooser.getByText("There are no figures at 0.35.").waitFor();
 		expect(await chooser.getByText("Sensitivity").count()).toBe(0);
 		await button(page, "Measure at 0.35").click();
 		await chooser.getByText("Sensitivity").waitFor();
@@ -161,6 +172,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		const lines = csv.trimEnd().split("\r\n").slice(1);
 		expect(lines).toHaveLength(745);
 		expect(lines.filter((line) => line.endsWith(",1")).length / 745).toBeCloseTo(positiveRate!.value, 12);
+		await page.getByText('were ignored: "old_score"').waitFor();
 		await checkLooks(page, "threshold");
 		expect((await fleet.node(0).call("data.list", {})).datasets).toHaveLength(1);
 	});
@@ -198,7 +210,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		await button(page, "spring.csv").click();
 		await field(page, "Compare with").selectOption(fits.logistic);
 		await (await evaluate(page)).getByText("745 rows of").waitFor();
-		expect(await section(page, "Result").locator(".notice").count()).toBe(0);
+		expect(await section(page, "Result").getByText("training data").count()).toBe(0);
 		await section(page, "Comparison").getByRole("row", { name: /^AUC/ }).waitFor();
 		expect(await download(page, "HTML")).toContain("spring.csv");
 
@@ -207,7 +219,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		await field(page, "A dataset’s test set").check();
 		await field(page, "Compare with").selectOption("A model of our records alone");
 		await (await evaluate(page)).getByText("of the test set of rotterdam").waitFor();
-		await section(page, "Comparison").getByText("your own model").first().waitFor();
+		await section(page, "Result").getByText("your own model").first().waitFor();
 		await checkLooks(page, "admin");
 
 		await openTab(page, "Threshold and predictions");
@@ -259,7 +271,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 	it.each(["Without noise", "With noise"])("proposes an evaluation to all members: %s", async (privacy) => {
 		await using page = await open("data_scientist", `${centres.training}?tab=evaluate`);
 		await field(page, "All members’ records").check();
-		await field(page, "Privacy").selectOption(privacy);
+		await field(page, "Protection").selectOption(privacy);
 		await checkLooks(page, "federation");
 		await button(page, "Propose").click();
 		await button(page.getByRole("dialog"), "Propose").click();
@@ -298,7 +310,10 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		const scientist = await connectAs("data_scientist");
 		const validate = (params: object) => scientist.call("upload.validate", { job, file, ...params });
 		// Training rows and new rows get the same warnings.
-		const [seen, unseen] = [await validate({ file: await upload(ownFiles[0]!) }), await validate({})];
+		const [seen, unseen] = [
+			await validate({ file: await upload(ownFiles[0]!) }),
+			await validate({ againstColumn: "old_score" }),
+		];
 		expect(seen.warnings).toEqual(unseen.warnings);
 		expect([seen.overlapsTraining, unseen.overlapsTraining]).toEqual([undefined, undefined]);
 		for (const params of [

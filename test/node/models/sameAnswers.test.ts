@@ -80,6 +80,15 @@ describe("model predict", () => {
 		}
 	});
 
+	test("ignores a column that the schema does not know, and says so", async () => {
+		const path = join(folder, "further.csv");
+		writeFileSync(path, RECORDS.replaceAll(/^/gm, "7,").replace("7", "bed"));
+		expect(await answersTo(path)).toEqual(await answersTo(join(folder, "rows.csv")));
+		const warnings: string[] = [];
+		await withRows(path, description, { warn: (text) => warnings.push(text) }, async () => {});
+		expect(warnings).toContain(`These columns are not in the model's schema, and were ignored: "bed".`);
+	});
+
 	test("takes files larger than what people type", async () => {
 		const path = join(folder, "large.csv");
 		const record = `${RECORDS.split("\n")[1]}${" ".repeat(400)}\n`;
@@ -89,6 +98,7 @@ describe("model predict", () => {
 
 	test.each([
 		["age,ward\n1,surgery\n", "data.wrong_columns", /"weight", "smoker", "admitted" are missing/],
+		[RECORDS.replace("weight", "weight_kg"), "data.wrong_columns", /"weight_kg" looks like it/],
 		[RECORDS.replace("55", "old"), "usage.invalid_file", /Row 1, column 1 \("age"\) is not a finite/],
 		[RECORDS.replace(",55", ","), "usage.invalid_file", /Row 1, column 1 \("age"\) is missing/],
 		['[{"age": 1}]', "usage.invalid_file", /Row 1 lacks "weight"/],

@@ -13,12 +13,16 @@ const TONES: Readonly<Record<Compared["verdict"], Tone>> = {
 	too_few_records: "neutral",
 };
 
+export function Verdict({ verdict, summary }: Compared) {
+	return <Notice tone={TONES[verdict]}>{summary}</Notice>;
+}
+
 export function Comparison(props: {
 	readonly comparison: Compared;
 	readonly groups: Evaluation["performance"]["groups"];
 }) {
 	const { comparison, groups } = props;
-	const { verdict, summary, notes } = comparison;
+	const { notes } = comparison;
 	const tables = sideBySideTable(comparison, groups).map(({ title = "", columns, rows }) => ({
 		title: capitalized(title),
 		columns: columns.map(capitalized),
@@ -31,7 +35,6 @@ export function Comparison(props: {
 	}));
 	return (
 		<Section title="Comparison">
-			<Notice tone={TONES[verdict]}>{summary}</Notice>
 			{tables.map((table) => (
 				<Printed key={table.title} table={table} label={`Comparison: ${table.title}`} />
 			))}

@@ -32,7 +32,7 @@ export function FederatedForm(usable: Usable) {
 					<input name="dataset" />
 				</Field>
 				<QuestionFields {...usable} />
-				<Field label="Privacy">
+				<Field label="Protection">
 					<select
 						value={hasNoise ? "noised" : "exact"}
 						onChange={({ currentTarget }) => setHasNoise(currentTarget.value === "noised")}

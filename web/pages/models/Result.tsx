@@ -7,7 +7,7 @@ import { Figure, Folded } from "../../components/Figure.tsx";
 import { Section } from "../../components/index.ts";
 import { Printed, ReportDownloads } from "../../components/Printed.tsx";
 import { counted, formatCount } from "../../format.ts";
-import { Comparison } from "./Comparison.tsx";
+import { Comparison, Verdict } from "./Comparison.tsx";
 import type { Evaluation } from "./evaluation.ts";
 import { Message, Warnings } from "./fileFields.tsx";
 
@@ -32,6 +32,7 @@ export function Result({ evaluation, name }: { readonly evaluation: Evaluation; 
 				actions={fetchReport && <ReportDownloads fetchReport={fetchReport} />}
 			>
 				<Warnings messages={warnings} />
+				{comparison && <Verdict {...comparison} />}
 				{tables.map((table) => (
 					<Printed key={table.title} table={table} label={`Result: ${table.title}`} />
 				))}

@@ -28,10 +28,11 @@ export interface Basis {
 	/** Such as `spring.csv`. */
 	readonly source: string;
 	readonly performance: {
+		readonly positiveClass?: string | undefined;
 		readonly thresholds?: readonly Row[] | undefined;
 		readonly decisionCurve?: readonly Decision[] | undefined;
 		readonly classes?:
-			| readonly { readonly name?: string; readonly thresholds?: readonly Row[] | undefined }[]
+			| readonly { readonly name?: string | undefined; readonly thresholds?: readonly Row[] | undefined }[]
 			| undefined;
 		readonly isNoised?: boolean | undefined;
 	};
@@ -81,15 +82,20 @@ export function ThresholdField({ text, onChange }: Omit<ThresholdProps, "basis">
 
 export function Threshold({ basis, text, onChange }: ThresholdProps) {
 	const [classIndex, setClassIndex] = useState(0);
-	const { classes = [], thresholds, decisionCurve = [], isNoised } = basis?.performance ?? {};
+	const { classes = [], thresholds, decisionCurve = [], positiveClass, isNoised } = basis?.performance ?? {};
 	const rows = classes[classIndex]?.thresholds ?? thresholds ?? [];
 	const measured = rows.map(({ threshold }) => threshold);
 	const threshold = parseThreshold(text);
 	const row = rows.find((one) => one.threshold === threshold);
-	const description =
+	const description = [
 		rows.length === 0
 			? "Evaluate the model to see what a threshold would do."
-			: `Measured on ${basis!.source}. The 95% intervals ${isNoised ? "include the noise" : "are in parentheses"}.`;
+			: `Measured on ${basis!.source}.`,
+		positiveClass !== undefined && `A case is a row with the label “${positiveClass}”.`,
+		rows.length > 0 && `The 95% intervals ${isNoised ? "include the noise" : "are in parentheses"}.`,
+	]
+		.filter(Boolean)
+		.join(" ");
 	return (
 		<Section title="Choose a threshold" description={description}>
 			<div class="fields">
@@ -167,8 +173,7 @@ function Unmeasured(props: {
 	return (
 		<div class="stack">
 			<Notice tone="neutral">
-				The model was not measured at {threshold}.{" "}
-				{!remeasure && "Evaluate it on a file to measure any threshold."}
+				There are no figures at {threshold}. {!remeasure && "Evaluate the model to measure any threshold."}
 			</Notice>
 			<FormFailure error={action.error} />
 			{remeasure && (

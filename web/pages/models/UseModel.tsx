@@ -1,5 +1,7 @@
 /** The tabs that evaluate a model and apply it. Both stay mounted, so that a switch keeps their forms and results. */
 import { useState } from "preact/hooks";
+import type { SplineAnswer } from "../../../src/techniques/boostedSplines/validation/answer.ts";
+import { labelIn } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import { Evaluate } from "./Evaluate.tsx";
@@ -22,7 +24,7 @@ export function UseModel(props: { readonly model: Model; readonly task: Task; re
 	const { model, task, tab } = props;
 	const [evaluation, setEvaluation] = useState<Evaluation | undefined>(undefined);
 	const [thresholdText, setThresholdText] = useState("");
-	const job = useQuery("job.status", { job: model.job }, { once: true }).data;
+	const job = useQuery("job.show", { job: model.job }, { on: ["job.state"], job: model.job }).data;
 	const dataset = useQuery("data.show", job?.dataset === undefined ? undefined : { name: job.dataset });
 	const usable = { model, task, dataset: job?.dataset, isMapped: dataset.data?.mapped ?? false };
 
@@ -31,7 +33,7 @@ export function UseModel(props: { readonly model: Model; readonly task: Task; re
 				...evaluation,
 				remeasure: async (thresholds) => setEvaluation(await evaluation.remeasure(thresholds)),
 			}
-		: describeTestSet(model);
+		: describeTestSet(model, job?.answer);
 	return (
 		<>
 			<div class="model-uses" hidden={tab !== "evaluate"}>
@@ -56,15 +58,28 @@ export function UseModel(props: { readonly model: Model; readonly task: Task; re
 	);
 }
 
-/** Returns the thresholds that the training measured, if it measured any. */
-function describeTestSet({ thresholds, cost, architecture }: Model): Basis | undefined {
-	const isNoised = cost.status !== "not_private";
+/** Returns the figures of the training's own test, if it measured thresholds. */
+function describeTestSet(model: Model, answer: unknown): Basis | undefined {
+	const { thresholds, cost, architecture } = model;
+	const names = labelIn(model)?.classes ?? [];
+	const positiveClass = names.length === 2 ? names[1] : undefined;
+	const source = "the training’s test set";
+	if (architecture.kind !== "boosted_splines") {
+		const isNoised = cost.status !== "not_private";
+		return (
+			thresholds && {
+				source,
+				performance: { positiveClass, thresholds, decisionCurve: thresholds, isNoised },
+			}
+		);
+	}
+
+	const test = (answer as SplineAnswer | undefined)?.test;
+	if (test === undefined || "refused" in test) return undefined;
+	const classes = test.classes?.map((one, at) => ({ ...one, name: names[at] }));
 	// The model itself was fitted to all records.
-	const byWhat = architecture.kind === "boosted_splines" ? ", by a second fit that left it out" : "";
-	return (
-		thresholds && {
-			source: `the training’s test set${byWhat}`,
-			performance: { thresholds, decisionCurve: thresholds, isNoised },
-		}
-	);
+	return {
+		source: `${source}, by a second fit that left it out`,
+		performance: { ...test, positiveClass, classes },
+	};
 }
