@@ -75,7 +75,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 		],
 		"model.predict": [{ job, rows: [{ age: 40, dose: 1, origin: "country1" }] }],
 		"upload.validate": [
-			{ job, file },
+			{ job, file, report: "html" },
 			{ job, file, by: "origin", against: gossip },
 		],
 		"upload.predict": [{ job, file }],

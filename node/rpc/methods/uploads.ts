@@ -1,5 +1,8 @@
 /** Methods that apply a model to a file that the caller sends. Their roles are those of `model.predict`. */
+import { z } from "zod";
+import { JOB_REPORT_FORMATS } from "../../../src/jobs/results/reportFormats.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
+import { jobReportFile } from "../../api/jobs/jobReports.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
 import { MAX_UPLOAD_REQUEST_BYTES } from "../../api/jobs/uploadLimits.ts";
 import { predictedFile, uploadPredictionRequest, uploadValidationRequest } from "../../api/jobs/uploads.ts";
@@ -34,19 +37,27 @@ export const uploadMethods = [
 		summary:
 			"Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data",
 		...common,
-		params: uploadValidationRequest,
+		params: uploadValidationRequest.extend({
+			report: z.enum(JOB_REPORT_FORMATS).optional().describe("Also return a report in this format"),
+		}),
 		result: validation.extend({
 			...modelWarnings.shape,
 			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
+			report: jobReportFile.optional().describe("Present with `report`"),
 		}),
 		errors: [...errors, "data.unknown_label", "evaluation.no_records", "evaluation.bad_groups"],
-		handler: async (context, { analysis, ...asked }) => {
+		handler: async (context, { analysis, report: format, ...asked }) => {
 			const { services } = context;
 			const job = appendAnalysis(asked.job, analysis);
 			const warnings = await warningsAbout(job, services);
-			const found = { ...(await services.uploads.validate({ ...asked, job }, context)), ...warnings };
+			const found = await services.uploads.validate({ ...asked, job }, context);
 			const against = asked.against === undefined ? undefined : await warningsAbout(asked.against, services);
-			return { ...found, ...(against && { against }) };
+			const result = { ...found, ...warnings, ...(against && { against }) };
+			if (format === undefined) return result;
+
+			const source = asked.file.name;
+			const reports = await services.jobReports();
+			return { ...result, report: await reports.validationFile(result, { source, format }, context) };
 		},
 	}),
 	defineMethod({

@@ -254,7 +254,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	// These depend only on the model and on the file that the caller sent.
 	"upload.validate": `model task positiveClass rows ${PERFORMANCE} ungrouped -overlapsTraining warnings{ ${MESSAGE} } notes
 		excluded{ outsideCohort notSelected noPrediction noLabel noComparison } ${WARNINGS}
-		against{ ${WARNINGS} }
+		against{ ${WARNINGS} } report{ name mediaType base64 warning }
 		groups{ name ${PERFORMANCE} comparison{ ${PAIRED} } }
 		comparison{ against name -learner -trainingRows records ${PAIRED} decisionCurve{ threshold model other treatAll }
 			other{ ${PERFORMANCE} } verdict summary notes }`,

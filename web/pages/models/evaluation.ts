@@ -37,14 +37,15 @@ export async function evaluate(question: Question, records: Records, source: str
 	if (records.kind === "testSet")
 		return { source, remeasure, ...(await evaluateTestSet({ ...question, ...records.params })) };
 
-	const validate = () =>
+	const validate = (report?: JobReportFormat) =>
 		records.kind === "upload"
-			? call("upload.validate", { ...question, ...records.params })
-			: call("model.validate", { ...question, ...records.params });
+			? call("upload.validate", { ...question, ...records.params, report })
+			: call("model.validate", { ...question, ...records.params, report });
 	const found = await validate();
+	const fetchReport = async (format: JobReportFormat) => (await validate(format)).report!;
 	const { rows, comparison, notes } = found;
 	const warnings = [...listModelWarnings(found), ...found.warnings.map(({ message }) => message)];
-	return { source, performance: found, rows, comparison, warnings, notes, remeasure };
+	return { source, performance: found, rows, comparison, warnings, notes, remeasure, fetchReport };
 }
 
 async function evaluateTestSet(params: ParamsOf<"model.evaluate">) {
