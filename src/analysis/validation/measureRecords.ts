@@ -1,4 +1,5 @@
 /** Measures scored records, overall and in each subgroup. The figures are exact, and must stay at this organization. */
+import { getBinFinder } from "../../learning/performance/binFinder.ts";
 import {
 	compareRows,
 	measureOther,
@@ -135,11 +136,34 @@ function joinComparison(
 /** Puts each person's rows together, and gives each person the weight 1. */
 function groupByPerson(scored: RecordsToMeasure, hasIntervals: boolean): RecordsToMeasure {
 	const { units } = scored.rows;
-	if (units === undefined) return scored;
+	if (units === undefined) return orderByPrediction(scored);
 
 	const order = Uint32Array.from(units.keys()).sort((one, other) => units[one]! - units[other]!);
 	const sorted = selectRecords(scored, order);
 	// Only one of a person's intervals is at risk at a time.
 	if (hasIntervals) return sorted;
 	return { ...sorted, rows: { ...sorted.rows, weights: weighUnitsEqually(sorted.rows.units!) } };
+}
+
+const ORDER_BINS = 1024;
+
+/** Sorts the rows roughly by their first output. The passes then read their large tables in order, which is faster. */
+function orderByPrediction(scored: RecordsToMeasure): RecordsToMeasure {
+	const values = scored.rows.scores ?? scored.rows.predictions[0]!;
+	const stride = Math.floor(values.length / ORDER_BINS);
+	if (stride < 2) return scored;
+
+	const findBin = getBinFinder(
+		Float64Array.from({ length: ORDER_BINS }, (_, i) => values[i * stride]!).sort(),
+	);
+	const bins = new Uint16Array(values.length);
+	const starts = new Uint32Array(ORDER_BINS + 2);
+	for (let row = 0; row < values.length; row++) {
+		bins[row] = findBin(values[row]!);
+		starts[bins[row]! + 1]!++;
+	}
+	for (let bin = 0; bin <= ORDER_BINS; bin++) starts[bin + 1]! += starts[bin]!;
+	const order = new Uint32Array(values.length);
+	for (let row = 0; row < values.length; row++) order[starts[bins[row]!]!++] = row;
+	return selectRecords(scored, order);
 }

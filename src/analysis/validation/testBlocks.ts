@@ -93,7 +93,7 @@ export function shortenReport(
 	const each = report.groups.map(({ name, measures }, at) => ({
 		name,
 		records: Math.round(sizes[at]!),
-		measures: { ...tallied?.groups?.each[at]!.measures, ...selectMeasures(measures, BY_GROUP) },
+		measures: { ...tallied?.groups?.each[at]?.measures, ...selectMeasures(measures, BY_GROUP) },
 	}));
 	const gaps = { ...tallied?.groups?.gaps };
 	for (const name of ["auc", "concordance", "r2", "meanAbsoluteError"] as const) {

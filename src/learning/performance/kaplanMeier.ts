@@ -3,7 +3,7 @@
 import { sumOf } from "../../statistics/sumOf.ts";
 import { getBinFinder } from "./binFinder.ts";
 import { buildLogLogInterval } from "./intervals.ts";
-import { type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
+import { type Row, type Statistic, sumRows, sumSquaredInfluencesByGroup } from "./passes.ts";
 import type { Edges } from "./plan.ts";
 import type { Estimate } from "./report.ts";
 
@@ -41,7 +41,8 @@ export function* estimateRisks(
 	// All times after the horizon share one bin.
 	const beyond = findBin(horizon) + 1;
 	const length = 2 * (beyond + 1);
-	const findTime = (row: Row) => Math.min(beyond, findBin(row.time));
+	const firstBeyond = times[beyond - 1] ?? Number.POSITIVE_INFINITY;
+	const findTime = (row: Row) => (row.time >= firstBeyond ? beyond : findBin(row.time));
 	const exits = yield* sumRows(groups * length, (sums, row) =>
 		addExit(sums, findGroup(row) * length, findTime(row), row),
 	);
@@ -49,10 +50,11 @@ export function* estimateRisks(
 		fitCurve(exits.subarray(group * length, (group + 1) * length)),
 	);
 
-	const variances = yield* sumSquaredInfluences(groups, (influences, row) => {
-		const group = findGroup(row);
-		influences[group]! += row.weight * curves[group]!.influences[2 * findTime(row) + row.outcome]!;
-	});
+	const variances = yield* sumSquaredInfluencesByGroup(
+		groups,
+		findGroup,
+		(row, group) => row.weight * curves[group]!.influences[2 * findTime(row) + row.outcome]!,
+	);
 	return curves.map(({ survival, eventFree, total }, group) => {
 		if (eventFree === 0 && survival > 0) return undefined;
 		const risk = { value: 1 - survival, variance: variances[group]! };

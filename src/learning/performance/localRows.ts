@@ -1,6 +1,6 @@
 /** Predictions and outcomes that are held in memory, and the passes over them. */
 import { sumOf } from "../../statistics/sumOf.ts";
-import type { Row, Statistic } from "./passes.ts";
+import type { Pass, Row, Statistic } from "./passes.ts";
 
 /** One array for each field of a {@link Row}, all of the same length. */
 export interface ScoredRows {
@@ -72,32 +72,49 @@ export function runOnRows<Result>(rows: ScoredRows, statistic: Statistic<Result>
 	let step = statistic.next();
 	while (!step.done) {
 		const sums = new Float64Array(step.value.length);
-		visitRows(rows, step.value.open(sums));
+		visitRows(rows, openParts(step.value, sums));
 		step = statistic.next(sums);
 	}
 	return step.value;
 }
 
-function visitRows(rows: ScoredRows, visit: (row: Row) => void): void {
-	const { predictions, outcomes, times, entries, scores, weights, units } = rows;
-	const row: Row = {
-		predictions: new Float64Array(predictions.length),
-		outcome: Number.NaN,
-		time: Number.NaN,
-		entry: Number.NEGATIVE_INFINITY,
-		score: Number.NaN,
-		weight: 1,
-		endsUnit: true,
-	};
-	for (let i = 0; i < outcomes.length; i++) {
-		for (let output = 0; output < predictions.length; output++)
-			row.predictions[output] = predictions[output]![i]!;
-		row.outcome = outcomes[i]!;
-		if (times !== undefined) row.time = times[i]!;
-		if (entries !== undefined) row.entry = entries[i]!;
-		if (scores !== undefined) row.score = scores[i]!;
-		if (weights !== undefined) row.weight = weights[i]!;
-		if (units !== undefined) row.endsUnit = units[i] !== units[i + 1];
-		visit(row);
+function openParts(pass: Pass, sums: Float64Array): ((row: Row) => void)[] {
+	if (pass.parts === undefined) return [pass.open(sums)];
+	return pass.parts.flatMap(({ pass: part, start, end }) => openParts(part, sums.subarray(start, end)));
+}
+
+const BLOCK_ROWS = 256;
+
+/** Each visitor takes a block of rows at a time, which keeps its code and its tables in the processor's cache. */
+function visitRows(rows: ScoredRows, visitors: readonly ((row: Row) => void)[]): void {
+	const { length } = rows.outcomes;
+	const block = Array.from(
+		{ length: Math.min(BLOCK_ROWS, length) },
+		(): Row => ({
+			predictions: new Float64Array(rows.predictions.length),
+			outcome: Number.NaN,
+			time: Number.NaN,
+			entry: Number.NEGATIVE_INFINITY,
+			score: Number.NaN,
+			weight: 1,
+			endsUnit: true,
+		}),
+	);
+	for (let first = 0; first < length; first += BLOCK_ROWS) {
+		const size = Math.min(BLOCK_ROWS, length - first);
+		for (let i = 0; i < size; i++) fillRow(block[i]!, rows, first + i);
+		for (const visit of visitors) for (let i = 0; i < size; i++) visit(block[i]!);
 	}
+}
+
+function fillRow(row: Row, rows: ScoredRows, at: number): void {
+	const { predictions, outcomes, times, entries, scores, weights, units } = rows;
+	for (let output = 0; output < predictions.length; output++)
+		row.predictions[output] = predictions[output]![at]!;
+	row.outcome = outcomes[at]!;
+	if (times !== undefined) row.time = times[at]!;
+	if (entries !== undefined) row.entry = entries[at]!;
+	if (scores !== undefined) row.score = scores[at]!;
+	if (weights !== undefined) row.weight = weights[at]!;
+	if (units !== undefined) row.endsUnit = units[at] !== units[at + 1];
 }

@@ -28,6 +28,8 @@ export interface Pass {
 	readonly variances?: readonly { readonly start: number; readonly end: number }[];
 	/** Returns the function that adds each row to these sums. Sums over disjoint units add up. */
 	open(sums: Float64Array): (row: Row) => void;
+	/** If the pass combines others, these and their stretches of the sums. Each may be run on its own. */
+	readonly parts?: readonly { readonly pass: Pass; readonly start: number; readonly end: number }[];
 }
 
 export type Statistic<Result> = Generator<Pass, Result, Float64Array>;
@@ -51,6 +53,29 @@ export function* sumSquaredInfluences(length: number, addInfluences: AddRow): St
 		};
 	};
 	return yield { length, variances: [{ start: 0, end: length }], open };
+}
+
+/** Like {@link sumSquaredInfluences}, if each row influences one estimate only. A unit of one row then takes one addition. */
+export function* sumSquaredInfluencesByGroup(
+	groups: number,
+	findGroup: (row: Row) => number,
+	findInfluence: (row: Row, group: number) => number,
+): Statistic<Float64Array> {
+	const open = (sums: Float64Array) => {
+		const ofUnit = new Float64Array(groups);
+		let startsUnit = true;
+		return (row: Row) => {
+			const group = findGroup(row);
+			const influence = findInfluence(row, group);
+			if (startsUnit && row.endsUnit) sums[group]! += influence * influence;
+			else {
+				ofUnit[group]! += influence;
+				if (row.endsUnit) addSquares(sums, ofUnit);
+			}
+			startsUnit = row.endsUnit;
+		};
+	};
+	return yield { length: groups, variances: [{ start: 0, end: groups }], open };
 }
 
 /** Adds the square of each value to its sum, and sets the value to 0 for the next unit. */
@@ -87,7 +112,7 @@ export function* combineStatistics<const All extends readonly Statistic<unknown>
 		const variances = parts.flatMap(({ pass, start }) =>
 			(pass.variances ?? []).map((own) => ({ start: start + own.start, end: start + own.end })),
 		);
-		const totals = yield { length, variances, open };
+		const totals = yield { length, variances, open, parts };
 		for (const { index, start, end } of parts)
 			steps[index] = statistics[index]!.next(totals.subarray(start, end));
 	}

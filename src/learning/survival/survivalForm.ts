@@ -56,8 +56,8 @@ export function predictRisks(
 	const risks = new Float64Array(scores.length * hazards.length);
 	for (let row = 0; row < scores.length; row++) {
 		const ratio = Math.exp(Math.max(-MAX_SCORE, Math.min(MAX_SCORE, scores[row]!)));
-		for (const [i, hazard] of hazards.entries())
-			risks[row * hazards.length + i] = -Math.expm1(-hazard * ratio);
+		for (let i = 0; i < hazards.length; i++)
+			risks[row * hazards.length + i] = -Math.expm1(-hazards[i]! * ratio);
 	}
 	return risks;
 }

@@ -103,25 +103,30 @@ export function readInput({ reads, lookup }: TreeInput, code: number): number {
 	return lookup === undefined ? key : (lookup.codes[findKey(lookup.keys, key)] ?? Number.NaN);
 }
 
-/** Adds a curve's scores for one code of its column. */
-export function addCurve({ knots, scores, missing }: Curve, code: number, into: Float64Array): void {
-	const outputs = into.length;
+/** Adds a curve's scores for one code of its column, from the index `at` on. */
+export function addCurve({ knots, scores, missing }: Curve, code: number, into: Float64Array, at = 0): void {
+	const outputs = missing.length;
 	if (Number.isNaN(code)) {
-		for (let k = 0; k < outputs; k++) into[k]! += missing[k]!;
+		for (let k = 0; k < outputs; k++) into[at + k]! += missing[k]!;
 		return;
 	}
 	const position = locateOnKnots(knots, Math.fround(code));
 	const knot = Math.min(Math.floor(position), knots.length - 2);
 	const weight = position - knot;
 	for (let k = 0; k < outputs; k++)
-		into[k]! += (1 - weight) * scores[knot * outputs + k]! + weight * scores[(knot + 1) * outputs + k]!;
+		into[at + k]! += (1 - weight) * scores[knot * outputs + k]! + weight * scores[(knot + 1) * outputs + k]!;
 }
 
-/** Adds a table's scores for one code of its column. */
-export function addTable({ reads, keys, scores, other }: Table, code: number, into: Float64Array): void {
+/** Adds a table's scores for one code of its column, from the index `at` on. */
+export function addTable(
+	{ reads, keys, scores, other }: Table,
+	code: number,
+	into: Float64Array,
+	at = 0,
+): void {
 	const index = findKey(keys, readSource(reads, code));
-	for (let k = 0; k < into.length; k++)
-		into[k]! += index === keys.length ? other[k]! : scores[index * into.length + k]!;
+	for (let k = 0; k < other.length; k++)
+		into[at + k]! += index === keys.length ? other[k]! : scores[index * other.length + k]!;
 }
 
 /**
@@ -132,20 +137,23 @@ function computeScores(model: BoostedSplinesModel, codes: ArrayLike<number>): Fl
 	const outputs = model.intercept.length;
 	const rows = codes.length / model.columns;
 	const scores = new Float64Array(rows * outputs);
-	const own = new Float64Array(outputs);
-	const { inputs } = model;
+	for (let at = 0; at < scores.length; at++) scores[at] = model.intercept[at % outputs]!;
+
+	// One part at a time is faster than one row at a time, and adds each row's terms in the same order.
+	const { columns, inputs } = model;
+	for (const curve of model.curves)
+		for (let row = 0; row < rows; row++)
+			addCurve(curve, codes[row * columns + curve.column]!, scores, row * outputs);
+	for (const table of model.tables)
+		for (let row = 0; row < rows; row++)
+			addTable(table, codes[row * columns + table.column]!, scores, row * outputs);
 	const bins = new Uint16Array(rows * inputs.length);
-	for (let row = 0, first = 0; row < rows; row++, first += model.columns) {
-		own.set(model.intercept);
-		for (const curve of model.curves) addCurve(curve, codes[first + curve.column]!, own);
-		for (const table of model.tables) addTable(table, codes[first + table.column]!, own);
-		for (let i = 0; i < inputs.length; i++)
+	for (const [i, input] of inputs.entries())
+		for (let row = 0; row < rows; row++)
 			bins[row * inputs.length + i] = binOf(
 				model.bins[i]!,
-				readInput(inputs[i]!, codes[first + inputs[i]!.column]!),
+				readInput(input, codes[row * columns + input.column]!),
 			);
-		for (let k = 0; k < outputs; k++) scores[row * outputs + k] = own[k]!;
-	}
 	const binCount = Math.max(
 		0,
 		...model.bins.map(({ shares, edges }) => Math.max(shares.length, edges.length + 1)),
@@ -164,6 +172,7 @@ export function predict(model: BoostedSplinesModel, codes: ArrayLike<number>): F
 	const scores = computeScores(model, codes);
 	if (logLink !== undefined) return scores.map((score) => Math.exp(Math.min(score, logLink.maxScore)));
 	if (task === "survival" || task === "regression") return scores;
+	if (task === "binary") return scores.map((score) => 1 / (1 + Math.exp(-score)));
 	for (let at = 0; at < scores.length; at += intercept.length)
 		applyLink(task, scores.subarray(at, at + intercept.length));
 	return scores;

@@ -76,12 +76,10 @@ export function isBranch<End extends object>(tree: Tree<End>): tree is Branch<En
 
 /** Returns the number of ascending edges that are less than or equal to the value. */
 export function edgesUpTo(edges: ArrayLike<number>, value: number): number {
+	// The comparison is added instead of branched on, because a processor cannot predict its result.
 	let low = 0;
-	for (let high = edges.length; low < high; ) {
-		const middle = (low + high) >>> 1;
-		if (edges[middle]! <= value) low = middle + 1;
-		else high = middle;
-	}
+	for (let size = edges.length; size > 0; size >>= 1)
+		low += (size - (size >> 1)) & -Number(edges[low + (size >> 1)]! <= value);
 	return low;
 }
 
