@@ -113,10 +113,12 @@ export function gapsWarning(gaps: InputGaps, rows: number, schema: DatasetSchema
 }
 
 function describeUnlisted(gaps: InputGaps): string {
-	const columns = gaps.map(({ column, unknown, learned = 0 }) => `"${column}": ${unknown - learned}`);
+	const columns = gaps
+		.map(({ column, unknown, learned = 0 }) => `${unknown - learned} in "${column}"`)
+		.join(", ");
 	if (gaps.every(({ learned }) => learned !== undefined))
-		return `Some cells hold categories that have no effect of their own in the model (${columns.join("; ")}). They get the common effect of all other categories.`;
-	return `Some cells hold categories that the schema accepts without listing them (${columns.join("; ")}). Each gets its own effect if the model has learned one, and otherwise the common effect of unlisted categories.`;
+		return `Some cells hold a category that the model has not learned (${columns}), because it was rare or absent in training. The model treats all such categories of a column alike. Check them for other spellings of a common category.`;
+	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model has learned those that were common in training. It cannot distinguish rare or new ones, so check whether the codes have changed since then.`;
 }
 
 function describeGaps(gaps: InputGaps, rows: number): string {

@@ -2,6 +2,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { describeTask } from "../../../src/analysis/validation/scorer.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
+import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
@@ -43,6 +44,7 @@ export interface ValidatedModel {
 	readonly data: { readonly set: string; readonly description: DatasetSchema };
 	/** When the job had read its records at the latest. */
 	readonly trainedAt: string;
+	readonly learnedBuckets?: ModelOnRecords["learnedBuckets"];
 }
 
 /** @throws AlthingError `rpc.forbidden`, and as {@link validateRecords} */
@@ -79,7 +81,7 @@ export async function validateRecords(
 		const training = ownsData(context.caller.role)
 			? await parts.datasets.findSketches(one.data.set, one.trainedAt)
 			: undefined;
-		return { ...records, model: one.model, training };
+		return { ...records, model: one.model, learnedBuckets: one.learnedBuckets, training };
 	}
 	const result = await parts.datasets.streams.validate({
 		...(await prepare(validated)),
@@ -175,7 +177,9 @@ async function findModel(
 		);
 	requireHorizons(model, horizons);
 	const trained = await model.portable(personal);
-	return { id: record.id, model: { trained }, data: spec.data, trainedAt: record.createdAt };
+	const hasOpenCategories = listOpenCategories(spec.data.description).length > 0;
+	const learnedBuckets = hasOpenCategories ? await model.listLearnedBuckets?.() : undefined;
+	return { id: record.id, model: { trained }, data: spec.data, trainedAt: record.createdAt, learnedBuckets };
 }
 
 /** Records the use in the audit log. @throws AlthingError `data.not_found`, `evaluation.other_records` */

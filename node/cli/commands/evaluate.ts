@@ -150,11 +150,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					isFile,
 				);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
-			requireNone(
-				options,
-				["horizons", "thresholds", "out"],
-				"applies only to a file in --data, or with --all-records",
-			);
+			requireNone(options, ["out"], "applies only to a file in --data, or with --all-records");
 			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
 			return here(session, job, options);
@@ -226,6 +222,8 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		...(await questionOf(client, job, options)),
 		personal,
 		againstColumn: options.againstColumn,
+		thresholds: options.thresholds,
+		horizons: options.horizons,
 	};
 	const asked = client
 		.call("model.evaluate", question, { timeoutMs: LONGEST_PASS_MS })
@@ -246,32 +244,8 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		return exitCodes.ok;
 	}
 
-	const weighting =
-		found.unit === "person" ? " Each person counts once, with the mean of all their rows." : "";
-	if (found.notes !== undefined) {
-		session.out.result(found, ({ model, dataset, records, apparent, notes = [] }) =>
-			[
-				resultText(evaluationResult(found, counted), session.out),
-				`${apparent ? "Apparent performance of model" : "Model"} ${model} on ${records} ${counted} of ${dataset}. These metrics are exact and not charged, so do not share them.`,
-				...notes,
-			].join("\n\n"),
-		);
-		return exitCodes.ok;
-	}
-
-	const { labelNamesOf } = await import("../../../src/data/schema.ts");
-	const classes = found.measures.f1 === undefined ? [] : labelNamesOf((await modelSchema(client, job)).label);
-	const positive = classes.length === 2 ? ` F1 is that of class "${printable(classes[1]!)}".` : "";
-	const wider =
-		options.data === undefined
-			? ""
-			: " If the model has seen none of its records, use them all with --all-records.";
-	session.out.result(found, ({ model, dataset, records }) =>
-		[
-			resultText(evaluationResult(found, counted), session.out),
-			`Model ${model} on ${records} test ${counted} of ${dataset}.${weighting}${positive} These metrics are exact and not charged, so do not share them.${wider}`,
-		].join("\n\n"),
-	);
+	const { formatTestSet } = await import("../models/testSetText.ts");
+	session.out.result(found, () => formatTestSet(found, options.data !== undefined, session.out));
 	return exitCodes.ok;
 }
 

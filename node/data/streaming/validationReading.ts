@@ -75,7 +75,7 @@ export async function scoreSource(
 		);
 
 	const comparison = training && new TrainingComparison(prepared, training);
-	const scoring = { ...prepared, scorer, needed, subgroups, wanted };
+	const scoring = { ...prepared, scorer, needed, subgroups, wanted, learnedBuckets: reading.learnedBuckets };
 	const scored = await readRecords(prepared, scoring, { file: reading.file, comparison }, signal);
 	if (scores !== undefined && scores.length !== scored.total) throw refuseChange();
 	const { warnings, unused } = prepared;

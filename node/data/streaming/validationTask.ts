@@ -1,6 +1,8 @@
 /** The task and the result of a validation, as plain data. */
+
+import type { ColumnGaps } from "../../../src/analysis/validation/columnGaps.ts";
 import type { MeasuredRecords } from "../../../src/analysis/validation/measureRecords.ts";
-import type { ColumnGaps, Exclusions } from "../../../src/analysis/validation/scoreRecords.ts";
+import type { Exclusions, Scoring } from "../../../src/analysis/validation/scoreRecords.ts";
 import type { PredictionTask } from "../../../src/analysis/validation/scorer.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { Mapping } from "../../../src/data/mapping/keys.ts";
@@ -34,6 +36,7 @@ export type ModelOnRecords = ValidatedRecords & {
 		| { readonly trained: PortableModel }
 		| { readonly fit: StudyFit }
 		| { readonly external: SourceSpec };
+	readonly learnedBuckets?: Scoring["learnedBuckets"];
 	/** Without them, no overlap is sought. */
 	readonly training?: TrainingSketches | undefined;
 };

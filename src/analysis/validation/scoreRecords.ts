@@ -1,7 +1,6 @@
 /** Reads a source once, and keeps the prediction and the outcome of every row that has both. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ColumnChunk } from "../../data/columns.ts";
-import { featureComputation } from "../../data/derivation/modelInputs.ts";
 import { evaluate } from "../../data/expressions/evaluate.ts";
 import type { Expression } from "../../data/expressions/expression.ts";
 import type { Embeddings } from "../../data/features/embeddedColumns.ts";
@@ -13,6 +12,7 @@ import {
 	selectRows,
 	selectValues,
 } from "../../learning/performance/localRows.ts";
+import { type ColumnGaps, createGapCounter } from "./columnGaps.ts";
 import type { NeededColumns } from "./neededColumns.ts";
 import type { Block, Scorer } from "./scorer.ts";
 import type { Subgroups } from "./subgroups.ts";
@@ -32,6 +32,8 @@ export interface Scoring {
 	readonly subgroups: Subgroups | undefined;
 	/** Whether to refuse an outcome that is present but not valid. Otherwise it counts as missing, as in training. */
 	readonly refusesOutcomes: boolean;
+	/** As for {@link createGapCounter}. */
+	readonly learnedBuckets?: readonly (readonly number[])[] | undefined;
 	/** If present, only the rows of the source that have a 1 here are selected. */
 	readonly wanted?: Uint8Array | undefined;
 }
@@ -44,18 +46,11 @@ export interface Exclusions {
 	noLabel: number;
 }
 
-export interface ColumnGaps {
-	readonly column: string;
-	unknown: number;
-	unreadable: number;
-	missing: number;
-}
-
 export interface ScoredRecords {
 	/** The rows of the source. */
 	readonly total: number;
 	readonly excluded: Exclusions;
-	/** The model's inputs that have gaps, over all rows of the source. */
+	/** The model's inputs that have gaps, in the selected rows. */
 	readonly gaps: ColumnGaps[];
 	/** Their `units` identify persons, whose rows need not be consecutive. */
 	readonly rows: ScoredRows;
@@ -72,20 +67,18 @@ export async function scoreRecords(
 ): Promise<ScoredRecords> {
 	const { scorer, needed, subgroups } = scoring;
 	const excluded = { outsideCohort: 0, notSelected: 0, noPrediction: 0, noLabel: 0 };
-	const inputs = featureComputation(scorer.schema).inputs;
-	const gaps = inputs.map(({ name }) => ({ column: name, unknown: 0, unreadable: 0, missing: 0 }));
+	const gaps = createGapCounter(scorer.schema, scoring.learnedBuckets);
 	const [parts, groups, sourceRows]: [ScoredRows[], number[], number[]] = [[], [], []];
 	let [total, keptNumbers] = [0, 0];
 
 	for await (const chunk of chunks) {
-		const values = new Map(
-			scoring.columns.map(({ name }, at) => [name, (chunk.columns[at] ?? chunk.labels).slice(0, chunk.rows)]),
-		);
-		for (const [at, column] of inputs.entries()) countGaps(column, values.get(column.name)!, gaps[at]!);
+		const read = new Map(scoring.columns.map(({ name }, at) => [name, chunk.columns[at] ?? chunk.labels]));
+		const values = new Map(Array.from(read, ([name, codes]) => [name, codes.slice(0, chunk.rows)]));
 		for (const column of scoring.columns) settleUnreadable(column, values.get(column.name)!, total);
 		needed.derive(values, chunk.rows);
 
 		const selected = selectCohort(values, { rows: chunk.rows, first: total }, scoring, excluded);
+		gaps.add(read, selected);
 		for (let start = 0; start < selected.length; start += BLOCK_ROWS) {
 			const indices = selected.subarray(start, start + BLOCK_ROWS);
 			const picked = Array.from(
@@ -113,25 +106,14 @@ export async function scoreRecords(
 	}
 
 	if (keptNumbers === 0) throw refuseEmpty(total, excluded);
-	const withGaps = gaps.filter(({ unknown, unreadable, missing }) => unknown + unreadable + missing > 0);
 	return {
 		total,
 		excluded,
-		gaps: withGaps,
+		gaps: gaps.list(),
 		rows: concatenateRows(parts),
-		groups: subgroups && Float64Array.from(groups),
-		sourceRows: Uint32Array.from(sourceRows),
+		groups: subgroups && new Float64Array(groups),
+		sourceRows: new Uint32Array(sourceRows),
 	};
-}
-
-function countGaps(column: FeatureColumn, codes: Float64Array, gaps: ColumnGaps): void {
-	const isListed = column.kind === "category" && column.values.length > 0;
-	for (let row = 0; row < codes.length; row++) {
-		const code = codes[row]!;
-		if (Number.isNaN(code)) gaps.missing++;
-		else if (!Number.isFinite(code)) gaps.unreadable++;
-		else if (isListed && code < 0) gaps.unknown++;
-	}
 }
 
 /** Makes unreadable cells missing if the schema says so, and otherwise refuses the first. */
@@ -161,7 +143,7 @@ function selectCohort(
 		else if (isSelected !== undefined && isSelected[row] !== 1) excluded.notSelected++;
 		else if (wanted !== undefined && wanted[first + row] !== 1) excluded.notSelected++;
 		else selected.push(row);
-	return Uint32Array.from(selected);
+	return new Uint32Array(selected);
 }
 
 function selectComplete(
@@ -172,14 +154,18 @@ function selectComplete(
 ): Uint32Array {
 	const outputs = scores === undefined ? predictions : [scores, ...predictions];
 	const sources = scorer.outcomeColumns.map((name) => block.values.get(name)!);
+	const isUnpredicted = new Uint8Array(block.rows);
+	for (const output of outputs)
+		for (let row = 0; row < block.rows; row++) if (!Number.isFinite(output[row])) isUnpredicted[row] = 1;
+
 	const complete: number[] = [];
 	for (let row = 0; row < block.rows; row++)
-		if (!outputs.every((output) => Number.isFinite(output[row]))) excluded.noPrediction++;
+		if (isUnpredicted[row] === 1) excluded.noPrediction++;
 		else if (!Number.isNaN(outcomes[row])) complete.push(row);
 		else if (refusesOutcomes && sources.every((codes) => !Number.isNaN(codes[row])))
 			throw refuseOutcome(block.numberRow(row), scorer);
 		else excluded.noLabel++;
-	return Uint32Array.from(complete);
+	return new Uint32Array(complete);
 }
 
 /** Returns 53 bits of the hash of each row's person. */

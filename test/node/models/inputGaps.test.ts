@@ -57,7 +57,9 @@ test("a category that a column with codes does not list is not called a gap", ()
 	const columns = [{ kind: "category" as const, name: "town", values: ["east"], codes: true as const }];
 	const schema: DatasetSchema = { ...SCHEMA, features: { scale: "unit", columns } };
 	const { gaps } = new GapCounter(schema).add([["east"], ["north"], ["north"]]);
-	expect(gapsWarning(gaps!, 3, schema)).toMatch(/^Some cells hold categories .*\("town": 2\)/);
+	expect(gapsWarning(gaps!, 3, schema)).toMatch(
+		/^Some cells hold a category that the schema does not list \(2 in "town"\)/,
+	);
 });
 
 test("only the unlisted categories that the model has not learned get a warning", async () => {
@@ -72,9 +74,7 @@ test("only the unlisted categories that the model has not learned get a warning"
 	expect(
 		await warnAbout("east", "north", "North", `#${String(bucketOfText("north")).padStart(4, "0")}`),
 	).toBe("");
-	expect(await warnAbout("north", "north", "west")).toContain(
-		'no effect of their own in the model ("town": 1)',
-	);
+	expect(await warnAbout("north", "north", "west")).toContain('the model has not learned (1 in "town")');
 });
 
 test("values in a column that this organization lacked in training get a warning", () => {

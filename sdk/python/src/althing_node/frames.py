@@ -45,8 +45,11 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
         return answer.frame() if key is None else frame(answer.answer, key)
     if key is None and "measures" in answer and "excluded" in answer:
         return _validation_frame(answer)
-    if key is None and "comparison" in answer:
+    if key in (None, "comparison") and "comparison" in answer:
         return _comparison_frame(answer["comparison"])
+    if "measures" in answer and "performance" in answer and key != "notes":
+        report = {"model": answer["model"], "notes": answer.get("notes", []), **answer["performance"]}
+        return _validation_frame(report) if key is None else frame(report, key)
     result = result_of(answer) if key is None else None
     if result is not None:
         found, rest = result_rows(result, {one["peer"]: one["organization"] for one in answer.get("participants", [])})
@@ -91,8 +94,10 @@ def _validation_frame(answer: Mapping[str, Any]) -> pandas.DataFrame:
         for part in [group, *group.get("classes", []), *group.get("horizons", [])]
         for measure, estimate in part["measures"].items()
     ]
-    table = pandas.DataFrame(rows)
-    table.attrs.update({name: answer[name] for name in ("model", "records", "excluded", "warnings", "notes")})
+    columns = ["group", "class", "horizon", "measure", "value", "standardError", "low", "high"]
+    table = pandas.DataFrame(rows, columns=columns)
+    kept = ("model", "records", "excluded", "warnings", "notes")
+    table.attrs.update({name: answer[name] for name in kept if name in answer})
     return table
 
 
@@ -101,9 +106,12 @@ def _comparison_frame(comparison: Mapping[str, Any]) -> pandas.DataFrame:
     import pandas
 
     rows = []
-    for measure, both in comparison["measures"].items():
-        gain = both.get("gain", {"value": math.nan, "interval": [math.nan, math.nan]})
-        rows.append([measure, both["model"], both["other"], gain["value"], *gain["interval"]])
-    table = pandas.DataFrame(rows, columns=["measure", "model", "other", "gain", "gainLow", "gainHigh"])
+    for part in [comparison, *comparison.get("horizons", [])]:
+        for measure, both in part["measures"].items():
+            gain = both.get("gain", {"value": math.nan, "interval": [math.nan, math.nan]})
+            rows.append([measure, both["model"], both["other"], gain["value"], *gain["interval"], part.get("time")])
+    table = pandas.DataFrame(rows, columns=["measure", "model", "other", "gain", "gainLow", "gainHigh", "horizon"])
+    if not comparison.get("horizons"):
+        del table["horizon"]
     table.attrs.update({name: value for name, value in comparison.items() if name != "measures"})
     return table

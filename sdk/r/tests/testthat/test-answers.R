@@ -69,6 +69,14 @@ test_that("a completed training warns of the organizations that it lacks", {
   expect_silent(warn_about(answer_of(sprintf(job, "running"))))
 })
 
+test_that("a validation raises its warnings", {
+  text <- '{"task":"classification","excluded":{"noLabel":0},"measures":{"auc":{"value":0.75,"interval":[0.5,1]}},"warnings":[%s]}'
+  overlap <- '{"code":"evaluation.training_overlap","message":"About 20 of the rows were in training."}'
+  expect_warning(found <- warn_about(answer_of(sprintf(text, overlap))), "20 of the rows", class = "evaluation.training_overlap")
+  expect_equal(as.vector(found$measures$auc$interval), c(0.5, 1))
+  expect_silent(warn_about(answer_of(sprintf(text, ""))))
+})
+
 test_that("a prediction warns of gaps in its rows", {
   expect_warning(warn_about(answer_of('{"inputWarning":"1 missing."}')), "1 missing", class = "model.input_gaps")
 })

@@ -6,9 +6,14 @@ import type { CallContext } from "../../../../node/api/call.ts";
 import { type ValidationRequest, validation } from "../../../../node/api/jobs/validation.ts";
 import { formatValidation } from "../../../../node/cli/models/validation.ts";
 import type { FoundFit } from "../../../../node/models/fits/studyFits.ts";
+import { trainTrees } from "../../../../src/analysis/simulation/trees.ts";
+import { bucketOfText } from "../../../../src/data/features/buckets.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { parameterCount } from "../../../../src/learning/model.ts";
+import type { PortableModel } from "../../../../src/techniques/evaluation/predictor.ts";
 import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
+import { predict } from "../../../../src/techniques/trees/model/treeModel.ts";
+import { dealt } from "../../../../testnet/simulate/generatedTables.ts";
 import {
 	EXPECTED,
 	fitAll,
@@ -17,6 +22,7 @@ import {
 	SCHEMA,
 } from "../../../src/techniques/study/models/rotterdam.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
+import { PRIVATE, treeJob } from "../../../src/techniques/trees/training/treeJobs.ts";
 import { Site } from "../../data/deliveries/site.ts";
 import { numbers, PLAIN, VISITS, visits } from "../../data/deliveries/visits.ts";
 import {
@@ -36,25 +42,44 @@ const as = (role: string) => ({ caller: { role, tokenName: "ada" } }) as CallCon
 const warn = (text: string) => ({ code: expect.any(String), message: expect.stringContaining(text) });
 type Asked = Omit<ValidationRequest, "job">;
 
-/** Validates a logistic regression whose first weights are these, and whose other parameters are 0. */
-function withLogisticModel(set: string, schema: object, weights = [1]) {
+/** Returns a logistic regression whose first weights are these, and whose other parameters are 0. */
+function buildLogisticModel(set: string, schema: object, weights = [1]) {
 	const spec = digitsJob({
 		data: { set, description: datasetSchemaShape.parse(schema) },
 		model: { kind: "logistic_regression" },
 	});
 	const parameters = new Float32Array(parameterCount(modelOf(spec)));
 	parameters.set(weights);
-	const model = { portable: async () => ({ spec, parameters }) };
-	const record = { id: "m-r1", createdAt: new Date().toISOString() };
-	const models = { findKept: async () => ({ record, spec, model }) } as never;
+	return { spec, parameters };
+}
+
+/** Validates the model `m-r1`. The others are there to be compared with. */
+function withModels(byId: Record<string, PortableModel>, listLearnedBuckets?: () => Promise<number[][]>) {
+	const createdAt = new Date().toISOString();
+	const findKept = async (id: string) => ({
+		record: { id, createdAt },
+		spec: byId[id]!.spec,
+		model: { portable: async () => byId[id], listLearnedBuckets },
+	});
 	return async (asked: Asked, role = "admin") =>
 		validation.parse(
 			await validate({ job: "m-r1", ...asked }, as(role), {
 				audit: site.store.audit,
 				datasets: site.datasets,
-				models,
+				models: { findKept } as never,
 			}),
 		);
+}
+
+function withLogisticModel(set: string, schema: object, weights = [1]) {
+	return withModels({ "m-r1": buildLogisticModel(set, schema, weights) });
+}
+
+/** Appends a column to a table. */
+function addColumn(text: string, name: string, write: (cells: string[], row: number) => unknown): string {
+	const [header, ...lines] = text.trim().split("\n");
+	const rows = lines.map((line, row) => `${line},${write(line.split(","), row)}`);
+	return `${[`${header},${name}`, ...rows].join("\n")}\n`;
 }
 
 /** The mean of the model's predictions, which are the logistic function of x / 1000. */
@@ -141,6 +166,145 @@ describe("a trained model", () => {
 		await expect(onText(text, { horizons: [1] })).rejects.toMatchObject({ code: "model.bad_horizon" });
 	});
 
+	it("reads a folder as one table, and ignores a further column with a warning", async () => {
+		const parts = [numbers(5000, 60), numbers(5060, 40)].map((rows) =>
+			addColumn(visits(rows), "note", () => "x"),
+		);
+		for (const [at, text] of parts.entries()) await site.write(`months/${at}.csv`, text);
+		const found = await run({ path: site.path("months") });
+		expect(found).toMatchObject({ rows: 100, warnings: [warn('were ignored: "note"')] });
+		expect(found.measures).toEqual((await onText(visits(numbers(5000)))).measures);
+		await expect(onText(parts[0]!.replace("ill", "ill?"))).rejects.toMatchObject({
+			code: "data.wrong_columns",
+		});
+	});
+
+	it("is compared with a column on the rows that have a score", async () => {
+		const text = visits(numbers(6000, 200));
+		const risks = addColumn(text, "risk", ([, , , ill], row) =>
+			row < 20 ? "NA" : { yes: 0.8, no: 0.4 }[ill!],
+		);
+		const found = await onText(risks, {
+			againstColumn: "risk",
+			thresholds: [0.5],
+			by: { column: "x", edges: [0, 300, 700] },
+		});
+		expect(found).toMatchObject({
+			records: 180,
+			excluded: { noComparison: 20 },
+			warnings: [warn("20 of 200 rows are left out")],
+			groups: [{ comparison: { measures: { auc: { other: 1 } } } }, {}],
+			comparison: {
+				against: "column",
+				name: "risk",
+				records: 180,
+				verdict: "worse",
+				measures: {
+					auc: { model: found.measures.auc!.value, other: 1 },
+					brier: { other: expect.closeTo(0.1, 6) },
+				},
+			},
+		});
+		expect(found.measures).toEqual((await onText(visits(numbers(6020, 180)))).measures);
+		expect(found.comparison!.decisionCurve![49]).toEqual({
+			threshold: 0.5,
+			model: 0,
+			other: 0.5,
+			treatAll: 0,
+		});
+		expect(formatValidation(found, { colors: { bold: String } } as never)).toMatch(
+			/YOUR SCORES[\s\S]*Net benefit of both[\s\S]*in subgroups[\s\S]*is worse than the scores/,
+		);
+
+		const points = addColumn(text, "points", ([, , , ill]) => (ill === "yes" ? 3 : 9));
+		const { comparison } = await onText(points, { againstColumn: "points", by: "points" });
+		expect([comparison!.measures, comparison!.decisionCurve]).toEqual([
+			{ auc: expect.objectContaining({ other: 1 }) },
+			undefined,
+		]);
+
+		const ofDataset = await run({ againstColumn: "x" });
+		expect(ofDataset).toMatchObject({ overlapsTraining: true, comparison: { records: ofDataset.rows } });
+
+		for (const [column, message] of [
+			["ill", "is the label"],
+			["absent", "is not in the"],
+			["note", "Row 1, column"],
+		]) {
+			const error = await onText(
+				addColumn(text, "note", () => "secret"),
+				{ againstColumn: column },
+			).catch((thrown) => thrown);
+			expect(error).toMatchObject({
+				code: "evaluation.bad_column",
+				message: expect.stringContaining(message!),
+			});
+			expect(error.message).not.toContain("secret");
+		}
+		await expect(onText(text, { against: "own" })).rejects.toThrow("only on a dataset's test set");
+	});
+
+	it("is compared with a model of other columns, but not of another outcome", async () => {
+		const ofZ = { ...PLAIN, features: { scale: "unit", columns: { z: { kind: "number", bounds: [0, 1] } } } };
+		const compare = withModels({
+			"m-r1": buildLogisticModel("visits", VISITS),
+			"z-r1": buildLogisticModel("absent", ofZ),
+			"r-r1": buildLogisticModel("absent", { ...ofZ, label: { ...ofZ.label, classes: ["yes", "no"] } }),
+		});
+		// The other model could not read the rows that the condition leaves out.
+		const text = addColumn(visits(numbers(7000, 200)), "z", ([, , y, ill]) =>
+			Number(y) < 500 ? Number(ill === "yes") : "",
+		);
+		const asked = { path: await site.write("both.csv", text), where: "y < 500" };
+		const found = await compare({ ...asked, against: "z-r1" });
+		expect(found).toMatchObject({
+			warnings: [warn("no record of the other model's training data")],
+			comparison: { against: "model", name: "z-r1", records: found.records, measures: { auc: { other: 1 } } },
+		});
+		expect(found.comparison!.measures.logLoss!.model).toBeCloseTo(found.measures.logLoss!.value, 12);
+		await expect(compare({ ...asked, against: "r-r1" })).rejects.toThrow("do not predict the same outcome");
+	});
+
+	it("measures private boosted trees as they predict", async () => {
+		const description = datasetSchemaShape.parse(PLAIN);
+		const codes = numbers(0, 1200).flatMap((row) => [(row * 37) % 1000, (row * 91) % 1000]);
+		const labels = Float32Array.from(numbers(0, 1200), (row) => Number(codes[2 * row]! > 600));
+		const records = {
+			features: Float32Array.from(codes),
+			labels,
+			rows: 1200,
+			columns: ["x", "y"],
+			labelNames: ["no", "yes"],
+		};
+		const spec = treeJob(
+			description,
+			{ kind: "boosted_trees" },
+			{ training: { rounds: 8 }, privacy: PRIVATE },
+		);
+		const { state, model } = trainTrees(spec, dealt({ description, records }, 3).sites);
+
+		const lines = numbers(0, 1200).map(
+			(row) => `${codes[2 * row]},${codes[2 * row + 1]},${["no", "yes"][labels[row]!]}`,
+		);
+		const path = await site.write("trees.csv", ["x,y,ill", ...lines].join("\n"));
+		const { measures } = await withModels({ "m-r1": { family: "trees", spec, state } })({ path });
+		const errors = predict(model, codes).map((risk, row) => (risk - labels[row]!) ** 2);
+		expect(measures.brier!.value).toBeCloseTo(errors.reduce((sum, error) => sum + error) / 1200, 9);
+		expect(measures.auc!.value).toBeGreaterThan(0.7);
+	});
+
+	it("warns only of the unlisted categories that the model has not learned", async () => {
+		const town = { kind: "category", values: ["east"], codes: true };
+		const model = buildLogisticModel("visits", { ...PLAIN, features: { scale: "unit", columns: { town } } });
+		const ofTowns = withModels({ "m-r1": model }, async () => [[bucketOfText("north")]]);
+		const warnAbout = async (...towns: string[]) => {
+			const path = await site.write("towns.csv", ["town,ill", ...towns.map((one) => `${one},no`)].join("\n"));
+			return (await ofTowns({ path })).warnings.filter(({ code }) => code === "model.input_gaps");
+		};
+		expect(await warnAbout("east", "north", "north")).toEqual([]);
+		expect(await warnAbout("east", "north", "west")).toEqual([warn('has not learned (1 in "town")')]);
+	});
+
 	it("lets only an admin name a file, and only the data's owner a dataset", async () => {
 		const path = site.path("visits.csv");
 		for (const role of ["privacy_officer", "data_scientist", "auditor"])
@@ -223,7 +387,10 @@ it("measures a study's fits as they predict, on a file and on a dataset", { time
 	await site.add("rotterdam", { path, description: JSON.parse(JSON.stringify(SCHEMA)) });
 	const run = async (index: number, asked: Asked) =>
 		validation.parse(
-			await validate({ job: "s", ...asked }, as("admin"), { ...parts, findFit: async () => fits[index] }),
+			await validate({ job: "s", ...asked }, as("admin"), {
+				...parts,
+				findFit: async (name) => fits[name === "s" ? index : Number(name.at(-1))],
+			}),
 		);
 	const average = (values: number[]) => values.reduce((sum, value) => sum + value) / values.length;
 
@@ -247,6 +414,17 @@ it("measures a study's fits as they predict, on a file and on a dataset", { time
 	const apparent = await evaluateFit(fits[2]!, { job: "s" }, as("privacy_officer"), parts);
 	expect(apparent).toMatchObject({ apparent: true, records: 745 });
 	expect(apparent.measures.concordance!.value).toBe(cox.measures.concordance!.value);
+
+	const paired = (await run(2, { path, horizons: [1825], against: "fit2" })).comparison!;
+	expect(paired.measures.concordance).toMatchObject({
+		other: cox.measures.concordance!.value,
+		gain: { value: 0 },
+	});
+	expect(paired.horizons![0]!.measures.brier!.other).toBeCloseTo(cox.horizons![0]!.measures.brier!.value, 12);
+	const byNodes = (await run(2, { path, againstColumn: "nodes" })).comparison!;
+	expect(byNodes).toMatchObject({ horizons: [], summary: expect.stringContaining("its concordance") });
+	expect(byNodes.measures.concordance!.other).toBeGreaterThan(0.5);
+	await expect(run(2, { path, against: "fit0" })).rejects.toThrow("do not predict the same outcome");
 
 	const intervals = await run(3, { path });
 	expect(intervals).toMatchObject({ records: 745, horizons: [], measures: { concordance: {} } });

@@ -79,3 +79,25 @@ it.each<[string, (rows: number) => ScoredRows, Question]>([
 		expect.soft(coverage, name).toBeLessThan(0.995);
 	}
 });
+
+it("covers the squared error of a skewed outcome", { tags: "slow" }, () => {
+	// The outcome is log-normal, like a length of stay, and the prediction is its mean.
+	const draw = (rows: number): ScoredRows => {
+		const scores = drawScores(rows);
+		return {
+			predictions: [scores.map((score) => Math.exp(0.5 * score + 0.245))],
+			outcomes: scores.map((score) => Math.exp(0.5 * score + 0.7 * normal())),
+		};
+	};
+	const squaredError = Math.exp(0.99) * Math.expm1(0.49);
+	const truths = {
+		rootMeanSquaredError: Math.sqrt(squaredError),
+		r2: 1 - squaredError / (Math.exp(0.74) * Math.expm1(0.74)),
+	};
+	const trials = Array.from({ length: TRIALS }, () => measure(draw(ROWS), { task: "regression" }).measures);
+	for (const [name, truth] of Object.entries(truths)) {
+		const intervals = trials.map((measures) => measures[name as keyof typeof truths]!.interval);
+		const covering = intervals.filter(([low, high]) => low <= truth && truth <= high);
+		expect(covering.length / TRIALS, name).toBeGreaterThan(0.88);
+	}
+});

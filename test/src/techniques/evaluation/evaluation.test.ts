@@ -115,11 +115,17 @@ describe("at one site", () => {
 		const records = await recordsOf(2, (dose) => Number(dose > 60));
 		const models = [threshold, network(2, "softmax_regression", [0, 10, 0, -5])];
 		const right = records.doses.filter((dose) => dose < 50 || dose > 60).length;
-		expect(await exactMetrics(records, { models, by })).toMatchObject({
+		expect(await exactMetrics(records, { models, by, thresholds: [0.5] })).toMatchObject({
 			records: records.heldOutRows,
 			measures: { accuracy: { value: right / records.heldOutRows }, auc: { value: 1 } },
 			groups: { gaps: { positiveRate: { value: 1 } } },
 			distance: { outputDistance: { value: expect.closeTo(0, 6) } },
+			performance: {
+				records: records.heldOutRows,
+				events: records.doses.filter((dose) => dose > 60).length,
+				thresholds: [{ threshold: 0.5, sensitivity: { value: 1 } }],
+				groups: [{ measures: { accuracy: { value: 1 } } }, { measures: { auc: { value: 1 } } }],
+			},
 		});
 		await expect(exactMetrics({ ...records, heldOutRows: 5 }, { models, by })).rejects.toThrow("has changed");
 		await expect(exactMetrics({ ...records, heldOutRows: 0 }, { models, by })).rejects.toThrow(
@@ -148,6 +154,27 @@ describe("at one site", () => {
 		expect(measures.r2?.value).toBeCloseTo(1 - 49 / 289 ** 2, 3);
 		expect(groups?.each[1]?.measures.meanAbsoluteError?.value).toBeCloseTo(7, 3);
 		expect(distance?.outputDistance?.value).toBe(0);
+	});
+
+	it("reports labels as they are, and clamps them only in the short form", async () => {
+		const records = await recordsOf(0, (dose) => dose + 1000);
+		const models = [network(0, "linear_regression", [0.5, 0])];
+		const { measures, performance } = await exactMetrics(records, { models, by });
+		expect(performance!.measures.meanAbsoluteError!.value).toBeCloseTo(1000, 3);
+		const meanDose = records.doses.reduce((sum, dose) => sum + dose) / records.doses.length;
+		expect(measures.meanAbsoluteError!.value).toBeCloseTo(200 - meanDose, 3);
+	});
+
+	it("only tallies a test set that is too large for memory", async () => {
+		const records = await recordsOf(2, (dose) => Number(dose > 60));
+		const question = { models: [threshold], by };
+		const ofSize = (heldOutRows: number, more = {}) =>
+			exactMetrics({ ...records, heldOutRows, isShard: true }, { ...question, ...more });
+		const [kept, tallied] = [await ofSize(2 ** 22), await ofSize(2 ** 22 + 1)];
+		expect([kept.performance?.records, tallied.performance]).toEqual([records.heldOutRows, undefined]);
+		expect(tallied.measures.accuracy!.value).toBeCloseTo(kept.measures.accuracy!.value, 9);
+		expect(tallied.measures.f1).toEqual(kept.measures.f1);
+		await expect(ofSize(2 ** 22 + 1, { thresholds: [0.5] })).rejects.toThrow("limited to 4,194,304");
 	});
 
 	it("tells a regression's errors in the label's unit", async () => {
