@@ -300,7 +300,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		isDefault: false,
 		duty: "Read records or local metrics without noise, and must show the results to this organization alone.",
 		paths: [
-			...under("src/", "analysis/ learning/performance/ techniques/evaluation/exactMetrics"),
+			...under("src/", "analysis/ learning/performance/"),
 			...under(
 				"node/",
 				"analysis/ cli/data/ cli/analyze/ cli/commands/data cli/models/ cli/train/baseline curves/",

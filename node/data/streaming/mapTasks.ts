@@ -72,7 +72,7 @@ export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<St
 			return { kind: "sums", sums: await modelSumsOf(task, recordsOf(task.set, signal)) };
 		}
 		case "metrics": {
-			const { metricsPart } = await import("../../../src/techniques/evaluation/exactMetrics.ts");
+			const { metricsPart } = await import("../../../src/analysis/validation/exactMetrics.ts");
 			const { set, question } = task;
 			const part = await readingHeldOut(set, (records) => metricsPart(records, question), signal);
 			return { kind: "metrics", part };

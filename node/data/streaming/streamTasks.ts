@@ -1,6 +1,7 @@
 /** Task and result types of the streaming worker. Both are plain data. */
 
 import type { ComparisonRequest, LocalComparison } from "../../../src/analysis/comparison/localComparison.ts";
+import type { ExactMetrics, MetricsPart } from "../../../src/analysis/validation/exactMetrics.ts";
 import type { BatchesPart, Rows } from "../../../src/data/batches/plannedBatches.ts";
 import type { Part, PlannedSteps } from "../../../src/data/batches/streamedPass.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
@@ -16,7 +17,6 @@ import type { DataSummary, RecordsPart } from "../../../src/data/survey/recordSu
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { BackendName } from "../../../src/learning/trainer.ts";
 import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
-import type { ExactMetrics, MetricsPart } from "../../../src/techniques/evaluation/exactMetrics.ts";
 import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";

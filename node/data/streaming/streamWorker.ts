@@ -131,7 +131,7 @@ async function run(
 		}
 		case "testMetrics": {
 			const { exactMetrics, metricsOfParts } = await import(
-				"../../../src/techniques/evaluation/exactMetrics.ts"
+				"../../../src/analysis/validation/exactMetrics.ts"
 			);
 			const { set, shards } = await sized(task.set, mapper);
 			const { question } = task;

@@ -5,11 +5,11 @@
 
 import { hasCode } from "../../../crypto/error.ts";
 import type { LocalComparison } from "../../../src/analysis/comparison/localComparison.ts";
+import type { ExactMetrics } from "../../../src/analysis/validation/exactMetrics.ts";
 import type { CodedRecords } from "../../../src/data/dataset.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
 import type { StreamedRound } from "../../../src/jobs/passes.ts";
 import type { CellSum } from "../../../src/privacy/kernel/sumCells.ts";
-import type { ExactMetrics } from "../../../src/techniques/evaluation/exactMetrics.ts";
 import type { ParticipantQuery } from "../../../src/techniques/evaluation/heldOutPass.ts";
 import type { EvaluationRequest } from "../../../src/techniques/evaluation/request.ts";
 import type { KeyPass, KeyPassResult } from "../../../src/techniques/psi/lists/keyPasses.ts";

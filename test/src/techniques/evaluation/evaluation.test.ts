@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import { exactMetrics } from "../../../../src/analysis/validation/exactMetrics.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { passOver } from "../../../../src/data/batches/streamedPass.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
@@ -17,7 +18,6 @@ import {
 	evaluationWorkerTasks,
 	type NoisedMetrics,
 } from "../../../../src/techniques/evaluation/evaluationRound.ts";
-import { exactMetrics } from "../../../../src/techniques/evaluation/exactMetrics.ts";
 import { checkedGroups } from "../../../../src/techniques/evaluation/groups.ts";
 import type { HeldOutRecords } from "../../../../src/techniques/evaluation/heldOutBlocks.ts";
 import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";

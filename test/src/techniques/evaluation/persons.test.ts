@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { signingKeyFromSeed } from "../../../../crypto/primitives/identity.ts";
+import { exactMetrics } from "../../../../src/analysis/validation/exactMetrics.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { splitterOf } from "../../../../src/data/split/split.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import type { NoisedMetrics } from "../../../../src/techniques/evaluation/evaluationRound.ts";
-import { exactMetrics } from "../../../../src/techniques/evaluation/exactMetrics.ts";
 import { exactTally } from "../../../../src/techniques/evaluation/heldOutPass.ts";
 import type { TallyPasses } from "../../../../src/techniques/evaluation/passes.ts";
 import { evaluations, type ResolvedEvaluationJob } from "../../../../src/techniques/evaluation/technique.ts";

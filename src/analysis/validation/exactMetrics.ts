@@ -1,18 +1,18 @@
 /** A model's exact metrics on this organization's test set, for its operator. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { type MeasuredRecords, measureRecords } from "../../analysis/validation/measureRecords.ts";
-import { describeTask, type PredictionTask } from "../../analysis/validation/scorer.ts";
-import { joinBlocks, type ScoredBlock, shortenReport } from "../../analysis/validation/testBlocks.ts";
 import { labelNamesOf } from "../../data/schema.ts";
 import { widthOf } from "../../learning/measures/predictions.ts";
 import { Tally, type TallyShape } from "../../learning/measures/tally.ts";
 import { type TestMetrics, testMetricsOf } from "../../learning/measures/testMetrics.ts";
 import { chooseHorizons, predictRisks } from "../../learning/survival/survivalForm.ts";
-import { groupNames, groupsOf } from "./groups.ts";
-import type { HeldOutRecords } from "./heldOutBlocks.ts";
-import { predicted } from "./heldOutPass.ts";
-import { ignoresBounds, notFinite, predictorOf } from "./predictor.ts";
-import { type EvaluationRequest, shapeOf } from "./request.ts";
+import { groupNames, groupsOf } from "../../techniques/evaluation/groups.ts";
+import type { HeldOutRecords } from "../../techniques/evaluation/heldOutBlocks.ts";
+import { predicted } from "../../techniques/evaluation/heldOutPass.ts";
+import { ignoresBounds, notFinite, predictorOf } from "../../techniques/evaluation/predictor.ts";
+import { type EvaluationRequest, shapeOf } from "../../techniques/evaluation/request.ts";
+import { type MeasuredRecords, measureRecords } from "./measureRecords.ts";
+import { describeTask, type PredictionTask } from "./scorer.ts";
+import { joinBlocks, type ScoredBlock, shortenReport } from "./testBlocks.ts";
 
 /** A test set that takes more numbers than this (128 MiB) is only tallied, as in a job, and gets no full report. */
 const MAX_KEPT_NUMBERS = 2 ** 24;
