@@ -88,7 +88,7 @@ function jobCases(stage: Stage): void {
 
 		await stage.open("privacy_officer", address);
 		await field(page, "A dataset’s test set").check();
-		await field(page, "Compare with").selectOption("A model of our records alone");
+		await field(page, "Compare with").selectOption("A model fitted here");
 		await button(page, "Evaluate").click();
 		await page.getByRole("status").getByText("than your own model").waitFor();
 		await rowsOf(page, "Comparison on the same records").filter({ hasText: "Log loss" }).waitFor();

@@ -15,6 +15,7 @@ import type { Performance } from "../../../src/learning/performance/report.ts";
 import { runCli } from "../../node/cli/cli.ts";
 import { CHROMIUM, launchChromium, setLook, settled, violations, visit, watchedContext } from "./browser.ts";
 import { type Centres, foundCentres } from "./centres.ts";
+import { completeStudy } from "./study.ts";
 
 const button = (part: Page | Locator, name: string) => part.getByRole("button", { name, exact: true });
 const field = (page: Page, label: string) =>
@@ -217,7 +218,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		await field(page, "A whole dataset").check();
 		await (await evaluate(page)).getByText("746 rows of dataset rotterdam").waitFor();
 		await field(page, "A dataset’s test set").check();
-		await field(page, "Compare with").selectOption("A model of our records alone");
+		await field(page, "Compare with").selectOption("A model fitted here");
 		await (await evaluate(page)).getByText("of the test set of rotterdam").waitFor();
 		await section(page, "Result").getByText("your own model").first().waitFor();
 		await checkLooks(page, "admin");
@@ -276,7 +277,10 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		await button(page, "Propose").click();
 		await button(page.getByRole("dialog"), "Propose").click();
 		await page.waitForURL(/#\/jobs\//);
-		const { promise } = await centres.fleet.node(0).untilCompleted(page.url().split("/").at(-1)!);
+		const job = page.url().split("/").at(-1)!;
+		// A member's trial may hold an exact study for a person's approval.
+		await completeStudy(centres.fleet, job);
+		const { promise } = await centres.fleet.node(0).untilCompleted(job);
 		expect(promise?.epsilon).toBe(privacy === "With noise" ? 1 : undefined);
 		await page.getByRole("row", { name: /^AUC/ }).first().waitFor();
 		await checkLooks(page, `federated-${privacy.split(" ")[0]}`);

@@ -135,7 +135,7 @@ function RivalFields({ model, offersOwn }: Usable & { readonly offersOwn: boolea
 				<select name="rival" value={rival} onChange={({ currentTarget }) => setRival(currentTarget.value)}>
 					<option value="">Nothing</option>
 					<option value="column">A column of my scores</option>
-					{offersOwn && <option value="own">A model of our records alone</option>}
+					{offersOwn && <option value="own">A model fitted here</option>}
 					{others.map((one) => (
 						<option key={one.id} value={getModelName(one)}>
 							{one.name}

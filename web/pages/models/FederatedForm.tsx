@@ -27,7 +27,7 @@ export function FederatedForm(usable: Usable) {
 			<form ref={form} class="fields" onSubmit={(event) => event.preventDefault()}>
 				<Field
 					label="Dataset"
-					hint="Its name at every member. Leave it empty for the model’s own, of which its trainers use their test sets."
+					hint="Leave it empty for the test sets of the model’s dataset."
 				>
 					<input name="dataset" />
 				</Field>
