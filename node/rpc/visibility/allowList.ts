@@ -56,8 +56,8 @@ const METRICS = `evaluationLoss evaluationLossInterval accuracy accuracyInterval
 	majorityAccuracy baselineLoss meanPredicted
 	meanPredictedInterval observedRate observedRateInterval roc calibration{ predicted observed interval } r2 r2Interval
 	calibrationIntercept calibrationInterceptInterval calibrationSlope calibrationSlopeInterval
-	thresholds{ threshold sensitivity{ value interval } specificity{ value interval } positivePredictiveValue{ value interval }
-	negativePredictiveValue{ value interval } netBenefit{ value interval } treatAll }
+	thresholds{ threshold positiveRate{ value interval } sensitivity{ value interval } specificity{ value interval }
+	positivePredictiveValue{ value interval } negativePredictiveValue{ value interval } netBenefit{ value interval } treatAll }
 	baselineError errorCap gainCap extremeError bias biasInterval meanPrediction meanPredictionInterval meanLabel
 	meanLabelInterval namedMetrics{ name value interval } stoppedEarly coversSampling lossCap lossAtCap notFinite
 	notMeasured`;

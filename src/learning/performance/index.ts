@@ -6,6 +6,7 @@
  * - {@link measurePerformance} turns their totals into the report of report.ts.
  * - localRows.ts and localPlan.ts do the adding and the planning for rows that one organization holds in memory.
  * - paired/ compares two models on the same rows, and localMeasures.ts runs both on rows in memory.
+ * - noised/ computes the report from a few sums with differential privacy.
  *
  * ```ts
  * const performance = runOnRows(rows, measurePerformance(planFromRows(rows, { task: "regression" })));

@@ -68,9 +68,10 @@ export function measureKnotHistograms({
 	if (noise.includes(undefined)) return undefined;
 
 	const { spreads, shift } = hasClusters(occupied) ? ALLOWANCES.clustered : ALLOWANCES.smooth;
-	const variants = spreads.map(
-		(spread, i) => gatherKnots(occupied, logits, edges, spread, (2 * i - 1) * shift).table,
-	);
+	const variants = [
+		...spreads.map((spread) => gatherKnots(occupied, logits, edges, spread, 0).table),
+		...[-shift, shift].map((moved) => gatherKnots(occupied, logits, edges, SPREAD, moved).table),
+	];
 	const found = describeTable(
 		{ ...table, noise: noise.flatMap((sources) => sources!) },
 		variants,
