@@ -1,7 +1,7 @@
 /** The warnings and notes that go with a validation. */
 
-import { MAY_HAVE_SEEN } from "../../../src/analysis/comparison/scoreColumn.ts";
 import type { MeasuredComparison } from "../../../src/analysis/validation/measureRecords.ts";
+import { MAY_HAVE_SEEN } from "../../../src/analysis/validation/scoreColumn.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { judged } from "../../../src/learning/measures/comparison.ts";
 import { MIN_CLASS_UNITS } from "../../../src/learning/performance/paired/gains.ts";

@@ -12,11 +12,11 @@ import { MIN_CLASS_UNITS } from "../../learning/performance/paired/gains.ts";
 import { notFinite, type PortableModel, predictorOf } from "../../techniques/evaluation/predictor.ts";
 import { PREDICTED_ROWS } from "../../techniques/training/quality/networkOutputs.ts";
 import type { MeasuredComparison } from "../validation/measureRecords.ts";
+import { MAY_HAVE_SEEN, readScores } from "../validation/scoreColumn.ts";
 import { type Baseline, baseline } from "./baseline/baseline.ts";
 import { variableCount } from "./baseline/variables.ts";
 import { comparePredictions } from "./paired.ts";
 import { type ComparedRecords, type Sample, sampledRows } from "./sampledRows.ts";
-import { MAY_HAVE_SEEN, readScores } from "./scoreColumn.ts";
 
 /** What a model is compared with. */
 export type Rival =

@@ -4,10 +4,10 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Dataset } from "../../data/dataset.ts";
-import { measure } from "../../learning/measures/measures.ts";
 import { overSeeds, student95 } from "../../learning/measures/seeds.ts";
 import { type Estimated, reachAbove, reachBelow, withinUnit } from "../../learning/measures/shares.ts";
 import { HELD_OUT_FRACTION } from "../../techniques/training/local/localData.ts";
+import { measure } from "../measures.ts";
 import { maxTrainingRecords } from "../simulation/partition.ts";
 import { runTrial } from "../trial.ts";
 import { clusters } from "./clusters.ts";

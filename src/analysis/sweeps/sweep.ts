@@ -1,8 +1,9 @@
 /** The core shared by all sweeps: trial requests, seed ranges, and estimates from fresh seeds. */
 import { AlthingError } from "../../../crypto/error.ts";
-import type { Distance, SkillLost } from "../../learning/measures/distance.ts";
+import type { Distance } from "../../learning/measures/distance.ts";
 import { type OverSeeds, overSeeds } from "../../learning/measures/seeds.ts";
 import type { Measures } from "../../learning/measures/testMetrics.ts";
+import type { SkillLost } from "../measures.ts";
 import type { SimulatedJob } from "../simulation/simulatedJob.ts";
 import type { Setting } from "./setting.ts";
 import type { Space } from "./space.ts";

@@ -2,11 +2,10 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Dataset, gather } from "../../data/dataset.ts";
 import type { Participation } from "../../jobs/participation.ts";
-import { distance } from "../../learning/measures/distance.ts";
-import { measure } from "../../learning/measures/measures.ts";
 import { type Predictions, widthOf } from "../../learning/measures/predictions.ts";
 import { planTraining } from "../../techniques/training/plan/plan.ts";
 import { planTrees } from "../../techniques/trees/rounds/treePlan.ts";
+import { distance, measure } from "../measures.ts";
 import { deal } from "../simulation/partition.ts";
 import { type SimulatedJob, sizedFor, trainsTrees } from "../simulation/simulatedJob.ts";
 import { runTrial } from "../trial.ts";

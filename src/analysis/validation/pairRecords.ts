@@ -1,8 +1,8 @@
 /** Joins a model's scored rows with what another model, or a column of scores, predicts for the same rows. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type ScoredRows, selectValues } from "../../learning/performance/localRows.ts";
-import { readScoresOfOwnRows } from "../comparison/scoreColumn.ts";
 import { type RecordsToMeasure, selectRecords } from "./measureRecords.ts";
+import { readScoresOfOwnRows } from "./scoreColumn.ts";
 import type { ScoredRecords } from "./scoreRecords.ts";
 import type { PredictionTask, Scorer } from "./scorer.ts";
 

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { loadCatalogDataset } from "../../../node/data/catalogRecords.ts";
+import { measure } from "../../../src/analysis/measures.ts";
 import { runTrial } from "../../../src/analysis/trial.ts";
-import { measure } from "../../../src/learning/measures/measures.ts";
 import { parseJobSpec, resolveJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 
 it("gives one probability a record for a softmax over two classes, as measures take it", async () => {

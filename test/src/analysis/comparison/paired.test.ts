@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { comparePredictions } from "../../../../src/analysis/comparison/paired.ts";
-import { readScores } from "../../../../src/analysis/comparison/scoreColumn.ts";
+import { readScores } from "../../../../src/analysis/validation/scoreColumn.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { type ComparedMeasures, judged } from "../../../../src/learning/measures/comparison.ts";
 import { compareRows } from "../../../../src/learning/performance/localMeasures.ts";

@@ -1,8 +1,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { distance, measure } from "../../../../src/analysis/measures.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
-import { distance } from "../../../../src/learning/measures/distance.ts";
-import { measure } from "../../../../src/learning/measures/measures.ts";
 import type { Predictions } from "../../../../src/learning/measures/predictions.ts";
 import { overSeeds, student95 } from "../../../../src/learning/measures/seeds.ts";
 import { type Estimated, estimated, gap } from "../../../../src/learning/measures/shares.ts";

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { beforeEach, expect, it } from "vitest";
+import { measure } from "../../../../src/analysis/measures.ts";
 import { seededRandomForTests } from "../../../../src/data/testnetPartition.ts";
 import { logOf } from "../../../../src/learning/measures/arithmetic.ts";
-import { measure } from "../../../../src/learning/measures/measures.ts";
 import { type Predictions, widthOf } from "../../../../src/learning/measures/predictions.ts";
 import { classQualityOf } from "../../../../src/learning/measures/quality/classQuality.ts";
 import {

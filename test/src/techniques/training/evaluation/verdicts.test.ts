@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from "vitest";
-import { measure } from "../../../../../src/learning/measures/measures.ts";
+import { measure } from "../../../../../src/analysis/measures.ts";
 import {
 	metricsText,
 	percentText,

@@ -4,7 +4,7 @@
  */
 import { measureRows, type OtherPredictions } from "../../learning/performance/localMeasures.ts";
 import type { ScoredRows as OwnRows } from "../../learning/performance/localRows.ts";
-import type { PredictionTask } from "../validation/scorer.ts";
+import type { PredictionTask } from "./scorer.ts";
 
 /** The rows that have a score. */
 export interface ScoredRows {
