@@ -53,7 +53,7 @@ export function dataUsed(
 	by: Pick<NewEntry, "actor" | "job">,
 	description?: DatasetSchema,
 	ignoredColumns: readonly string[] = [],
-): NewEntry {
+): Extract<NewEntry, { type: "data.used" }> {
 	return {
 		type: "data.used",
 		...by,

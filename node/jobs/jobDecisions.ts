@@ -47,7 +47,7 @@ import type { StartingParameters } from "./admission/startingParameters.ts";
 import type { StudyNotes } from "./admission/studyNotes.ts";
 import type { StudyTrials } from "./admission/studyTrials.ts";
 import type { TravelingCode } from "./admission/travelingCode.ts";
-import { refusalByOwnTraining } from "./admission/validatedModel.ts";
+import { refusalByOwnModel, refusalByOwnTraining } from "./admission/validatedModel.ts";
 import { jobErrorOf } from "./runs/failures.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { Decision, JobEntries } from "./state/auditEntries.ts";
@@ -652,7 +652,8 @@ export class JobDecisions {
 			const { evaluatedModels, budgets, self } = this.#options;
 			const trained = await evaluatedModels.findOfJob(validates.job);
 			const charged = budgets.ledger.registrationOfJob(validates.job);
-			return refusalByOwnTraining(validates, { self: self.peer, dataset, trained, charged });
+			const own = { self: self.peer, dataset, trained, charged };
+			return refusalByOwnTraining(validates, own) ?? (await refusalByOwnModel(validates, trained));
 		}
 		if (evaluates === undefined) return undefined;
 		try {

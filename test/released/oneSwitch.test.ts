@@ -50,6 +50,9 @@ function listKeys(schema: unknown, path = ""): string[] {
 /** The keys of a survival model, those of the label that they become in a schema, those of a proposed training, and the mark of an evaluation of boosted splines. */
 const FEATURE_KEY =
 	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$/;
+/** The keys of a study that validates a model. */
+const VALIDATION_KEY =
+	/^predictions\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {
@@ -75,7 +78,7 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 			"A fix applies to every job of the new edition or revision. List here only the key of a new feature";
 		expect([...new Set(added)], advice).toEqual(expect.arrayContaining(["edition"]));
 		expect(
-			added.filter((key) => key !== "edition" && !FEATURE_KEY.test(key)),
+			added.filter((key) => key !== "edition" && !FEATURE_KEY.test(key) && !VALIDATION_KEY.test(key)),
 			advice,
 		).toEqual([]);
 	});

@@ -47,6 +47,11 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 	const found = await client.call("model.validateExternal", request, { timeoutMs: LONGEST_PASS_MS });
 
 	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);
-	out.result(found, () => formatValidation(found, out));
+	out.result(found, () =>
+		formatValidation(
+			{ ...found, model: `from ${options.coefficients ?? `column "${options.scoreColumn}"`}` },
+			out,
+		),
+	);
 	return exitCodes.ok;
 }

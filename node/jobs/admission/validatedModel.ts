@@ -1,5 +1,9 @@
-/** Keeps a validation from reading the records that its model was trained on. Only registrations decide, and no record does. */
+/** Checks a validation against this organization's own training of its model. No record decides a refusal. */
+import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hasCode } from "../../../crypto/error.ts";
+import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { packModel } from "../../../src/analysis/validation/packedModel.ts";
 import type { ValidatedModel } from "../../../src/jobs/traits.ts";
 import type { Registration } from "../../../src/privacy/budget/tree.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
@@ -14,6 +18,23 @@ interface OwnTraining {
 	/** Undefined unless this organization took part in the training. */
 	readonly trained: LoadedModel | undefined;
 	readonly charged: Registration | undefined;
+}
+
+/** Model cards list the validations that name their job, so a job must not name ours for another model. */
+export async function refusalByOwnModel(
+	{ digest }: ValidatedModel,
+	trained: LoadedModel | undefined,
+): Promise<Acceptance | undefined> {
+	const model = await trained?.model.portable(false).catch((error: unknown) => {
+		// A model that was removed cannot be compared, and has no card.
+		if (hasCode(error, "model.missing_state")) return undefined;
+		throw error;
+	});
+	if (model === undefined || toHex(sha256(packModel({ trained: model }))) === digest) return undefined;
+	return refuse(
+		"evaluation.bad_model",
+		"the job's model differs from the one that we have from the same training",
+	);
 }
 
 export function refusalByOwnTraining(

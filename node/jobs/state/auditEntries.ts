@@ -124,9 +124,9 @@ export class JobEntries {
 		const dataset = pinnedIfPresent(datasets, { jobId, spec });
 		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
 		const own = { ...dataset, peer: self.peer, submitted: proposal.submitter === self.peer };
-		await this.#log.append(
-			dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, shownSchema(spec, own)),
-		);
+		const entry = dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, shownSchema(spec, own));
+		const { onlyValidates } = traitsOf(spec);
+		await this.#log.append(onlyValidates ? { ...entry, facts: { ...entry.facts, onlyValidates } } : entry);
 	}
 
 	async logRelease(job: JobRuntime, finished: FinishedRound, epsilonSpent: number): Promise<void> {

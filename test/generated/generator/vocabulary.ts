@@ -24,12 +24,12 @@ export interface Place {
 export const MODEL = { job: "a1".repeat(32), hash: "b2".repeat(32) };
 export const COUNTRIES = ["de", "fr"];
 
-/** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported model or an attached trainer. */
+/** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported or stored model, coefficients that match a formula, or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|partOf|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|partOf|predictions|analyses\.coefficients|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
-	/^(training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
+	/^(analyses\.(score|outcome)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
 /** Set more often than other optional keys. */
 export const OFTEN = /^data\.(where|derive)$/;
 
@@ -194,6 +194,9 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.offset$/, oneOf("log(days)", "change", "cost")],
 	[/^analyses\.reference$/, oneOf({ arm: "low" }, { smoker: true }, { ward: "<5" })],
 	[/^analyses\.event$/, column("yes-no")],
+	[/^analyses\.score$/, column("number")],
+	[/^analyses\.outcome$/, column("yes-no", "number")],
+	[/^analyses\.thresholds$/, ({ length }) => spaced([0.05, 0.9], length)],
 	[/^analyses\.censored$/, oneOf("no", "yes")],
 	[/^analyses\.by$/, (place) => (place.dice.chance(0.2) ? "site()" : column("category", "yes-no")(place))],
 	[/^analyses\.impute\.auxiliary$/, (place) => [column()(place)]],

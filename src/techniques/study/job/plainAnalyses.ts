@@ -1,6 +1,7 @@
 /** What a study computes, for an approver without statistics. */
 import { listText } from "../../../jobs/results/methods.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
+import { OUTCOME_COLUMN } from "../contract/predictions.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -24,6 +25,9 @@ export function plainAnalyses(job: ResolvedStudyJob, columnsText: (names: string
 	const setting = settingOf(job);
 	const unselected = { ...analysis, where: undefined, onePerPerson: undefined, weights: undefined };
 	const columns = kindOf(analysis).columns(unselected, setting);
+	if (job.predictions !== undefined && columns.includes(OUTCOME_COLUMN))
+		return `${methodOf(analysis)}, for a stored model that reads ${columnsText(job.predictions.columns)}`;
+
 	const outcomes = outcomesOf(analysis, setting);
 	const others = columns.filter((name) => !outcomes.includes(name));
 	const lists = [outcomes, others].filter((names) => names.length > 0).map(columnsText);
