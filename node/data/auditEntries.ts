@@ -53,7 +53,7 @@ export function dataUsed(
 	by: Pick<NewEntry, "actor" | "job">,
 	description?: DatasetSchema,
 	ignoredColumns: readonly string[] = [],
-): Extract<NewEntry, { type: "data.used" }> {
+): NewEntry<"data.used"> {
 	return {
 		type: "data.used",
 		...by,
