@@ -24,8 +24,26 @@ export type Audience = "card" | "report";
 
 export const UNNAMED_SITE = "one center";
 
-export type Measurement = Pick<CardEvaluation, "kind" | "title" | "summary"> &
-	Partial<Pick<CardEvaluation, "warnings" | "notes">> & { readonly shown?: ShownPerformance | undefined };
+interface Measurement
+	extends Pick<CardEvaluation, "kind" | "title" | "summary">,
+		Partial<Pick<CardEvaluation, "warnings" | "notes">> {
+	readonly shown?: ShownPerformance | undefined;
+}
+
+/** A figure may be copied out of the document, so its title says which evaluation it shows. */
+const FIGURE_SUFFIXES = {
+	test: "on the test set",
+	leftOut: "with each site left out",
+	federation: "in the federated validation",
+	own: "on this organization's records",
+} as const;
+
+function drawFigures(shown: ShownPerformance, kind: CardEvaluation["kind"]): CardEvaluation["figures"] {
+	return drawPerformance(shown).map((figure) => ({
+		...figure,
+		title: `${figure.title}, ${FIGURE_SUFFIXES[kind]}`,
+	}));
+}
 
 /** A card has the spread between sites, but does not say how each one fared. */
 export function presentMeasurement(
@@ -43,7 +61,7 @@ export function presentMeasurement(
 		headline: writeHeadline(shown),
 		tables: printPerformance(shown, { isBrief: true, hidesSites }),
 		notes: [...notes, ...explainPerformance(hidesSites ? { ...shown, sites: unnamed } : shown)],
-		figures: drawPerformance(visible),
+		figures: drawFigures(visible, measurement.kind),
 		hasSubgroups: listLeadingMeasures(shown.groups ?? []).length > 0,
 		hasSites: listSpreads(shown).length > 0,
 	};
@@ -90,7 +108,7 @@ export function presentTestMetrics(
 			notes: thresholds?.length
 				? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
 				: [],
-			figures: [...(figure ? [figure] : []), ...drawPerformance(decisions)],
+			figures: [...(figure ? [figure] : []), ...drawFigures(decisions, "test")],
 		},
 	];
 }

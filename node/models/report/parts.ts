@@ -50,10 +50,11 @@ export function writeMarkdown(title: string, sections: readonly ReportSection[])
 	return `${[`# ${escapeMarkdown(title)}`, ...paragraphs].join("\n\n")}\n`;
 }
 
-/** Also escapes what would make a list, a rule or code at the start of a line. */
+/** Also escapes what would make a list, a rule or code at the start of a line. Only our commands stay code. */
 function escapeLine(text: string): string {
 	return escapeMarkdown(text)
 		.trim()
+		.replace(/\\`(althing [a-z -]+)\\`/g, "`$1`")
 		.replace(/^[-+=~]/, "\\$&")
 		.replace(/^(\d+)([.)](?: |$))/, "$1\\$2");
 }
@@ -86,7 +87,7 @@ function writePart(part: Part): string[] {
 export function convertToSections(sections: readonly ReportSection[]): Section[] {
 	let [tables, figures] = [0, 0];
 	function convert(part: Part): Block[] {
-		if (typeof part === "string") return [paragraph(part)];
+		if (typeof part === "string") return [paragraph(part.replace(/`(althing [a-z -]+)`/g, '"$1"'))];
 		switch (part.kind) {
 			case "heading":
 				return [{ kind: "heading", text: part.text }];
