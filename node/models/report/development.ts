@@ -70,7 +70,13 @@ function describePartition({ model, training, data }: ModelSpec): string {
 /** Lists the job's keys that have a single value, as a job file writes them. */
 function listSettings({ model, training, privacy }: ModelSpec): string | undefined {
 	if (model.kind === "boosted_splines") return undefined;
-	const settings = Object.entries({ model, training, privacy }).flatMap(([section, keys]) =>
+	// The default model takes no settings of the optimizer.
+	const sections = {
+		model,
+		training: model.kind === "additive" ? { rounds: training.rounds } : training,
+		privacy,
+	};
+	const settings = Object.entries(sections).flatMap(([section, keys]) =>
 		Object.entries(keys).flatMap(([key, value]) => {
 			if (typeof value === "object" || value === undefined) return [];
 			const shown =
@@ -78,7 +84,7 @@ function listSettings({ model, training, privacy }: ModelSpec): string | undefin
 			return [`${section}.${key} ${shown}`];
 		}),
 	);
-	return `The job's main settings were: ${settings.join(", ")}. \`althing job show --json\` has the whole job.`;
+	return `The job's main settings, some of which are defaults that its method does not use, were: ${settings.join(", ")}. \`althing job show --json\` has the whole job.`;
 }
 
 function describePreparation({ model }: ModelSpec): string[] {

@@ -96,7 +96,7 @@ export function convertToSections(sections: readonly ReportSection[]): Section[]
 			case "note":
 				return [paragraph({ text: part.text, tone: "muted" })];
 			case "list":
-				return part.items.length === 0 ? [] : [paragraph(part.items.map((item) => `• ${item}`).join("\n"))];
+				return part.items.map((item) => paragraph(`• ${item}`));
 			case "table":
 				return [
 					table(

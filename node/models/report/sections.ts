@@ -145,13 +145,15 @@ function writeResults(
 		...ofEvaluations,
 		...joinSentences(card.reporting?.omitted),
 		...fitted,
-		...writeFigures("What the model depends on", effects),
-		...writeFigures("Course of the training", figures),
+		...writeFigures("Effects of the predictors", "each predictor's importance and effect", effects),
+		...writeFigures("Course of the training", "the metrics in each round", figures),
 	];
 }
 
-function writeFigures(title: string, figures: readonly Figure[]): Part[] {
-	return figures.length === 0 ? [] : [createHeading(title), { kind: "figures", figures }];
+function writeFigures(title: string, content: string, figures: readonly Figure[]): Part[] {
+	return figures.length === 0
+		? []
+		: [createHeading(title), `The following figures show ${content}.`, { kind: "figures", figures }];
 }
 
 /** A model without full metrics has only a loss and an accuracy or an error, or those that its trainer defines. */
