@@ -34,7 +34,7 @@ export const OTHER_SPREADS = [0.42, 0.75];
 /** In standard deviations of the noise. */
 const OUTER_BIN_SHOWS = { nearest: 2.5, others: 3.5 };
 
-export function countBins({ edges }: Axis): number {
+function countBins({ edges }: Axis): number {
 	return edges.length - 1;
 }
 

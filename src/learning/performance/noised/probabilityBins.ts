@@ -19,7 +19,7 @@ export interface ProbabilityAxis extends Axis {
 
 /** Just beyond the logit of a clipped probability, so no prediction is clipped further than in a file's evaluation. */
 const MAX_LOGIT = 36.05;
-export const LOGIT_CELLS = 32;
+const LOGIT_CELLS = 32;
 const LOGIT_EDGES = Array.from({ length: LOGIT_CELLS + 1 }, (_, i) => i - LOGIT_CELLS / 2);
 /** The bins that always count reach this far beyond the located logits. */
 const MARGIN = 1;

@@ -121,7 +121,7 @@ function* measureErrors(
  * Gives an estimate the standard error that its interval's width implies.
  * @param convert a monotonic function
  */
-export function toEstimate(
+function toEstimate(
 	estimated: Estimated | undefined,
 	convert = (value: number) => value,
 ): Estimate | undefined {
