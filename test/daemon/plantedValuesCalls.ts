@@ -96,7 +96,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 		],
 		"model.validateExternal": [{ dataset, scoreColumn: "absent", outcome: "absent" }],
 		"model.proposeEvaluation": [{ job, by: "origin", ...gaussian }],
-		"model.proposeValidation": [{ job, by: "origin", epsilon: 1 }],
+		"model.proposeValidation": [{ job, epsilon: 0.5 }],
 		"query.ask": [
 			{ dataset, query: { kind: "count", privacy: { epsilon: 1 } }, where: oneRecord },
 			{
