@@ -10,12 +10,12 @@ import { estimateDecisionCurve, tabulateThresholds } from "./thresholds.ts";
 
 export function* measureClassifier(plan: ClassificationPlan): Statistic<Performance> {
 	const isBinary = plan.outputs.length === 1;
-	const targets = plan.outputs.map(({ fine, refinements }, output): Target => {
+	const targets = plan.outputs.map(({ fine, refinement }, output): Target => {
 		const positive = isBinary ? 1 : output;
 		return {
 			output,
 			edges: fine,
-			refinements,
+			refinement,
 			isCase: (row) => row.outcome === positive,
 			weigh: (row) => row.weight,
 		};

@@ -3,14 +3,21 @@
 /** Ascending values at which bins begin. Bin 0 holds the values below the first, so there is one more bin than edges. */
 export type Edges = Float64Array;
 
+/** What further passes need to make up for wide bins. */
+export interface Refinement {
+	/** The most passes for the calibration intercept and slope. The AUC takes one at the same time. */
+	readonly maxSteps: number;
+	/** Returns a prediction's approximate rank within its bin, from -0.5 to 0.5. */
+	rank(probability: number): number;
+}
+
 /** The bins of one predicted probability. */
 export interface ProbabilityBins {
 	/** Narrow bins, from which the AUC and the calibration intercept and slope are computed. */
 	readonly fine: Edges;
 	/** The groups of the calibration curve. */
 	readonly curve: Edges;
-	/** If the bins are wide, the most further passes that refine the calibration intercept and slope. */
-	readonly refinements?: number | undefined;
+	readonly refinement?: Refinement | undefined;
 	/** For a class, the thresholds of its table in place of the plan's. */
 	readonly thresholds?: Edges;
 }

@@ -13,7 +13,8 @@ import {
 import { fitCalibration } from "./logisticCalibration.ts";
 import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
 import { placeBins } from "./placements.ts";
-import type { Edges } from "./plan.ts";
+import type { Edges, Refinement } from "./plan.ts";
+import { refineAuc } from "./refinedAuc.ts";
 import { refineCalibration } from "./refinedCalibration.ts";
 import type { Estimate, Measures } from "./report.ts";
 
@@ -22,8 +23,7 @@ export interface Target {
 	/** The index among a row's predictions. */
 	readonly output: number;
 	readonly edges: Edges;
-	/** As in the plan. */
-	readonly refinements?: number | undefined;
+	readonly refinement?: Refinement | undefined;
 	isCase(row: Row): boolean;
 	/** Returns the row's weight, which is 0 if its outcome is unknown. */
 	weigh(row: Row): number;
@@ -40,7 +40,7 @@ export function clipProbability(probability: number): number {
 }
 
 /**
- * Measures each target in two passes besides its refinements. A target without a case or without a control has no measures.
+ * Measures each target in two passes besides its refinement. A target without a case or without a control has no measures.
  * @returns also the mean of the AUCs that exist
  */
 export function* measureProbabilities(
@@ -81,7 +81,7 @@ function buildAucInterval(auc: Measured, size: number): Estimate {
 	return size < MIN_DELONG_SIZE ? buildWilsonIntervalOfSize(auc, size) : buildLogitInterval(auc, size);
 }
 
-function* fitTarget({ output, edges, refinements = 0, isCase, weigh }: Target) {
+function* fitTarget({ output, edges, refinement, isCase, weigh }: Target) {
 	const findBin = getBinFinder(edges);
 	const bins = edges.length + 1;
 	const table = yield* sumRows(3 * bins, (sums, row) => {
@@ -96,14 +96,24 @@ function* fitTarget({ output, edges, refinements = 0, isCase, weigh }: Target) {
 	const placed = placeBins(cases, controls);
 	if (placed === undefined) return undefined;
 
-	const { auc, size, findInfluence } = placed;
-	const readLogit = (row: Row) => toLogit(clipProbability(row.predictions[output]!));
-	const ofBins = fitCalibration(cases, controls, table.subarray(2 * bins));
-	const calibration = yield* refineCalibration(
-		ofBins,
-		{ isVaried: auc !== 0.5, isCase, weigh, readLogit },
-		refinements,
-	);
+	const { size, findInfluence } = placed;
+	let calibration = fitCalibration(cases, controls, table.subarray(2 * bins));
+	let ranking = { auc: placed.auc, errorFactor: 1 };
+	if (refinement !== undefined) {
+		const rows = {
+			isCase,
+			weigh,
+			isVaried: placed.auc !== 0.5,
+			readLogit: (row: Row) => toLogit(clipProbability(row.predictions[output]!)),
+			findBin: (row: Row) => findBin(row.predictions[output]!),
+			rank: (row: Row) => refinement.rank(row.predictions[output]!),
+		};
+		[calibration, ranking] = yield* combineStatistics([
+			refineCalibration(calibration, rows, refinement.maxSteps),
+			refineAuc(placed.auc, cases, controls, rows),
+		]);
+	}
+	const { auc, errorFactor } = ranking;
 	const { intercept, slope } = calibration;
 
 	/** @returns the influence on the AUC */
@@ -113,7 +123,7 @@ function* fitTarget({ output, edges, refinements = 0, isCase, weigh }: Target) {
 		const probability = row.predictions[output]!;
 		const bin = findBin(probability);
 		const outcome = Number(isCase(row));
-		const onAuc = findInfluence(bin, outcome === 1);
+		const onAuc = errorFactor * findInfluence(bin, outcome === 1);
 		influences[at]! += weight * onAuc;
 
 		const logit = toLogit(clipProbability(probability));

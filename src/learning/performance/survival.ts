@@ -35,7 +35,7 @@ export function defineHorizonTarget(
 	output: number,
 	uncensored: Float64Array,
 ) {
-	const { time, fine, refinements } = horizons[output]!;
+	const { time, fine, refinement } = horizons[output]!;
 	const findTime = getBinFinder(times);
 	const isCase = (row: Row) => row.outcome === 1 && row.time <= time;
 	// A row that is censored exactly at the horizon has been followed for long enough.
@@ -45,7 +45,7 @@ export function defineHorizonTarget(
 		if (isCase(row)) return row.weight / uncensored[findTime(row.time)]!;
 		return isControl(row) ? row.weight / uncensoredAtHorizon : 0;
 	};
-	return { target: { output, edges: fine, refinements, isCase, weigh }, isControl };
+	return { target: { output, edges: fine, refinement, isCase, weigh }, isControl };
 }
 
 function* measureHorizon(

@@ -1,6 +1,5 @@
 /** The pooled performance of a classifier, or of a score that only ranks the rows. */
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { getBinFinder } from "../binFinder.ts";
 import { CURVE_GROUPS, DECISION_STEPS, mergeEdges, USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { ScoredRows } from "../localRows.ts";
 import type { ClassificationPlan, Edges } from "../plan.ts";
@@ -25,6 +24,7 @@ import {
 	REFINEMENTS,
 	surveyAxis,
 } from "./outputPlan.ts";
+import { mapScores } from "./ranks.ts";
 import type { GuardedPerformance, PooledPerformance } from "./result.ts";
 import type { PooledQuestion } from "./settings.ts";
 import { type PooledSteps, sumTogether } from "./sums.ts";
@@ -78,7 +78,7 @@ function* measureTwoClasses(census: Census, question: Question): PooledSteps<Poo
 	const first = question.thresholds ? [...thresholds, ACCURACY_CUT] : [ACCURACY_CUT, ...thresholds];
 	const wanted = { first, hasCurve: true, last: steps };
 	const fine = chooseAxisBins(census, axis, ranges, [...first, ...listTenths(ranges), ...steps]);
-	const plan = yield* planOutput(census, axis, fine, selectClass(1), wanted);
+	const plan = yield* planOutput(census, axis, { ranges, fine }, selectClass(1), wanted);
 
 	const decisions = [...mergeEdges([...steps, ...thresholds])];
 	// The net benefit weighs a false positive by the odds of the threshold, and a person's variance holds its square.
@@ -98,13 +98,13 @@ function* measureTwoClasses(census: Census, question: Question): PooledSteps<Poo
 	});
 }
 
-/** Each score is replaced with its bin's place between 0 and 1, so that no sum holds more than the bins do. */
+/** The scores are mapped to numbers from 0 to 1, measured as if they were probabilities, and keep only what ranks give. */
 function* measureScore(census: Census, question: Question): PooledSteps<PooledPerformance> {
 	const axis = createAxis(question, 0);
 	const ranges = yield* surveyAxis(census, axis, question.thresholds);
 	const fine = chooseAxisBins(census, axis, ranges, question.thresholds);
 	const thresholds = question.thresholds ?? chooseScoreThresholds(fine, ranges);
-	const plan = yield* planOutput(census, axis, fine, selectClass(1), {
+	const plan = yield* planOutput(census, axis, { ranges, fine }, selectClass(1), {
 		first: thresholds,
 		hasCurve: false,
 		last: [],
@@ -114,13 +114,16 @@ function* measureScore(census: Census, question: Question): PooledSteps<PooledPe
 		const bins = selectBins(plan, set);
 		const { shown, withheld } = divideCuts(thresholds, bins);
 		const edges = mergeEdges([...bins.fine, ...shown]);
-		const findBin = getBinFinder(edges);
-		const place = (values: Float64Array) =>
-			values.map((value) => (findBin(value) + 0.5) / (edges.length + 1));
-		const placed = { fine: place(edges), allowed: place(shown), curve: new Float64Array(0) };
+		const { placeScore, placeEdge, rank } = mapScores(ranges, edges);
+		const placed = {
+			fine: edges.map(placeEdge),
+			allowed: shown.map(placeEdge),
+			curve: new Float64Array(0),
+			refinement: { maxSteps: 0, rank },
+		};
 		const view: RowSet["select"] = (rows) => {
 			const own = set.select(rows);
-			return { ...own, predictions: own.predictions.map(place) };
+			return { ...own, predictions: own.predictions.map((scores) => scores.map(placeScore)) };
 		};
 		const measured = yield* measurePlan(census, buildPlan([placed], [...placed.allowed]), view);
 		const { records, units, events = 0, measures } = measured;
@@ -151,7 +154,7 @@ function* measureClasses(census: Census, question: Question): PooledSteps<Pooled
 				...thresholds,
 				...listTenths(ranges[output]!),
 			]);
-			return planOutput(census, axis, fine, selectClass(output), wanted);
+			return planOutput(census, axis, { ranges: ranges[output]!, fine }, selectClass(output), wanted);
 		}),
 	);
 	const hits = yield* countHits(census);

@@ -1,10 +1,11 @@
 /** Chooses the bins and the cuts of one prediction, for all rows and for each subgroup. */
 import { getBinFinder } from "../binFinder.ts";
 import type { ScoredRows } from "../localRows.ts";
-import type { Edges } from "../plan.ts";
+import type { Edges, Refinement } from "../plan.ts";
 import { type Census, locateParts } from "./census.ts";
 import { type Classes, countUnits, ONE_CLASS, splitTable } from "./counts.ts";
 import { type ChosenCuts, chooseBins, chooseCuts, type WantedCuts } from "./cuts.ts";
+import { createRanker } from "./ranks.ts";
 import { type PooledSteps, sumTogether } from "./sums.ts";
 import {
 	boundSurveyLength,
@@ -33,7 +34,7 @@ export interface Axis {
 
 export interface OutputBins extends ChosenCuts {
 	readonly fine: Edges;
-	readonly refinements?: number;
+	readonly refinement: Refinement;
 }
 
 export interface OutputPlan {
@@ -82,21 +83,23 @@ export function* choosePartBins(
 
 /**
  * Takes up to two sums.
- * @param fine the bins of all rows. Outcomes are never summed over less than one of them.
+ * @param survey the ranges and the bins of all rows. Outcomes are never summed over less than a bin.
  * @param outcomes the classes of which no cell may have a few units
  */
 export function* planOutput(
 	census: Census,
 	axis: Axis,
-	fine: Edges,
+	survey: { readonly ranges: readonly Range[]; readonly fine: Edges },
 	outcomes: Classes,
 	wanted: WantedCuts,
 ): PooledSteps<OutputPlan> {
 	const { smallestCell, parts } = census;
+	const { ranges, fine } = survey;
+	const refine = (edges: Edges) => ({ maxSteps: REFINEMENTS, rank: createRanker(ranges, edges) });
 	const cells = { ...axis, name: `${axis.name} by outcome` };
 	const all = {
 		fine,
-		refinements: REFINEMENTS,
+		refinement: refine(fine),
 		...chooseCuts(fine, yield* countInBins(census, cells, fine, outcomes), wanted, smallestCell),
 	};
 	if (parts.length === 0) return { all, parts: [] };
@@ -106,7 +109,10 @@ export function* planOutput(
 		choosePartBins(census, axis, fine),
 	]);
 	const shared = chooseCuts(all.allowed, series, wanted, smallestCell);
-	return { all, parts: listPartBins(shared.allowed).map((own) => ({ ...all, fine: own, ...shared })) };
+	return {
+		all,
+		parts: listPartBins(shared.allowed).map((own) => ({ fine: own, refinement: refine(own), ...shared })),
+	};
 }
 
 function resolve({ smallestBin }: Census, bins: number): Resolution {

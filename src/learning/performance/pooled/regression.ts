@@ -70,7 +70,7 @@ export function* measurePooledRegression(census: Census): PooledSteps<PooledPerf
 	const ranges = yield* surveyAxis(census, PREDICTION);
 	const tenths = listTenths(ranges);
 	const fine = chooseAxisBins(census, PREDICTION, ranges, tenths);
-	const plan = yield* planOutput(census, PREDICTION, fine, ONE_CLASS, {
+	const plan = yield* planOutput(census, PREDICTION, { ranges, fine }, ONE_CLASS, {
 		first: [],
 		hasCurve: true,
 		last: [],

@@ -133,7 +133,11 @@ function* planRisk(census: Census, output: number, horizons: readonly number[]):
 	};
 	const ranges = yield* surveyAxis(census, axis);
 	const fine = chooseAxisBins(census, axis, ranges, listTenths(ranges));
-	return yield* planOutput(census, axis, fine, intervals, { first: [], hasCurve: true, last: [] });
+	return yield* planOutput(census, axis, { ranges, fine }, intervals, {
+		first: [],
+		hasCurve: true,
+		last: [],
+	});
 }
 
 function hideCounts(
