@@ -1,10 +1,12 @@
 /** Harrell's concordance from a table of times by scores, with the pairs and the variance of R's `concordance`. */
 
+import { clamp } from "../../statistics/clamp.ts";
 import { sumOf } from "../../statistics/sumOf.ts";
 import { getBinFinder } from "./binFinder.ts";
 import { buildWaldInterval } from "./intervals.ts";
-import { type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
+import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluences } from "./passes.ts";
 import type { ConcordanceBins } from "./plan.ts";
+import { sumRankGain } from "./refinedConcordance.ts";
 import type { Estimate } from "./report.ts";
 
 /** Fewer pairs than this are the rounding error of subtracting entries from exits. */
@@ -15,10 +17,14 @@ export function* estimateConcordance(bins: ConcordanceBins): Statistic<Estimate 
 	const fit = yield* fitConcordance(bins, (row) => row.score);
 	if (fit === undefined) return undefined;
 
-	const { value, events, findInfluence } = fit;
-	const [variance] = yield* sumSquaredInfluences(1, (influences, row) => {
-		influences[0]! += findInfluence(row);
-	});
+	const { events, exits, findInfluence } = fit;
+	const [[variance], [gain = 0]] = yield* combineStatistics([
+		sumSquaredInfluences(1, (influences, row) => {
+			influences[0]! += findInfluence(row);
+		}),
+		combineStatistics(bins.rank ? [sumRankGain(exits, bins.rank)] : []),
+	]);
+	const value = gain === 0 ? fit.value : clamp(fit.value + gain, 0, 1);
 	// One more event with the largest influence keeps a few events that agree by chance from giving a narrow interval.
 	const [low, high] = buildWaldInterval({ value, variance: variance! + 1 / (4 * events * events) }).interval;
 	return { value, interval: [Math.max(0, low), Math.min(1, high)], standardError: Math.sqrt(variance!) };
@@ -57,7 +63,9 @@ export function* fitConcordance({ times, scores }: ConcordanceBins, readScore: (
 		}
 		return (weight * surplus) / pairs;
 	}
-	return { value, events, findInfluence };
+	const findCell = (row: Row, time: number, hasEvent: boolean) =>
+		findLine(time, hasEvent) * width + findScore(readScore(row));
+	return { value, events, findInfluence, exits: { table, width, events, pairs, findCell } };
 }
 
 /** Returns the concordant pairs of one row in each cell, its comparable pairs in each line, and the totals. */

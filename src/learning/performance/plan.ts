@@ -41,6 +41,8 @@ export interface ConcordanceBins {
 	/** Each edge should be the time of an event, because the rows of a bin count as having the time of its edge. */
 	readonly times: Edges;
 	readonly scores: Edges;
+	/** For wide bins: returns a score's approximate rank within its bin, from -0.5 to 0.5. */
+	readonly rank?: ((score: number) => number) | undefined;
 }
 
 export interface SurvivalPlan {

@@ -2,7 +2,7 @@
 import { log10 } from "../../../statistics/elementary.ts";
 import { getBinFinder } from "../binFinder.ts";
 import { CURVE_GROUPS, mergeEdges } from "../localPlan.ts";
-import type { Edges, SurvivalPlan } from "../plan.ts";
+import type { ConcordanceBins, Edges, SurvivalPlan } from "../plan.ts";
 import type { CountedPerformance, Estimate } from "../report.ts";
 import type { Census } from "./census.ts";
 import { type Classes, sumCounts } from "./counts.ts";
@@ -20,6 +20,7 @@ import {
 	REFINEMENTS,
 	surveyAxis,
 } from "./outputPlan.ts";
+import { createRanker } from "./ranks.ts";
 import type { GuardedPerformance, PooledPerformance } from "./result.ts";
 import { type PooledSteps, sumTogether, type View } from "./sums.ts";
 import { boundSurveyLength, surveyValues } from "./survey.ts";
@@ -32,6 +33,8 @@ const PART_RISK_BINS = 64;
 const PASSES = 3 + REFINEMENTS;
 /** Bounds what a pass holds for each horizon besides its bins. */
 const VALUES_PER_HORIZON = 96;
+
+type ScoreBins = Omit<ConcordanceBins, "times">;
 
 const SCORE: Axis = {
 	name: "score",
@@ -75,7 +78,7 @@ export function* measurePooledSurvival(
 		const ofHorizons = planned.flatMap(({ time }) => [time, time * (1 + Number.EPSILON)]);
 		const plan: SurvivalPlan = {
 			task: "survival",
-			concordance: { times, scores: part ? scores.parts[part.index]! : scores.all },
+			concordance: { times, ...(part ? scores.parts[part.index]! : scores.all) },
 			times: mergeEdges(planned.length === 0 ? [] : [...times, ...ofHorizons]),
 			horizons: planned,
 		};
@@ -109,9 +112,14 @@ function* chooseTimeBins({ all }: Census): PooledSteps<Edges> {
 	return chooseBins(ranges, { ...resolution, minWeight: 0 });
 }
 
-function* planScore(census: Census): PooledSteps<{ readonly all: Edges; readonly parts: readonly Edges[] }> {
-	const all = chooseAxisBins(census, SCORE, yield* surveyAxis(census, SCORE));
-	return { all, parts: census.parts.length === 0 ? [] : (yield* choosePartBins(census, SCORE, all))() };
+function* planScore(
+	census: Census,
+): PooledSteps<{ readonly all: ScoreBins; readonly parts: readonly ScoreBins[] }> {
+	const ranges = yield* surveyAxis(census, SCORE);
+	const all = chooseAxisBins(census, SCORE, ranges);
+	const parts = census.parts.length === 0 ? [] : (yield* choosePartBins(census, SCORE, all))();
+	const addRanks = (scores: Edges) => ({ scores, rank: createRanker(ranges, scores) });
+	return { all: addRanks(all), parts: parts.map(addRanks) };
 }
 
 /**

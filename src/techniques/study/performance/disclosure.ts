@@ -42,7 +42,7 @@ export function listRevealed(spec: PerformanceSpec, setting: StudySetting): stri
 		"the numbers of records and persons, also with each outcome, even if the analysis is then refused",
 		`a histogram of each prediction without its outcomes, with counts however small: by order of magnitude and between the thresholds and hundredths, and with one more digit wherever a range holds twice ${cell}`,
 		...listTaskSums(question, cell),
-		"a sum of the records' ranks within their bins for each AUC, the sums of each step of each calibration fit, and of each record's or person's squared influence on each figure",
+		"a sum of the records' ranks within their bins for each AUC and concordance, the sums of each step of each calibration fit, and of each record's or person's squared influence on each figure",
 		...(by
 			? [
 					`all of this but the first histogram for each subgroup of ${by.name}, after small ones are joined; and, however small, each subgroup's counts in the bins of all records and by outcome between their cuts. Differences between these tables can cover a single record`,

@@ -144,6 +144,24 @@ describe("equals the report of one file", () => {
 		).toBeUndefined();
 	});
 
+	it("in a high AUC and in the concordance of 100 rows, whose bins are wide", () => {
+		for (let seed = 1; seed <= 5; seed++) {
+			const [ranked, followed] = [
+				drawBinary(100, seed, 0, (x) => 6 * x),
+				drawSurvival(100, seed, { horizons: [] }),
+			];
+			expect(pool(ranked, BINARY).measures.auc!.value).toBeCloseTo(
+				measure(ranked, CLASSIFIER).measures.auc!.value,
+				2,
+			);
+			const question = { task: "survival", horizons: [] } as const;
+			const [found, expected] = [pool(followed, question), measure(followed, question)].map(
+				({ measures }) => measures.concordance!.value,
+			);
+			expect(Math.abs(found! - expected!)).toBeLessThan(0.01);
+		}
+	});
+
 	it("for three classes", () => {
 		const rows = drawClasses(1000, 1);
 		expectSameReport(pool(rows, { ...BINARY, outputs: 3 }), measure(rows, CLASSIFIER));
