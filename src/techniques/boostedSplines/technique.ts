@@ -57,7 +57,7 @@ export const boostedSplines: Technique<SplineJob, ResolvedSplineJob, SplinePlan>
 		settings: [
 			modelSetting(SPLINE_KIND, "without noise"),
 			{ label: "smallest cell", value: String(buildFitSetting(spec).smallestCell) },
-			...(spec.leaveSitesOut ? [{ label: "validation", value: "each site is left out in turn" }] : []),
+			...(spec.leaveSitesOut ? [{ label: "site validation", value: "each site is left out in turn" }] : []),
 		],
 		result: answer && { sections: listSplineReports(spec, answer as SplineAnswer, nameOf).map(buildSection) },
 	}),

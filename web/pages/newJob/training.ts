@@ -77,7 +77,13 @@ export function askProtection(form: Form, isAlone: boolean): boolean {
 export function askSiteValidation(form: Form): void {
 	const hint =
 		"Leaving out each site repeats the training without each organization, and tests on its records. It takes longer, and reveals each organization’s own totals to the participants.";
-	const question = { key: "validation", partOf: "leaveSitesOut", label: "Validation", hint, isWide: true };
+	const question = {
+		key: "siteValidation",
+		partOf: "leaveSitesOut",
+		label: "Validation",
+		hint,
+		isWide: true,
+	};
 	if (form.choose(question, VALIDATIONS) === BY_SITE) form.values.set("leaveSitesOut", true);
 }
 
