@@ -4,7 +4,7 @@ import { coverageSummary, coverageWarnings } from "../../../src/jobs/results/cov
 import type { CardEvaluation, CardReporting } from "../../../src/learning/formats/modelCard.ts";
 import type { ModelCost } from "../../../src/learning/formats/modelCost.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
-import { listStoredModelResults } from "../../../src/techniques/study/performance/storedModel.ts";
+import { listStoredModelResults } from "../../../src/techniques/study/results/storedModelResults.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { type Audience, presentMeasurement } from "./evaluations.ts";
 

@@ -12,7 +12,7 @@ import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { unusableTotals } from "../rounds/request.ts";
+import { createRefusal } from "../findings/shared.ts";
 import { ownResults, ownResultsLength } from "../siteFits/ownResults.ts";
 import {
 	describeEvaluation,
@@ -91,7 +91,7 @@ function explainRefusal(
 			column: source.outcomeColumn,
 			smallestCell,
 		});
-	return unusableTotals();
+	return createRefusal("study.failed/totals");
 }
 
 function* countDropped(readRows: ReadRows): Steps<ExactSum, number> {

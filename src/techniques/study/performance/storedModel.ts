@@ -1,23 +1,13 @@
-/** The results in which a completed study measured the stored model of its key `predictions`. */
+/** Tells the results that measure the stored model of a study's key `predictions` from all others. */
 import type { ShownPerformance } from "../../../jobs/results/performance/shown.ts";
-import type { Answered } from "../../../jobs/results/reporting.ts";
-import type { StudyAnswer } from "../contract/answer.ts";
-import type { ResolvedStudyJob } from "../job/studyJob.ts";
-import { contextsOf, inOrderOfNames } from "../results/contexts.ts";
+import type { AnalysisAnswer } from "../contract/answer.ts";
+import type { Context } from "../contract/presentation.ts";
 import type { PerformanceSpec } from "./keys.ts";
 import { showPerformance } from "./shown.ts";
 
-/** Returns each with the index of its analysis. They hide the same counts as the study's own tables. */
-export function listStoredModelResults(
-	job: ResolvedStudyJob,
-	{ answer, ...outcome }: Answered,
-): { readonly index: number; readonly shown: ShownPerformance }[] {
-	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
-	return (answer as StudyAnswer).analyses.flatMap((one, index) => {
-		const context = contexts[index]!;
-		const result = inOrderOfNames(one, context);
-		if ("refused" in result || result.kind !== "model_performance") return [];
-		const { score, coefficients } = context.spec as PerformanceSpec;
-		return (score ?? coefficients) === undefined ? [{ index, shown: showPerformance(result, context) }] : [];
-	});
+/** Returns undefined for a refusal, another kind of analysis, or another source of predictions. */
+export function showStoredModel(result: AnalysisAnswer, context: Context): ShownPerformance | undefined {
+	if ("refused" in result || result.kind !== "model_performance") return undefined;
+	const { score, coefficients } = context.spec as PerformanceSpec;
+	return (score ?? coefficients) === undefined ? showPerformance(result, context) : undefined;
 }
