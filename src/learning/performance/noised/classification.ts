@@ -26,6 +26,7 @@ import {
 	readLogit,
 } from "./probabilityBins.ts";
 import { estimateFromTable, type NoisyTable } from "./propagation.ts";
+import { restoreOrder } from "./thresholdOrder.ts";
 
 /** A performance with its noisy number of records or persons. */
 export interface SizedPerformance extends Performance {
@@ -129,7 +130,7 @@ export function describeTable(
 		calibration: (found.calibration ?? []).flatMap(({ records, predicted, observed }) =>
 			observed ? { records: Math.round(records), predicted: clamp(predicted, 0, 1), observed } : [],
 		),
-		thresholds: found.thresholds ?? [],
+		thresholds: restoreOrder(found.thresholds ?? []),
 		decisionCurve: (found.decisionCurve ?? []).filter(({ netBenefit }) => netBenefit !== undefined),
 	};
 }

@@ -59,6 +59,14 @@ it("allows for many records with one score next to a threshold", () => {
 	expect(findCoverage(judged)).toBe(1);
 });
 
+it("never lets the sensitivity rise with the threshold", () => {
+	const withCounts = (counts: number[]) => ({ counts, noiseVariance: 9 });
+	const { thresholds } = measureScoreBins([withCounts([20, -8, 100, 288]), withCounts([900, 500, 300, 100])]);
+	expect(thresholds.map(({ sensitivity }) => sensitivity!.value)).toEqual(
+		[0.96, 0.96, 0.72].map((value) => expect.closeTo(value, 9)),
+	);
+});
+
 it("repeats a training's own figures, and adds none without noise or in a job of an earlier edition", () => {
 	const predictions = toPredictions(sampleRows(population, 2000, draws));
 	const metrics = shown(predictions);
