@@ -64,7 +64,6 @@ export type JobState = z.infer<typeof stateSchema>;
 export type JobStateIn<Phase extends JobState["phase"]> = Extract<JobState, { phase: Phase }>;
 export type RunningFit = z.infer<typeof runningSchema>;
 export type FinishedFit = z.infer<typeof fittedSchema>;
-export type EndedFold = z.infer<typeof endedFoldSchema>;
 export type Tally = z.infer<typeof tallySchema>;
 
 export function encodeJobState(state: JobState): Uint8Array {

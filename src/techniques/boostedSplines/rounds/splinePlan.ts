@@ -9,10 +9,10 @@ import { type SumPlan, sumBytes } from "../../../jobs/sumRounds.ts";
 import { boundRowBytes, boundStateBytes, boundSumLength } from "../fit/limits.ts";
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";
-import { boundTestSums } from "../validation/limits.ts";
 import { decodeJobState, type JobState, type RunningFit, readAnswer } from "./jobState.ts";
 import { countElements } from "./ringSums.ts";
 import { buildInitialState } from "./splineRounds.ts";
+import { boundTestSums } from "./testLimits.ts";
 
 export interface SplinePlan {
 	readonly participants: number;

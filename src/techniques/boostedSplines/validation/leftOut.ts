@@ -9,14 +9,16 @@ import { runLocally } from "../../../learning/performance/pooled/sums.ts";
 import { findFollowUpEnd } from "../../../learning/survival/survivalForm.ts";
 import { countOwnPieces, decodeOwnValues, encodeOwnValues } from "../../study/siteFits/ownValues.ts";
 import { decodeModel } from "../model/encoding.ts";
-import type { EndedFold } from "../rounds/jobState.ts";
-import type { LeftOutAnswer, LeftOutSite, WithheldRow } from "./answer.ts";
+import type { FoldFailure, LeftOutAnswer, LeftOutSite, WithheldRow } from "./answer.ts";
 import { buildQuestion, listHorizons, type Measuring, measureRows, type TestSetting } from "./measuring.ts";
 import type { OwnSite } from "./ownSite.ts";
 
 /** What a site says of its own row before any row is sent. A site that its policy binds says no more than that. */
 const VERDICT = { policy: 0, small_cell: 1, ready: 2 } as const;
 
+type EndedFold =
+	| { readonly status: "fitted"; readonly final: Uint8Array }
+	| { readonly status: "failed"; readonly reason: FoldFailure };
 type Reasons = readonly (WithheldRow | undefined)[];
 type ScoreSite = (own: OwnSite) => ScoredRows | undefined;
 

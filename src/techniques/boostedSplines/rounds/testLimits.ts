@@ -4,8 +4,8 @@ import { boundPooledSums } from "../../../learning/performance/pooled/index.ts";
 import { siteRowLength } from "../../../learning/performance/pooled/sites.ts";
 import { ROUND_TIMES } from "../../../learning/survival/survivalForm.ts";
 import { countOwnPieces } from "../../study/siteFits/ownValues.ts";
-import { countElements } from "../rounds/ringSums.ts";
-import { buildQuestion } from "./measuring.ts";
+import { buildQuestion } from "../validation/measuring.ts";
+import { countElements } from "./ringSums.ts";
 
 /** The sums of the sites' verdicts and of their rows. */
 const SITE_SUMS = 2;
