@@ -55,9 +55,7 @@ import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
 
-type KnownJob = JobMembers &
-	Pick<JobDetail, "state" | "rounds"> &
-	Partial<Pick<JobDetail, "participants" | "answer">>;
+type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds"> & Partial<Pick<JobDetail, "participants">>;
 
 export interface ModelsOptions extends RecordedModelsOptions, CostOptions, FamilyOptions {
 	readonly store: RecordedModelsOptions["store"] & CostOptions["store"];
@@ -233,7 +231,7 @@ export class Models implements ModelService {
 		const members = await this.#findMembers(known, cost);
 		const general = cardFacts(loaded, cost, members, await this.costs.findSchemaSources(loaded));
 		const validations = await this.findValidations({ id, job: jobId });
-		const reporting = buildReporting(loaded, general, { job: known, validations }, audience);
+		const reporting = await buildReporting(loaded, general, { job: known, validations }, audience);
 		return { facts: { ...general, reporting }, cost, known, validations };
 	}
 

@@ -1,4 +1,5 @@
 /** Shows, exports and applies one fit of a study. It is loaded on first use, with the ONNX writer. */
+import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
@@ -97,7 +98,11 @@ export function exportFit(
 	if (format !== "onnx")
 		throw new AlthingError("model.wrong_format", "A study's fit can be exported only as onnx.", { format });
 
-	const model = buildFitModel(fit);
+	// The file holds parts of the job as JSON. A client lists and then fetches it, so the order of their keys must not matter.
+	const job = decodeCanonical(
+		encodeCanonical(JSON.parse(JSON.stringify(fit.job))),
+	) as unknown as FoundFit["job"];
+	const model = buildFitModel({ ...fit, job });
 	const outputs = describeOutputs(model, horizons);
 	const file = { name: "model.onnx", mediaType: BINARY, bytes: exportFitOnnx(model, outputs) };
 	const reporting = buildFitReporting(

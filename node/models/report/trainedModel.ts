@@ -6,6 +6,7 @@ import type {
 	ModelCardFacts,
 } from "../../../src/learning/formats/modelCard.ts";
 import type { ResolvedSplineJob } from "../../../src/techniques/boostedSplines/job/splineJob.ts";
+import { readAnswer } from "../../../src/techniques/boostedSplines/rounds/jobState.ts";
 import type { SplineAnswer } from "../../../src/techniques/boostedSplines/validation/answer.ts";
 import {
 	listSplineReports,
@@ -21,21 +22,21 @@ import { presentValidations } from "./validations.ts";
 
 export interface Evidence {
 	/** The training job, if the node still knows it. */
-	readonly job?: Partial<Pick<JobDetail, "answer" | "participants">> | undefined;
+	readonly job?: Partial<Pick<JobDetail, "participants">> | undefined;
 	readonly validations: readonly JobDetail[];
 }
 
-export function buildReporting(
-	{ spec, record }: LoadedModel,
+export async function buildReporting(
+	loaded: LoadedModel,
 	facts: ModelCardFacts,
 	{ job, validations }: Evidence,
 	audience: Audience,
-): CardReporting {
+): Promise<CardReporting> {
+	const { spec, record } = loaded;
 	const stored = factsOf(record);
 	const metrics = informative(shownMetrics(stored, spec));
 	const hasNoise = spec.privacy.mechanism !== "none";
-	const answer =
-		spec.model.kind === "boosted_splines" ? (job?.answer as SplineAnswer | undefined) : undefined;
+	const answer = await readSplineAnswer(loaded);
 	const nameOf = (peer: string) =>
 		audience === "card" ? UNNAMED_SITE : distinctName(job?.participants ?? [], peer);
 	const own = answer
@@ -50,6 +51,13 @@ export function buildReporting(
 		evaluations: [...own, ...evaluations],
 		omitted,
 	};
+}
+
+/** The model's state has the answer, also if one organization trained alone or the node has left the federation. */
+async function readSplineAnswer({ spec, model }: LoadedModel): Promise<SplineAnswer | undefined> {
+	if (spec.model.kind !== "boosted_splines") return undefined;
+	const portable = await model.portable(false);
+	return "state" in portable ? readAnswer(portable.state) : undefined;
 }
 
 function presentSplineReport(

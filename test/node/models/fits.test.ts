@@ -39,6 +39,17 @@ it("hides on the card and in the export the counts that the report hides", async
 	expect(() => exportFit(fit, { format: "tfjs", horizons: undefined })).toThrow(/only as onnx/);
 });
 
+it("exports the same bytes whatever the order of the job's keys", async () => {
+	const fit = (await openFits(finishedStudy([GLM])).find("0f0f"))!;
+	const job = JSON.parse(JSON.stringify(fit.job), (_, value) =>
+		value?.constructor === Object ? Object.fromEntries(Object.entries(value).reverse()) : value,
+	);
+	const [one, other] = [fit, { ...fit, job }].map((each) =>
+		exportFit(each, { format: "onnx", horizons: undefined }),
+	);
+	expect(other![0]!.bytes).toEqual(one![0]!.bytes);
+});
+
 it("states the epsilon of the whole study, and keeps exact metrics from an auditor", async () => {
 	const fit = (await openFits(finishedStudy([GLM, GLM], 8)).find("0f0f#1"))!;
 	const shown = showFit(fit);
