@@ -5,7 +5,7 @@ import { capabilitiesOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { catalog } from "../../src/data/catalog.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import { exactTrainingSchema } from "../../src/techniques/training/job/exactTraining.ts";
-import type { Typed } from "../../web/pages/newJob/fields.ts";
+import type { Typed } from "../../web/pages/forms/fields.ts";
 import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
 import { MEMBERS, problemsIn, resolvedFile, resolvedJob, surroundingsOf } from "./jobForm.ts";
 

@@ -14,7 +14,7 @@ import {
 	withPlan,
 } from "../../src/techniques/training/job/openTraining.ts";
 import { plannedJob } from "../../src/techniques/training/job/plannedJob.ts";
-import type { Typed } from "../../web/pages/newJob/fields.ts";
+import type { Typed } from "../../web/pages/forms/fields.ts";
 import { formOf } from "../../web/pages/newJob/form.ts";
 import { placeProblem } from "../../web/pages/newJob/problems.ts";
 import type { Member, Surroundings } from "../../web/pages/newJob/surroundings.ts";

@@ -5,7 +5,7 @@ import { parseAnyJob, resolveSpecification } from "../../src/catalog/specificati
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import { studyOf } from "../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
-import type { Typed } from "../../web/pages/newJob/fields.ts";
+import type { Typed } from "../../web/pages/forms/fields.ts";
 import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
 import { withoutAnalysis } from "../../web/pages/newJob/study.ts";
 import { problemsIn, surroundingsOf } from "./jobForm.ts";

@@ -106,6 +106,13 @@ function outdates(event: NodeEvent | "stale", { on = [], job, once }: Liveness):
 	return (job === undefined || event.job === job) && on.some((start) => event.type.startsWith(start));
 }
 
+/** Returns the last value that was defined, so that a page keeps its content while a query loads. */
+export function useLatest<T>(value: T | undefined): T | undefined {
+	const latest = useRef(value);
+	if (value !== undefined) latest.current = value;
+	return latest.current;
+}
+
 /** Returns the text as it was at the last pause in typing. */
 export function useSettled(text: string): string {
 	const [settled, setSettled] = useState(text);

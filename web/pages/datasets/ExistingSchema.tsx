@@ -1,10 +1,9 @@
 /** Maps a file to a schema that a member has published, or to that of an own dataset. */
 import { useState } from "preact/hooks";
 import { Empty, Notice, Section, Table, Warnings } from "../../components/index.ts";
-import { useQuery } from "../../rpc/hooks.ts";
+import { useLatest, useQuery } from "../../rpc/hooks.ts";
 import { FileFailure } from "../files/FileChoice.tsx";
 import type { GivenFile } from "../files/fileQuestions.ts";
-import { useLatest } from "../newJob/useSurroundings.ts";
 import { Mismatches } from "../requests/Mismatches.tsx";
 import { Registration } from "./Registration.tsx";
 

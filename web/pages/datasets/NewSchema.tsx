@@ -2,15 +2,14 @@
 import { useState } from "preact/hooks";
 import { Code, Download, Empty, Notice, Section, Warnings } from "../../components/index.ts";
 import { call } from "../../rpc/call.ts";
-import { useAction, useQuery } from "../../rpc/hooks.ts";
+import { useAction, useLatest, useQuery } from "../../rpc/hooks.ts";
 import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
 import { ColumnTable } from "../files/ColumnTable.tsx";
 import { type Answers, listDeclarations, listUnits } from "../files/declarations.ts";
 import { FileFailure } from "../files/FileChoice.tsx";
 import { askPerson, type GivenFile } from "../files/fileQuestions.ts";
-import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
-import { Inputs } from "../newJob/Input.tsx";
-import { useLatest } from "../newJob/useSurroundings.ts";
+import { Form, optionsOf, type Typed } from "../forms/fields.ts";
+import { Inputs } from "../forms/Input.tsx";
 import { Registration } from "./Registration.tsx";
 
 type Draft = ResultOf<"data.draft">;

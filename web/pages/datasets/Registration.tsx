@@ -8,8 +8,8 @@ import { useAction } from "../../rpc/hooks.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
 import { FileFailure } from "../files/FileChoice.tsx";
 import { askGrounds, type GivenFile } from "../files/fileQuestions.ts";
-import { Form, type Typed } from "../newJob/fields.ts";
-import { Inputs } from "../newJob/Input.tsx";
+import { Form, type Typed } from "../forms/fields.ts";
+import { Inputs } from "../forms/Input.tsx";
 
 interface Props {
 	readonly file: GivenFile;

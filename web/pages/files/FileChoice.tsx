@@ -4,8 +4,8 @@ import { useState } from "preact/hooks";
 import { Failure, FilePicker, Notice, Section } from "../../components/index.ts";
 import type { RpcError } from "../../rpc/error.ts";
 import { useSettled } from "../../rpc/hooks.ts";
-import type { Typed } from "../newJob/fields.ts";
-import { Inputs } from "../newJob/Input.tsx";
+import type { Typed } from "../forms/fields.ts";
+import { Inputs } from "../forms/Input.tsx";
 import { askReading, type GivenFile } from "./fileQuestions.ts";
 
 const OPTIONS = "under “How to read the file”";

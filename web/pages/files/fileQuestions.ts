@@ -4,7 +4,7 @@ import type { Statement } from "../../../src/audit/declarations/statement.ts";
 import { statedText } from "../../../src/compliance/registers/wording.ts";
 import { formatWords } from "../../format.ts";
 import type { ParamsOf } from "../../rpc/types.ts";
-import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
+import { Form, optionsOf, type Typed } from "../forms/fields.ts";
 
 /** A file and how to read it. Only a draft takes `headerLine`, because a schema finds its own header. */
 export type GivenFile = Pick<

@@ -14,19 +14,19 @@ import {
 	Tabs,
 } from "../../components/index.ts";
 import { href, type Route } from "../../route.ts";
-import { useQuery, useSettled } from "../../rpc/hooks.ts";
+import { useLatest, useQuery, useSettled } from "../../rpc/hooks.ts";
 import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { NoDatasets } from "../datasets/NoDatasets.tsx";
-import { TrainFile } from "../trainFile/TrainFile.tsx";
-import type { Group, Typed } from "./fields.ts";
+import type { Group, Typed } from "../forms/fields.ts";
+import { Input } from "../forms/Input.tsx";
+import { TrainFile } from "./file/TrainFile.tsx";
 import { formOf, withTyped } from "./form.ts";
-import { Input } from "./Input.tsx";
 import { type PlacedProblem, placeProblem } from "./problems.ts";
 import { analysisCount, withAnotherAnalysis, withoutAnalysis } from "./study.ts";
 import type { Surroundings } from "./surroundings.ts";
 import { TrainAgain } from "./TrainAgain.tsx";
-import { useLatest, useSurroundings } from "./useSurroundings.ts";
+import { useSurroundings } from "./useSurroundings.ts";
 import { Verdict } from "./Verdict.tsx";
 
 interface Entered {

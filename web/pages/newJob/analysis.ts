@@ -8,8 +8,8 @@ import {
 } from "../../../src/techniques/study/formula/columns.ts";
 import { quotedName } from "../../../src/techniques/study/formula/syntax.ts";
 import { MAX_CAUSES } from "../../../src/techniques/study/survival/cumulativeIncidence.ts";
+import { type Form, type Options, optionsOf, type Question } from "../forms/fields.ts";
 import { columnOptions, oneColumnOf } from "./columns.ts";
-import { type Form, type Options, optionsOf, type Question } from "./fields.ts";
 
 interface Analysis {
 	readonly form: Form;

@@ -2,7 +2,7 @@
 import { MAX_POSITIONAL_COLUMNS } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { StudyColumn } from "../../../src/techniques/study/contract/table.ts";
-import type { Options } from "./fields.ts";
+import type { Options } from "../forms/fields.ts";
 
 export interface Dataset {
 	readonly name: string;

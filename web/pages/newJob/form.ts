@@ -1,5 +1,5 @@
 /** The job form's fields and file, for a dataset and the input so far. Defaults come from the dataset's public schema. */
-import { Form, optionsOf, type Typed } from "./fields.ts";
+import { Form, optionsOf, type Typed } from "../forms/fields.ts";
 import { jobFile } from "./jobFile.ts";
 import { askQuery } from "./query.ts";
 import { askStart } from "./start.ts";

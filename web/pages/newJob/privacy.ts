@@ -1,6 +1,7 @@
 /** The form's questions about differential privacy. */
+
+import type { Form } from "../forms/fields.ts";
 import type { Dataset } from "./columns.ts";
-import type { Form } from "./fields.ts";
 
 /** @param under the dotted key of the job's privacy settings */
 export function askBudget(form: Form, under: string, { schema }: Dataset): void {

@@ -1,6 +1,6 @@
 /** Finds the place in the form of each problem that the node found in the job file. */
 import type { ResultOf } from "../../rpc/types.ts";
-import type { FormField, Group } from "./fields.ts";
+import type { FormField, Group } from "../forms/fields.ts";
 
 export interface PlacedProblem {
 	/** A field, or an analysis as a whole. */

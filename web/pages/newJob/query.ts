@@ -1,8 +1,8 @@
 /** The form's questions about a query. */
 import { roundedExact } from "../../../src/statistics/presentation/digits.ts";
 import { formatWords } from "../../format.ts";
+import { type Form, optionsOf } from "../forms/fields.ts";
 import { columnsOf, type Dataset, isPlain } from "./columns.ts";
-import { type Form, optionsOf } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
 
 const KINDS = ["count", "histogram", "mean", "sum", "variance", "quantiles"];

@@ -1,7 +1,8 @@
 /** The form's questions about a study: its mode, and its list of analyses. */
+
+import type { Form, Typed } from "../forms/fields.ts";
 import { askAnalysis } from "./analysis.ts";
 import { columnsOf, type Dataset, isPlain } from "./columns.ts";
-import type { Form, Typed } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
 
 const MODES = new Map([

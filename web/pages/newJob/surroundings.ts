@@ -1,7 +1,7 @@
 /** What the job form knows besides its input. */
 import type { Capability } from "../../../protocols/version.ts";
+import type { Options } from "../forms/fields.ts";
 import type { Dataset } from "./columns.ts";
-import type { Options } from "./fields.ts";
 
 export interface Member {
 	readonly peer: string;

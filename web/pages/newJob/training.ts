@@ -1,6 +1,7 @@
 /** The form's questions about training. By default, the node plans the job, as it does for `althing train`. */
+
+import { type Form, optionsOf } from "../forms/fields.ts";
 import type { Column, Dataset } from "./columns.ts";
-import { type Form, optionsOf } from "./fields.ts";
 import { askBudget, askRowsPerPerson } from "./privacy.ts";
 import type { Surroundings } from "./surroundings.ts";
 import { askTask, SURVIVAL } from "./trainingTask.ts";

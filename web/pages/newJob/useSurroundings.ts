@@ -1,8 +1,7 @@
 /** Loads what the job form needs to know from the node. */
-import { useRef } from "preact/hooks";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { call } from "../../rpc/call.ts";
-import { type Query, useLive } from "../../rpc/hooks.ts";
+import { type Query, useLatest, useLive } from "../../rpc/hooks.ts";
 import type { Dataset } from "./columns.ts";
 import { findExactRefusals } from "./exactRefusals.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -17,12 +16,6 @@ export function useSurroundings(wanted: string | undefined): Query<Surroundings 
 		on: ["data.", "federation.", "peer."],
 	});
 	return { ...query, data: useLatest(query.data) };
-}
-
-export function useLatest<T>(value: T | undefined): T | undefined {
-	const latest = useRef(value);
-	if (value !== undefined) latest.current = value;
-	return latest.current;
 }
 
 /** Returns the known datasets, and the members with the capabilities that each lacks. */

@@ -1,4 +1,4 @@
-/** The control of one field of the job form. */
+/** The control of one field of a form. */
 import { useId, useState } from "preact/hooks";
 import { Field, Sentence } from "../../components/index.ts";
 import { formatCount } from "../../format.ts";

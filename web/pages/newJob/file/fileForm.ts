@@ -1,12 +1,12 @@
 /** The questions of a training on a file, and the request of `train.start` that their answers make. */
-import type { ParamsOf, ResultOf } from "../../rpc/types.ts";
-import { type Answers, listDeclarations } from "../files/declarations.ts";
-import { askGrounds, askPerson, type GivenFile } from "../files/fileQuestions.ts";
-import { Form, optionsOf, type Typed } from "../newJob/fields.ts";
-import { askStart } from "../newJob/start.ts";
-import type { Member } from "../newJob/surroundings.ts";
-import { askProtection, askSiteValidation } from "../newJob/training.ts";
-import { OUTCOMES, SURVIVAL } from "../newJob/trainingTask.ts";
+import type { ParamsOf, ResultOf } from "../../../rpc/types.ts";
+import { type Answers, listDeclarations } from "../../files/declarations.ts";
+import { askGrounds, askPerson, type GivenFile } from "../../files/fileQuestions.ts";
+import { Form, optionsOf, type Typed } from "../../forms/fields.ts";
+import { askStart } from "../start.ts";
+import type { Member } from "../surroundings.ts";
+import { askProtection, askSiteValidation } from "../training.ts";
+import { OUTCOMES, SURVIVAL } from "../trainingTask.ts";
 
 interface Entered {
 	readonly file: GivenFile;
