@@ -5,7 +5,13 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { lookUp } from "../overlap/lookup.ts";
 import { overlapping, type Reread } from "../overlap/overlap.ts";
 import { PersonSketchBuilder } from "../overlap/personSketch.ts";
-import { DIGEST_RANGE, type PersonSketch, type Sketch, SketchBuilder } from "../overlap/sketch.ts";
+import {
+	DIGEST_RANGE,
+	type PersonSketch,
+	type Sketch,
+	SketchBuilder,
+	type SourceLayout,
+} from "../overlap/sketch.ts";
 import type { StreamedLocation, StreamSettings, UnreadFile } from "../sources/location.ts";
 import { inColumnsNotation } from "../sources/notation.ts";
 import { closingAfter, openLocation } from "../sources/openLocation.ts";
@@ -32,6 +38,9 @@ export interface TrainingOverlap {
 	readonly persons: number;
 }
 
+/** Up to this many raw cells (128 MiB) are kept, which spares a second reading of the records. */
+const MAX_KEPT_CELLS = 2 ** 25;
+
 /** Sketches records while another reader goes through them, and then compares them. */
 export class TrainingComparison {
 	readonly #records: OpenedRecords;
@@ -40,6 +49,9 @@ export class TrainingComparison {
 	/** Present if the sketches read the text in another notation than the model does, which takes a pass of its own. */
 	readonly #otherNotation: StreamedLocation | undefined;
 	#builder: SketchBuilder | undefined;
+	#layout: SourceLayout = {};
+	#cells = 0;
+	#kept: Pick<ColumnChunk, "raw" | "rows">[] | undefined = [];
 
 	constructor(records: OpenedRecords, training: TrainingSketches) {
 		const { location } = records;
@@ -59,10 +71,15 @@ export class TrainingComparison {
 		this.#builder ??= new SketchBuilder(this.#training.key, source, raw.length, source.records);
 		this.#builder.add(raw, rows);
 		if (chunk.persons !== undefined) this.#persons.add(chunk);
+
+		this.#layout = source;
+		this.#cells += rows * raw.length;
+		if (this.#cells > MAX_KEPT_CELLS) this.#kept = undefined;
+		this.#kept?.push({ rows, raw: raw.map((cells) => cells.slice(0, rows)) });
 	}
 
 	/**
-	 * Call it after all rows, at least one, were observed. It reads them again if the samples cannot decide.
+	 * Call it after all rows, at least one, were observed. If the samples cannot decide, it goes through the rows again.
 	 * @throws AlthingError `data.*`
 	 */
 	async finish(signal: AbortSignal): Promise<TrainingOverlap> {
@@ -79,10 +96,13 @@ export class TrainingComparison {
 			});
 
 		const sketch = this.#builder!.finish();
-		const reread: Reread = (lookups) =>
-			read((source) =>
+		const kept = this.#kept;
+		const reread: Reread = (lookups) => {
+			if (kept !== undefined) return lookUp(key, lookups, this.#layout, () => kept);
+			return read((source) =>
 				lookUp(key, lookups, source, (raw) => chunksUntil(source, signal, { features: [], raw })),
 			);
+		};
 		return compareSketches(
 			{ ...sketch, persons: this.#persons.finish() },
 			this.#training,

@@ -141,6 +141,14 @@ describe("a trained model", () => {
 		});
 	});
 
+	it("finds the training rows in a much larger file with other columns", async () => {
+		const ofRows = (first: number) => onText(addColumn(visits(numbers(first, 20_000)), "note", () => "x"));
+		expect([(await ofRows(0)).overlapsTraining, (await ofRows(1000)).overlapsTraining]).toEqual([
+			true,
+			false,
+		]);
+	});
+
 	it("counts rows without a label, and refuses bad cells without quoting them", async () => {
 		const text = visits(numbers(2000));
 		const found = await onText(`${text}q1,5,5,\nq2,5,5,NA\nq3,5,900,yes\n`, { where: "y < 800" });
