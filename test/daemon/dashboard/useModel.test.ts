@@ -278,7 +278,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 		await button(page.getByRole("dialog"), "Propose").click();
 		await page.waitForURL(/#\/jobs\//);
 		const job = page.url().split("/").at(-1)!;
-		// A member's trial may hold an exact study for a person's approval.
+		// Without noise, a person at each other member must approve it.
 		await completeStudy(centres.fleet, job);
 		const { promise } = await centres.fleet.node(0).untilCompleted(job);
 		expect(promise?.epsilon).toBe(privacy === "With noise" ? 1 : undefined);

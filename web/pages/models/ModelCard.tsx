@@ -6,9 +6,10 @@ import { type Block, cardSections } from "./card.ts";
 const MAX_UNFOLDED = 8;
 
 export function ModelCard({ markdown }: { readonly markdown: string }) {
+	const sections = cardSections(markdown).filter(({ blocks }) => blocks.length > 0);
 	return (
 		<Section title="Model card">
-			{cardSections(markdown).map(({ title, blocks }) => (
+			{sections.map(({ title, blocks }) => (
 				<div key={title} class="model-card">
 					<h3>{title}</h3>
 					<div class="stack">

@@ -6,7 +6,7 @@ import { Field, Notice, Section, Stat } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";
 import { useAction } from "../../rpc/hooks.ts";
 import { Estimate } from "./Estimate.tsx";
-import { FormFailure } from "./fileFields.tsx";
+import { FormFailure, Warnings } from "./fileFields.tsx";
 
 interface Measured {
 	readonly value: number;
@@ -36,6 +36,7 @@ export interface Basis {
 			| undefined;
 		readonly isNoised?: boolean | undefined;
 	};
+	readonly warnings?: readonly (string | undefined)[];
 	/** Present if the same records can be measured at other thresholds. */
 	readonly remeasure?: (thresholds: number[]) => Promise<void>;
 }
@@ -98,6 +99,7 @@ export function Threshold({ basis, text, onChange }: ThresholdProps) {
 		.join(" ");
 	return (
 		<Section title="Choose a threshold" description={description}>
+			<Warnings messages={basis?.warnings ?? []} />
 			<div class="fields">
 				<ThresholdField text={text} onChange={onChange} />
 				{classes.length > 0 && (
