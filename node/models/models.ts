@@ -49,11 +49,11 @@ import { factsOf, shownMetrics } from "./records.ts";
 import type { ModelDescription } from "./report/description.ts";
 import type { Audience } from "./report/evaluations.ts";
 import { writeCard } from "./report/sections.ts";
-import { buildReporting } from "./report/trainedModel.ts";
 import type { FindValidations } from "./report/validations.ts";
 import { outsideCohort } from "./rows.ts";
 import { StartingModels } from "./startingModels.ts";
 import { StoredModels } from "./storedModels.ts";
+import { buildReporting } from "./trainedReport/reporting.ts";
 
 type KnownJob = JobMembers & Pick<JobDetail, "state" | "rounds"> & Partial<Pick<JobDetail, "participants">>;
 

@@ -111,13 +111,14 @@ const POWERS: readonly Power[] = [
 		verb: "open a dataset's records",
 		code: /\bdatasets\s*\??\.(?:records|parts|streamed)\(|\bstreams\s*\??\.(?:records|collect|collectWithSides|sums|tally|study|histograms|round|testMetrics|comparison|overKeys|reaches)\(/g,
 		modules: /^node\/data\/sources\/openLocation\.ts$/,
-		// The CLI reads the operator's own files.
+		// The CLI and a prediction read the caller's own files.
 		holders: [
 			...under(
 				"node/",
 				"analysis/evaluation/evaluations analysis/privacy/privacyService analysis/queries/queries",
 				"analysis/tuning/tunings cli/data/ data/ jobs/admission/keyChecks",
-				"jobs/admission/minimumRecords jobs/tasks/localWork training/member/ownComparison",
+				"jobs/admission/minimumRecords jobs/tasks/localWork models/predictionFiles/tableFile",
+				"training/member/ownComparison",
 			),
 		],
 	},

@@ -26,6 +26,7 @@ export const UNTRUSTED: readonly UntrustedClass[] = [
 			...under("src/techniques/", "queries/ evaluation/ training/"),
 			...under("src/techniques/study/", "rounds/noisePlan noisyCounts/estimates"),
 			...under("src/", "privacy/planning/ learning/adaptiveClipping learning/treeKinds statistics/isotonic"),
+			...under("src/statistics/", "randomEffects"),
 			...under("src/learning/survival/", "tallyQuality binnedConcordance"),
 		],
 	},

@@ -146,6 +146,13 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python", "namespaces", "ray", "rclone"],
 	},
 	{
+		name: "browser",
+		minutes: 6,
+		tests: ["daemon/dashboard/{admin,useModel}"],
+		sources: ["web/pages/{datasets,models,newJob}", "node/analysis/uploads"],
+		needs: ["chromium"],
+	},
+	{
 		name: "dashboard",
 		minutes: 7,
 		tests: ["daemon/{dashboard/*,disclosure}", "web/**"],
@@ -194,6 +201,16 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["daemon/tutorials/*", "testnet/**"],
 		sources: ["docs/tutorials", "testnet", "configs/jobs"],
 		needs: ["python"],
+	},
+	{
+		name: "validation",
+		minutes: 6,
+		tests: ["daemon/{leaveSitesOut,modelReport,studyValidation}", "src/techniques/boostedSplines/leftOut"],
+		sources: [
+			"src/{analysis/validation,jobs/results/performance,learning/performance}",
+			"src/techniques/{boostedSplines,study/performance}",
+			"node/{analysis/evaluation,models/report,models/trainedReport}",
+		],
 	},
 	{
 		name: "defaults",

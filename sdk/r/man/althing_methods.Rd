@@ -61,10 +61,11 @@ error of the class that is named here.
     \code{holdJobs}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.already_member}, \code{federation.bad_ticket}, \code{federation.ticket_expired}, \code{federation.unreachable}, \code{federation.refused}.}
-  \item{\code{node$federation$confirm(charterHash)}}{Confirm this node's charter with the hash that other members reported over another channel.
+  \item{\code{node$federation$confirm(charterHash, shownVersion = NULL)}}{Confirm this node's charter with the hash that other members reported over another channel.
     \code{charterHash}: text.
+    \code{shownVersion}: whole number.
     Roles: admin, privacy_officer.
-    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.charter_mismatch}.}
+    Errors: \code{federation.none}, \code{federation.not_member}, \code{federation.charter_mismatch}, \code{federation.charter_changed}.}
   \item{\code{node$federation$pending()}}{List requests that are waiting for members' approval.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{federation.none}.}
@@ -154,6 +155,28 @@ error of the class that is named here.
     \code{sources}: several: named list.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
+  \item{\code{node$data$draft(path, sheet = NULL, headerLine = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, name = NULL, label = NULL, person = NULL, bounds = NULL, defaultBounds = NULL, categories = NULL, copyCategories = NULL, ignore = NULL, units = NULL, unreadableAsMissing = NULL)}}{Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.
+    \code{path}: text.
+    \code{sheet}: text.
+    \code{headerLine}: whole number.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{name}: text.
+    \code{label}: text.
+    \code{person}: text.
+    \code{bounds}: several: text.
+    \code{defaultBounds}: text.
+    \code{categories}: several: text.
+    \code{copyCategories}: several: text.
+    \code{ignore}: several: text.
+    \code{units}: named list.
+    \code{unreadableAsMissing}: TRUE or FALSE.
+    Roles: admin.
+    Errors: \code{data.unreadable}, \code{data.choose_sheet}, \code{data.past_limit}, \code{usage.no_such_column}, \code{usage.invalid}, \code{train.no_column}, \code{train.bad_declaration}.}
   \item{\code{node$data$extend(name, path = NULL, capacity = NULL, disjoint = NULL, replace = NULL, reason = NULL, mapping = NULL, stream = NULL, accept = NULL, credentials = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Add a delivery to a dataset, or replace the files of deliveries.
     \code{name}: text.
     \code{path}: text.
@@ -199,7 +222,7 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
-  \item{\code{node$data$match(path, job = NULL, again = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL)}}{List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent.
+  \item{\code{node$data$match(path, job = NULL, again = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL, schema = NULL)}}{List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent.
     \code{path}: text.
     \code{job}: text.
     \code{again}: text.
@@ -212,8 +235,16 @@ error of the class that is named here.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
     \code{mapping}: named list.
     \code{answers}: named list.
+    \code{schema}: named list.
     Roles: admin.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{train.not_found}, \code{data.unreadable}, \code{data.bad_mapping}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{train.not_found}, \code{data.unreadable}, \code{data.bad_mapping}, \code{data.bad_description}.}
+}}
+\section{file}{
+\describe{
+  \item{\code{node$file$list(folder = NULL)}}{List the folders that the operator has allowed in `data.folders`, or the contents of one.
+    \code{folder}: text.
+    Roles: admin.
+    Errors: \code{file.not_allowed}, \code{file.unreadable_folder}, \code{file.too_many_entries}.}
 }}
 \section{job}{
 \describe{
@@ -253,7 +284,7 @@ error of the class that is named here.
     Errors: \code{job.not_found}.}
   \item{\code{node$job$report(job, format = NULL)}}{Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
     \code{job}: text.
-    \code{format}: "html", "pdf", "docx", "csv".
+    \code{format}: "html", "pdf", "docx", "csv", "json".
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}, \code{job.not_finished}.}
   \item{\code{node$job$status(job)}}{Show who is in a job's current round, who it is waiting for, and why.
@@ -368,7 +399,7 @@ error of the class that is named here.
     \code{allowMissing}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.bad_input}, \code{model.bad_horizon}, \code{model.not_finite}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.no_personal}, \code{model.clustered}, \code{job.not_disclosed}.}
-  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
+  \item{\code{node$model$evaluate(job, dataset = NULL, by = NULL, where = NULL, against = NULL, analysis = NULL, againstColumn = NULL, horizons = NULL, thresholds = NULL, personal = NULL)}}{Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
     \code{job}: text.
     \code{dataset}: text.
     \code{by}: text or named list.
@@ -376,10 +407,12 @@ error of the class that is named here.
     \code{against}: text.
     \code{analysis}: whole number or text.
     \code{againstColumn}: text.
+    \code{horizons}: several: number.
+    \code{thresholds}: several: number.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
-  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged.
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{model.bad_horizon}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
+  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, against = NULL, againstColumn = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, report = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
     \code{job}: text.
     \code{path}: text.
     \code{dataset}: text.
@@ -387,6 +420,8 @@ error of the class that is named here.
     \code{where}: text.
     \code{horizons}: several: number.
     \code{thresholds}: several: number.
+    \code{against}: text.
+    \code{againstColumn}: text.
     \code{analysis}: whole number or text.
     \code{personal}: TRUE or FALSE.
     \code{mapping}: named list.
@@ -397,8 +432,9 @@ error of the class that is named here.
     \code{formats}: named list.
     \code{encoding}: text.
     \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{report}: "html", "pdf", "docx", "csv", "json".
     Roles: admin, privacy_officer.
-    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.removed}, \code{model.no_personal}, \code{model.not_finite}, \code{model.cannot_predict}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
+    Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.removed}, \code{model.no_personal}, \code{model.not_finite}, \code{model.cannot_predict}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.bad_mapping}, \code{evaluation.bad_column}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
   \item{\code{node$model$proposeEvaluation(job, epsilon, delta, dataset = NULL, by = NULL, where = NULL, against = NULL, unit = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, sites = NULL, maximumRecordsPerSite = NULL)}}{Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
     \code{job}: text.
     \code{epsilon}: number.
@@ -414,6 +450,46 @@ error of the class that is named here.
     \code{maximumRecordsPerSite}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
+  \item{\code{node$model$proposeValidation(job = NULL, analysis = NULL, coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, dataset = NULL, exact = NULL, epsilon = NULL, delta = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sites = NULL)}}{Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
+    \code{job}: text.
+    \code{analysis}: whole number or text.
+    \code{coefficients}: named list.
+    \code{scoreColumn}: text.
+    \code{outcome}: text.
+    \code{scoreType}: "probability", "points", "number".
+    \code{dataset}: text.
+    \code{exact}: TRUE or FALSE.
+    \code{epsilon}: number.
+    \code{delta}: number.
+    \code{rowsPerPerson}: whole number.
+    \code{sitesPerPerson}: whole number.
+    \code{by}: text or named list.
+    \code{where}: text.
+    \code{horizons}: several: number.
+    \code{thresholds}: several: number.
+    \code{sites}: TRUE or FALSE.
+    Roles: admin, data_scientist.
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
+  \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
+    \code{coefficients}: named list.
+    \code{scoreColumn}: text.
+    \code{outcome}: text.
+    \code{scoreType}: "probability", "points", "number".
+    \code{path}: text.
+    \code{dataset}: text.
+    \code{by}: text or named list.
+    \code{where}: text.
+    \code{horizons}: several: number.
+    \code{thresholds}: several: number.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    Roles: admin, privacy_officer.
+    Errors: \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{model.bad_input}, \code{evaluation.bad_model}, \code{evaluation.bad_groups}, \code{evaluation.no_records}, \code{evaluation.too_large}.}
 }}
 \section{mlflow}{
 \describe{
@@ -546,7 +622,7 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
-  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, leaveSitesOut = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
     \code{data}: text.
     \code{epsilon}: number.
     \code{label}: text.
@@ -567,9 +643,10 @@ error of the class that is named here.
     \code{time}: text.
     \code{event}: text.
     \code{horizons}: several: number.
+    \code{leaveSitesOut}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
-  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, leaveSitesOut = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
     \code{data}: text.
     \code{file}: named list.
     \code{epsilon}: number.
@@ -596,6 +673,7 @@ error of the class that is named here.
     \code{acceptMapping}: TRUE or FALSE.
     \code{answers}: named list.
     \code{strict}: TRUE or FALSE.
+    \code{leaveSitesOut}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.busy}.}
   \item{\code{node$train$choices(name)}}{Show the choices with which train.start repeats an earlier training.
@@ -1033,6 +1111,46 @@ error of the class that is named here.
     \code{tuning}: text.
     Roles: admin, data_scientist.
     Errors: \code{tuning.not_found}.}
+}}
+\section{upload}{
+\describe{
+  \item{\code{node$upload$validate(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, by = NULL, where = NULL, thresholds = NULL, against = NULL, againstColumn = NULL, report = NULL)}}{Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
+    \code{job}: text.
+    \code{file}: named list.
+    \code{analysis}: whole number or text.
+    \code{horizons}: several: number.
+    \code{mapping}: named list.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{by}: text or named list.
+    \code{where}: text.
+    \code{thresholds}: several: number.
+    \code{against}: text.
+    \code{againstColumn}: text.
+    \code{report}: "html", "pdf", "docx", "csv".
+    Roles: admin, data_scientist.
+    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.bad_mapping}, \code{data.unknown_label}, \code{evaluation.no_records}, \code{evaluation.bad_groups}.}
+  \item{\code{node$upload$predict(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, threshold = NULL)}}{Predict every row of a file that the caller sends, and return the predictions as CSV.
+    \code{job}: text.
+    \code{file}: named list.
+    \code{analysis}: whole number or text.
+    \code{horizons}: several: number.
+    \code{mapping}: named list.
+    \code{sheet}: text.
+    \code{decimal}: "point", "comma".
+    \code{dateFormat}: text.
+    \code{missingValues}: several: any value or any value.
+    \code{formats}: named list.
+    \code{encoding}: text.
+    \code{layout}: several: "row-names", "trailing-separator", "literal-quotes".
+    \code{threshold}: number.
+    Roles: admin, data_scientist.
+    Errors: \code{upload.too_large}, \code{upload.busy}, \code{upload.needs_images}, \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.not_finite}, \code{model.bad_input}, \code{model.bad_horizon}, \code{data.wrong_columns}, \code{data.bad_mapping}, \code{model.bad_threshold}, \code{usage.invalid_file}, \code{usage.file_too_large}.}
 }}
 \section{token}{
 \describe{

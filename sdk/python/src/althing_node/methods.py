@@ -577,6 +577,24 @@ class DatasetDetail(TypedDict):
     summary: NotRequired[DatasetDetailSummary]
 
 
+class DataDraftResultColumns(TypedDict):
+    name: str
+    kind: Literal["number", "date", "category", "yes-no", "ignored"]
+    unit: NotRequired[str]
+    values: NotRequired[List[str]]
+    isOpen: bool
+
+
+class DataDraftResult(TypedDict):
+    name: str
+    columns: List[DataDraftResultColumns]
+    likelyLabel: NotRequired[str]
+    likelyPerson: NotRequired[str]
+    text: str
+    schema: NotRequired[dict[str, Any]]
+    warnings: List[str]
+
+
 class DataExtendReplace(TypedDict):
     first: int
     last: int
@@ -745,6 +763,21 @@ class DataMatchResultMismatches(TypedDict):
 class DataMatchResult(TypedDict):
     mismatches: List[DataMatchResultMismatches]
     mapping: dict[str, Any]
+    warnings: NotRequired[List[str]]
+
+
+class FileListResultEntries(TypedDict):
+    name: str
+    path: str
+    kind: Literal["file", "folder"]
+    sizeBytes: NotRequired[float]
+    modifiedAt: NotRequired[str]
+
+
+class FileListResult(TypedDict):
+    folders: List[str]
+    isRestricted: bool
+    entries: List[FileListResultEntries]
 
 
 class BundleFile(TypedDict):
@@ -1082,6 +1115,22 @@ class RoundViewCalibration(TypedDict):
     interval: List[float]
 
 
+class RoundViewThresholdsPositiveRate(TypedDict):
+    value: float
+    interval: List[float]
+
+
+class RoundViewThresholds(TypedDict):
+    threshold: float
+    positiveRate: RoundViewThresholdsPositiveRate
+    sensitivity: NotRequired[RoundViewThresholdsPositiveRate]
+    specificity: NotRequired[RoundViewThresholdsPositiveRate]
+    positivePredictiveValue: NotRequired[RoundViewThresholdsPositiveRate]
+    negativePredictiveValue: NotRequired[RoundViewThresholdsPositiveRate]
+    netBenefit: RoundViewThresholdsPositiveRate
+    treatAll: float
+
+
 class RoundViewNamedMetrics(TypedDict):
     name: str
     value: float
@@ -1129,6 +1178,11 @@ class RoundView(TypedDict):
     observedRateInterval: NotRequired[List[float]]
     roc: NotRequired[List[List[float]]]
     calibration: NotRequired[List[RoundViewCalibration]]
+    calibrationIntercept: NotRequired[float]
+    calibrationInterceptInterval: NotRequired[List[float]]
+    calibrationSlope: NotRequired[float]
+    calibrationSlopeInterval: NotRequired[List[float]]
+    thresholds: NotRequired[List[RoundViewThresholds]]
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
@@ -1443,6 +1497,11 @@ class JobCurveResultRoundsFederation(TypedDict):
     observedRateInterval: NotRequired[List[float]]
     roc: NotRequired[List[List[float]]]
     calibration: NotRequired[List[RoundViewCalibration]]
+    calibrationIntercept: NotRequired[float]
+    calibrationInterceptInterval: NotRequired[List[float]]
+    calibrationSlope: NotRequired[float]
+    calibrationSlopeInterval: NotRequired[List[float]]
+    thresholds: NotRequired[List[RoundViewThresholds]]
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
@@ -1595,6 +1654,11 @@ class ModelSummary(TypedDict):
     observedRateInterval: NotRequired[List[float]]
     roc: NotRequired[List[List[float]]]
     calibration: NotRequired[List[RoundViewCalibration]]
+    calibrationIntercept: NotRequired[float]
+    calibrationInterceptInterval: NotRequired[List[float]]
+    calibrationSlope: NotRequired[float]
+    calibrationSlopeInterval: NotRequired[List[float]]
+    thresholds: NotRequired[List[RoundViewThresholds]]
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
@@ -1655,6 +1719,11 @@ class ModelDetailCheckpoints(TypedDict):
     observedRateInterval: NotRequired[List[float]]
     roc: NotRequired[List[List[float]]]
     calibration: NotRequired[List[RoundViewCalibration]]
+    calibrationIntercept: NotRequired[float]
+    calibrationInterceptInterval: NotRequired[List[float]]
+    calibrationSlope: NotRequired[float]
+    calibrationSlopeInterval: NotRequired[List[float]]
+    thresholds: NotRequired[List[RoundViewThresholds]]
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
@@ -1736,6 +1805,11 @@ class ModelDetail(TypedDict):
     observedRateInterval: NotRequired[List[float]]
     roc: NotRequired[List[List[float]]]
     calibration: NotRequired[List[RoundViewCalibration]]
+    calibrationIntercept: NotRequired[float]
+    calibrationInterceptInterval: NotRequired[List[float]]
+    calibrationSlope: NotRequired[float]
+    calibrationSlopeInterval: NotRequired[List[float]]
+    thresholds: NotRequired[List[RoundViewThresholds]]
     r2: NotRequired[float]
     r2Interval: NotRequired[List[float]]
     baselineError: NotRequired[float]
@@ -1759,6 +1833,7 @@ class ModelDetail(TypedDict):
     checkpoints: NotRequired[List[ModelDetailCheckpoints]]
     architecture: dict[str, Any]
     records: NotRequired[dict[str, Any]]
+    task: NotRequired[Literal["classification", "regression", "survival"]]
     card: str
     signature: NotRequired[FederationSignature]
     formats: List[Literal["onnx", "tfjs", "safetensors", "xgboost"]]
@@ -1870,24 +1945,149 @@ class ModelEvaluateResultDistance(TypedDict):
     accuracyLost: NotRequired[ModelEvaluateResultMeasuresAccuracy]
 
 
-class ModelEvaluateResultComparisonMeasuresAuc(TypedDict):
+class ModelEvaluateResultPerformanceMeasuresConcordance(TypedDict):
+    value: float
+    interval: List[float]
+    standardError: float
+
+
+class ModelEvaluateResultPerformanceMeasures(TypedDict):
+    concordance: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    auc: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    r2: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    calibrationIntercept: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    calibrationSlope: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    meanPredicted: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    meanObserved: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    brier: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    logLoss: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    accuracy: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    meanAbsoluteError: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    rootMeanSquaredError: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+
+
+class ModelEvaluateResultPerformanceCalibration(TypedDict):
+    records: float
+    predicted: float
+    observed: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+
+
+class ModelEvaluateResultPerformanceThresholds(TypedDict):
+    threshold: float
+    positiveRate: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    sensitivity: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    specificity: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    positivePredictiveValue: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+    negativePredictiveValue: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
+
+
+class ModelEvaluateResultPerformanceDecisionCurve(TypedDict):
+    threshold: float
+    netBenefit: ModelEvaluateResultPerformanceMeasuresConcordance
+    treatAll: float
+
+
+class ModelEvaluateResultPerformanceClasses(TypedDict):
+    name: str
+    events: int
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: List[ModelEvaluateResultPerformanceCalibration]
+    thresholds: List[ModelEvaluateResultPerformanceThresholds]
+
+
+class ModelEvaluateResultPerformanceHorizons(TypedDict):
+    time: float
+    events: int
+    eventFree: int
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: List[ModelEvaluateResultPerformanceCalibration]
+
+
+class ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance(TypedDict):
     model: float
     other: float
-    gain: NotRequired[ModelEvaluateResultMeasuresAccuracy]
+    gain: NotRequired[ModelEvaluateResultPerformanceMeasuresConcordance]
 
 
-class ModelEvaluateResultComparisonMeasures(TypedDict):
-    auc: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
-    logLoss: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
-    r2: NotRequired[ModelEvaluateResultComparisonMeasuresAuc]
+class ModelEvaluateResultPerformanceGroupsComparisonMeasures(TypedDict):
+    concordance: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    auc: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    r2: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    brier: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    logLoss: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    meanAbsoluteError: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+    rootMeanSquaredError: NotRequired[ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance]
+
+
+class ModelEvaluateResultPerformanceGroupsComparisonHorizons(TypedDict):
+    time: float
+    measures: ModelEvaluateResultPerformanceGroupsComparisonMeasures
+
+
+class ModelEvaluateResultPerformanceGroupsComparison(TypedDict):
+    measures: ModelEvaluateResultPerformanceGroupsComparisonMeasures
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceGroupsComparisonHorizons]]
+
+
+class ModelEvaluateResultPerformanceGroups(TypedDict):
+    name: str
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+    comparison: NotRequired[ModelEvaluateResultPerformanceGroupsComparison]
+
+
+class ModelEvaluateResultPerformance(TypedDict):
+    task: Literal["classification", "regression", "survival"]
+    positiveClass: NotRequired[str]
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
+    ungrouped: NotRequired[int]
+
+
+class ModelEvaluateResultComparisonDecisionCurve(TypedDict):
+    threshold: float
+    model: float
+    other: float
+    treatAll: float
+
+
+class ModelEvaluateResultComparisonOther(TypedDict):
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
 
 
 class ModelEvaluateResultComparison(TypedDict):
     against: Literal["own", "column", "model"]
+    name: NotRequired[str]
     learner: NotRequired[Literal["constant", "ridge regression", "boosted trees"]]
     trainingRows: NotRequired[int]
     records: int
-    measures: ModelEvaluateResultComparisonMeasures
+    measures: ModelEvaluateResultPerformanceGroupsComparisonMeasures
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceGroupsComparisonHorizons]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultComparisonDecisionCurve]]
+    other: ModelEvaluateResultComparisonOther
     verdict: Literal["better", "worse", "too_few_records"]
     summary: str
     notes: List[str]
@@ -1910,6 +2110,7 @@ class ModelEvaluateResult(TypedDict):
     measures: ModelEvaluateResultMeasures
     groups: NotRequired[ModelEvaluateResultGroups]
     distance: NotRequired[ModelEvaluateResultDistance]
+    performance: NotRequired[ModelEvaluateResultPerformance]
     comparison: NotRequired[ModelEvaluateResultComparison]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
@@ -1921,101 +2122,67 @@ class ModelValidateResultExcluded(TypedDict):
     notSelected: int
     noPrediction: int
     noLabel: int
-
-
-class ModelValidateResultMeasuresConcordance(TypedDict):
-    value: float
-    interval: List[float]
-    standardError: float
-
-
-class ModelValidateResultMeasures(TypedDict):
-    concordance: NotRequired[ModelValidateResultMeasuresConcordance]
-    auc: NotRequired[ModelValidateResultMeasuresConcordance]
-    r2: NotRequired[ModelValidateResultMeasuresConcordance]
-    calibrationIntercept: NotRequired[ModelValidateResultMeasuresConcordance]
-    calibrationSlope: NotRequired[ModelValidateResultMeasuresConcordance]
-    meanPredicted: NotRequired[ModelValidateResultMeasuresConcordance]
-    meanObserved: NotRequired[ModelValidateResultMeasuresConcordance]
-    brier: NotRequired[ModelValidateResultMeasuresConcordance]
-    logLoss: NotRequired[ModelValidateResultMeasuresConcordance]
-    accuracy: NotRequired[ModelValidateResultMeasuresConcordance]
-    meanAbsoluteError: NotRequired[ModelValidateResultMeasuresConcordance]
-    rootMeanSquaredError: NotRequired[ModelValidateResultMeasuresConcordance]
-
-
-class ModelValidateResultCalibration(TypedDict):
-    records: float
-    predicted: float
-    observed: NotRequired[ModelValidateResultMeasuresConcordance]
-
-
-class ModelValidateResultThresholds(TypedDict):
-    threshold: float
-    positiveRate: NotRequired[ModelValidateResultMeasuresConcordance]
-    sensitivity: NotRequired[ModelValidateResultMeasuresConcordance]
-    specificity: NotRequired[ModelValidateResultMeasuresConcordance]
-    positivePredictiveValue: NotRequired[ModelValidateResultMeasuresConcordance]
-    negativePredictiveValue: NotRequired[ModelValidateResultMeasuresConcordance]
-
-
-class ModelValidateResultDecisionCurve(TypedDict):
-    threshold: float
-    netBenefit: ModelValidateResultMeasuresConcordance
-    treatAll: float
-
-
-class ModelValidateResultClasses(TypedDict):
-    name: str
-    events: int
-    measures: ModelValidateResultMeasures
-    calibration: List[ModelValidateResultCalibration]
-    thresholds: List[ModelValidateResultThresholds]
-
-
-class ModelValidateResultHorizons(TypedDict):
-    time: float
-    events: int
-    eventFree: int
-    measures: ModelValidateResultMeasures
-    calibration: List[ModelValidateResultCalibration]
-
-
-class ModelValidateResultGroups(TypedDict):
-    name: str
-    records: int
-    persons: NotRequired[int]
-    events: NotRequired[int]
-    measures: ModelValidateResultMeasures
-    calibration: NotRequired[List[ModelValidateResultCalibration]]
-    thresholds: NotRequired[List[ModelValidateResultThresholds]]
-    decisionCurve: NotRequired[List[ModelValidateResultDecisionCurve]]
-    classes: NotRequired[List[ModelValidateResultClasses]]
-    horizons: NotRequired[List[ModelValidateResultHorizons]]
+    noComparison: NotRequired[int]
 
 
 class ModelValidateResult(TypedDict):
     model: str
     task: Literal["classification", "regression", "survival"]
     positiveClass: NotRequired[str]
-    rows: int
-    excluded: ModelValidateResultExcluded
     records: int
     persons: NotRequired[int]
     events: NotRequired[int]
-    measures: ModelValidateResultMeasures
-    calibration: NotRequired[List[ModelValidateResultCalibration]]
-    thresholds: NotRequired[List[ModelValidateResultThresholds]]
-    decisionCurve: NotRequired[List[ModelValidateResultDecisionCurve]]
-    classes: NotRequired[List[ModelValidateResultClasses]]
-    horizons: NotRequired[List[ModelValidateResultHorizons]]
-    groups: NotRequired[List[ModelValidateResultGroups]]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
     ungrouped: NotRequired[int]
+    rows: int
+    excluded: ModelValidateResultExcluded
+    comparison: NotRequired[ModelEvaluateResultComparison]
     overlapsTraining: NotRequired[bool]
     warnings: List[SubmittedJobCannotRun]
     notes: List[str]
     erasureWarning: NotRequired[str]
     unfinishedWarning: NotRequired[str]
+    against: NotRequired[ModelWarnings]
+    report: NotRequired[JobReportResult]
+
+
+class ModelProposeValidationCoefficients(TypedDict):
+    family: Literal["linear", "logistic", "cox"]
+    formula: str
+    reference: NotRequired[dict[str, str | float | bool]]
+    intercept: NotRequired[float]
+    terms: dict[str, float]
+    baselineSurvival: NotRequired[dict[str, float]]
+    center: NotRequired[float]
+
+
+class ModelValidateExternalResult(TypedDict):
+    model: str
+    task: Literal["classification", "regression", "survival"]
+    positiveClass: NotRequired[str]
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
+    ungrouped: NotRequired[int]
+    rows: int
+    excluded: ModelValidateResultExcluded
+    comparison: NotRequired[ModelEvaluateResultComparison]
+    overlapsTraining: NotRequired[bool]
+    warnings: List[SubmittedJobCannotRun]
+    notes: List[str]
 
 
 class MlflowStatusResultJobs(TypedDict):
@@ -2522,6 +2689,7 @@ class TrainChoicesResultChoices(TypedDict):
     time: NotRequired[str]
     event: NotRequired[str]
     horizons: NotRequired[List[float]]
+    leaveSitesOut: NotRequired[bool]
 
 
 class TrainChoicesResult(TypedDict):
@@ -3457,6 +3625,47 @@ class TuningView(TypedDict):
     reason: NotRequired[str]
 
 
+class UploadValidateFile(TypedDict):
+    name: str
+    base64: str
+
+
+class UploadValidateResult(TypedDict):
+    model: str
+    task: Literal["classification", "regression", "survival"]
+    positiveClass: NotRequired[str]
+    records: int
+    persons: NotRequired[int]
+    events: NotRequired[int]
+    measures: ModelEvaluateResultPerformanceMeasures
+    calibration: NotRequired[List[ModelEvaluateResultPerformanceCalibration]]
+    thresholds: NotRequired[List[ModelEvaluateResultPerformanceThresholds]]
+    decisionCurve: NotRequired[List[ModelEvaluateResultPerformanceDecisionCurve]]
+    classes: NotRequired[List[ModelEvaluateResultPerformanceClasses]]
+    horizons: NotRequired[List[ModelEvaluateResultPerformanceHorizons]]
+    groups: NotRequired[List[ModelEvaluateResultPerformanceGroups]]
+    ungrouped: NotRequired[int]
+    rows: int
+    excluded: ModelValidateResultExcluded
+    comparison: NotRequired[ModelEvaluateResultComparison]
+    overlapsTraining: NotRequired[bool]
+    warnings: List[SubmittedJobCannotRun]
+    notes: List[str]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
+    against: NotRequired[ModelWarnings]
+    report: NotRequired[JobReportResult]
+
+
+class UploadPredictResult(TypedDict):
+    model: str
+    rows: int
+    csv: str
+    warnings: List[SubmittedJobCannotRun]
+    erasureWarning: NotRequired[str]
+    unfinishedWarning: NotRequired[str]
+
+
 class TokenView(TypedDict):
     id: str
     name: str
@@ -3608,13 +3817,13 @@ class FederationMethods(Group):
         """
         return self._call("federation.join", {"ticket": ticket, "declaration": declaration, "waitSeconds": waitSeconds, "holdJobs": holdJobs})
 
-    def confirm(self, *, charterHash: str) -> FederationView:
+    def confirm(self, *, charterHash: str, shownVersion: int | None = None) -> FederationView:
         """Confirm this node's charter with the hash that other members reported over another channel.
 
         Roles: admin, privacy_officer.
-        Errors: federation.none, federation.not_member, federation.charter_mismatch.
+        Errors: federation.none, federation.not_member, federation.charter_mismatch, federation.charter_changed.
         """
-        return self._call("federation.confirm", {"charterHash": charterHash})
+        return self._call("federation.confirm", {"charterHash": charterHash, "shownVersion": shownVersion})
 
     def pending(self) -> FederationPendingResult:
         """List requests that are waiting for members' approval.
@@ -3748,6 +3957,14 @@ class DataMethods(Group):
         """
         return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement, "sources": sources})
 
+    def draft(self, *, path: str, sheet: str | None = None, headerLine: int | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, name: str | None = None, label: str | None = None, person: str | None = None, bounds: List[str] | None = None, defaultBounds: str | None = None, categories: List[str] | None = None, copyCategories: List[str] | None = None, ignore: List[str] | None = None, units: dict[str, str] | None = None, unreadableAsMissing: bool | None = None) -> DataDraftResult:
+        """Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.
+
+        Roles: admin.
+        Errors: data.unreadable, data.choose_sheet, data.past_limit, usage.no_such_column, usage.invalid, train.no_column, train.bad_declaration.
+        """
+        return self._call("data.draft", {"path": path, "sheet": sheet, "headerLine": headerLine, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "name": name, "label": label, "person": person, "bounds": bounds, "defaultBounds": defaultBounds, "categories": categories, "copyCategories": copyCategories, "ignore": ignore, "units": units, "unreadableAsMissing": unreadableAsMissing})
+
     def extend(self, *, name: str, path: str | None = None, capacity: int | None = None, disjoint: bool | None = None, replace: DataExtendReplace | None = None, reason: str | None = None, mapping: dict[str, Any] | None = None, stream: bool | None = None, accept: bool | None = None, credentials: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> DataExtendResult:
         """Add a delivery to a dataset, or replace the files of deliveries.
 
@@ -3810,13 +4027,23 @@ class DataMethods(Group):
         """
         return self._call("data.offers", {"name": name})
 
-    def match(self, *, path: str, job: str | None = None, again: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None) -> DataMatchResult:
-        """List all mismatches between a file and a job's or a dataset's schema, and suggest a mapping; nothing is registered or sent.
+    def match(self, *, path: str, job: str | None = None, again: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None, schema: dict[str, Any] | None = None) -> DataMatchResult:
+        """List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent.
 
         Roles: admin.
-        Errors: job.not_found, job.decided, job.takes_no_file, train.not_found, data.unreadable, data.bad_mapping.
+        Errors: job.not_found, job.decided, job.takes_no_file, train.not_found, data.unreadable, data.bad_mapping, data.bad_description.
         """
-        return self._call("data.match", {"path": path, "job": job, "again": again, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "answers": answers})
+        return self._call("data.match", {"path": path, "job": job, "again": again, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "answers": answers, "schema": schema})
+
+
+class FileMethods(Group):
+    def list(self, *, folder: str | None = None) -> FileListResult:
+        """List the folders that the operator has allowed in `data.folders`, or the contents of one.
+
+        Roles: admin.
+        Errors: file.not_allowed, file.unreadable_folder, file.too_many_entries.
+        """
+        return self._call("file.list", {"folder": folder})
 
 
 class JobMethods(Group):
@@ -3874,7 +4101,7 @@ class JobMethods(Group):
         """
         return self._call("job.figures", {"job": job, "ownNames": ownNames})
 
-    def report(self, *, job: str, format: Literal["html", "pdf", "docx", "csv"] | None = None) -> JobReportResult:
+    def report(self, *, job: str, format: Literal["html", "pdf", "docx", "csv", "json"] | None = None) -> JobReportResult:
         """Make a completed job's report, with its tables, figures and methods, as HTML, PDF, Word or CSV.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
@@ -4028,21 +4255,21 @@ class ModelMethods(Group):
         """
         return self._call("model.predict", {"job": job, "rows": rows, "personal": personal, "horizons": horizons, "analysis": analysis, "allowMissing": allowMissing})
 
-    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, analysis: int | str | None = None, againstColumn: str | None = None, personal: bool | None = None) -> ModelEvaluateResult:
+    def evaluate(self, *, job: str, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, analysis: int | str | None = None, againstColumn: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, personal: bool | None = None) -> ModelEvaluateResult:
         """Evaluate a job's latest model on this organization's test set, or compare it with another model; the metrics are exact and nothing is charged. An auditor gets the metrics that the job released instead.
 
         Roles: admin, privacy_officer, auditor.
-        Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, evaluation.too_large, model.cannot_predict.
+        Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.no_personal, model.not_finite, evaluation.no_records, evaluation.bad_column, evaluation.other_split, model.bad_horizon, evaluation.too_large, model.cannot_predict.
         """
-        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "analysis": analysis, "againstColumn": againstColumn, "personal": personal})
+        return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "analysis": analysis, "againstColumn": againstColumn, "horizons": horizons, "thresholds": thresholds, "personal": personal})
 
-    def validate(self, *, job: str, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, analysis: int | str | None = None, personal: bool | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateResult:
-        """Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup; the metrics are exact, and nothing is registered or charged.
+    def validate(self, *, job: str, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, against: str | None = None, againstColumn: str | None = None, analysis: int | str | None = None, personal: bool | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, report: Literal["html", "pdf", "docx", "csv", "json"] | None = None) -> ModelValidateResult:
+        """Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
 
         Roles: admin, privacy_officer.
-        Errors: model.not_found, model.clustered, model.several_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.removed, model.no_personal, model.not_finite, model.cannot_predict, model.bad_input, model.bad_horizon, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, evaluation.no_records, evaluation.too_large.
+        Errors: model.not_found, model.clustered, model.several_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.removed, model.no_personal, model.not_finite, model.cannot_predict, model.bad_input, model.bad_horizon, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, evaluation.bad_column, evaluation.no_records, evaluation.too_large.
         """
-        return self._call("model.validate", {"job": job, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "analysis": analysis, "personal": personal, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
+        return self._call("model.validate", {"job": job, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "against": against, "againstColumn": againstColumn, "analysis": analysis, "personal": personal, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "report": report})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
@@ -4051,6 +4278,22 @@ class ModelMethods(Group):
         Errors: model.not_found, model.clustered, model.several_fits, evaluation.not_for_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, evaluation.not_released, job.invalid, federation.none.
         """
         return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "where": where, "against": against, "unit": unit, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
+
+    def proposeValidation(self, *, job: str | None = None, analysis: int | str | None = None, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, dataset: str | None = None, exact: bool | None = None, epsilon: float | None = None, delta: float | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, sites: bool | None = None) -> JobSummary:
+        """Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
+
+        Roles: admin, data_scientist.
+        Errors: model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.bad_horizon, data.not_found, evaluation.not_for_fits, evaluation.not_released, evaluation.other_records, evaluation.unsupported_model, job.invalid, federation.none.
+        """
+        return self._call("model.proposeValidation", {"job": job, "analysis": analysis, "coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "dataset": dataset, "exact": exact, "epsilon": epsilon, "delta": delta, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sites": sites})
+
+    def validateExternal(self, *, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateExternalResult:
+        """Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
+
+        Roles: admin, privacy_officer.
+        Errors: data.not_found, data.unreadable, data.wrong_columns, data.unknown_label, model.bad_input, evaluation.bad_model, evaluation.bad_groups, evaluation.no_records, evaluation.too_large.
+        """
+        return self._call("model.validateExternal", {"coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
 
 
 class MlflowMethods(Group):
@@ -4269,21 +4512,21 @@ class QueryMethods(Group):
 
 
 class TrainMethods(Group):
-    def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None) -> TrainPlanResult:
+    def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, leaveSitesOut: bool | None = None) -> TrainPlanResult:
         """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
         """
-        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons})
+        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons, "leaveSitesOut": leaveSitesOut})
 
-    def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None) -> TrainStartResult:
+    def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None, leaveSitesOut: bool | None = None) -> TrainStartResult:
         """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.busy.
         """
-        return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict})
+        return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict, "leaveSitesOut": leaveSitesOut})
 
     def choices(self, *, name: str) -> TrainChoicesResult:
         """Show the choices with which train.start repeats an earlier training.
@@ -4834,6 +5077,24 @@ class TuningMethods(Group):
         return self._call("tuning.show", {"tuning": tuning})
 
 
+class UploadMethods(Group):
+    def validate(self, *, job: str, file: UploadValidateFile, analysis: int | str | None = None, horizons: List[float] | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, thresholds: List[float] | None = None, against: str | None = None, againstColumn: str | None = None, report: Literal["html", "pdf", "docx", "csv"] | None = None) -> UploadValidateResult:
+        """Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
+
+        Roles: admin, data_scientist.
+        Errors: upload.too_large, upload.busy, upload.needs_images, model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.not_finite, model.bad_input, model.bad_horizon, data.wrong_columns, data.bad_mapping, data.unknown_label, evaluation.no_records, evaluation.bad_groups.
+        """
+        return self._call("upload.validate", {"job": job, "file": file, "analysis": analysis, "horizons": horizons, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "by": by, "where": where, "thresholds": thresholds, "against": against, "againstColumn": againstColumn, "report": report})
+
+    def predict(self, *, job: str, file: UploadValidateFile, analysis: int | str | None = None, horizons: List[float] | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, threshold: float | None = None) -> UploadPredictResult:
+        """Predict every row of a file that the caller sends, and return the predictions as CSV.
+
+        Roles: admin, data_scientist.
+        Errors: upload.too_large, upload.busy, upload.needs_images, model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.not_finite, model.bad_input, model.bad_horizon, data.wrong_columns, data.bad_mapping, model.bad_threshold, usage.invalid_file, usage.file_too_large.
+        """
+        return self._call("upload.predict", {"job": job, "file": file, "analysis": analysis, "horizons": horizons, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "threshold": threshold})
+
+
 class TokenMethods(Group):
     def create(self, *, name: str, role: Literal["admin", "data_scientist", "privacy_officer", "auditor"], expiresInDays: int | None = None) -> TokenCreateResult:
         """Create an access token; its secret is returned once and is not stored.
@@ -4905,6 +5166,7 @@ class Methods:
         self.federation = FederationMethods(call)
         self.keys = KeysMethods(call)
         self.data = DataMethods(call)
+        self.file = FileMethods(call)
         self.job = JobMethods(call)
         self.schedule = ScheduleMethods(call)
         self.model = ModelMethods(call)
@@ -4924,6 +5186,7 @@ class Methods:
         self.erasure = ErasureMethods(call)
         self.alert = AlertMethods(call)
         self.tuning = TuningMethods(call)
+        self.upload = UploadMethods(call)
         self.token = TokenMethods(call)
         self.dashboard = DashboardMethods(call)
         self.session = SessionMethods(call)

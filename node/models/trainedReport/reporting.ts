@@ -16,9 +16,14 @@ import { informative } from "../../../src/techniques/training/evaluation/metricT
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { LoadedModel } from "../recordedModels.ts";
 import { factsOf, type ModelMetrics, shownMetrics } from "../records.ts";
+import {
+	type Audience,
+	presentMeasurement,
+	presentTestMetrics,
+	UNNAMED_SITE,
+} from "../report/evaluations.ts";
+import { presentValidations } from "../report/validations.ts";
 import { describeDevelopment } from "./development.ts";
-import { type Audience, presentMeasurement, presentTestMetrics, UNNAMED_SITE } from "./evaluations.ts";
-import { presentValidations } from "./validations.ts";
 
 export interface Evidence {
 	/** The training job, if the node still knows it. */
