@@ -14,7 +14,7 @@ export type Sentences<Table> = {
 	readonly [Key in keyof Table]: (facts: FactsOf<Table[Key]>, writer: Writer) => string;
 };
 
-interface Findings<Table> extends FindingTable {
+export interface Findings<Table> extends FindingTable {
 	create<Key extends keyof Table & string>(key: Key, ...facts: FactsArgument<Table[Key]>): Finding;
 	/** Returns the error that an analysis throws to refuse itself. */
 	refuse<Key extends keyof Table & string>(key: Key, ...facts: FactsArgument<Table[Key]>): StudyRefusal;
