@@ -170,5 +170,9 @@ async function onTestSets(session: Session, job: string, options: EvaluateOption
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
 	session.out.result({ job: id, ...detail.answer }, () => jobResultText(detail, session.out));
+	if (data !== undefined)
+		session.out.note(
+			"This job measured only the test sets. To measure all records of a dataset that the model was not trained on, add --all-records.",
+		);
 	return exitCodes.ok;
 }

@@ -821,4 +821,15 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		concerns: [["cells"]],
 		keptBy: "beforeEdition5",
 	},
+	{
+		id: "ALT-139",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["873f2105"],
+		subject: "`althing model evaluate --against-column` with probabilities whose AUC is near 0.5",
+		fault:
+			"they could be read as probabilities of the other class, as a note then said, which made their log loss far too high",
+		remedy: "Repeat the comparison.",
+		unchecked: "The node keeps no comparisons.",
+	},
 ];
