@@ -112,7 +112,10 @@ export const TRUSTED: readonly TrustedPart[] = [
 				"performance/privateForm performance/evaluation performance/sources/",
 			),
 			...under("src/learning/performance/", "noised/ binFinder"),
-			...under("src/analysis/validation/", "studyScorer trainedScorer fitScorer scorer neededColumns"),
+			...under(
+				"src/analysis/validation/",
+				"studyScorer trainedScorer fitScorer scorer neededColumns packedModel modelShape",
+			),
 			...under("src/statistics/", "matrices"),
 		],
 	},

@@ -259,11 +259,12 @@ export function noticesOf(
 		];
 	}
 	const onPersons = own?.description && personNotice(traitsOf(spec), own.description);
-	const { identifying = [] } = traitsOf(spec);
+	const { identifying = [], validates } = traitsOf(spec);
+	const remedy = validates ? "" : ". To leave them out, list the others under data.features";
 	const onIdentifying =
 		identifying.length === 0
 			? undefined
-			: `the job reads columns that the schema marks as identifying (${identifying.join(", ")}), and its exact sums can show their values more finely than the schema allows without a review. To leave them out, list the others under data.features`;
+			: `the job reads columns that the schema marks as identifying (${identifying.join(", ")}), and its exact sums can show their values more finely than the schema allows without a review${remedy}`;
 	const notices = [onPersons, onIdentifying, techniqueOf(spec).olderGuards?.(spec)?.loss].filter(
 		(notice) => notice !== undefined,
 	);

@@ -5,23 +5,28 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { checkSignedJob, resolveSpecification } from "../../catalog/specification.ts";
 import { traitsOf } from "../../catalog/techniques.ts";
 import { float32FromBytes, float32ToBytes } from "../../learning/littleEndian.ts";
-import type { PortableModel } from "../../techniques/evaluation/predictor.ts";
+import { encodeJobState, readModels } from "../../techniques/boostedSplines/rounds/jobState.ts";
+import type { EncodedModel, PortableModel } from "../../techniques/evaluation/predictor.ts";
 import type { StudyFit } from "../../techniques/study/models/fitModel.ts";
+import { hasShapeOfJob } from "./modelShape.ts";
 
 export type StoredModel = { readonly trained: PortableModel } | { readonly fit: StudyFit };
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
 const numbers = z.array(z.number()).max(2 ** 16);
+const hazard = z.looseObject({ times: numbers, cumulative: numbers });
+/** A stratum's hazard is read only if a record is in it, so damage there would make an error depend on the records. */
+const fitResult = z.looseObject({ baselineHazard: z.looseObject({ strata: z.array(hazard) }).optional() });
 const form = z.strictObject({
 	time: z.string(),
 	event: z.string(),
-	baseline: z.object({ times: numbers, cumulative: numbers }),
+	baseline: hazard,
 	horizons: numbers.optional(),
 });
 const packedSchema = z.union([
 	z.strictObject({ spec: z.unknown(), parameters: bytes, form: form.optional() }),
 	z.strictObject({ spec: z.unknown(), state: bytes, family: z.enum(["trees", "boosted_splines"]) }),
-	z.strictObject({ spec: z.unknown(), index: z.int().min(0), result: z.looseObject({}) }),
+	z.strictObject({ spec: z.unknown(), index: z.int().min(0), result: fitResult }),
 ]);
 
 /** A fit with the term `site()` cannot be packed, because it is another model at each organization. */
@@ -33,9 +38,17 @@ export function packModel(model: StoredModel): Uint8Array {
 	}
 	const { trained } = model;
 	const spec = toPlain(trained.spec);
-	if ("state" in trained) return encodeCanonical({ spec, family: trained.family, state: trained.state });
+	if ("state" in trained)
+		return encodeCanonical({ spec, family: trained.family, state: omitAnswer(trained) });
 	const parameters = float32ToBytes(trained.parameters);
 	return encodeCanonical({ spec, parameters, form: trained.form && toPlain(trained.form) });
+}
+
+/** The last state of boosted splines also holds the job's answer, which is only for its participants. */
+function omitAnswer({ family, state }: EncodedModel): Uint8Array {
+	if (family !== "boosted_splines") return state;
+	const { tested, final } = readModels(state);
+	return encodeJobState({ phase: "done", length: 0, tested, final, answer: "" });
 }
 
 /**
@@ -50,7 +63,11 @@ export function unpackModel(packed: Uint8Array): StoredModel {
 		const { index, result } = parsed;
 		return { fit: { job: spec, index, result, members: [], organization: "" } as unknown as StudyFit };
 	}
-	if ("state" in parsed) return { trained: { ...parsed, spec } as PortableModel };
+	if ("state" in parsed) {
+		const trained = { ...parsed, spec } as EncodedModel;
+		if (!hasShapeOfJob(trained)) throw refusePackedModel("does not fit its own job");
+		return { trained };
+	}
 
 	// The job decides how much memory the network takes, so it must not be larger than what was sent.
 	const parameters = float32FromBytes(parsed.parameters);

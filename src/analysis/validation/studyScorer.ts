@@ -33,10 +33,7 @@ export async function openStudyScorer(
 	predictions: StudyPredictions,
 	registered: RegisteredSchema,
 ): Promise<Scorer> {
-	const scorer = await openPacked(packed, predictions).catch((cause: unknown) => {
-		const isOurs = cause instanceof AlthingError && cause.code === "learning.backend_unavailable";
-		throw isOurs ? cause : refusePackedModel("cannot be read", cause);
-	});
+	const scorer = await openPacked(packed, predictions).catch(blameModel);
 	const { bounds: _, ...stated } = { bounds: undefined, ...predictions.outputs };
 	const isAsStated =
 		isSameValue(scorer.predicts, stated) &&
@@ -46,6 +43,11 @@ export async function openStudyScorer(
 	if (isAsStated) return scorer;
 	await scorer.dispose();
 	throw refusePackedModel("reads or predicts something else than the job states");
+}
+
+function blameModel(cause: unknown): never {
+	const isOurs = cause instanceof AlthingError && cause.code === "learning.backend_unavailable";
+	throw isOurs ? cause : refusePackedModel("cannot be read", cause);
 }
 
 async function openPacked(packed: Uint8Array, { outputs, isSecondFit }: StudyPredictions): Promise<Scorer> {
@@ -82,6 +84,27 @@ export function addModelColumns(source: RecordSource, applied: Applied): RecordS
 	const place = columnsOf(registered.features).length;
 	const needed = new NeededColumns(scorer, undefined);
 
+	async function scoreBlock(values: ReadonlyMap<string, Float64Array>, block: Uint32Array) {
+		const picked = [...values].map(
+			([name, codes]) => [name, needed.finish(name, selectValues(codes, block))] as const,
+		);
+		const { predictions, outcomes, times } = await scorer.score({
+			rows: block.length,
+			values: new Map(picked),
+			numberRow: (row) => row + 1,
+			embeddings: source.embeddings,
+		});
+		return [...predictions, outcomes, ...(times ? [times] : [])];
+	}
+
+	/** Without this, a damaged model would fail only if its cohort has a record, and the submitter chooses that cohort. */
+	async function requireWorkingModel(): Promise<void> {
+		const missing = new Map(names.map((name) => [name, Float64Array.of(Number.NaN)]));
+		needed.derive(missing, 1);
+		const outputs = await scoreBlock(missing, Uint32Array.of(0)).catch(blameModel);
+		if (outputs.length !== added.length) throw refusePackedModel("has the wrong number of outputs");
+	}
+
 	async function computeColumns({ rows, columns, labels }: ColumnChunk): Promise<Float64Array[]> {
 		const values = new Map(names.map((name, at) => [name, columns[at] ?? labels]));
 		needed.derive(values, rows);
@@ -91,17 +114,7 @@ export function addModelColumns(source: RecordSource, applied: Applied): RecordS
 		const computed = added.map(() => new Float64Array(rows).fill(Number.NaN));
 		for (let start = 0; start < cohort.length; start += BLOCK_ROWS) {
 			const block = cohort.subarray(start, start + BLOCK_ROWS);
-			const picked = [...values].map(
-				([name, codes]) => [name, needed.finish(name, selectValues(codes, block))] as const,
-			);
-			const scored = await scorer.score({
-				rows: block.length,
-				values: new Map(picked),
-				numberRow: (row) => row + 1,
-				embeddings: source.embeddings,
-			});
-			const outputs = [...scored.predictions, scored.outcomes, ...(scored.times ? [scored.times] : [])];
-			for (const [column, output] of outputs.entries())
+			for (const [column, output] of (await scoreBlock(values, block)).entries())
 				for (const [at, row] of block.entries())
 					if (Number.isFinite(output[at])) computed[column]![row] = output[at]!;
 		}
@@ -113,6 +126,7 @@ export function addModelColumns(source: RecordSource, applied: Applied): RecordS
 		columns: source.columns.toSpliced(place, 0, ...added),
 		records: undefined,
 		async *chunks(parts) {
+			await requireWorkingModel();
 			const dealSides = split && sideDealer(split, source, schema);
 			for await (const whole of source.chunks(parts)) {
 				const heldOut = dealSides?.(whole).heldOut;

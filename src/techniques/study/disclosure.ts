@@ -36,6 +36,9 @@ const LAST_DIGITS =
 const COARSE_TOTALS =
 	"for each sum in high precision, also the total of the participants' coarsely rounded and randomly blurred parts. Like the last digits of any total of rounded parts, it depends slightly on how the sum is split among the participants";
 
+const CRAFTED_MODEL =
+	"only the members that trained it can tell that it is genuine. A crafted model can single out records, by its predictions or by a cohort and an outcome that the job does not show";
+
 const TRIAL_TIME = "how long the organization's trial of the study on its records takes";
 /** See trial/README.md. */
 const FLAGGED: DisclosedItem = {
@@ -70,7 +73,7 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 	});
 	const listed = analyses.map((spec) => `${analysisText(spec)}${spec.name ? `; name: ${spec.name}` : ""}`);
 	const count = analyses.length === 1 ? "1 analysis" : `${analyses.length} analyses`;
-	const model = job.predictions !== undefined && discloseModel(job.predictions);
+	const model = job.predictions !== undefined && discloseModel(job.predictions, privacy.mechanism === "none");
 	if (privacy.mechanism !== "none") {
 		const what = `noisy sums over the participants for ${count}, and the results that follow from them`;
 		const own =
@@ -120,15 +123,17 @@ export function studyDisclosure(job: ResolvedStudyJob): Disclosure {
 }
 
 /** The model is an earlier release, to which this job adds nothing. The job does widen its audience. */
-function discloseModel({ model, trainedOn, testSetsOf }: StudyPredictions): DisclosedItem {
+function discloseModel({ model, trainedOn, testSetsOf }: StudyPredictions, isExact: boolean): DisclosedItem {
 	return {
 		id: "validated_model",
 		what: `model ${model} with the job that made it, also to members that did not take part in that job`,
 		details: [
 			`the model reveals what its own job's statement says about the records of dataset ${trainedOn}, and this job spends no budget on it`,
+			"a study's fit comes with the whole result of its analysis, including the counts that tables hide",
 			testSetsOf === undefined
 				? "every participant applies it to all of its records"
 				: "the members that trained it apply it to their test sets, and all others to all of their records",
+			...(isExact ? [CRAFTED_MODEL] : []),
 		],
 		to: { kind: "members" },
 		protection: { kind: "declared", isModel: true },

@@ -131,8 +131,13 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 	const { privacy, analyses, data, predictions } = spec;
 	const study = studyOf(spec);
 	const names = [...study.columns.map(({ name }) => name), ...(predictions?.columns ?? [])];
+	// The local trial sees only the model's outputs, so it cannot tell how finely the model uses a marked column.
+	const identifying = Object.keys(registeredSchemaOf(data.description).identifying ?? {}).filter(
+		(name) => privacy.mechanism === "none" && predictions?.columns.includes(name),
+	);
 	return {
 		...PLAIN_ROUNDS,
+		...(identifying.length > 0 && { identifying }),
 		rounds: maxRounds(study),
 		finishesEarly: true,
 		fixedSet: true,
