@@ -125,7 +125,7 @@ function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTab
 	return { ...table, values: (name) => filled.get(name) ?? table.values(name) };
 }
 
-function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
+export function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
 	const { terms, response, time, start, offset, weights, strata, columns } = design;
 	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
 		name,

@@ -4,6 +4,8 @@ import type { StudyTable } from "./table.ts";
 export interface Quantity {
 	/** It enters the keys of stored approvals, so never rename a released one. */
 	readonly name: string;
+	/** Plain data that decides its values, if its name and the columns do not. */
+	readonly definition?: unknown;
 	/** Present if it is a column as it stands, or the indicator of one of its levels. */
 	readonly column?: string | undefined;
 	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */

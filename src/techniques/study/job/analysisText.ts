@@ -36,7 +36,11 @@ function valueText(value: unknown): string {
 	if (Array.isArray(value)) return value.join(", ");
 	if (typeof value !== "object" || value === null) return String(value);
 	return Object.entries(value)
-		.map(([key, one]) => `${key} = ${one}`)
+		.map(([key, one]) => `${key} = ${isMapping(one) ? `{${valueText(one)}}` : one}`)
 		.sort()
 		.join(", ");
+}
+
+function isMapping(value: unknown): boolean {
+	return typeof value === "object" && value !== null && !Array.isArray(value);
 }

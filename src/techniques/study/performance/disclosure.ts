@@ -5,7 +5,7 @@ import type { SpecWithKind, SumsItem } from "../contract/kind.ts";
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { columnOf, findColumn } from "../formula/columns.ts";
-import { summedColumn } from "../summedSets.ts";
+import { summedColumn, summedModel } from "../summedSets.ts";
 import { type Evaluation, isComplete, prepareEvaluation } from "./evaluation.ts";
 import type { PerformanceSpec } from "./keys.ts";
 
@@ -43,8 +43,10 @@ export function listRevealed(spec: PerformanceSpec, setting: StudySetting): stri
 		`a histogram of each prediction without its outcomes, with counts however small: by order of magnitude and between the thresholds and hundredths, and with one more digit wherever a range holds twice ${cell}`,
 		...listTaskSums(question, cell),
 		"a sum of the records' ranks within their bins for each AUC and concordance, the sums of each step of each calibration fit, and of each record's or person's squared influence on each figure",
+		"the outcome of a record whose prediction lies far from all others, because it dominates these sums; and that of a record between the edges of two analyses' bins, which differ if their thresholds or predictions do. Neither the guards nor the local trial rule these out",
 		...(by
 			? [
+					`the numbers of records and persons with each outcome at each level of ${by.name}, even if it has only one`,
 					`all of this but the first histogram for each subgroup of ${by.name}, after small ones are joined; and, however small, each subgroup's counts in the bins of all records and by outcome between their cuts. Differences between these tables can cover a single record`,
 				]
 			: []),
@@ -79,7 +81,12 @@ function listTaskSums(question: PooledQuestion, cell: string): string[] {
 export function listSummedSets(spec: PerformanceSpec, setting: StudySetting): Summed[] {
 	const evaluation = prepareEvaluation(spec, setting);
 	const { source, by } = evaluation;
-	const all = { columns: source.columns, quantities: listQuantities(evaluation, setting) };
+	const own = listQuantities(spec, evaluation, setting);
+	// A large coefficient makes a term's few records stand out in the log loss, so the terms are tried as those of a fit.
+	const terms = source.design
+		? summedModel(source.design, {}).quantities.slice(source.design.time ? 2 : 1)
+		: [];
+	const all = { columns: source.columns, quantities: [...own, ...terms] };
 	if (by === undefined) return [all];
 
 	const levels = summedColumn(columnOf(setting, by.name), {
@@ -96,7 +103,7 @@ export function listSummedSets(spec: PerformanceSpec, setting: StudySetting): Su
 	return [all, grouped];
 }
 
-function listQuantities({ source }: Evaluation, setting: StudySetting): Quantity[] {
+function listQuantities(spec: PerformanceSpec, { source }: Evaluation, setting: StudySetting): Quantity[] {
 	const { outcomeColumn, subject, predicts } = source;
 	const cache = new WeakMap<StudyTable, ScoredRows>();
 	const quantify = (
@@ -113,17 +120,25 @@ function listQuantities({ source }: Evaluation, setting: StudySetting): Quantity
 			return read(rows).map((value, row) => (isComplete(rows, row) ? value : Number.NaN));
 		},
 	});
+	const define = (quantity: Quantity, definition: unknown = spec.coefficients ?? spec.score) => ({
+		...quantity,
+		definition,
+	});
 	const predict = (output: number, suffix = "") =>
-		quantify(`${subject}${suffix}`, ({ predictions }) => predictions[output]!);
+		define(quantify(`${subject}${suffix}`, ({ predictions }) => predictions[output]!));
 	const outcome = (groups?: number[]) => quantify(outcomeColumn, ({ outcomes }) => outcomes, groups);
 
 	if (predicts.task === "regression") return [outcome(), predict(0)];
 	if (predicts.task === "survival")
 		return [
-			{ ...quantify("the time", ({ times }) => times!), listed: { step: undefined } },
+			define(
+				{ ...quantify("the time", ({ times }) => times!), listed: { step: undefined } },
+				spec.coefficients?.formula ?? spec.outcome,
+			),
 			outcome([0, 1]),
-			quantify(subject, ({ scores }) => scores!),
-			...predicts.horizons.map((time, output) => predict(output, ` at time ${time}`)),
+			define(quantify(subject, ({ scores }) => scores!)),
+			// The risks all follow from the score. Several such curves would give the highest score a leverage near 1.
+			...predicts.horizons.map((time, output) => predict(output, ` at time ${time}`)).slice(-1),
 		];
 	if (predicts.classes.length === 2) return [outcome([0, 1]), predict(0)];
 	return predicts.classes.flatMap((name, output) => [

@@ -240,11 +240,12 @@ function partOf(
 	const values: Value[] = [];
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
 	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
-	for (const [index, { name, column, groups, listed, cut }] of quantities.entries()) {
+	for (const [index, { name, definition, column, groups, listed, cut }] of quantities.entries()) {
 		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const read = column === undefined ? columns : [column];
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
-		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped]);
+		const further = definition === undefined ? [] : [definition];
+		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
 		values.push({ name, groups, listed, cut, part, index, key, registered });
 	}
 	return part;

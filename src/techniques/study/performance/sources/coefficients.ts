@@ -75,6 +75,7 @@ export function openCoefficients(
 			score: boundPredictor(design, weights),
 			...(time && { time: time.bounds }),
 		},
+		design,
 		score,
 	};
 }

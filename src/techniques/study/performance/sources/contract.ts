@@ -2,7 +2,7 @@
 import type { ScoredRows } from "../../../../learning/performance/localRows.ts";
 import type { Need } from "../../contract/kind.ts";
 import type { StudyTable } from "../../contract/table.ts";
-import type { Bounds } from "../../formula/types.ts";
+import type { Bounds, Design } from "../../formula/types.ts";
 
 export interface Source {
 	readonly predicts:
@@ -36,6 +36,8 @@ export interface Source {
 		readonly score?: Bounds;
 		readonly time?: Bounds;
 	};
+	/** Present if the job states the terms from which the predictions follow. */
+	readonly design?: Design;
 	/** Whether the rows are intervals of follow-up, which keep the weight 1. */
 	readonly hasIntervals?: boolean;
 	/**

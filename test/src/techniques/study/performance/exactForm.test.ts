@@ -6,6 +6,7 @@ import { htmlOf } from "../../../../../src/documents/html.ts";
 import { studyOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import type { ModelPerformance } from "../../../../../src/techniques/study/performance/result.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
+import { triedStudy } from "../../../../../src/techniques/study/trial/parts.ts";
 import { measure } from "../../../learning/performance/measure.ts";
 import { drawBinary, drawSurvival } from "../../../learning/performance/pooled/pooling.ts";
 import { HEADER, jobOf as jobOnTable, LINES, planOf, recordsOfSites } from "../pooledTable.ts";
@@ -233,6 +234,42 @@ describe("before it runs", () => {
 		const derive = { marked: { expression: "if(age == 21, 0.31, 0.3)", bounds: [0, 1] } };
 		const marked = propose({ kind: "model_performance", score: "marked", outcome: "cens" }, { derive });
 		expect((await tryOn(table, marked)).findings).not.toEqual([]);
+	});
+
+	const buildLogistic = (terms: Record<string, number>) => ({
+		kind: "model_performance",
+		coefficients: {
+			family: "logistic",
+			formula: `cens ~ ${Object.keys(terms).join(" + ")}`,
+			intercept: -1,
+			terms,
+		},
+	});
+
+	it("approvers see every coefficient", () => {
+		const { items } = studies.disclosure(propose(buildLogistic({ age: 0.01, pnodes: 0.1 })));
+		expect(items[0]!.details![0]).toContain("terms = {age = 0.01, pnodes = 0.1}");
+	});
+
+	it("the local trial flags a term that singles out a record, whose outcome the log loss would show", async () => {
+		const terms = { age: 0.01, "log(pnodes)": 0.4 };
+		expect((await tryOn(table, propose(buildLogistic(terms)))).findings).toEqual([]);
+		const crafted = buildLogistic({ ...terms, "I(1 * (age == 21))": -40 });
+		expect((await tryOn(table, propose(crafted))).findings).not.toEqual([]);
+	});
+
+	it("the local trial passes a Cox model with many horizons", async () => {
+		const baselineSurvival = { 180: 0.99, 365: 0.93, 730: 0.78, 1095: 0.68, 1460: 0.6, 1825: 0.52 };
+		const model = { formula: "Surv(time, cens) ~ pnodes", terms: { pnodes: 0.06 }, center: 0.2 };
+		const coefficients = { family: "cox", ...model, baselineSurvival };
+		expect((await tryOn(table, propose({ kind: "model_performance", coefficients }))).findings).toEqual([]);
+	});
+
+	it("the local trial tells two sets of coefficients apart", () => {
+		const listKeys = (age: number) =>
+			triedStudy(propose(buildLogistic({ age }))).parts[0]!.values.map(({ key }) => key);
+		expect(listKeys(0.01)).toEqual(listKeys(0.01));
+		expect(listKeys(0.01)).not.toEqual(listKeys(0.02));
 	});
 
 	it.each([
