@@ -69,7 +69,13 @@ class TestFrames(unittest.TestCase):
         self.assertEqual((table["gainLow"][0], table["horizon"][1], table.attrs["verdict"]), (0.25, 365, "better"))
         self.assertTrue(math.isnan(table["gain"][1]))
 
+    def test_keeps_the_columns_that_version_0_4_gave_a_test_set(self) -> None:
+        measures = {"f1": {"value": 0.5, "interval": [0.25, 0.75]}}
+        table = althing.frame({"model": "3f2a-r1", "records": 90, "measures": measures, "performance": REPORT})
+        self.assertEqual(list(table), ["scope", "name", "records", "measure", "value", "valueLow", "valueHigh"])
+        self.assertEqual(table[["scope", "measure"]].to_numpy().tolist(), [["overall", "f1"]])
+
     def test_gives_the_report_of_a_test_set(self) -> None:
         found = {"model": "3f2a-r1", "measures": {}, "performance": REPORT}
-        self.assertTrue(althing.frame(found).equals(althing.frame(VALIDATION)))
+        self.assertTrue(althing.frame(found, "performance").equals(althing.frame(VALIDATION)))
         self.assertEqual(althing.frame(found, "calibration")["predicted"].tolist(), [0.25])

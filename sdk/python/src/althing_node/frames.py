@@ -47,9 +47,9 @@ def frame(answer: Mapping[str, Any] | Analysis | Study, key: str | None = None) 
         return _validation_frame(answer)
     if key in (None, "comparison") and "comparison" in answer:
         return _comparison_frame(answer["comparison"])
-    if "measures" in answer and "performance" in answer and key != "notes":
+    if "measures" in answer and "performance" in answer and key not in (None, "notes"):
         report = {"model": answer["model"], "notes": answer.get("notes", []), **answer["performance"]}
-        return _validation_frame(report) if key is None else frame(report, key)
+        return _validation_frame(report) if key == "performance" else frame(report, key)
     result = result_of(answer) if key is None else None
     if result is not None:
         found, rest = result_rows(result, {one["peer"]: one["organization"] for one in answer.get("participants", [])})
