@@ -9,6 +9,7 @@ import type { StatedDisclosure } from "../../audit/statedDisclosure.ts";
 import type { Figure } from "../../charts/figure.ts";
 import type { SchemaSources } from "../../data/fieldSources.ts";
 import type { ResultsTable } from "../../documents/blocks.ts";
+import { UNPRINTABLE } from "../../shell.ts";
 import { modelHash, parameterCount, parametersHash, type Task } from "../model.ts";
 import type { ModelCost } from "./modelCost.ts";
 import type { TrainedModel } from "./trainedModel.ts";
@@ -174,7 +175,10 @@ export function markdownTable(head: readonly string[], rows: readonly (readonly 
 	return [line(head), `|${head.map(() => "---|").join("")}`, ...rows.map(line)];
 }
 
-/** Escapes untrusted text to a single line without markup. */
+/** Escapes untrusted text to a single line without markup, or characters that would control a terminal. */
 export function escapeMarkdown(text: string): string {
-	return text.replace(/[\r\n]+/g, " ").replace(/[\\`*_{}[\]<>|#!]/g, "\\$&");
+	return text
+		.replace(/[\r\n]+/g, " ")
+		.replace(UNPRINTABLE, " ")
+		.replace(/[\\`*_{}[\]<>|#!]/g, "\\$&");
 }

@@ -80,6 +80,12 @@ describe("model card", () => {
 		expect(text).toContain("| Job | a\\|b \\| c |\n");
 	});
 
+	test("names from others cannot control a terminal", () => {
+		const data = { ...facts.data, features: ["a\x1b]0;b\x07\x9b2J\u202ec"] };
+		const text = modelCardMarkdown(createModelCard({ model, parameters }, { ...facts, data }));
+		expect(text).toContain("- a \\]0;b  2J c\n");
+	});
+
 	test("is refused for parameters of another model", () => {
 		expect(() => createModelCard({ model, parameters: new Float32Array(1) }, facts)).toThrow(
 			expect.objectContaining({ code: "learning.parameter_count" }),
