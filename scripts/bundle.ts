@@ -14,6 +14,7 @@ const SCRIPTS = [
 	"node/analysis/sweeps/trialWorker.ts",
 	"node/analysis/tuning/tuningWorker.ts",
 	"node/analysis/uploads/rowsWorker.ts",
+	"node/analysis/uploads/sizeWorker.ts",
 	"node/budget/audits/replayWorker.ts",
 	"node/budget/summaryWorker.ts",
 	"node/budget/tightAccountingWorker.ts",

@@ -28,7 +28,7 @@ export async function validateExternal(
 	requireOneModel(request);
 	const records = await openRecords(request, context, parts);
 	const result = await parts.datasets.streams
-		.validate({ ...records, by, where, thresholds: sortThresholds(request.thresholds) })
+		.validate({ ...records, by, where, thresholds: sortThresholds(request.thresholds) }, context.signal)
 		.catch((error: unknown) => {
 			// No job is involved here.
 			if (!hasCode(error, "job.invalid")) throw error;

@@ -39,13 +39,14 @@ export async function evaluateFit(
 	const validated = describeFit(fit);
 	const records = await openDataset(request.dataset, validated, context, parts);
 	const set = datasets.require(request.dataset ?? validated.data.set);
-	const { predicts, performance, notes } = await datasets.streams.validate({
+	const task = {
 		...records,
 		model: validated.model,
 		where: request.where,
 		horizons: request.horizons,
 		thresholds: sortThresholds(request.thresholds),
-	});
+	};
+	const { predicts, performance, notes } = await datasets.streams.validate(task, context.signal);
 
 	const studied = datasets.get(validated.data.set);
 	const isApparent = studied !== undefined && accountOf(studied) === accountOf(set);

@@ -83,7 +83,7 @@ export async function validateRecords(
 			: undefined;
 		return { ...records, model: one.model, learnedBuckets: one.learnedBuckets, training };
 	}
-	const result = await parts.datasets.streams.validate({
+	const task = {
 		...(await prepare(validated)),
 		by,
 		where,
@@ -91,7 +91,8 @@ export async function validateRecords(
 		thresholds: sortThresholds(request.thresholds),
 		against: other && (await prepare(other)),
 		againstColumn,
-	});
+	};
+	const result = await parts.datasets.streams.validate(task, context.signal);
 
 	const { predicts, rows, excluded } = result;
 	const { comparison, ...performance } = result.performance;

@@ -13,8 +13,8 @@ import { mappingFrom } from "../../data/declarations.ts";
 import { chooseInputFormats } from "../../models/inputFormats.ts";
 import { describeCohort, predictInCalls } from "../../models/predictionFiles/predictionCalls.ts";
 import { addDecisions, formatPredictionsCsv } from "../../models/predictionFiles/predictionTable.ts";
-import { createWorkerPool } from "../../workers/workerPool.ts";
 import type { ReadRows, RowsTask } from "./rowsWorker.ts";
+import { runInThread } from "./runInThread.ts";
 import type { TemporaryFile } from "./temporaryFile.ts";
 
 /** All rows and their predictions are held in memory. */
@@ -48,11 +48,13 @@ export async function predictFile(
 	const mapping = isCleared ? false : mappingFrom(given, registeredSchemaOf(schema));
 	const training = { schema, ...(await findTraining(model.job, context, parts)) };
 	const formats = chooseInputFormats(training, { path, stated, mapping }, warnAs("model.file_reading"));
-	const { calls, ...read } = await readInThread({
+	const task: RowsTask = {
 		file: { path, name: file.name, folder, maxRows: countMaxRows(schema, horizons) },
 		schema,
 		options: { sheet, ...formats, limits: parts.datasets.settings },
-	});
+	};
+	const script = new URL("./rowsWorker.ts", import.meta.url);
+	const { calls, ...read } = await runInThread<RowsTask, ReadRows>(script, task, context.signal);
 	read.warnings.forEach(warnAs("model.file_reading"));
 
 	const counted = { ...read, schema, isFit: model.analysis !== undefined };
@@ -88,14 +90,4 @@ async function findTraining(job: string, context: CallContext, { jobs, datasets 
 	const name = (shown?.spec.data as { set?: string } | undefined)?.set;
 	if (name === undefined || datasets.get(name) === undefined) return {};
 	return { dataset: await datasets.show({ name }, context), createdAt: shown?.createdAt };
-}
-
-async function readInThread(task: RowsTask): Promise<ReadRows> {
-	const script = new URL("./rowsWorker.ts", import.meta.url);
-	const thread = createWorkerPool<RowsTask, ReadRows>({ script, threads: 1 });
-	try {
-		return await thread.run(task);
-	} finally {
-		await thread.stop();
-	}
 }

@@ -1,7 +1,7 @@
 /** The thread that reads an uploaded file for a prediction, as `althing model predict` reads one. */
 import { serialize } from "node:v8";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
-import { uninterrupted } from "../../../src/uninterrupted.ts";
+import { uninterruptedUntilEnding } from "../../../src/uninterrupted.ts";
 import { splitIntoCalls } from "../../models/predictionFiles/predictionCalls.ts";
 import { type CheckedRows, type RowsFile, withCheckedRows } from "../../models/predictionFiles/rowsFile.ts";
 import type { RowsOptions } from "../../models/predictionFiles/tableFile.ts";
@@ -10,7 +10,7 @@ import { serveTasks } from "../../workers/serveTasks.ts";
 export interface RowsTask {
 	readonly file: RowsFile;
 	readonly schema: DatasetSchema;
-	readonly options: Omit<RowsOptions, "warn">;
+	readonly options: Omit<RowsOptions, "warn" | "signal">;
 }
 
 export interface ReadRows extends Omit<CheckedRows, "blocks"> {
@@ -19,9 +19,9 @@ export interface ReadRows extends Omit<CheckedRows, "blocks"> {
 	readonly warnings: readonly string[];
 }
 
-function readRows({ file, schema, options }: RowsTask): Promise<ReadRows> {
+function readRows({ file, schema, options }: RowsTask, signal: AbortSignal): Promise<ReadRows> {
 	const warnings: string[] = [];
-	const reading = { ...options, warn: (warning: string) => void warnings.push(warning) };
+	const reading = { ...options, signal, warn: (warning: string) => void warnings.push(warning) };
 	return withCheckedRows(file, schema, reading, async (checked) => {
 		const { blocks: _, ...counted } = checked;
 		const calls: Uint8Array[] = [];
@@ -30,4 +30,6 @@ function readRows({ file, schema, options }: RowsTask): Promise<ReadRows> {
 	});
 }
 
-serveTasks<RowsTask, ReadRows>(async (task) => ({ result: await uninterrupted(() => readRows(task)) }));
+serveTasks<RowsTask, ReadRows>(async (task) => ({
+	result: await uninterruptedUntilEnding((signal) => readRows(task, signal)),
+}));

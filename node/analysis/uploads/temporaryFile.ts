@@ -2,13 +2,19 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
 import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../api/jobs/uploadLimits.ts";
 import type { UploadedFile } from "../../api/jobs/uploads.ts";
+import { fileKind } from "../../data/files/fileKind.ts";
+import type { StreamSettings } from "../../data/sources/location.ts";
+import { runInThread } from "./runInThread.ts";
+import { gzipExceeds, type PackedTable } from "./unpackedSize.ts";
 
-/** Bounds the time and the disk space that a small gzip file can cost. */
+/** Bounds the time, the memory and the disk space that a small compressed file can cost. */
 const MAX_UNPACKED_MIB = 256;
+
+/** The folder of copies is emptied at each start, and left out of backups. */
+type Settings = Pick<StreamSettings, "copiesFolder" | "engineMemoryMiB">;
 
 export interface TemporaryFile {
 	readonly path: string;
@@ -20,31 +26,35 @@ export interface TemporaryFile {
 
 /**
  * Removes the file however `use` ends. The caller's name for it is never part of a path.
- * @param parent the node's folder of copies, which is emptied at each start and left out of backups
- * @throws AlthingError `upload.too_large`, `rpc.invalid_params`, and the errors of `use`
+ * @throws AlthingError `upload.too_large`, `rpc.invalid_params`, `data.*`, and the errors of `use`
  */
 export async function withTemporaryFile<T>(
 	file: UploadedFile,
-	parent: string | undefined,
+	settings: Settings,
+	signal: AbortSignal,
 	use: (temporary: TemporaryFile) => Promise<T>,
 ): Promise<T> {
-	const bytes = await decodeUpload(file);
-	const folder = await mkdtemp(join(parent ?? tmpdir(), "upload-"));
+	const bytes = decodeUpload(file);
+	const folder = await mkdtemp(join(settings.copiesFolder ?? tmpdir(), "upload-"));
 	const path = join(folder, "file");
 	const rename = (message: string) => message.replaceAll(path, () => file.name);
 	try {
 		await writeFile(path, bytes, { mode: 0o600 });
+		if (await unpacksPastLimit(path, bytes, settings, signal)) throw refuseUnpackedSize(file.name);
 		return await use({ path, folder, rename });
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
-		const facts = { ...error.facts, ...("path" in error.facts && { path: file.name }) };
+		const renameFact = (fact: unknown) => (typeof fact === "string" ? rename(fact) : fact);
+		const facts = Object.fromEntries(
+			Object.entries(error.facts).map(([key, fact]) => [key, renameFact(fact)]),
+		);
 		throw new AlthingError(error.code, rename(error.message), facts, { cause: error });
 	} finally {
 		await rm(folder, { recursive: true, force: true });
 	}
 }
 
-async function decodeUpload({ name, base64 }: UploadedFile): Promise<Buffer> {
+function decodeUpload({ name, base64 }: UploadedFile): Buffer {
 	const sizeBytes = Buffer.byteLength(base64, "base64");
 	if (sizeBytes > MAX_UPLOAD_BYTES)
 		throw new AlthingError("upload.too_large", describeLargeUpload(name), { limitBytes: MAX_UPLOAD_BYTES });
@@ -53,24 +63,34 @@ async function decodeUpload({ name, base64 }: UploadedFile): Promise<Buffer> {
 	// The decoder skips the characters that it does not know.
 	if (bytes.length !== sizeBytes)
 		throw new AlthingError("rpc.invalid_params", "`file.base64` must be Base64, without line breaks.");
-	if (bytes[0] === 0x1f && bytes[1] === 0x8b && (await unpacksPastLimit(bytes)))
-		throw new AlthingError(
-			"upload.too_large",
-			`${name} is larger than the limit of ${MAX_UNPACKED_MIB} MiB once it is decompressed. Remove the columns that the model does not need, or split the file.`,
-			{ limitBytes: MAX_UNPACKED_MIB * 2 ** 20 },
-		);
 	return bytes;
 }
 
-async function unpacksPastLimit(gzip: Buffer): Promise<boolean> {
-	let sizeBytes = 0;
-	try {
-		for await (const chunk of createGunzip({ chunkSize: 2 ** 20 }).end(gzip)) {
-			sizeBytes += chunk.length;
-			if (sizeBytes > MAX_UNPACKED_MIB * 2 ** 20) return true;
-		}
-	} catch {
-		// The reader stops at the same byte, and explains the fault.
-	}
-	return false;
+async function unpacksPastLimit(
+	path: string,
+	bytes: Buffer,
+	settings: Settings,
+	signal: AbortSignal,
+): Promise<boolean> {
+	const limitBytes = MAX_UNPACKED_MIB * 2 ** 20;
+	if (bytes[0] === 0x1f && bytes[1] === 0x8b) return await gzipExceeds(bytes, limitBytes);
+
+	// The reader explains a file of no known kind.
+	const { kind } = await fileKind(path).catch(() => ({ kind: undefined }));
+	if (kind !== "parquet" && kind !== "zip") return false;
+	const table: PackedTable = {
+		path,
+		kind,
+		limitBytes,
+		engine: { threads: 1, memoryMiB: settings.engineMemoryMiB },
+	};
+	return await runInThread(new URL("./sizeWorker.ts", import.meta.url), table, signal);
+}
+
+function refuseUnpackedSize(name: string): AlthingError {
+	return new AlthingError(
+		"upload.too_large",
+		`${name} is larger than the limit of ${MAX_UNPACKED_MIB} MiB once it is decompressed. Remove the columns that the model does not need, or split the file.`,
+		{ limitBytes: MAX_UNPACKED_MIB * 2 ** 20 },
+	);
 }

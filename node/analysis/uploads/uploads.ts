@@ -56,7 +56,7 @@ export class Uploads implements UploadService {
 
 		const { audit, datasets, models, evaluated } = this.#parts;
 		const parts = { audit, datasets, models: evaluated, findFit: (name: string) => models.findFit(name) };
-		return this.#withFile(file, async ({ path, rename }) => {
+		return this.#withFile(file, context, async ({ path, rename }) => {
 			const found = await validateRecords({ ...request, path }, context, parts);
 			const warnings = found.warnings.map(({ code, message }) => ({ code, message: rename(message) }));
 			const notes = found.notes.map(rename);
@@ -68,7 +68,7 @@ export class Uploads implements UploadService {
 
 	async predict(request: UploadPredictionRequest, context: CallContext): Promise<PredictedFile> {
 		const model = await this.#showModel(request.job, context);
-		return this.#withFile(request.file, (temporary) =>
+		return this.#withFile(request.file, context, (temporary) =>
 			predictFile(request, { model, temporary }, context, this.#parts),
 		);
 	}
@@ -90,7 +90,11 @@ export class Uploads implements UploadService {
 		return { ...model, schema };
 	}
 
-	async #withFile<T>(file: UploadedFile, use: (temporary: TemporaryFile) => Promise<T>): Promise<T> {
+	async #withFile<T>(
+		file: UploadedFile,
+		{ signal }: CallContext,
+		use: (temporary: TemporaryFile) => Promise<T>,
+	): Promise<T> {
 		if (this.#open >= MAX_OPEN_UPLOADS)
 			throw new AlthingError(
 				"upload.busy",
@@ -98,7 +102,7 @@ export class Uploads implements UploadService {
 			);
 		this.#open++;
 		try {
-			return await withTemporaryFile(file, this.#parts.datasets.settings.copiesFolder, use);
+			return await withTemporaryFile(file, this.#parts.datasets.settings, signal, use);
 		} finally {
 			this.#open--;
 		}

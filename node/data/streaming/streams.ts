@@ -208,8 +208,8 @@ export class DataStreams {
 	}
 
 	/** Returns a model's exact metrics on all rows of a file or a dataset. @throws AlthingError as `validateModel` */
-	async validate(task: ValidationTask): Promise<ValidationResult> {
-		return answer(await this.#once({ kind: "performance", ...task }), "performance").report;
+	async validate(task: ValidationTask, signal: AbortSignal): Promise<ValidationResult> {
+		return answer(await this.#once({ kind: "performance", ...task }, signal), "performance").report;
 	}
 
 	/** Returns an exact comparison of two models. @throws AlthingError as `comparisonOn` */
@@ -287,8 +287,8 @@ export class DataStreams {
 		return { executor, signal: AbortSignal.any([this.#stopping.signal, ending.signal]) };
 	}
 
-	#once(task: StreamTask): Promise<StreamResult> {
-		return this.#pool.using((thread) => this.#run(thread, task));
+	#once(task: StreamTask, signal?: AbortSignal): Promise<StreamResult> {
+		return this.#pool.using((thread) => this.#run(thread, task), signal);
 	}
 
 	async #run(thread: StreamThread, task: StreamTask, jobId?: string): Promise<StreamResult> {

@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { chunksUntil } from "../../../src/data/cancellation.ts";
 import { unlabelled } from "../../../src/data/columnOrder.ts";
 import {
 	cohortSchema,
@@ -220,7 +221,7 @@ async function tablePass(
 	return async function* () {
 		const source = await openTable();
 		try {
-			for await (const chunk of source.chunks())
+			for await (const chunk of chunksUntil(source, options.signal))
 				yield Array.from({ length: chunk.rows }, (_, row) =>
 					rowOf(writers.map((write, i) => write(chunk.columns[i]![row]!))),
 				);

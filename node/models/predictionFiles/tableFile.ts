@@ -20,6 +20,8 @@ export interface RowsOptions {
 	readonly trainedOn?: readonly DurationReading[] | undefined;
 	/** The node's limits, if the node reads the file. */
 	readonly limits?: StreamSettings | undefined;
+	/** Ends every pass over the file. */
+	readonly signal?: AbortSignal | undefined;
 	/** Receives warnings for the operator about how the file was read. */
 	readonly warn?: ((warning: string) => void) | undefined;
 }
@@ -34,7 +36,16 @@ export async function tableOpener(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
-	{ sheet, stated, mapping, isRegistered, trainedOn, warn, limits = UNDESCRIBED_READING }: RowsOptions,
+	{
+		sheet,
+		stated,
+		mapping,
+		isRegistered,
+		trainedOn,
+		signal,
+		warn,
+		limits = UNDESCRIBED_READING,
+	}: RowsOptions,
 	readAs = description,
 ): Promise<() => Promise<RecordSource>> {
 	const settings = { ...limits, copiesFolder: folder };
@@ -42,7 +53,7 @@ export async function tableOpener(
 		{ kind: "file", path, sheet, stated, mapping },
 		description,
 		settings,
-		{ isRegistered, trainedOn },
+		{ isRegistered, trainedOn, signal },
 	);
 	for (const warning of warnings) warn?.(warning);
 	return () => openLocation(location, readAs, settings);

@@ -4,8 +4,9 @@ import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { withTemporaryFile } from "../../../node/analysis/uploads/temporaryFile.ts";
+import { type TemporaryFile, withTemporaryFile } from "../../../node/analysis/uploads/temporaryFile.ts";
 import { MAX_UPLOAD_BYTES } from "../../../node/api/jobs/uploadLimits.ts";
+import type { UploadedFile } from "../../../node/api/jobs/uploads.ts";
 
 describe("an uploaded file", () => {
 	let parent: string;
@@ -15,20 +16,28 @@ describe("an uploaded file", () => {
 	afterEach(async () => expect(await readdir(parent)).toEqual([]));
 	afterAll(() => rm(parent, { recursive: true }));
 
-	const readBack = (bytes: Buffer) =>
-		withTemporaryFile({ name: "a.csv", base64: bytes.toString("base64") }, parent, ({ path }) =>
-			readFile(path),
+	const withFile = <T>(file: UploadedFile, use: (temporary: TemporaryFile) => Promise<T>) =>
+		withTemporaryFile(
+			file,
+			{ copiesFolder: parent, engineMemoryMiB: 256 },
+			new AbortController().signal,
+			use,
 		);
+	const readBack = (bytes: Buffer) =>
+		withFile({ name: "a.csv", base64: bytes.toString("base64") }, ({ path }) => readFile(path));
 
 	it("is stored under a path of the node's choosing, which errors do not show", async () => {
-		const failed = withTemporaryFile({ name: "../$&.csv", base64: btoa("a,b") }, parent, async (file) => {
+		const failed = withFile({ name: "../$&.csv", base64: btoa("a,b") }, async (file) => {
 			expect(dirname(dirname(file.path))).toBe(parent);
 			expect(await readFile(file.path, "utf8")).toBe("a,b");
-			throw new AlthingError("data.empty", `${file.path} is empty.`, { path: file.path });
+			throw new AlthingError("data.empty", `${file.path} is empty.`, {
+				path: file.path,
+				source: `Data file ${file.path}`,
+			});
 		});
 		await expect(failed).rejects.toMatchObject({
 			message: "../$&.csv is empty.",
-			facts: { path: "../$&.csv" },
+			facts: { path: "../$&.csv", source: "Data file ../$&.csv" },
 		});
 	});
 
@@ -48,7 +57,7 @@ describe("an uploaded file", () => {
 	});
 
 	it("is refused unless all of it is Base64", async () => {
-		const sent = withTemporaryFile({ name: "a.csv", base64: "a,b\n1,2\n" }, parent, async () => {});
+		const sent = withFile({ name: "a.csv", base64: "a,b\n1,2\n" }, async () => {});
 		await expect(sent).rejects.toMatchObject({ code: "rpc.invalid_params" });
 	});
 });
