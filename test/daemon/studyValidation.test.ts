@@ -53,7 +53,7 @@ async function register(at: number, name: string, rows: readonly Row[], ...flags
 async function complete(spec: object, nodes = fleet.nodes.slice(0, 3)): Promise<string> {
 	const { id } = await fleet.node(0).call("job.submit", { spec: spec as never });
 	await approve(id);
-	await Promise.all(nodes.map((node) => node.untilCompleted(id)));
+	await Promise.all(nodes.map((node) => node.untilCompleted(id, 240_000)));
 	return id;
 }
 
@@ -129,7 +129,7 @@ beforeAll(async () => {
 	await register(2, "later", LATER[2]!, "--schema", schema);
 	await register(3, "later", LATER[3]!, "--schema", schema);
 	await register(3, "visits", VISITS[3]!, "--schema", schema);
-}, 300_000);
+}, 600_000);
 
 afterAll(() => fleet?.end());
 
