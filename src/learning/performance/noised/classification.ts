@@ -17,6 +17,7 @@ import {
 	sortDistinct,
 	thinEdges,
 } from "./axis.ts";
+import { dependsOnNoisySurprises } from "./extremeRisks.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
 import { type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";
 import {
@@ -125,8 +126,9 @@ export function describeTable(
 		});
 	const found = estimateFromTable(table, variants, createStatistic, PROBABILITY_LIMITS);
 	const { auc, calibrationIntercept, calibrationSlope, ...means } = found.measures;
+	const isSlopeNoise = calibrationSlope && dependsOnNoisySurprises(table, calibrationSlope);
 	return {
-		measures: hasBoth ? found.measures : means,
+		measures: hasBoth ? { ...found.measures, ...(isSlopeNoise && { calibrationSlope: undefined }) } : means,
 		calibration: (found.calibration ?? []).flatMap(({ records, predicted, observed }) =>
 			observed ? { records: Math.round(records), predicted: clamp(predicted, 0, 1), observed } : [],
 		),

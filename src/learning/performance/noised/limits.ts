@@ -19,7 +19,8 @@ function widen(reach: number): number {
 export const PROBABILITY_LIMITS: Limits = {
 	auc: SHARE,
 	concordance: { range: [0, 1], maxNoiseReach: () => 0.25 },
-	calibrationIntercept: { range: ANY, maxNoiseReach: () => 0.9, widen },
+	// Only risks of 0 and 1 give a larger intercept, and the noise then decides even its sign.
+	calibrationIntercept: { range: ANY, maxNoiseReach: (value) => (Math.abs(value) < 15 ? 0.9 : -1), widen },
 	calibrationSlope: { range: ANY, maxNoiseReach: (value) => Math.max(1, Math.abs(value) / 2), widen },
 	meanPredicted: SHARE,
 	meanObserved: SHARE,

@@ -34,6 +34,19 @@ it.each(pick("10% events, overfitted", "normal errors", "85% censored"))(
 	},
 );
 
+it("gives no calibration slope that noise among the risks of 0 has decided", () => {
+	const [described] = pick("1% events, too high");
+	const draws = createDraws(5);
+	const exact = drawRows(described!, 8000, draws);
+	const rows = { ...exact, predictions: [exact.predictions[0]!.map((risk) => Math.round(100 * risk) / 100)] };
+	// No case has the risk 0, so the slope is near 1.
+	const outcomes = rows.outcomes.map((_, row) => Number(draws.uniform() < 2 * rows.predictions[0]![row]!));
+	const slopes = Array.from({ length: 20 }, () =>
+		validateWithNoise({ ...rows, outcomes }, described!.question, 0.25, draws),
+	).flatMap((found) => found!.measures.calibrationSlope ?? []);
+	expect(slopes.filter(({ interval: [, high] }) => high < 0.5)).toEqual([]);
+});
+
 it.each(EACH_TASK)("agrees with the exact figures if the noise is slight: $name", (described) => {
 	const draws = createDraws(2);
 	const rows = drawRows(described, 4000, draws);

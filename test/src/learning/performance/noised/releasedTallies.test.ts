@@ -44,7 +44,7 @@ it("covers the population's calibration and thresholds from a private training's
 		"netBenefit",
 	]) {
 		const own = judged.filter(({ figure }) => figure === name);
-		expect(own.length, name).toBeGreaterThanOrEqual(30);
+		expect(own.length, name).toBeGreaterThanOrEqual(28);
 		expect(findCoverage(own), name).toBeGreaterThan(0.85);
 		expect(Math.abs(findBias(own)), name).toBeLessThan(0.5);
 	}
