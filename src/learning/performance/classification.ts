@@ -16,6 +16,7 @@ export function* measureClassifier(plan: ClassificationPlan): Statistic<Performa
 			output,
 			edges: fine,
 			refinement,
+			hasPersons: plan.hasPersons,
 			isCase: (row) => row.outcome === positive,
 			weigh: (row) => row.weight,
 		};

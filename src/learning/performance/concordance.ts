@@ -8,22 +8,28 @@ import { combineStatistics, type Row, type Statistic, sumRows, sumSquaredInfluen
 import type { ConcordanceBins } from "./plan.ts";
 import { sumRankGain } from "./refinedConcordance.ts";
 import type { Estimate } from "./report.ts";
+import { countPersons } from "./units.ts";
 
 /** Fewer pairs than this are the rounding error of subtracting entries from exits. */
 const MIN_PAIRS = 1e-9;
 
 /** Takes two passes. @returns undefined if no pair is comparable */
-export function* estimateConcordance(bins: ConcordanceBins): Statistic<Estimate | undefined> {
+export function* estimateConcordance(
+	bins: ConcordanceBins,
+	hasPersons = false,
+): Statistic<Estimate | undefined> {
 	const fit = yield* fitConcordance(bins, (row) => row.score);
 	if (fit === undefined) return undefined;
 
-	const { events, exits, findInfluence } = fit;
-	const [[variance], [gain = 0]] = yield* combineStatistics([
+	const { exits, findInfluence } = fit;
+	const [[variance], [gain = 0], [personsWithEvent]] = yield* combineStatistics([
 		sumSquaredInfluences(1, (influences, row) => {
 			influences[0]! += findInfluence(row);
 		}),
 		combineStatistics(bins.rank ? [sumRankGain(exits, bins.rank)] : []),
+		countPersons({ hasPersons, isCase: (row) => row.outcome === 1, weigh: () => 0 }),
 	]);
+	const events = Math.max(fit.events, personsWithEvent);
 	const value = gain === 0 ? fit.value : clamp(fit.value + gain, 0, 1);
 	// One more event with the largest influence keeps a few events that agree by chance from giving a narrow interval.
 	const [low, high] = buildWaldInterval({ value, variance: variance! + 1 / (4 * events * events) }).interval;

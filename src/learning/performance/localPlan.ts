@@ -30,12 +30,13 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 	const { task } = question;
 	if (task === "regression") return { task, curve: chooseQuantiles(rows.predictions[0]!.toSorted()) };
 
+	const hasPersons = rows.units !== undefined;
 	const outputs = rows.predictions.map(chooseProbabilityBins);
 	if (task === "classification") {
 		const { thresholds } = question;
 		const steps = Array.from({ length: DECISION_STEPS - 1 }, (_, i) => (i + 1) / DECISION_STEPS);
 		const decisionThresholds = mergeEdges(outputs.length === 1 ? [...steps, ...thresholds] : []);
-		return { task, outputs, thresholds: Float64Array.from(thresholds), decisionThresholds };
+		return { task, hasPersons, outputs, thresholds: Float64Array.from(thresholds), decisionThresholds };
 	}
 
 	const { horizons } = question;
@@ -43,6 +44,7 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 	const eventTimes = horizons.length === 0 ? [] : concordance.times;
 	return {
 		task,
+		hasPersons,
 		concordance,
 		times: mergeEdges([...eventTimes, ...horizons.flatMap((time) => [time, time * (1 + Number.EPSILON)])]),
 		horizons: horizons.map((time, i) => ({ time, ...outputs[i]! })),

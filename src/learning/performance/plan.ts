@@ -22,7 +22,12 @@ export interface ProbabilityBins {
 	readonly thresholds?: Edges;
 }
 
-export interface ClassificationPlan {
+interface Sampling {
+	/** Whether a unit may have several rows. The sample sizes then count units, and do not follow from the weights. */
+	readonly hasPersons?: boolean;
+}
+
+export interface ClassificationPlan extends Sampling {
 	readonly task: "classification";
 	/** One entry for two classes, and otherwise one for each class. */
 	readonly outputs: readonly ProbabilityBins[];
@@ -32,7 +37,7 @@ export interface ClassificationPlan {
 	readonly decisionThresholds: Edges;
 }
 
-export interface RegressionPlan {
+export interface RegressionPlan extends Sampling {
 	readonly task: "regression";
 	readonly curve: Edges;
 }
@@ -45,7 +50,7 @@ export interface ConcordanceBins {
 	readonly rank?: ((score: number) => number) | undefined;
 }
 
-export interface SurvivalPlan {
+export interface SurvivalPlan extends Sampling {
 	readonly task: "survival";
 	readonly concordance: ConcordanceBins;
 	/** The time bins of the Kaplan-Meier estimates. Each horizon must have a bin that holds no other time. */

@@ -17,16 +17,14 @@ import type { Edges, Refinement } from "./plan.ts";
 import { refineAuc } from "./refinedAuc.ts";
 import { refineCalibration } from "./refinedCalibration.ts";
 import type { Estimate, Measures } from "./report.ts";
+import { countPersons, type Outcome } from "./units.ts";
 
 /** A yes-or-no outcome that one of the predictions is the probability of. */
-export interface Target {
+export interface Target extends Outcome {
 	/** The index among a row's predictions. */
 	readonly output: number;
 	readonly edges: Edges;
 	readonly refinement?: Refinement | undefined;
-	isCase(row: Row): boolean;
-	/** Returns the row's weight, which is 0 if its outcome is unknown. */
-	weigh(row: Row): number;
 }
 
 /** With fewer cases or controls, DeLong's variance is unreliable, and the largest possible variance takes its place. */
@@ -81,10 +79,11 @@ function buildAucInterval(auc: Measured, size: number): Estimate {
 	return size < MIN_DELONG_SIZE ? buildWilsonIntervalOfSize(auc, size) : buildLogitInterval(auc, size);
 }
 
-function* fitTarget({ output, edges, refinement, isCase, weigh }: Target) {
+function* fitTarget(target: Target) {
+	const { output, edges, refinement, isCase, weigh } = target;
 	const findBin = getBinFinder(edges);
 	const bins = edges.length + 1;
-	const table = yield* sumRows(3 * bins, (sums, row) => {
+	const summing = sumRows(3 * bins, (sums, row) => {
 		const weight = weigh(row);
 		if (weight === 0) return;
 		const probability = row.predictions[output]!;
@@ -92,8 +91,9 @@ function* fitTarget({ output, edges, refinement, isCase, weigh }: Target) {
 		sums[isCase(row) ? bin : bins + bin]! += weight;
 		sums[2 * bins + bin]! += weight * toLogit(clipProbability(probability));
 	});
+	const [table, persons] = yield* combineStatistics([summing, countPersons(target)]);
 	const [cases, controls] = [table.subarray(0, bins), table.subarray(bins, 2 * bins)];
-	const placed = placeBins(cases, controls);
+	const placed = placeBins(cases, controls, persons);
 	if (placed === undefined) return undefined;
 
 	const { size, findInfluence } = placed;

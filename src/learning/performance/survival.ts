@@ -18,7 +18,7 @@ export function* measureSurvivalModel(plan: SurvivalPlan): Statistic<Performance
 		sumRows(1, (sums, row) => {
 			sums[0]! += row.outcome;
 		}),
-		estimateConcordance(plan.concordance),
+		estimateConcordance(plan.concordance, plan.hasPersons),
 		measureHorizons(plan),
 	]);
 	return { events: events!, measures: { concordance }, horizons };
@@ -31,7 +31,7 @@ function* measureHorizons(plan: SurvivalPlan): Statistic<HorizonPerformance[]> {
 
 /** Returns the outcome at one horizon, and the test for a row that is known to be free of the event there. */
 export function defineHorizonTarget(
-	{ times, horizons }: SurvivalPlan,
+	{ times, horizons, hasPersons }: SurvivalPlan,
 	output: number,
 	uncensored: Float64Array,
 ) {
@@ -45,7 +45,7 @@ export function defineHorizonTarget(
 		if (isCase(row)) return row.weight / uncensored[findTime(row.time)]!;
 		return isControl(row) ? row.weight / uncensoredAtHorizon : 0;
 	};
-	return { target: { output, edges: fine, refinement, isCase, weigh }, isControl };
+	return { target: { output, edges: fine, refinement, hasPersons, isCase, weigh }, isControl };
 }
 
 function* measureHorizon(

@@ -1,11 +1,12 @@
 /** What follows from acting on every row whose predicted probability reaches a threshold. */
 import { getBinFinder } from "./binFinder.ts";
-import { buildWaldInterval } from "./intervals.ts";
-import type { Statistic } from "./passes.ts";
+import { buildWaldInterval, buildWilsonInterval } from "./intervals.ts";
+import { combineStatistics, type Statistic } from "./passes.ts";
 import type { Edges } from "./plan.ts";
 import type { Target } from "./probabilities.ts";
 import { addToMean, estimateCellRatios, type Ratio, toProportion } from "./ratios.ts";
 import type { DecisionPoint, ThresholdRow } from "./report.ts";
+import { countPersons } from "./units.ts";
 
 const [POSITIVE_RATE, SENSITIVITY, SPECIFICITY, POSITIVE_VALUE, NEGATIVE_VALUE] = [0, 1, 2, 3, 4];
 const PROPORTIONS = 5;
@@ -42,7 +43,7 @@ function* estimateAtThresholds(
 }
 
 export function* tabulateThresholds(thresholds: Edges, target: Target): Statistic<ThresholdRow[]> {
-	const found = yield* estimateAtThresholds(
+	const estimating = estimateAtThresholds(
 		thresholds,
 		target,
 		PROPORTIONS,
@@ -53,11 +54,14 @@ export function* tabulateThresholds(thresholds: Edges, target: Target): Statisti
 			addToMean(sums, isPositive ? POSITIVE_VALUE : NEGATIVE_VALUE, correct, 1);
 		},
 	);
+	const [found, [cases, controls]] = yield* combineStatistics([estimating, countPersons(target)]);
+	const toRate = (ratio: Ratio | undefined, persons: number) =>
+		ratio && buildWilsonInterval(ratio, Math.max(ratio.denominator, persons));
 	return found.map((ratios, i) => ({
 		threshold: thresholds[i]!,
 		positiveRate: toProportion(ratios[POSITIVE_RATE]),
-		sensitivity: toProportion(ratios[SENSITIVITY]),
-		specificity: toProportion(ratios[SPECIFICITY]),
+		sensitivity: toRate(ratios[SENSITIVITY], cases),
+		specificity: toRate(ratios[SPECIFICITY], controls),
 		positivePredictiveValue: toProportion(ratios[POSITIVE_VALUE]),
 		negativePredictiveValue: toProportion(ratios[NEGATIVE_VALUE]),
 	}));

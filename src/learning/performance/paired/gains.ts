@@ -1,8 +1,9 @@
 /** The interval of the difference between two models, and the sums over independent units that it needs. */
 import { student95 } from "../../measures/seeds.ts";
 import type { Measured } from "../intervals.ts";
-import { type AddRow, type Row, type Statistic, sumRows } from "../passes.ts";
+import { type AddRow, type Statistic, sumRows } from "../passes.ts";
 import type { Compared, Estimate } from "../report.ts";
+import { sumUnits } from "../units.ts";
 
 /** With fewer units, or fewer of a class, an interval understates the error. There is none then. */
 export const MIN_UNITS = 20;
@@ -25,40 +26,6 @@ export function buildGainInterval(
 	if (units < MIN_UNITS || informative < MIN_CLASS_UNITS || !Number.isFinite(variance)) return undefined;
 	const reach = student95(Math.min(MAX_FREEDOM, informative - 1)) * Math.sqrt(variance + widening);
 	return { value, interval: [value - reach, value + reach], standardError: Math.sqrt(variance) };
-}
-
-/** Adds up each unit's rows in a vector of `width` numbers, and then lets `addUnit` add that vector to the sums. */
-function* sumUnits(
-	length: number,
-	width: number,
-	addRow: AddRow,
-	addUnit: (sums: Float64Array, ofUnit: Float64Array) => void,
-): Statistic<Float64Array> {
-	const open = (sums: Float64Array) => {
-		const ofUnit = new Float64Array(width);
-		return (row: Row) => {
-			addRow(ofUnit, row);
-			if (!row.endsUnit) return;
-			addUnit(sums, ofUnit);
-			for (let i = 0; i < width; i++) ofUnit[i] = 0;
-		};
-	};
-	return yield { length, open };
-}
-
-/** Returns for each condition the number of units with a row that meets it. */
-export function countUnits(conditions: readonly ((row: Row) => boolean)[]): Statistic<Float64Array> {
-	const { length } = conditions;
-	return sumUnits(
-		length,
-		length,
-		(ofUnit, row) => {
-			for (let i = 0; i < length; i++) if (conditions[i]!(row)) ofUnit[i] = 1;
-		},
-		(sums, ofUnit) => {
-			for (let i = 0; i < length; i++) sums[i]! += ofUnit[i]!;
-		},
-	);
 }
 
 /** A measure of both models that is a smooth function of some totals. */

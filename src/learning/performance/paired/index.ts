@@ -10,7 +10,8 @@ import type { Target } from "../probabilities.ts";
 import { MIN_RELATIVE_SPREAD } from "../regression.ts";
 import type { ComparedMeasures, PairedPerformance } from "../report.ts";
 import { defineHorizonTarget } from "../survival.ts";
-import { type Contrast, compareByJackknife, contrastMeanLoss, countUnits } from "./gains.ts";
+import { countPersons, countUnits } from "../units.ts";
+import { type Contrast, compareByJackknife, contrastMeanLoss } from "./gains.ts";
 import { compareAucs, compareConcordances, type PairedTarget } from "./rankings.ts";
 
 /**
@@ -38,6 +39,7 @@ function* compareClassifiers(
 		const own: Target = {
 			output,
 			edges: fine,
+			hasPersons: model.hasPersons,
 			isCase: (row) => row.outcome === positive,
 			weigh: (row) => row.weight,
 		};
@@ -66,8 +68,8 @@ function* compareClassifiers(
 }
 
 function* pairTargets(own: Target, other: Target): Statistic<PairedTarget> {
-	const { isCase, weigh } = own;
-	const counts = yield* countUnits([isCase, (row) => !isCase(row) && weigh(row) > 0]);
+	// Independent rows are counted too, as one person each.
+	const counts = yield* countPersons({ ...own, hasPersons: true });
 	return { targets: [own, other], rarer: Math.min(...counts) };
 }
 

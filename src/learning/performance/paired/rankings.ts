@@ -7,6 +7,7 @@ import { placeBins } from "../placements.ts";
 import type { ConcordanceBins } from "../plan.ts";
 import type { Target } from "../probabilities.ts";
 import type { Compared } from "../report.ts";
+import { countPersons } from "../units.ts";
 import { buildGainInterval, MIN_CLASS_UNITS } from "./gains.ts";
 
 /**
@@ -45,13 +46,15 @@ export function* compareAucs(all: readonly PairedTarget[], units: number): Stati
 }
 
 /** Takes one pass. @returns undefined without a case or without a control */
-export function* fitAuc({ output, edges, isCase, weigh }: Target): Statistic<Ranking | undefined> {
+export function* fitAuc(target: Target): Statistic<Ranking | undefined> {
+	const { output, edges, isCase, weigh } = target;
 	const findBin = getBinFinder(edges);
 	const bins = edges.length + 1;
-	const table = yield* sumRows(2 * bins, (sums, row) => {
+	const summing = sumRows(2 * bins, (sums, row) => {
 		sums[(isCase(row) ? 0 : bins) + findBin(row.predictions[output]!)]! += weigh(row);
 	});
-	const placed = placeBins(table.subarray(0, bins), table.subarray(bins));
+	const [table, persons] = yield* combineStatistics([summing, countPersons(target)]);
+	const placed = placeBins(table.subarray(0, bins), table.subarray(bins), persons);
 	return (
 		placed && {
 			value: placed.auc,

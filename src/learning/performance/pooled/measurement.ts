@@ -22,7 +22,7 @@ export function measurePlan(
 	view: View,
 	maxPerRow = MAX_PER_ROW,
 ): PooledSteps<CountedPerformance> {
-	return answerPasses(measurePerformance(plan), (pass, number) =>
+	return answerPasses(measurePerformance({ ...plan, hasPersons: all.units < all.records }), (pass, number) =>
 		sumPass(`pass ${number}`, pass, view, listSpans(pass, all.records, maxPerRow)),
 	);
 }
