@@ -65,6 +65,17 @@ it("pools the BCG trials as metafor's rma does with the test of Knapp and Hartun
 	expect(prediction![1]).toBeCloseTo(-0.7145 + 2.201 * Math.sqrt(0.3132 + 0.1798 ** 2), 3);
 });
 
+it("pools the AUCs of very unequal sites as metafor 3.8 does", () => {
+	// From rma(test = "adhoc") on the logits.
+	const errors = [0.004, 0.01, 0.03, 0.05, 0.09];
+	const sites = [0.71, 0.78, 0.74, 0.9, 0.62].map((value, at) => ({ value, standardError: errors[at]! }));
+	const { mean, tau, iSquared } = measureSpread("auc", sites)!;
+	const expected = [0.744798, 0.647754, 0.822434, 0.225104, 0.887373];
+	expect([mean!.value, ...mean!.interval, tau, iSquared]).toEqual(
+		expected.map((value) => expect.closeTo(value, 5)),
+	);
+});
+
 it("gives only the range if a site's AUC is perfect, and no prediction interval for two sites", () => {
 	const perfect = [estimate(0.7), estimate(0.8), estimate(1, 0)];
 	expect(measureSpread("auc", perfect)).toEqual({ sites: 3, lowest: 0.7, highest: 1 });
