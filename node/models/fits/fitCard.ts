@@ -20,6 +20,7 @@ import { unitOf } from "../../../src/privacy/budget/units.ts";
 import { findColumn } from "../../../src/techniques/study/formula/columns.ts";
 import type { FitModel } from "../../../src/techniques/study/models/fitModel.ts";
 import type { FitOutputs } from "../../../src/techniques/study/models/outputs.ts";
+import { selectionText } from "../../../src/techniques/study/presentation/flowSection.ts";
 import { SOFTWARE } from "../../version.ts";
 import type { ModelDescription } from "../report/description.ts";
 import { createHeading, createWarning, type Part } from "../report/parts.ts";
@@ -28,7 +29,7 @@ import type { FoundFit } from "./studyFits.ts";
 const NO_PREDICTION =
 	"A row gets no prediction if a value that the formula needs is missing or is not among the fitted levels, or if a term cannot be computed.";
 const APPARENT =
-	"The study used all records, including the test sets. Its measures of fit, and those of `althing model evaluate` on the same records, are apparent performance, which is better than that on new records.";
+	"The study did not set the test sets aside. Its measures of fit, and those of `althing model evaluate` on the same records, are apparent performance, which is better than that on new records.";
 const CERTIFIED =
 	"The federation does not sign these files. The participants certified the study's answer, and each can compare the hash of the parameters with that of its own card.";
 
@@ -116,6 +117,7 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 	const { coverage, disclosure, disclosureCorrection } = detail;
 	const organizations = Number(detail.answer!.organizations);
 	const { design, schema } = model;
+	const selection = selectionText(job.analyses[index]!);
 	return {
 		job: { name: `${job.name}, analysis ${job.analyses[index]!.name ?? index + 1}`, id: detail.id },
 		federation: { name: federation, members: organizations },
@@ -129,9 +131,12 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 						...coverageWarnings(coverage, false).map(({ message }) => `Warning: ${message}`),
 					]
 				: [],
-			derivation: derivationFacts(job.data.description)
-				.filter(({ label }) => label !== "label" && label !== "features")
-				.map(({ label, value }) => `${capitalized(label)}: ${value}`),
+			derivation: [
+				...derivationFacts(job.data.description)
+					.filter(({ label }) => label !== "label" && label !== "features")
+					.map(({ label, value }) => `${capitalized(label)}: ${value}`),
+				...(selection === undefined ? [] : [`The analysis used only ${selection}`]),
+			],
 			features: describeColumns(model),
 			label: outputs.risks
 				? design.response.name
@@ -225,7 +230,7 @@ export function buildFitReporting(
 			// The study's first paragraph is about all of its analyses.
 			...methods.slice(fit.index + 1, fit.index + 2),
 		],
-		partition: "All records were used for the fit, so there is no internal validation.",
+		partition: "No records were set aside for testing, so there is no internal validation.",
 		output: output.join(" "),
 		...validations,
 	};

@@ -31,7 +31,8 @@ it("hides on the card and in the export the counts that the report hides", async
 	expect(686 - fit.result.records).toBeLessThan(10);
 
 	const { card } = showFit(fit);
-	expect(card).toContain("age \\> 25");
+	expect(card).toContain("- The analysis used only records where age \\> 25\n");
+	expect(card).not.toMatch(/no eligibility criteria|all records were used/i);
 	const [, ...cards] = exportFit(fit, { format: "onnx", horizons: [365] });
 	const text = cards.map(({ bytes }) => new TextDecoder().decode(bytes)).join();
 	expect(text).toContain("risk of cens by time=365");
