@@ -83,5 +83,6 @@ function describeText(
 	);
 	const all = [...(reference === undefined ? [] : [String(reference)]), ...named, ...values.toSorted()];
 	const byCase = new Map(all.toReversed().map((level) => [caseless(level), level]));
-	return { name, kind: "category", values: [...byCase.values()].sort() };
+	// As in R, capital letters do not sort first. The order decides the reference level and the event.
+	return { name, kind: "category", values: [...byCase.keys()].sort().map((key) => byCase.get(key)!) };
 }

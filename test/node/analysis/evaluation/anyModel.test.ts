@@ -45,6 +45,8 @@ describe("a model that no job has made, on a file", () => {
 		risk: ((row * 13) % 100) / 100 + 0.005,
 		days: 1 + ((row * 37) % 400),
 		died: Number(row % 5 < 2),
+		biopsy: row % 5 < 2 ? "Positive" : "negative",
+		alarm: Number(row % 5 === 0),
 	}));
 	const LOGISTIC = {
 		family: "logistic",
@@ -101,6 +103,12 @@ describe("a model that no job has made, on a file", () => {
 		expect(await run({ scoreColumn: "age", outcome: "days" })).toMatchObject({ task: "regression" });
 	});
 
+	it("orders levels as R does, and reads a column of 0 and 1 as decisions", async () => {
+		const found = await run({ scoreColumn: "alarm", outcome: "biopsy" });
+		expect(found).toMatchObject({ positiveClass: "Positive", measures: { auc: { value: 0.75 } } });
+		expect(found.measures.calibrationIntercept).toBeUndefined();
+	});
+
 	const { stageIII: _, ...withoutLevel } = LOGISTIC.terms;
 	it.each([
 		[{ coefficients: { ...LOGISTIC, terms: withoutLevel } }, 'no coefficient for "stageIII"'],
@@ -128,7 +136,12 @@ describe("a stored model", () => {
 	});
 	// It predicts the logistic function of x / 1000.
 	const parameters = new Float32Array(parameterCount(modelOf(spec))).with(0, 1);
-	const metrics = { participants: 3, parameterCount: 3, canonicalHash: "00".repeat(32), resultHash: "00".repeat(32) };
+	const metrics = {
+		participants: 3,
+		parameterCount: 3,
+		canonicalHash: "00".repeat(32),
+		resultHash: "00".repeat(32),
+	};
 	const record = {
 		id: "m-r1",
 		jobId: "ab".repeat(16),

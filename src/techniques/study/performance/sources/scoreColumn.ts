@@ -28,7 +28,8 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 
 	const { response, time } = outcome;
 	const bounds = column.kind === "number" ? column.bounds : ([0, 1] as const);
-	const type = spec.scoreType ?? chooseType(outcome, column.kind === "number" ? bounds : undefined, spec);
+	const isDecision = column.kind !== "number" || column.listed?.join() === "0,1";
+	const type = spec.scoreType ?? chooseType(outcome, isDecision ? undefined : bounds, spec);
 	const predicts = describeTask(outcome, type, spec.horizons);
 	const unclamp = buildUnclamping(setting);
 	const readScores = (table: StudyTable) => {
@@ -92,7 +93,7 @@ function compileOutcome({ outcome: text, scoreType }: ScoreSpec, setting: StudyS
 	return { outcome: outcomeOf(node, setting, { survival: isCall(node, "Surv"), binary: isEvent }), columns };
 }
 
-/** @param bounds undefined for a yes-no column */
+/** @param bounds undefined for a column of decisions, which are yes and no, or 0 and 1 */
 function chooseType(
 	{ response, time }: Outcome,
 	bounds: Bounds | undefined,
