@@ -59,6 +59,7 @@ function presentValidation(validation: ReportedValidation, source: string): Card
 	const evaluation = presentMeasurement(
 		{
 			kind: "own",
+			isInternal: validation.overlapsTraining,
 			title: `Validation on ${source}`,
 			summary: [
 				describeValidatedRows(validation),

@@ -26,7 +26,7 @@ export const UNNAMED_SITE = "one center";
 
 interface Measurement
 	extends Pick<CardEvaluation, "kind" | "title" | "summary">,
-		Partial<Pick<CardEvaluation, "warnings" | "notes">> {
+		Partial<Pick<CardEvaluation, "warnings" | "notes" | "isInternal">> {
 	readonly shown?: ShownPerformance | undefined;
 }
 

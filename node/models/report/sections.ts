@@ -195,7 +195,7 @@ function listGaps({ reporting, cost }: ModelCardFacts): string[] {
 	const evaluations = reporting?.evaluations ?? [];
 	const validations = evaluations.filter(({ kind }) => kind === "federation" || kind === "own");
 	return [
-		evaluations.every(({ kind }) => kind === "test") &&
+		evaluations.every(({ kind, isInternal, headline }) => kind === "test" || isInternal || !headline) &&
 			"This document reports no validation at other centers or in another period. Performance there can be worse.",
 		!evaluations.some(({ hasSubgroups }) => hasSubgroups) &&
 			"This document reports no performance in subgroups, so it cannot show that the model serves all groups equally well.",

@@ -48,6 +48,7 @@ function presentStudy(job: JobDetail, audience: Audience): CardEvaluation[] {
 		return presentMeasurement(
 			{
 				kind: "federation",
+				isInternal: spec.predictions?.testSetsOf !== undefined && !hasNewSites(job, spec),
 				title: `Federated validation on ${spec.data.set} (job ${id.slice(0, 12)}${analysis})`,
 				summary: [
 					...summary,
@@ -65,9 +66,15 @@ function presentStudy(job: JobDetail, audience: Audience): CardEvaluation[] {
 	});
 }
 
+function hasNewSites({ participants }: JobDetail, { predictions }: ResolvedStudyJob): boolean {
+	return participants.some(
+		({ peer, decision }) => decision === "accepted" && !predictions?.testSetsOf?.includes(peer),
+	);
+}
+
 function describeRecords({ predictions, data }: ResolvedStudyJob): string {
 	if (predictions?.testSetsOf === undefined)
-		return `It used all records of the dataset "${data.set}". The figures are optimistic if some of them were also among the training records.`;
+		return `It used both the training and the test set of the dataset "${data.set}". The figures are optimistic if some of those records were also among the training records.`;
 	return "At the organizations that trained the model, it used only the test set, and a model that had not seen that set. For them, this is an internal validation.";
 }
 

@@ -39,6 +39,8 @@ export interface CardQuality {
 export interface CardEvaluation {
 	/** On the test set, with each site left out, across the federation, or on this organization's own records. */
 	readonly kind: "test" | "leftOut" | "federation" | "own";
+	/** Whether a validation reused the dataset of the training, so that it says nothing about other centers or periods. */
+	readonly isInternal?: boolean | undefined;
 	readonly title: string;
 	/** Its discrimination and calibration in one phrase. Absent if it has no figures. */
 	readonly headline?: string | undefined;

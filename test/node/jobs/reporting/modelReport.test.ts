@@ -199,6 +199,8 @@ it("adds a validation on own records to one report, with a notice, and keeps not
 		/exact figures of this organization.*AUC 0\.77 .*optimistic.*all 555 rows.*Subgroups/s,
 	);
 	expect(html).not.toContain("<script");
+	// These records overlap the training data.
+	expect(html).toContain("reports no validation at other centers");
 	expect(decode(await write("csv"))).toMatch(/exact figures.*measures\.auc\.value,0\.77.*,'=<script>/s);
 	expect((await readCard()) + (await readReport())).not.toMatch(/555 rows|Validation on/);
 });
