@@ -51,7 +51,11 @@ export function openExternalScorer(keys: SourceSpec, { schema, levels }: Externa
 		outcomeColumns: source.outcomeColumns,
 		hasIntervals: false,
 		ranksOnly,
-		notes: [`These are the metrics of ${source.subject}.`, ...(ranksOnly ? [RANKS_ONLY] : [])],
+		notes: [
+			`These are the metrics of ${source.subject}.`,
+			...(source.notes ?? []),
+			...(ranksOnly ? [RANKS_ONLY] : []),
+		],
 		score,
 		dispose: async () => {},
 	};

@@ -107,6 +107,9 @@ describe("a model that no job has made, on a file", () => {
 		const found = await run({ scoreColumn: "alarm", outcome: "biopsy" });
 		expect(found).toMatchObject({ positiveClass: "Positive", measures: { auc: { value: 0.75 } } });
 		expect(found.measures.calibrationIntercept).toBeUndefined();
+
+		const { notes } = await run({ scoreColumn: "risk", outcome: "Surv(days, biopsy)" });
+		expect(notes.join(" ")).toContain('has the event if biopsy is "Positive"');
 	});
 
 	const { stageIII: _, ...withoutLevel } = LOGISTIC.terms;

@@ -10,6 +10,7 @@ import { splineCalls, splineOf } from "../../formula/splines.ts";
 import type { Bounds, Design } from "../../formula/types.ts";
 import { columnsIn } from "../../formula/variables.ts";
 import type { Source } from "./contract.ts";
+import { describeEvent } from "./eventNotes.ts";
 import type { Coefficients } from "./keys.ts";
 import { buildUnclamping } from "./recordedValues.ts";
 
@@ -63,6 +64,7 @@ export function openCoefficients(
 	return {
 		predicts: tasks[family],
 		subject: `a ${NAMES[family]} regression with given coefficients`,
+		notes: describeEvent(design),
 		columns: design.columns,
 		outcomeColumn: response.name,
 		outcomeColumns: columnsIn(parseFormula(model.formula).response, setting),

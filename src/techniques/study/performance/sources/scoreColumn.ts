@@ -10,6 +10,7 @@ import { isCall, quotedName } from "../../formula/syntax.ts";
 import type { Bounds } from "../../formula/types.ts";
 import { columnsIn } from "../../formula/variables.ts";
 import type { Source } from "./contract.ts";
+import { describeEvent } from "./eventNotes.ts";
 import type { SourceSpec } from "./keys.ts";
 import { buildUnclamping } from "./recordedValues.ts";
 
@@ -58,6 +59,7 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 	return {
 		predicts,
 		subject: `the ${PLURALS[type]} in column "${column.name}"`,
+		notes: describeEvent(outcome),
 		columns: [column.name, ...columns],
 		outcomeColumn: response.name,
 		outcomeColumns: columns,
