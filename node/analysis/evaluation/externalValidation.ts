@@ -23,12 +23,15 @@ export async function validateExternal(
 	context: CallContext,
 	parts: ExternalValidationParts,
 ): Promise<Validation> {
-	const { by, where, scoreColumn } = request;
+	const { by, where, weights, scoreColumn } = request;
 	requireAllowed(request, context);
 	requireOneModel(request);
 	const records = await openRecords(request, context, parts);
 	const result = await parts.datasets.streams
-		.validate({ ...records, by, where, thresholds: sortThresholds(request.thresholds) }, context.signal)
+		.validate(
+			{ ...records, by, where, weights, thresholds: sortThresholds(request.thresholds) },
+			context.signal,
+		)
 		.catch((error: unknown) => {
 			// No job is involved here.
 			if (!hasCode(error, "job.invalid")) throw error;
@@ -56,7 +59,7 @@ async function openRecords(
 	{ audit, datasets }: ExternalValidationParts,
 ): Promise<ModelOnRecords> {
 	const { path, dataset: name, sheet, coefficients, scoreColumn, outcome, scoreType, ...rest } = request;
-	const { by, where, horizons, thresholds, ...stated } = rest;
+	const { by, where, horizons, thresholds, weights, ...stated } = rest;
 	if (path !== undefined && name === undefined) {
 		const file = { path, sheet, stated, settings: datasets.settings };
 		return { file, model: { external: buildSourceKeys(request, { label: { kind: "none" } }) } };

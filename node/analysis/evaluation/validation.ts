@@ -89,6 +89,7 @@ export async function validateRecords(
 		where,
 		horizons,
 		thresholds: sortThresholds(request.thresholds),
+		weights: request.weights,
 		against: other && (await prepare(other)),
 		againstColumn,
 	};
@@ -151,7 +152,7 @@ function requireConsistent(request: ValidationRequest): void {
 /** Returns the parameters that say how a file is read. */
 function selectReading(request: ValidationRequest) {
 	const { job, path, dataset, by, where, horizons, thresholds, analysis, personal, ...rest } = request;
-	const { against, againstColumn, ...reading } = rest;
+	const { against, againstColumn, weights, ...reading } = rest;
 	return reading;
 }
 

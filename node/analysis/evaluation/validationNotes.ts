@@ -53,11 +53,9 @@ export function describeValidation(
 		),
 	};
 
-	const { records, persons = records, ungrouped = 0 } = performance;
+	const { ungrouped = 0 } = performance;
 	const notes = [
 		describePrecision(result),
-		persons < records &&
-			"Some persons have several rows. Each person counts once, and the intervals allow for the correlation of their rows.",
 		ungrouped > 0 && `Rows that are in no subgroup: ${ungrouped}. They count in the overall metrics.`,
 		...result.notes,
 	];
@@ -114,7 +112,11 @@ function describeOverlap({ isLarge, rows, persons }: TrainingOverlap, dataset: s
 	const shared = [rows > 0 && `about ${rows} of the rows`, persons > 0 && `about ${persons} of the persons`];
 	const found = shared.filter(Boolean).join(" and ") || (isLarge && "many of the rows");
 	if (!found) return undefined;
-	return `The model's training data (dataset ${dataset}) has ${found}. The metrics are therefore too optimistic for new records.`;
+	const effect =
+		rows === 0 && persons > 0
+			? "may therefore be too optimistic for new persons"
+			: "are therefore too optimistic for new records";
+	return `The model's training data (dataset ${dataset}) has ${found}. The metrics ${effect}.`;
 }
 
 function describeExclusions({ rows, excluded, gaps }: ValidationResult): string[] {

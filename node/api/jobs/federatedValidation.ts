@@ -75,6 +75,7 @@ export const externalValidationRequest = z.strictObject({
 	where,
 	horizons,
 	thresholds,
+	weights: validationRequest.shape.weights,
 	sheet: validationRequest.shape.sheet,
 	...statedFormatsSchema.shape,
 });

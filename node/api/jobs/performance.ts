@@ -18,7 +18,9 @@ const measures = z
 
 const calibration = z
 	.array(z.object({ records: z.number(), predicted: z.number(), observed: estimate.optional() }))
-	.describe("The mean prediction and outcome in up to ten groups of predictions");
+	.describe(
+		"The mean prediction and outcome in up to ten groups of predictions. Here, `records` is the sum of the rows' weights",
+	);
 
 const thresholds = z.array(
 	z.object({
@@ -98,6 +100,10 @@ export const comparison = z.object({
 export const performanceReport = z.object({
 	task: z.enum(["classification", "regression", "survival"]),
 	positiveClass: z.string().optional().describe("With two classes, the one whose probability is measured"),
+	weights: z
+		.enum(["persons", "rows"])
+		.optional()
+		.describe("If the rows name their person: whether each person counts once, or every row counts equally"),
 	...performance.shape,
 	groups: z
 		.array(z.object({ name: z.string(), ...performance.shape, comparison: pairedPerformance.optional() }))

@@ -20,8 +20,14 @@ const uploadRequest = validationRequest
 	.extend({ file: uploadedFile, ...statedFormatsSchema.shape });
 
 export const uploadValidationRequest = uploadRequest.extend(
-	validationRequest.pick({ by: true, where: true, thresholds: true, against: true, againstColumn: true })
-		.shape,
+	validationRequest.pick({
+		by: true,
+		where: true,
+		thresholds: true,
+		weights: true,
+		against: true,
+		againstColumn: true,
+	}).shape,
 );
 
 export const uploadPredictionRequest = uploadRequest.extend({

@@ -40,6 +40,12 @@ export const validationRequest = z.strictObject({
 		.max(MAX_THRESHOLDS)
 		.optional()
 		.describe("For a classifier: the probabilities of the table of thresholds"),
+	weights: z
+		.enum(["persons", "rows"])
+		.optional()
+		.describe(
+			"If the schema names a person: whether each person counts once, which is the default, or every row counts equally. The intervals are clustered by person either way",
+		),
 	against: z
 		.string()
 		.min(OWN_MODEL.length)

@@ -59,6 +59,14 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					"for a classifier: the thresholds to tabulate, such as 0.05,0.1",
 					parseThresholds,
 				)
+				.addOption(
+					new Option(
+						"--weights <unit>",
+						"with a file or --all-records: count each person once (the default), or every row equally",
+					)
+						.choices(["persons", "rows"])
+						.conflicts("federation"),
+				)
 				.option(
 					"--by <groups>",
 					"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
@@ -150,7 +158,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					isFile,
 				);
 			if (isFile || options.allRecords) return await onAllRows(session, job, options, isFile);
-			requireNone(options, ["out"], "applies only to a file in --data, or with --all-records");
+			requireNone(options, ["out", "weights"], "applies only to a file in --data, or with --all-records");
 			requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
 			return here(session, job, options);
@@ -181,11 +189,22 @@ async function onAllRows(
 	const { out } = session;
 	const client = await session.client();
 	const { dataset, by, where, against } = await questionOf(client, job, options);
-	const { horizons, thresholds, personal, againstColumn } = options;
+	const { horizons, thresholds, weights, personal, againstColumn } = options;
 	const records = isFile
 		? await describeFile(dataset!, options, () => modelSchema(client, job), out)
 		: { dataset };
-	const request = { job, ...records, by, where, horizons, thresholds, personal, against, againstColumn };
+	const request = {
+		job,
+		...records,
+		by,
+		where,
+		horizons,
+		thresholds,
+		weights,
+		personal,
+		against,
+		againstColumn,
+	};
 	const { report, ...found } = await client.call(
 		"model.validate",
 		{ ...request, report: asked },

@@ -41,6 +41,7 @@ export interface EvaluateOptions
 	readonly allRecords?: boolean;
 	readonly horizons?: number[];
 	readonly thresholds?: number[];
+	readonly weights?: "persons" | "rows";
 	readonly by?: string;
 	readonly where?: string;
 	readonly against?: string;

@@ -19,7 +19,7 @@ import { formatValidation } from "./validation.ts";
 
 /** Evaluates published coefficients or a column of scores, which have no test set. */
 export async function evaluateExternal(session: Session, options: EvaluateOptions): Promise<Outcome> {
-	const { data, where, horizons, thresholds } = options;
+	const { data, where, horizons, thresholds, weights } = options;
 	if ((options.coefficients ?? options.scoreColumn) === undefined)
 		throw new AlthingError(
 			"usage.invalid",
@@ -43,7 +43,15 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 		? { path: resolve(data), sheet: options.sheet, ...(await statedByFlags(options)) }
 		: { dataset: data };
 	const by = await parseGroups(options.by, async () => (isFile ? undefined : registeredSchema(client, data)));
-	const request = { ...(await readExternalModel(options)), ...records, by, where, horizons, thresholds };
+	const request = {
+		...(await readExternalModel(options)),
+		...records,
+		by,
+		where,
+		horizons,
+		thresholds,
+		weights,
+	};
 	const found = await client.call("model.validateExternal", request, { timeoutMs: LONGEST_PASS_MS });
 
 	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);

@@ -1,5 +1,5 @@
 /** An exact evaluation on this organization's test set, or of a study's fit on a dataset, as text. */
-import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
+import { describeWeights, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
 import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
 import type { ResultView } from "../../../src/jobs/results/presentation.ts";
 import { sideBySideTable, TESTED_FIT_NOTE } from "../../../src/techniques/evaluation/comparisonTable.ts";
@@ -28,7 +28,6 @@ export function formatTestSet(
 		performance === undefined ? evaluationResult(found, counted) : presentReport(found, performance, counted);
 	const closing = [
 		...(performance === undefined ? [NO_REPORT] : []),
-		...(unit === "person" ? ["Each person counts once, with the mean of all their rows."] : []),
 		...(notes ?? []),
 		...(isOtherDataset && notes === undefined
 			? ["If the model has seen none of the dataset's records, use them all with --all-records."]
@@ -40,7 +39,9 @@ export function formatTestSet(
 	const scope = /-a\d+$/.test(model) ? counted : `test ${counted}`;
 	const subject = apparent ? "Apparent performance of model" : "Model";
 	const heading = `${subject} ${model} on ${records} ${scope} of ${dataset}.${describeEvents(performance)}`;
-	return `${printable(heading)}\n\n${resultText({ tables, summary: [...summary, ...closing] }, out)}`;
+	// Without the full report, the title of the table says how persons are weighted.
+	const opening = [heading, ...describeWeights(performance ?? {})].map(printable).join("\n");
+	return `${opening}\n\n${resultText({ tables, summary: [...summary, ...closing] }, out)}`;
 }
 
 function describeEvents(performance: PerformanceReport | undefined): string {

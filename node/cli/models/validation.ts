@@ -41,5 +41,6 @@ export function formatValidation(found: Validation, out: Pick<Output, "colors">)
 		"Add --json to get all metrics and curves for each subgroup.",
 		"These metrics are exact and not charged to a privacy budget, so do not share them.",
 	];
-	return `${printable(describeValidatedRows(found))}\n\n${resultText({ tables, summary }, out)}`;
+	const hint = found.weights === "persons" ? " To count every row equally, add --weights rows." : "";
+	return `${printable(describeValidatedRows(found))}${hint}\n\n${resultText({ tables, summary }, out)}`;
 }

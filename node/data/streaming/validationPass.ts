@@ -101,7 +101,7 @@ async function validateWith(
 		gaps: scored.gaps,
 		performance: (scorer.ranksOnly ? measureRanks : measureRecords)(
 			paired ?? scored,
-			scorer,
+			{ predicts, hasIntervals: scorer.hasIntervals, weights: task.weights },
 			own.subgroups,
 			thresholds,
 		),

@@ -1,7 +1,7 @@
 /** The task and the result of a validation, as plain data. */
 
 import type { ColumnGaps } from "../../../src/analysis/validation/columnGaps.ts";
-import type { MeasuredRecords } from "../../../src/analysis/validation/measureRecords.ts";
+import type { MeasuredRecords, Weights } from "../../../src/analysis/validation/measureRecords.ts";
 import type { Exclusions, Scoring } from "../../../src/analysis/validation/scoreRecords.ts";
 import type { PredictionTask } from "../../../src/analysis/validation/scorer.ts";
 import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
@@ -47,6 +47,7 @@ export type ValidationTask = ModelOnRecords & {
 	readonly horizons?: readonly number[] | undefined;
 	/** Ascending. */
 	readonly thresholds?: readonly number[] | undefined;
+	readonly weights?: Weights | undefined;
 	/** Another model, with the same file or dataset as that model reads it. */
 	readonly against?: ModelOnRecords | undefined;
 	/** In place of another model, a column with its scores. */

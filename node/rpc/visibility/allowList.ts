@@ -252,7 +252,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.proposeValidation": JOB,
 
 	// These depend only on the model and on the file that the caller sent.
-	"upload.validate": `model task positiveClass rows ${PERFORMANCE} ungrouped -overlapsTraining warnings{ ${MESSAGE} } notes
+	"upload.validate": `model task positiveClass weights rows ${PERFORMANCE} ungrouped -overlapsTraining warnings{ ${MESSAGE} } notes
 		excluded{ outsideCohort notSelected noPrediction noLabel noComparison } ${WARNINGS}
 		against{ ${WARNINGS} } report{ name mediaType base64 warning }
 		groups{ name ${PERFORMANCE} comparison{ ${PAIRED} } }

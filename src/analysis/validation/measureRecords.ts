@@ -43,7 +43,20 @@ export interface MeasuredComparison extends PairedPerformance {
 	readonly other: NamedPerformance;
 }
 
+/** What counts equally. With `persons`, each of a person's k rows has the weight 1 / k. */
+export type Weights = "persons" | "rows";
+
+interface Measuring {
+	readonly predicts: PredictionTask;
+	/** Whether the rows are start-stop intervals. They keep the weight 1, because only one of a person's is at risk at a time. */
+	readonly hasIntervals?: boolean;
+	/** The default is `persons`. With either, the standard errors are clustered by person. */
+	readonly weights?: Weights | undefined;
+}
+
 export interface MeasuredRecords extends NamedPerformance {
+	/** Present if the rows name their person, and are not start-stop intervals. */
+	readonly weights?: Weights;
 	readonly groups?: (NamedPerformance & { readonly name: string; readonly comparison?: PairedPerformance })[];
 	/** The evaluated rows that are in no subgroup. */
 	readonly ungrouped?: number;
@@ -53,11 +66,11 @@ export interface MeasuredRecords extends NamedPerformance {
 /** @param thresholds ascending; by default, round probabilities within the range of the predictions */
 export function measureRecords(
 	scored: RecordsToMeasure,
-	{ predicts, hasIntervals = false }: { readonly predicts: PredictionTask; readonly hasIntervals?: boolean },
+	{ predicts, hasIntervals = false, weights = "persons" }: Measuring,
 	subgroups: Pick<Subgroups, "list"> | undefined,
 	thresholds?: readonly number[],
 ): MeasuredRecords {
-	const all = groupByPerson(scored, hasIntervals);
+	const all = groupByPerson(scored, weights === "persons" && !hasIntervals);
 	const { rows, other } = all;
 	const question: Question =
 		predicts.task === "classification"
@@ -77,7 +90,11 @@ export function measureRecords(
 	const comparison =
 		other &&
 		joinComparison(own, addNames(measureOther(rows, other, question)), compareRows(rows, other, question));
-	const overall = { ...own, ...(comparison && { comparison }) };
+	const overall = {
+		...own,
+		...(rows.units && !hasIntervals && { weights }),
+		...(comparison && { comparison }),
+	};
 	if (subgroups === undefined) return overall;
 
 	const members = listMembers(all.groups!);
@@ -133,15 +150,14 @@ function joinComparison(
 	return { records: own.persons ?? own.records, ...paired, ...(decisionCurve && { decisionCurve }), other };
 }
 
-/** Puts each person's rows together, and gives each person the weight 1. */
-function groupByPerson(scored: RecordsToMeasure, hasIntervals: boolean): RecordsToMeasure {
+/** Puts each person's rows together, and gives each person the weight 1 if asked to. */
+function groupByPerson(scored: RecordsToMeasure, weighsPersons: boolean): RecordsToMeasure {
 	const { units } = scored.rows;
 	if (units === undefined) return orderByPrediction(scored);
 
 	const order = Uint32Array.from(units.keys()).sort((one, other) => units[one]! - units[other]!);
 	const sorted = selectRecords(scored, order);
-	// Only one of a person's intervals is at risk at a time.
-	if (hasIntervals) return sorted;
+	if (!weighsPersons) return sorted;
 	return { ...sorted, rows: { ...sorted.rows, weights: weighUnitsEqually(sorted.rows.units!) } };
 }
 

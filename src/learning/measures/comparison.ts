@@ -1,5 +1,5 @@
 /** Two models' measures side by side, and the verdict on them. Accuracy has no part in it: with a rare class, it tells nothing. */
-import { roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
+import { chooseDecimals, formatFixed, roundedInterval } from "../../statistics/presentation/digits.ts";
 import type { Estimated } from "./shares.ts";
 
 export interface Compared {
@@ -62,11 +62,13 @@ export function judged(measures: ComparedMeasures, { rival, counted, isWhole }: 
 		};
 
 	// The same digits as in the table above the sentence.
-	const [lower, higher] = roundedInterval(gain.interval).map(Math.abs);
+	const decimals = chooseDecimals([gain.interval]);
+	const formatSize = (value: number) => formatFixed(Math.abs(value), decimals);
+	const [lower, higher] = roundedInterval(gain.interval).map(formatSize);
 	const summary =
 		verdict === "too_few_records"
-			? `${tooFew}: its ${name} may be up to ${lower} lower or ${higher} higher`
-			: `This model is ${verdict} than ${rival}: its ${name} is ${Math.abs(roundedValue(gain))} ${low > 0 ? "higher" : "lower"}`;
+			? `No difference in ${name} was found between this model and ${rival}: the 95% interval is compatible with this model's ${name} being up to ${lower} lower or ${higher} higher`
+			: `This model is ${verdict} than ${rival}: its ${name} is ${formatSize(gain.value)} ${low > 0 ? "higher" : "lower"}`;
 	return { measures, verdict, summary: `${summary}${but}.` };
 }
 

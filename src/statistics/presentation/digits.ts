@@ -79,6 +79,35 @@ export function intervalText(interval: Interval, text: (value: number) => string
 	return low === high ? text(low) : `${text(low)} to ${text(high)}`;
 }
 
+/** An interval that is narrower than this, or than this share of its ends, is a point with floating-point residue. */
+const RESIDUE = 1e-12;
+/** The decimals of an estimate of 0 whose interval is a point. */
+const POINT_DECIMALS = 2;
+
+function isPoint([low, high]: Interval): boolean {
+	return !(high - low > RESIDUE * Math.max(1, Math.abs(high)));
+}
+
+/** Returns the decimals of a column of estimates. They show two significant digits of its narrowest interval. */
+export function chooseDecimals(intervals: readonly Interval[]): number {
+	const widths = intervals.filter((one) => !isPoint(one)).map(([low, high]) => high - low);
+	if (widths.length > 0) return decimalsFor(Math.min(...widths), SPREAD_DIGITS);
+	const sizes = intervals.map(([low]) => Math.abs(low)).filter((size) => size > RESIDUE);
+	return sizes.length > 0 ? decimalsFor(Math.min(...sizes), SPREAD_DIGITS + 1) : POINT_DECIMALS;
+}
+
+/** Returns a text such as `0.70`, with its trailing zeros and never with the sign of a negative zero. */
+export function formatFixed(value: number, decimals: number): string {
+	return Number(value.toFixed(decimals)).toFixed(decimals);
+}
+
+/** Returns a text such as `0.60 to 0.76`. The ends are rounded outwards, so that it contains the original. */
+export function formatFixedInterval(interval: Interval, decimals: number): string {
+	const [low, high] = interval;
+	const ends = isPoint(interval) ? [low, low] : [roundedTo(low, decimals, -1), roundedTo(high, decimals, 1)];
+	return ends.map((end) => formatFixed(end, decimals)).join(" to ");
+}
+
 /** Whether a field of a job's answer is an interval: a pair of numbers named `interval` or `...Interval`. */
 export function isInterval(key: string, value: unknown): value is Interval {
 	const isPair = Array.isArray(value) && value.length === 2 && value.every((end) => typeof end === "number");

@@ -1,15 +1,18 @@
 /** Two models side by side, for the CLI and the dashboard. */
 
-import { MEASURE_LABELS } from "../../jobs/results/performance/shown.ts";
+import {
+	chooseColumnDecimals,
+	formatEstimateParts,
+	MEASURE_LABELS,
+} from "../../jobs/results/performance/shown.ts";
 import type { ResultTable } from "../../jobs/results/presentation.ts";
 import { COMPARED_MEASURES } from "../../learning/performance/report.ts";
-import { roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
+import { chooseDecimals, formatFixed } from "../../statistics/presentation/digits.ts";
 
 export const TESTED_FIT_NOTE =
 	"A model of boosted splines is fitted to all records, including the test set. So a second fit is evaluated in its place, which was made in the same way without the test set.";
 
-const OTHERS = { own: "your own", column: "your scores", model: "other model" } as const;
-const DECIMALS = 3;
+const OTHERS = { own: "your own", column: "existing scores", model: "other model" } as const;
 
 interface Figures {
 	readonly model: number;
@@ -43,33 +46,42 @@ export function sideBySideTable(comparison: SideBySide, groups: readonly Group[]
 	const both = ["this model", OTHERS[against]];
 	const figures = [...both, "gain", "95 % interval"];
 	const listed = new Set(other?.thresholds?.map(({ threshold }) => threshold));
+	const points = decisionCurve.filter(({ threshold }) => listed.has(threshold));
+	const largest = Math.max(0, ...points.flatMap((one) => [one.model, one.other]));
+	const netDecimals = chooseDecimals([[largest, largest]]);
+	const leading = groups.flatMap(({ name, comparison: paired }) =>
+		listMeasures(paired ?? { measures: {} })
+			.slice(0, 1)
+			.map((row) => ({ ...row, name })),
+	);
 	const tables: ResultTable[] = [
 		{
 			title: "Comparison on the same records",
 			columns: ["measure", ...figures],
-			rows: listMeasures(comparison),
+			rows: listMeasures(comparison).map((row) => formatRow(row, [row])),
 		},
 		{
 			title: "Net benefit of both models",
 			columns: ["threshold", ...both, "treating all"],
-			rows: decisionCurve
-				.filter(({ threshold }) => listed.has(threshold))
-				.map((one) => [one.threshold, ...[one.model, one.other, one.treatAll].map(roundFigure)]),
+			rows: points.map((one) => [
+				one.threshold,
+				...[one.model, one.other, one.treatAll].map((value) => formatFixed(value, netDecimals)),
+			]),
 		},
 		{
 			title: "Comparison in subgroups",
 			columns: ["group", "measure", ...figures],
-			rows: groups.flatMap(({ name, comparison: paired }) =>
-				listMeasures(paired ?? { measures: {} })
-					.slice(0, 1)
-					.map((row) => [name, ...row]),
-			),
+			rows: leading.map((row) => [row.name, ...formatRow(row, leading)]),
 		},
 	];
 	return tables.filter(({ rows }) => rows.length > 0);
 }
 
-function listMeasures({ measures, horizons = [] }: Paired): ResultTable["rows"] {
+interface LabeledFigures extends Figures {
+	readonly label: string;
+}
+
+function listMeasures({ measures, horizons = [] }: Paired): LabeledFigures[] {
 	const sets = [
 		{ suffix: "", measures },
 		...horizons.map((one) => ({ ...one, suffix: ` at time ${one.time}` })),
@@ -77,21 +89,23 @@ function listMeasures({ measures, horizons = [] }: Paired): ResultTable["rows"] 
 	return sets.flatMap(({ suffix, measures }) =>
 		COMPARED_MEASURES.flatMap((name) => {
 			const figures = measures[name];
-			if (figures === undefined) return [];
-			const values = [figures.model, figures.other].map(roundFigure);
-			return [[`${MEASURE_LABELS[name]}${suffix}`, ...values, ...gainCells(figures)]];
+			return figures === undefined ? [] : [{ ...figures, label: `${MEASURE_LABELS[name]}${suffix}` }];
 		}),
 	);
 }
 
-/** A small figure, such as the Brier score of a rare outcome, keeps three significant digits. */
-function roundFigure(value: number): number {
-	const isSmall = Math.abs(value) < 0.1 && Math.abs(value) > 1e-9;
-	return Number(isSmall ? value.toPrecision(DECIMALS) : value.toFixed(DECIMALS)) + 0;
-}
-
-function gainCells({ gain }: Figures): ResultTable["rows"][number] {
-	if (gain === undefined) return [null, null];
-	const interval = [gain.interval[0]!, gain.interval[1]!] as const;
-	return [roundedValue({ value: gain.value, interval }), { interval: roundedInterval(interval) }];
+/** Both models get the decimals of the gain, so that a reader can subtract them. All rows of `alike` get the same. */
+function formatRow(
+	{ label, model, other, gain }: LabeledFigures,
+	alike: readonly Figures[],
+): ResultTable["rows"][number] {
+	const gains = alike.flatMap((one) =>
+		one.gain && one.gain.interval[0] !== one.gain.interval[1] ? [one.gain] : [],
+	);
+	const decimals =
+		gains.length > 0
+			? chooseColumnDecimals(gains)
+			: chooseDecimals(alike.map((one) => [one.model, one.model] as const));
+	const ofGain = gain === undefined ? [null, null] : formatEstimateParts(gain, decimals);
+	return [label, formatFixed(model, decimals), formatFixed(other, decimals), ...ofGain];
 }

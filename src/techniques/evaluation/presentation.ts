@@ -2,11 +2,11 @@
 
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
+import { formatColumn, formatEstimateParts } from "../../jobs/results/performance/shown.ts";
 import { tabulatePerformance } from "../../jobs/results/performance/tables.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
 import { isRareOutcome } from "../../learning/performance/rareOutcome.ts";
-import { type Interval, roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
 import { type SideBySide, sideBySideTable, TESTED_FIT_NOTE } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 
@@ -80,13 +80,11 @@ export function evaluationResult(
 	counted: Counted = "records",
 ): ResultView {
 	const all = { ...measures, ...distance };
-	const rows = namesIn(all).map((name) => {
-		const { value, interval } = rounded(all[name]!);
-		return [LABELS[name], value, { interval }];
-	});
+	const rows = namesIn(all).map((name) => [LABELS[name], ...formatEstimateParts(all[name]!)]);
+	const title = counted === "persons" ? { title: "Metrics in which each person counts once" } : {};
 	return {
 		tables: [
-			...(rows.length === 0 ? [] : [{ columns: ["measure", "value", "95 % interval"], rows }]),
+			...(rows.length === 0 ? [] : [{ ...title, columns: ["measure", "value", "95 % interval"], rows }]),
 			...(groups === undefined ? [] : [comparison("group", groups, counted)]),
 			...(two === undefined ? [] : sideBySideTable(two)),
 		],
@@ -155,21 +153,19 @@ function federatedResult(
 
 function comparison(heading: string, { each, gaps }: Comparison, counted: Counted): ResultTable {
 	const names = namesIn(...each.map(({ measures }) => measures));
-	const cells = (metrics: Metrics) => names.map((name) => (metrics[name] ? rounded(metrics[name]) : null));
+	const figures = names.map((name) =>
+		formatColumn([...each.map(({ measures }) => measures[name]), gaps[name]]),
+	);
+	const listCells = (row: number) => figures.map((column) => column[row]!);
 	return {
 		columns: [heading, counted, ...names.map((name) => LABELS[name])],
 		rows: [
-			...each.map(({ name, records, measures }) => [name, records, ...cells(measures)]),
-			["largest gap", null, ...cells(gaps)],
+			...each.map(({ name, records }, row) => [name, records, ...listCells(row)]),
+			["largest gap", null, ...listCells(each.length)],
 		],
 	};
 }
 
 function namesIn(...all: readonly Metrics[]): Name[] {
 	return (Object.keys(LABELS) as Name[]).filter((name) => all.some((one) => one[name] !== undefined));
-}
-
-function rounded({ value, interval: [low, high] }: Metric): { value: number; interval: Interval } {
-	const interval = [low!, high!] as const;
-	return { value: roundedValue({ value, interval }), interval: roundedInterval(interval) };
 }

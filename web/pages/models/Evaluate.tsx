@@ -77,6 +77,7 @@ function LocalForm({ source, onEvaluated, ...usable }: EvaluateProps & { readonl
 			<div class="fields">
 				{!isFile && <DatasetField chosen={usable.dataset} />}
 				<QuestionFields {...usable} />
+				{source !== "testSet" && usable.model.records?.person !== undefined && <WeightsField />}
 				<RivalFields key={source === "testSet"} {...usable} offersOwn={source === "testSet"} />
 			</div>
 			{isFile && <ReadingOptions isMapped={usable.isMapped} />}
@@ -98,16 +99,17 @@ async function readRecords(
 	source: LocalSource,
 	path: string | undefined,
 ): Promise<[Records, name: string]> {
+	const weights = readText(form, "weights") === "rows" ? "rows" : undefined;
 	if (source === "upload") {
 		const file = await readUpload(form);
-		return [{ kind: "upload", params: { file, ...readFormats(form) } }, file.name];
+		return [{ kind: "upload", params: { file, weights, ...readFormats(form) } }, file.name];
 	}
 	if (source === "path") {
 		if (path === undefined) throw new Error("Choose a file from the list first.");
-		return [{ kind: "node", params: { path, ...readFormats(form) } }, path];
+		return [{ kind: "node", params: { path, weights, ...readFormats(form) } }, path];
 	}
 	const dataset = readText(form, "dataset");
-	if (source === "dataset") return [{ kind: "node", params: { dataset } }, `dataset ${dataset}`];
+	if (source === "dataset") return [{ kind: "node", params: { dataset, weights } }, `dataset ${dataset}`];
 	return [{ kind: "testSet", params: { dataset } }, `the test set of ${dataset}`];
 }
 
@@ -120,6 +122,17 @@ function DatasetField({ chosen }: { readonly chosen: string | undefined }) {
 				{names.map((name) => (
 					<option key={name}>{name}</option>
 				))}
+			</select>
+		</Field>
+	);
+}
+
+function WeightsField() {
+	return (
+		<Field label="Weights" hint="The intervals are clustered by person either way.">
+			<select name="weights">
+				<option value="persons">Each person counts once</option>
+				<option value="rows">Every row counts equally</option>
 			</select>
 		</Field>
 	);

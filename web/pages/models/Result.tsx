@@ -1,7 +1,7 @@
 /** The result of an evaluation on this node: its warnings, tables and figures, and its report. */
 import { useMemo } from "preact/hooks";
 import { drawPerformance } from "../../../src/jobs/results/performance/figures.ts";
-import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
+import { describeWeights, explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
 import { printPerformance } from "../../../src/jobs/results/performance/tables.ts";
 import { Figure, Folded } from "../../components/Figure.tsx";
 import { Section } from "../../components/index.ts";
@@ -28,7 +28,7 @@ export function Result({ evaluation, name }: { readonly evaluation: Evaluation; 
 		<>
 			<Section
 				title="Result"
-				description={describeRows(evaluation)}
+				description={[describeRows(evaluation), ...describeWeights(evaluation.performance)].join(" ")}
 				actions={fetchReport && <ReportDownloads fetchReport={fetchReport} />}
 			>
 				<Warnings messages={warnings} />

@@ -1,7 +1,7 @@
 /** Chooses a threshold. It shows figures only for thresholds at which they were measured. */
 import { useState } from "preact/hooks";
-import { roundEstimate } from "../../../src/jobs/results/performance/shown.ts";
-import { cellText } from "../../../src/jobs/results/presentation.ts";
+import { describeWeights } from "../../../src/jobs/results/performance/notes.ts";
+import { formatEstimate } from "../../../src/jobs/results/performance/shown.ts";
 import { Field, Notice, Section, Stat } from "../../components/index.ts";
 import { formatNumber } from "../../format.ts";
 import { useAction } from "../../rpc/hooks.ts";
@@ -35,6 +35,7 @@ export interface Basis {
 			| readonly { readonly name?: string | undefined; readonly thresholds?: readonly Row[] | undefined }[]
 			| undefined;
 		readonly isNoised?: boolean | undefined;
+		readonly weights?: "persons" | "rows" | undefined;
 	};
 	readonly warnings?: readonly (string | undefined)[];
 	/** Present if the same records can be measured at other thresholds. */
@@ -56,7 +57,7 @@ const FIGURES = [
 	["specificity", "Specificity", "Not flagged among the others"],
 	["positivePredictiveValue", "Positive predictive value", "Cases among the flagged"],
 	["negativePredictiveValue", "Negative predictive value", "Others among the not flagged"],
-	["positiveRate", "Share flagged", "Of all rows"],
+	["positiveRate", "Share flagged", "Of the cases and the others"],
 ] as const;
 
 /** Returns undefined unless the text is a number strictly between 0 and 1. */
@@ -93,6 +94,7 @@ export function Threshold({ basis, text, onChange }: ThresholdProps) {
 			? "Evaluate the model to see what a threshold would do."
 			: `Measured on ${basis!.source}.`,
 		positiveClass !== undefined && `A case is a row with the label “${positiveClass}”.`,
+		...(rows.length > 0 ? describeWeights(basis!.performance) : []),
 		rows.length > 0 && `The 95% intervals ${isNoised ? "include the noise" : "are in parentheses"}.`,
 	]
 		.filter(Boolean)
@@ -147,7 +149,7 @@ export function Threshold({ basis, text, onChange }: ThresholdProps) {
 
 function Figures({ row, decision }: { readonly row: Row; readonly decision: Decision | undefined }) {
 	const show = (estimate: Measured | undefined) =>
-		estimate === undefined ? "Not known" : <Estimate text={cellText(roundEstimate(estimate))!} />;
+		estimate === undefined ? "Not known" : <Estimate text={formatEstimate(estimate)} />;
 	return (
 		<div class="stats">
 			{FIGURES.map(([key, label, detail]) => (

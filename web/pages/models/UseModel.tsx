@@ -64,12 +64,13 @@ function describeTestSet(model: Model, answer: unknown): Basis | undefined {
 	const names = labelIn(model)?.classes ?? [];
 	const positiveClass = names.length === 2 ? names[1] : undefined;
 	const source = "the training’s test set";
+	const weights = model.countsPersons ? "persons" : undefined;
 	if (architecture.kind !== "boosted_splines") {
 		const isNoised = cost.status !== "not_private";
 		return (
 			thresholds && {
 				source,
-				performance: { positiveClass, thresholds, decisionCurve: thresholds, isNoised },
+				performance: { positiveClass, thresholds, decisionCurve: thresholds, isNoised, weights },
 			}
 		);
 	}
@@ -80,6 +81,6 @@ function describeTestSet(model: Model, answer: unknown): Basis | undefined {
 	// The model itself was fitted to all records.
 	return {
 		source: `${source}, by a second fit that left it out`,
-		performance: { ...test, positiveClass, classes },
+		performance: { ...test, positiveClass, classes, weights },
 	};
 }

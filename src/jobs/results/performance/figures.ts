@@ -9,6 +9,8 @@ import {
 } from "../../../charts/qualityCurves.ts";
 import { capitalized } from "../presentation.ts";
 import {
+	chooseColumnDecimals,
+	countsOnlyPersons,
 	formatEstimate,
 	getInterval,
 	listLeadingMeasures,
@@ -157,6 +159,7 @@ function drawForests(shown: ShownPerformance, parts: readonly ShownPart[], noun:
 	const names = listLeadingMeasures(parts).filter((name) => name !== "calibrationSlope");
 	return names.flatMap((name) => {
 		if (parts.filter(({ measures }) => measures?.[name]).length < 2) return [];
+		const decimals = chooseColumnDecimals(parts.map(({ measures }) => measures?.[name]));
 		const buildRow = (part: ShownPart, role: ForestRow["role"]): ForestRow => {
 			const estimate = part.measures?.[name];
 			const missing = part.withheld === undefined ? "not estimable" : "withheld";
@@ -166,7 +169,7 @@ function drawForests(shown: ShownPerformance, parts: readonly ShownPart[], noun:
 				role,
 				estimate: estimate?.value,
 				interval: estimate && getInterval(estimate),
-				effectText: estimate ? formatEstimate(estimate) : missing,
+				effectText: estimate ? formatEstimate(estimate, decimals) : missing,
 				pText: String(typeof records === "number" ? Math.round(records) : (records ?? "")),
 			};
 		};
@@ -181,7 +184,7 @@ function drawForests(shown: ShownPerformance, parts: readonly ShownPart[], noun:
 			isRatio: false,
 			rows,
 			neutral: NEUTRAL[name],
-			titles: [capitalized(noun), "Records"],
+			titles: [capitalized(noun), countsOnlyPersons(shown) ? "Persons" : "Records"],
 		});
 		const caption = `Lines and the diamond are 95% intervals. The dashed line is a model that ${isCalibration ? "is calibrated" : "guesses"}.`;
 		return pagedFigures(`${label} by ${noun}`, caption, pages);

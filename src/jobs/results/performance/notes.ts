@@ -1,4 +1,4 @@
-/** The sentences that go below the tables of a model's performance. */
+/** The sentences that go above and below the tables of a model's performance. */
 import { remarkOnAccuracy } from "../../../learning/performance/rareOutcome.ts";
 import type { ShownMeasures, ShownPart, ShownPerformance } from "./shown.ts";
 import { listSpreads, tabulatePerformance } from "./tables.ts";
@@ -26,7 +26,22 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 	].filter((sentence) => typeof sentence === "string");
 }
 
-interface ValidatedRows {
+/** Returns the sentence on the weights that opens a result, or none if the rows name no person. */
+export function describeWeights({
+	weights,
+	isNoised,
+}: Pick<ShownPerformance, "weights" | "isNoised">): string[] {
+	if (weights === undefined) return [];
+	if (weights === "rows") return ["Every row counts equally, and the intervals are clustered by person."];
+	const once = "Each person counts once: each of a person's k rows has the weight 1/k";
+	return [
+		isNoised
+			? `${once}, and the intervals treat those rows as fully dependent. The counts are sums of these weights.`
+			: `${once}, and the intervals are clustered by person. Counts of records and events are not weighted.`,
+	];
+}
+
+interface ValidatedRows extends Pick<ShownPerformance, "weights"> {
 	readonly model: string;
 	readonly rows: number;
 	readonly records: number;
@@ -35,7 +50,7 @@ interface ValidatedRows {
 	readonly positiveClass?: string | undefined;
 }
 
-/** Says which rows of a file or a dataset were evaluated. */
+/** Says which rows of a file or a dataset were evaluated, and how they are weighted. */
 export function describeValidatedRows({
 	model,
 	rows,
@@ -43,12 +58,15 @@ export function describeValidatedRows({
 	persons,
 	events,
 	positiveClass,
+	weights,
 }: ValidatedRows): string {
 	const evaluated = records === rows ? `all ${rows} rows` : `${records} of ${rows} rows`;
 	const ofPersons = persons === undefined ? "" : ` (${persons} persons)`;
 	const outcome = positiveClass === undefined ? "the event" : `the label "${positiveClass}"`;
 	const ofEvents = events === undefined ? "" : `, of which ${events} have ${outcome}`;
-	return `Model ${model} on ${evaluated}${ofPersons}${ofEvents}.`;
+	return [`Model ${model} on ${evaluated}${ofPersons}${ofEvents}.`, ...describeWeights({ weights })].join(
+		" ",
+	);
 }
 
 function explainAccuracy({ accuracy, meanObserved }: ShownMeasures): string | undefined {

@@ -3,9 +3,12 @@
  * the result of `model.validate`. Whoever passes one has already removed what its reader may not see.
  */
 import type { Measures } from "../../../learning/performance/report.ts";
-import type { Interval } from "../../../statistics/presentation/digits.ts";
-import { roundedInterval, roundedValue } from "../../../statistics/presentation/digits.ts";
-import { cellText } from "../presentation.ts";
+import {
+	chooseDecimals,
+	formatFixed,
+	formatFixedInterval,
+	type Interval,
+} from "../../../statistics/presentation/digits.ts";
 
 export type Measure = keyof Measures;
 
@@ -85,6 +88,16 @@ export interface ShownPerformance extends Measured {
 	readonly notes?: readonly string[] | undefined;
 	/** Whether the figures come from noised sums, and their intervals include the noise. */
 	readonly isNoised?: boolean | undefined;
+	/** What counts equally, if the rows name their person. */
+	readonly weights?: "persons" | "rows" | undefined;
+}
+
+/** A noised result of persons has not counted any rows. Its `records` and `events` are sums of their weights. */
+export function countsOnlyPersons({
+	isNoised,
+	weights,
+}: Pick<ShownPerformance, "isNoised" | "weights">): boolean {
+	return isNoised === true && weights === "persons";
 }
 
 export const MEASURE_LABELS: Readonly<Record<Measure, string>> = {
@@ -109,18 +122,31 @@ export function getInterval({ interval }: Pick<ShownEstimate, "interval">): Inte
 	return [interval[0]!, interval[1]!];
 }
 
-/** Rounds an estimate to the digits that its interval supports. */
-export function roundEstimate(estimate: Omit<ShownEstimate, "standardError">): {
-	value: number;
-	interval: Interval;
-} {
-	const interval = getInterval(estimate);
-	return { value: roundedValue({ value: estimate.value, interval }), interval: roundedInterval(interval) };
+type Printable = Omit<ShownEstimate, "standardError">;
+
+/** Returns the decimals that the estimates of one measure share. */
+export function chooseColumnDecimals(estimates: readonly (Printable | undefined)[]): number {
+	return chooseDecimals(estimates.filter((one) => one !== undefined).map(getInterval));
 }
 
-/** Returns a text such as `0.81 (0.78 to 0.84)`. */
-export function formatEstimate(estimate: ShownEstimate): string {
-	return cellText(roundEstimate(estimate))!;
+/** Returns the texts of the value and of the interval, such as `0.70` and `0.64 to 0.76`. */
+export function formatEstimateParts(
+	estimate: Printable,
+	decimals = chooseColumnDecimals([estimate]),
+): [value: string, interval: string] {
+	return [formatFixed(estimate.value, decimals), formatFixedInterval(getInterval(estimate), decimals)];
+}
+
+/** Returns a text such as `0.70 (0.64 to 0.76)`. */
+export function formatEstimate(estimate: Printable, decimals?: number): string {
+	const [value, interval] = formatEstimateParts(estimate, decimals);
+	return `${value} (${interval})`;
+}
+
+/** Formats the estimates of one measure with the same decimals. A missing one is null. */
+export function formatColumn(estimates: readonly (Printable | undefined)[]): (string | null)[] {
+	const decimals = chooseColumnDecimals(estimates);
+	return estimates.map((one) => (one === undefined ? null : formatEstimate(one, decimals)));
 }
 
 /** Returns the parts with their figures at one horizon. */

@@ -1,7 +1,7 @@
 /** A training's answer for people: the job's view, its report and the model card. */
 import type { Figure } from "../../../charts/figure.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
-import { explainPerformance } from "../../../jobs/results/performance/notes.ts";
+import { describeWeights, explainPerformance } from "../../../jobs/results/performance/notes.ts";
 import type { ShownPerformance } from "../../../jobs/results/performance/shown.ts";
 import { listSpreads, printPerformance } from "../../../jobs/results/performance/tables.ts";
 import type { ResultSection } from "../../../jobs/results/presentation.ts";
@@ -10,6 +10,8 @@ import { describeWithheld } from "../../../learning/performance/pooled/withheldT
 import { buildFitSetting } from "../job/setting.ts";
 import type { ResolvedSplineJob } from "../job/splineJob.ts";
 import type { LeftOutAnswer, SplineAnswer, Unmeasured, WithheldRow } from "./answer.ts";
+
+const NAMES = new Intl.Collator("en", { numeric: true });
 
 export interface PerformanceReport {
 	readonly kind: "test" | "leftOut";
@@ -99,7 +101,8 @@ function reportLeftOut(
 	const beyond = droppedHorizons && [
 		`There are no figures at time ${droppedHorizons.join(", ")}, because one of the models was not fitted to so long a follow-up.`,
 	];
-	return { ...heading, summary, shown: { ...shown, sites: parts }, notes: [...notes, ...(beyond ?? [])] };
+	const byName = parts.toSorted((one, other) => NAMES.compare(one.name, other.name));
+	return { ...heading, summary, shown: { ...shown, sites: byName }, notes: [...notes, ...(beyond ?? [])] };
 }
 
 function describePooled(
@@ -114,11 +117,17 @@ function describePooled(
 	const { withheld, ...performance } = result;
 	const names = label.kind === "class" ? label.classes : [];
 	const classes = performance.classes?.map((one, at) => ({ ...one, name: names[at]! }));
-	const persons = units === "persons" ? ` of ${result.units} persons, who each count once` : "";
+	const weights = units === "persons" ? units : undefined;
+	const persons = weights ? ` of ${result.units} persons` : "";
 	const positive = names.length === 2 ? [`The predicted outcome is "${names[1]}".`] : [];
 	return {
-		summary: [method, `They cover ${result.records} records${persons}.`, ...positive],
-		shown: { ...performance, classes },
+		summary: [
+			method,
+			`They cover ${result.records} records${persons}.`,
+			...describeWeights({ weights }),
+			...positive,
+		],
+		shown: { ...performance, classes, weights },
 		notes: describeWithheld(withheld, smallestCell),
 	};
 }

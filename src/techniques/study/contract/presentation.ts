@@ -28,6 +28,8 @@ export interface Context extends Rules, ClusterUse {
 	readonly hasPropensityWeights: boolean;
 	/** As in {@link KindPresentation}. */
 	readonly statesEvents: boolean;
+	/** Whether the result's counts are sums of weights in which each person counts once, so that no rows were counted. */
+	readonly countsOnlyPersons?: boolean;
 	/** The largest total weight of one unit's rows in a differentially private study. */
 	readonly rowsPerUnit: number;
 	readonly labels: ReadonlyMap<string, ColumnLabels>;
@@ -47,6 +49,8 @@ export interface KindPresentation<Spec, Result> {
 	method(result: Result, context: Context): string;
 	/** Whether the sentence about its records also gives the result's `events`. */
 	readonly statesEvents?: true;
+	/** Whether its private form gives each person the weight 1, whatever `rowsPerPerson` is. */
+	readonly weighsPersonsEqually?: true;
 	/** Returns warnings that only its section shows. */
 	sectionWarnings?(result: Result, context: Context): AnswerWarning[];
 	/** Returns warnings that follow from the result's numbers. Callers get them with those of the certified answer. */

@@ -29,7 +29,7 @@ export const performanceFindings = defineFindings(
 		"study.too_noisy/subgroups": ({ column, levels }) =>
 			`These subgroups of "${column}" are too small for the noise, and are not shown: ${levels.join(", ")}.`,
 		"study.weighted_persons/once": () =>
-			"Each person counts once, with the mean of their rows, so every count is of persons. A person with rows in several subgroups counts in each by the share of their rows.",
+			"The rows were weighted and not counted, so every count is of persons. A person with rows in several subgroups counts in each by the share of their rows.",
 		"study.disclosive/few_scored": ({ smallestCell }) =>
 			`Fewer than ${smallestCell} records or persons have both a prediction and an outcome. Widen the cohort, or check that the model's columns have values.`,
 		"study.disclosive/rare_outcome": ({ column, smallestCell }) =>

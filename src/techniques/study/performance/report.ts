@@ -32,7 +32,7 @@ export const performanceReport: KindReport<ModelPerformance> = {
 		const result = hideCounts(whole, context);
 		const { by, groups = [], bySite = [] } = result;
 		const listPart = (group: string, part: Part) =>
-			[...listCounts(part), ...listFigures(part, context)].map((row) => ({ ...row, group }));
+			[...listCounts(part, context), ...listFigures(part, context)].map((row) => ({ ...row, group }));
 		return [
 			...listFigures(result, context),
 			...groups.flatMap((group) => listPart(nameGroup(group, by!, context), group)),
@@ -47,7 +47,8 @@ export const performanceReport: KindReport<ModelPerformance> = {
 	figures: (result, context) => drawPerformance(showPerformance(result, context)),
 };
 
-function listCounts(part: Part): TidyRow[] {
+function listCounts(given: Part, { countsOnlyPersons }: Context): TidyRow[] {
+	const part = countsOnlyPersons ? { ...given, records: undefined, persons: given.records } : given;
 	return (["records", "persons", "events", "eventFree"] as const).flatMap((quantity) =>
 		part[quantity] === undefined ? [] : { quantity, estimate: part[quantity] },
 	);
@@ -63,12 +64,13 @@ function listFigures(part: Part, context: Context): TidyRow[] {
 		classes = [],
 		horizons = [],
 	} = part;
+	const sizeQuantity = context.setting.hasPersons ? "calibrationPersons" : "calibrationRecords";
 	const listInner = (inner: Part, place: Partial<TidyRow>) =>
-		[...listCounts(inner), ...listFigures(inner, context)].map((row) => ({ ...row, ...place }));
+		[...listCounts(inner, context), ...listFigures(inner, context)].map((row) => ({ ...row, ...place }));
 	return [
 		...MEASURES.flatMap((name) => listEstimate(name, measures[name])),
 		...calibration.flatMap(({ records, predicted, observed }, at) => [
-			{ quantity: "calibrationRecords", term: at + 1, estimate: records },
+			{ quantity: sizeQuantity, term: at + 1, estimate: records },
 			{ quantity: "calibrationPredicted", term: at + 1, estimate: predicted },
 			...listEstimate("calibrationObserved", observed, at + 1),
 		]),

@@ -1,5 +1,5 @@
 /** The tables and the methods sentence of a model's performance. */
-import { explainPerformance } from "../../../jobs/results/performance/notes.ts";
+import { describeWeights, explainPerformance } from "../../../jobs/results/performance/notes.ts";
 import { printPerformance } from "../../../jobs/results/performance/tables.ts";
 import type { Context, KindPresentation } from "../contract/presentation.ts";
 import { labelOf, levelClause } from "../presentation/context.ts";
@@ -17,6 +17,7 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 		return {
 			summary: [
 				`The performance of ${describeSubject(result, context)}.`,
+				...describeWeights(shown),
 				...(reopenSource(context).notes ?? []),
 			],
 			tables: printPerformance(shown),
@@ -28,7 +29,7 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 		return [
 			`validated ${describeSubject(result, context)}, without refitting, by ${listMethods(result)}`,
 			context.isPrivate
-				? "The intervals cover both the sampling error and the noise"
+				? `${persons === undefined ? "" : "Each person had equal weight. "}The intervals cover both the sampling error and the noise`
 				: `The figures were computed from sums over bins of the predictions, with sandwich standard errors${persons === undefined ? "" : " that were clustered by person, and with equal weight for each person"}`,
 			...(by === undefined ? [] : [`They were also computed for each level of ${labelOf(by, context)}`]),
 			...(bySite === undefined
@@ -37,6 +38,7 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 		].join(". ");
 	},
 	statesEvents: true,
+	weighsPersonsEqually: true,
 	sortSites: (result, context) =>
 		result.bySite ? { ...result, bySite: sortBySite(result.bySite, context) } : result,
 };

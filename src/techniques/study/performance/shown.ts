@@ -101,6 +101,7 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 		groups: groups?.map((group) => showPart(nameGroup(group, by!, context), group)),
 		sites: bySite?.map((site) => showSite(site, whole, context)),
 		isNoised: isPrivate,
+		weights: setting.hasPersons ? "persons" : undefined,
 		notes: [
 			...(result.ranksOnly
 				? ["The score is not a probability, so it has no calibration and no decision curve."]
@@ -121,13 +122,13 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 	};
 }
 
-/** Such as `Sex: Female`, `Stage: III or IV`, or `Sex: Female or missing`. */
+/** Such as `Sex = Female`, `Stage = III or IV`, or `Sex = Female or missing`, as for a file. */
 export function nameGroup({ levels, hasUngrouped }: GroupFigures, by: string, context: Context): string {
 	const names = [
 		...levels.map((level) => levelLabel(by, level, context)),
 		...(hasUngrouped ? ["missing"] : []),
 	];
-	return `${labelOf(by, context)}: ${names.join(" or ")}`;
+	return `${labelOf(by, context)} = ${names.join(" or ")}`;
 }
 
 function showPart(

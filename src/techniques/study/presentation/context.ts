@@ -53,7 +53,7 @@ export function withUnit(name: string, context: Context): string {
 
 /** Such as `686 records with 299 events from 3 organizations; 13 incomplete records dropped`. */
 export function countsText(result: AnalysisResult, context: Context): string {
-	const { isPrivate, setting, size, flowTexts } = context;
+	const { isPrivate, setting, size, flowTexts, countsOnlyPersons } = context;
 	const few = (noun: string) =>
 		setting.hasPersons
 			? `the ${noun}s of fewer than ${setting.smallestCell} persons`
@@ -68,7 +68,9 @@ export function countsText(result: AnalysisResult, context: Context): string {
 			: ` of ${size ? `${partText(result.persons, context)} persons` : count(result.persons, "person")}`;
 	const total = context.statesEvents && "events" in result ? result.events : undefined;
 	const hasEvents = total !== undefined && (context.events || shownEvents(result, context) !== null);
-	const events = hasEvents ? ` with ${count(total, "event", context.events)}` : "";
+	const events = hasEvents
+		? ` with ${count(total, countsOnlyPersons ? "weighted event" : "event", context.events)}`
+		: "";
 	const incomplete = hasFewDropped(result, context)
 		? few("incomplete record")
 		: count(result.dropped, "incomplete record", flowTexts?.incomplete);
@@ -80,6 +82,8 @@ export function countsText(result: AnalysisResult, context: Context): string {
 	const excluded = lost
 		? ` there, and ${bound ? "more than " : ""}${isFewDropped(lost, context) ? few("record") : count(bound ?? lost.records, "record", flowTexts?.dropped[0])} left out at ${count(sites, "excluded site")}`
 		: "";
+	if (countsOnlyPersons)
+		return `${count(result.records, "person")}${events}${from}; ${count(result.dropped, "person")} without a complete record dropped`;
 	return `${count(result.records, "record", size)}${persons}${events}${from}; ${dropped} dropped${excluded}`;
 }
 

@@ -41,6 +41,8 @@ export function contextsOf(
 		spec,
 		clusters: kindOf(spec).clusters,
 		statesEvents: kindOf(spec).presentation.statesEvents === true,
+		countsOnlyPersons:
+			rules.isPrivate && setting.hasPersons && kindOf(spec).presentation.weighsPersonsEqually === true,
 		hasPropensityWeights: findWeightSource(spec, job.analyses) !== undefined,
 		rowsPerUnit: boundsOf(job)?.rowsPerPerson ?? 1,
 		labels,

@@ -31,6 +31,7 @@ export function shownFields(result: AnalysisResult, context: Context): Record<st
 		countsText: countsText(result, context),
 		warnings: listShownWarnings(result, context.setting),
 		...hiddenFields(result, context),
+		...(context.countsOnlyPersons && { records: null }),
 		...(context.size && { records: null, persons: null }),
 	};
 }

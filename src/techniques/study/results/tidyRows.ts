@@ -79,7 +79,9 @@ function rowsOf(answer: AnalysisAnswer, context: Context, report: KindReport<Ana
 		quantity: "warning",
 		note: message,
 	}));
-	const counts = fieldRows({ ...answer, ...hiddenFields(answer, context) }, COUNTS);
+	const counts = fieldRows({ ...answer, ...hiddenFields(answer, context) }, COUNTS).filter(
+		({ quantity }) => !(context.countsOnlyPersons && quantity === "records"),
+	);
 	const own = report.rows(answer, context);
 	return report.startsWithCounts ? [...counts, ...own, ...warnings] : [...own, ...counts, ...warnings];
 }

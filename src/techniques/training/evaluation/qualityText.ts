@@ -197,12 +197,13 @@ export function intervalNote(
 	if ((accuracyInterval ?? meanErrorInterval ?? ofSurvival) === undefined) return "";
 
 	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
+	const once = countsPersons ? "Each person counts once, with the mean of their rows. " : "";
 	const isLossCapped = (meanError ?? ofSurvival) === undefined && (hasNoise || !coversSampling);
 	const cap = isLossCapped ? " A record adds at most 8 to the log loss." : "";
 	if (!hasNoise)
-		return `The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
+		return `${once}The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
-	return `The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${describeTail(metrics)}`;
+	return `${once}The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${describeTail(metrics)}`;
 }
 
 /** Says how the metrics of a regression with noise treat its largest errors. */

@@ -221,7 +221,7 @@ describe("a trained model", () => {
 			treatAll: 0,
 		});
 		expect(formatValidation(found, { colors: { bold: String } } as never)).toMatch(
-			/YOUR SCORES[\s\S]*Net benefit of both[\s\S]*in subgroups[\s\S]*is worse than the scores/,
+			/EXISTING SCORES[\s\S]*Net benefit of both[\s\S]*in subgroups[\s\S]*is worse than the scores/,
 		);
 
 		const points = addColumn(text, "points", ([, , , ill]) => (ill === "yes" ? 3 : 9));
@@ -359,6 +359,34 @@ describe("a trained model", () => {
 
 		const anonymous = await ofPersons({ path: await site.write("bare.csv", text.replace(/^\w+,/gm, "")) });
 		expect(anonymous.warnings).toEqual([warn("treated as independent")]);
+	});
+
+	it("counts each person once or every row equally, and clusters the errors either way", async () => {
+		const description = { ...PLAIN, person: "id" };
+		await site.add("weighed", { path: await site.write("weighed.csv", visits(numbers(50))), description });
+		const ofPersons = withLogisticModel("weighed", description);
+		// 100 persons have one row with "no", and 50 have two rows with "yes".
+		const text = visits(numbers(6000, 200), (row) => (row % 2 === 0 ? row : row - (row % 4) + 1));
+		const path = await site.write("uneven.csv", text);
+		const [once, equal] = [await ofPersons({ path }), await ofPersons({ path, weights: "rows" })];
+		const { persons, ...unweighted } = await ofPersons({
+			path: await site.write("rows.csv", text.replace(/^\w+,/gm, "")),
+		});
+
+		expect(once.measures.meanObserved!.value).toBeCloseTo(1 / 3, 12);
+		expect([once.weights, equal.weights, unweighted.weights, persons]).toEqual([
+			"persons",
+			"rows",
+			undefined,
+			undefined,
+		]);
+		for (const name of ["auc", "brier", "meanObserved", "calibrationIntercept"] as const)
+			expect(equal.measures[name]!.value).toBeCloseTo(unweighted.measures[name]!.value, 9);
+		expect(equal.measures.meanObserved!.standardError).toBeCloseTo(Math.sqrt(100 * 0.25 + 50) / 200, 9);
+
+		const print = (found: typeof once) => formatValidation(found, { colors: { bold: String } } as never);
+		expect(print(once)).toMatch(/^.*Each person counts once.*--weights rows[\s\S]*PERSONS +PREDICTED/);
+		expect(print(equal)).toMatch(/^.*Every row counts equally[\s\S]*RECORDS +PREDICTED/);
 	});
 
 	it.each([

@@ -116,16 +116,20 @@ describe("a verdict", () => {
 		[
 			{ auc: gain(0.1, 0.3), logLoss: gain(0.1, 0.2) },
 			"better",
-			"This model is better than yours: its AUC is 0.2 higher.",
+			"This model is better than yours: its AUC is 0.20 higher.",
 		],
-		[{ r2: gain(-0.3, -0.1) }, "worse", "This model is worse than yours: its R² is 0.2 lower."],
+		[{ r2: gain(-0.3, -0.1) }, "worse", "This model is worse than yours: its R² is 0.20 lower."],
 		[
 			{ auc: gain(0.1, 0.3), logLoss: gain(-2, -1) },
 			"better",
-			"0.2 higher, but its log loss is clearly worse.",
+			"0.20 higher, but its log loss is clearly worse.",
 		],
-		[{ auc: gain(-0.01, 0.3) }, "too_few_records", "its AUC may be up to 0.01 lower or 0.3 higher."],
-		[{ auc: gain(-0.0414, 0.0232) }, "too_few_records", "may be up to 0.042 lower or 0.024 higher."],
+		[
+			{ auc: gain(-0.01, 0.3) },
+			"too_few_records",
+			"No difference in AUC was found between this model and yours: the 95% interval is compatible with this model's AUC being up to 0.01 lower or 0.30 higher.",
+		],
+		[{ auc: gain(-0.0414, 0.0232) }, "too_few_records", "up to 0.042 lower or 0.024 higher."],
 		[{ auc: gain(0, 0) }, "too_few_records", "has the same AUC as yours"],
 	])("is one sentence: %#", (measures, verdict, sentence) => {
 		expect(judged(measures, WORDING)).toMatchObject({ verdict, summary: expect.stringContaining(sentence) });

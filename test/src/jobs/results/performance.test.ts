@@ -4,7 +4,11 @@ import { stackFigures } from "../../../../src/charts/figure.ts";
 import { svgTree } from "../../../../src/charts/svgTree.ts";
 import { drawPerformance } from "../../../../src/jobs/results/performance/figures.ts";
 import { explainPerformance } from "../../../../src/jobs/results/performance/notes.ts";
-import type { ShownPerformance } from "../../../../src/jobs/results/performance/shown.ts";
+import {
+	formatColumn,
+	formatEstimate,
+	type ShownPerformance,
+} from "../../../../src/jobs/results/performance/shown.ts";
 import { printPerformance } from "../../../../src/jobs/results/performance/tables.ts";
 import { measureSpread } from "../../../../src/learning/performance/spread.ts";
 
@@ -87,11 +91,30 @@ it("tabulates sites with their spread, and says what is withheld and that accura
 	const tables = printPerformance(CLASSIFIER, { isBrief: true });
 	expect(listTitles(tables)).toEqual(["Performance", "Sites", "Spread between sites"]);
 	expect(tables[1]!.rows[2]).toEqual(["West", "<5", "-"]);
-	expect(tables[2]!.rows[0]!.slice(0, 3)).toEqual(["AUC", "2", "0.7 to 0.75"]);
+	expect(tables[2]!.rows[0]!.slice(0, 3)).toEqual(["AUC", "2", "0.700 to 0.750"]);
 	expect(JSON.stringify(printPerformance(CLASSIFIER, { hidesSites: true }))).not.toContain("South");
 	expect(explainPerformance(CLASSIFIER).join(" ")).toMatch(
 		/common class scores 90%.*West are withheld: it has too few/,
 	);
+});
+
+it.each([
+	[0.7, 0.641, 0.759, "0.70 (0.64 to 0.76)"],
+	[-0.001, -0.19, -0.0001, "0.00 (-0.19 to 0.00)"],
+	[1200, 1100.5, 1300.5, "1200 (1100 to 1301)"],
+	[0.5, 0.5, 0.5, "0.500 (0.500 to 0.500)"],
+	[1e-17, -1e-16, 1e-16, "0.00 (0.00 to 0.00)"],
+])("writes %d and its interval with the same decimals", (value, low, high, text) => {
+	expect(formatEstimate({ value, interval: [low, high] })).toBe(text);
+});
+
+it("gives a column the decimals of its narrowest interval", () => {
+	expect(formatColumn([estimate(0.5, 0.25), undefined, estimate(0.75, 1 / 64), estimate(1, 0)])).toEqual([
+		"0.500 (0.250 to 0.750)",
+		null,
+		"0.750 (0.734 to 0.766)",
+		"1.000 (1.000 to 1.000)",
+	]);
 });
 
 it("draws well-formed figures in which names stay text", () => {

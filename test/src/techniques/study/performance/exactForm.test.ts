@@ -58,14 +58,14 @@ describe("the result", () => {
 		});
 		for (const part of [
 			"Calibration slope | ",
-			"sex: f | 450 | ",
+			"sex = f | 450 | ",
 			"site-1 | 300 | ",
 			"I squared",
 			"of the decision curve's points",
 		])
 			expect(text).toContain(part);
 		expect(csv).toContain(`1,,model_performance,auc,,,,,${result.measures.auc!.value},`);
-		expect(csv).toMatch(/model_performance,sensitivity,0\.4,,sex: m,/);
+		expect(csv).toMatch(/model_performance,sensitivity,0\.4,,sex = m,/);
 		expect(figures()).toContain("Net benefit");
 	});
 
@@ -78,6 +78,30 @@ describe("the result", () => {
 		);
 		expect(held).toMatchObject({ records: 900, persons: 450, bySite: [{ records: 300 }, {}, {}] });
 		expect(JSON.parse(JSON.stringify(streamed))).toEqual(approximate);
+	});
+
+	it("says that each person counts once, and never calls sums of weights records", () => {
+		const rows = ROWS.map((row, at) => ({ ...row, id: at >> 1, site: (at >> 1) % 3 }));
+		const exact = run(rows, RISK);
+		expect(exact.text).toMatch(
+			/Each person counts once.*900 records of 450 persons.*\nPersons \| Predicted/s,
+		);
+		expect(exact.csv).toContain("calibrationPersons");
+		expect(run(ROWS, RISK).text).not.toContain("Each person");
+
+		// Only the presentation depends on this key here, so the figures stay exact.
+		const privacy = {
+			mechanism: "distributed_gaussian",
+			unit: "person",
+			rowsPerPerson: 1,
+			epsilon: 2,
+			delta: 1e-6,
+		};
+		const noised = run(rows, { ...RISK, by: "sex" }, { privacy });
+		expect(noised.text).toMatch(/About \d+ persons with about \d+ weighted events/);
+		expect(noised.text).toContain("Group | Persons | Weighted events");
+		expect(noised.text).not.toMatch(/about \d+ (incomplete )?records|Records \|/i);
+		expect(noised.csv).not.toContain(",records,");
 	});
 
 	it("counts the rows that `where` excludes and those without a prediction", () => {
@@ -130,7 +154,7 @@ describe("the result", () => {
 			"Analysis 1: Model performance",
 			"686 records with 299 events",
 			"0.645",
-			"horTh: yes",
+			"horTh = yes",
 			"without refitting",
 		])
 			expect(report).toContain(text);
@@ -177,7 +201,7 @@ describe("small cells", () => {
 			ROWS.map((row, at) => (at < 6 && at % 2 === 1 ? { ...row, sex: null } : row)),
 			{ ...RISK, by: "sex" },
 		);
-		expect(text).toContain("sex: m or missing | 450 | ");
+		expect(text).toContain("sex = m or missing | 450 | ");
 		expect(result.warnings).toMatchObject([{ code: "study.small_groups", facts: { variant: "joined" } }]);
 	});
 
