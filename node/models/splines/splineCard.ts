@@ -14,6 +14,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import { sumOf } from "../../../src/statistics/sumOf.ts";
+import { isIdleTable } from "../../../src/techniques/boostedSplines/explanation/parts.ts";
 import { findSurvivalForm, listHashedInputs } from "../../../src/techniques/boostedSplines/formats/onnx.ts";
 import type { BoostedSplinesModel } from "../../../src/techniques/boostedSplines/model/model.ts";
 import { leavesOf } from "../../../src/techniques/trees/model/treeModel.ts";
@@ -148,11 +149,14 @@ function describeValues(
 		return `${known}${codes}; rare and unknown values share one effect`;
 	}
 
-	const range = model.curves.find((curve) => curve.column === place)?.range;
+	const { range, knots } = model.curves.find((curve) => curve.column === place) ?? {};
+	if (column.kind === "number" && knots?.join() === "0,1") return "an indicator, 0 or 1";
 	const [low, high] = (range ?? []).map((code) =>
 		isDated(column) ? dateText(Math.floor(code)) : numberText(code, 4),
 	);
-	const parts = tables.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
+	const parts = tables
+		.filter((table) => !isIdleTable(model, table))
+		.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
 	return [
 		`a ${column.kind}${range === undefined ? "" : `, mostly between ${low} and ${high} in training`}`,
 		...(parts.length === 0 ? [] : [`with further effects for its ${parts.join(", ")}`]),

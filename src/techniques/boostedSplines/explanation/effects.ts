@@ -13,7 +13,7 @@ import { binOf, isBranch, type Tree } from "../../trees/model/treeModel.ts";
 import { findOutputTask } from "../formats/onnx.ts";
 import { addCurve, addTable, type BoostedSplinesModel, readInput } from "../model/model.ts";
 import { measureImportances } from "./importances.ts";
-import { type Part, splitIntoParts } from "./parts.ts";
+import { isIdleTable, type Part, splitIntoParts } from "./parts.ts";
 
 /** Returns the effects in descending order of importance. A column that does not change the scores has none. */
 export function explainSplines(
@@ -36,9 +36,11 @@ export function explainSplines(
 		);
 		return centred([axisOf(place, part, String)], scores);
 	});
+	const isIdle = ({ tables }: Part) =>
+		tables.length > 0 && tables.every((table) => isIdleTable(model, table));
 	const effects = centredParts
 		.map(({ effect }, place) => addInteractions(effect, totals.get(place)))
-		.filter(({ scores }, place) => totals.has(place) || scores.some(isVarying))
+		.filter(({ scores }, place) => totals.has(place) || (scores.some(isVarying) && !isIdle(parts[place]!)))
 		.sort((a, b) => b.importance - a.importance);
 	const baseline = intercept.map(
 		(value, k) => value + dependence.mean[k]! + sumOf(centredParts.map(({ mean }) => mean[k]!)),

@@ -6,6 +6,7 @@ import { BUCKETS, bucketOfUnlisted, unlistedCode } from "../../../data/features/
 import { nameCodes, nameNumberBucket } from "../../../data/features/codeNames.ts";
 import type { FeatureColumn } from "../../../data/features/featureColumns.ts";
 import { CYCLE_PLACES, type CycleName } from "../../../data/features/timestamps.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExplainedBins } from "../../trees/explanation/captions.ts";
 import { binOf, edgesUpTo } from "../../trees/model/treeModel.ts";
@@ -19,6 +20,7 @@ import {
 	type Source,
 	type Table,
 } from "../model/model.ts";
+import { locateRecords } from "./density.ts";
 
 /** The terms of a model that read one part. */
 interface Terms {
@@ -37,7 +39,8 @@ interface Cells extends Omit<ExplainedBins, "shares"> {
 
 export interface Part extends Terms, Cells, ExplainedBins {}
 
-const MAX_DISCRETE = 16;
+/** A table whose scores are less than this part of the largest term's was penalized to nothing. */
+const NEGLIGIBLE = 1e-4;
 
 /** A category's code that no table and no tree knows. */
 const UNKNOWN_CODE = unlistedCode(BUCKETS);
@@ -66,8 +69,17 @@ export function splitIntoParts(model: BoostedSplinesModel, columns: readonly Fea
 			inputs: group.flatMap((one) => ("input" in one ? [one.input] : [])),
 		};
 		const cells = listCells(model, terms, group[0]!, columns[group[0]!.column]!);
-		return { ...terms, ...cells, shares: estimateShares(model, terms, cells.codes) };
+		return { ...terms, ...cells, shares: estimateShares(model, terms, cells) };
 	});
+}
+
+/** Whether a table of a number's frequent values adds nothing to its curve. */
+export function isIdleTable({ curves, tables }: BoostedSplinesModel, table: Table): boolean {
+	if (table.reads !== "bucket") return false;
+	const measure = (scores: readonly number[]) =>
+		scores.reduce((most, one) => Math.max(most, Math.abs(one)), 0);
+	const largest = measure([...curves, ...tables].map(({ scores }) => measure(scores)));
+	return measure([...table.scores, ...table.other]) <= NEGLIGIBLE * largest;
 }
 
 function listCells(model: BoostedSplinesModel, terms: Terms, source: Source, column: FeatureColumn): Cells {
@@ -149,23 +161,25 @@ function listPoints(model: BoostedSplinesModel, { curves, inputs }: Terms, colum
 	if (isFlag) return asBars(points.map(String), points);
 
 	const edges = points.slice(1).map((point, i) => (points[i]! + point) / 2);
-	// The trees give a column so few bins, with one point in each, if it has few values.
-	const isDiscrete =
-		points.length <= MAX_DISCRETE &&
-		points.length === cuts.length + 1 &&
-		points.every((point, bin) => edgesUpTo(cuts, point) === bin);
-	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high], isDiscrete };
+	const bins = inputs.length === 0 ? undefined : model.bins[inputs[0]!];
+	const density = hasRange && bins ? locateRecords(curves[0]!, bins) : undefined;
+	return { column, codes: [...points, Number.NaN], edges, points, range: [low, high], density };
 }
 
 /**
  * Returns the share of the records in each cell. It comes from the part's table, or else from the trees' bins, which are
- * finer than a curve's knots. Cells that fall in the same bin share its records evenly.
+ * finer than a curve's knots. Two cells in one bin share its records so that their mean is kept, and more do so evenly.
  */
-function estimateShares(model: BoostedSplinesModel, terms: Terms, codes: readonly number[]): number[] {
+function estimateShares(model: BoostedSplinesModel, terms: Terms, { codes, density }: Cells): number[] {
 	const { shares, locate } = findPublishedShares(model, terms);
 	const places = codes.map(locate);
-	const alike = Map.groupBy(places, (place) => place);
-	const weights = places.map((place) => shares[place]! / alike.get(place)!.length);
+	const alike = Map.groupBy(codes, locate);
+	const weights = places.map((place, cell) => {
+		const [own, stretch] = [alike.get(place)!, density?.[place]];
+		if (own.length !== 2 || stretch === undefined) return shares[place]! / own.length;
+		const upper = clamp(((stretch.from + stretch.to) / 2 - own[0]!) / (own[1]! - own[0]!), 0, 1);
+		return shares[place]! * (codes[cell] === own[1] ? upper : 1 - upper);
+	});
 	const total = sumOf(weights);
 	return weights.map((weight) => (total > 0 ? weight / total : 1 / weights.length));
 }

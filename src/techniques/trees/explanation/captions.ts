@@ -15,13 +15,20 @@ import type { Cell, Effect } from "./effects.ts";
 
 export const MIN_MISSING_SHARE = 0.02;
 
+/** A share of the records that lies evenly between two codes, or at one if they are equal. */
+export interface Stretch {
+	readonly from: number;
+	readonly to: number;
+	readonly share: number;
+}
+
 export interface ExplainedBins extends Pick<ColumnBins, "edges" | "shares"> {
 	/** The part of a number's or date's bounds that the bins cover, if not all. */
 	readonly range?: Interval;
 	/** With `range`, the code at which each bin's score holds. By default, it is the middle of the bin. */
 	readonly points?: readonly number[];
-	/** Whether a column has few values, so that its records lie at `points` and not between them. */
-	readonly isDiscrete?: boolean;
+	/** Where the records lie, if that is known more closely than by the bins. */
+	readonly density?: readonly Stretch[] | undefined;
 	/** The name of a category's last bin, if that is not "other or missing". */
 	readonly lastLabel?: string;
 }

@@ -10,7 +10,7 @@ import {
 } from "../../../charts/scales.ts";
 import { shortenUnnamed } from "../../../data/features/codeNames.ts";
 import { isDated } from "../../../data/features/featureColumns.ts";
-import type { Captions } from "./captions.ts";
+import type { Captions, Stretch } from "./captions.ts";
 import type { EffectAxis } from "./effects.ts";
 
 export interface Span {
@@ -26,6 +26,8 @@ export interface ColumnAxis {
 	readonly spans: readonly Span[];
 	/** The separate span after the values, for a number or date that may be missing. */
 	readonly missing?: Span;
+	/** The bins' `density`, in pixels. */
+	readonly density?: readonly Stretch[] | undefined;
 	/** The ticks, with their values in pixels. */
 	readonly ticks: readonly Tick[];
 	/** A note that the reader needs to interpret the axis. */
@@ -75,7 +77,7 @@ function scaledAxis(
 	pixels: Interval,
 	bounds: Interval,
 ): ColumnAxis {
-	const { edges, shares, points } = captions.model.bins[column]!;
+	const { edges, shares, points, density } = captions.model.bins[column]!;
 	const [least, largest] = bounds;
 	const isDate = isDated(captions.columns[column]);
 	const low = edges.reduce(
@@ -98,6 +100,7 @@ function scaledAxis(
 			toPx: cell === cells.length - 2 ? along(end) : scale(edges[bins.at(-1)!]!),
 			...(points && { pointPx: scale(points[cell]!) }),
 		})),
+		density: density?.map(({ from, to, share }) => ({ from: scale(from), to: scale(to), share })),
 		ticks: round.map(({ value, label }) => ({ value: scale(value), label })),
 		...(mayBeMissing ? { missing } : {}),
 		...(isStretched ? { note: "√ scale" } : {}),

@@ -3,7 +3,7 @@ import { bottomAxis, leftAxis, legend, SMALL_PRINT } from "../../../charts/axes.
 import { divergingColor, SERIES, SHADE } from "../../../charts/colors.ts";
 import { type Interval, linearScale, numberTicks, type Tick } from "../../../charts/scales.ts";
 import { type Box, element, line, rectangle, text } from "../../../charts/svg.ts";
-import { type Captions, percentText, signedText } from "./captions.ts";
+import { type Captions, percentText, type Stretch, signedText } from "./captions.ts";
 import { type ColumnAxis, columnAxis, middleOf, type Span } from "./columnAxis.ts";
 import type { Cell, Effect, EffectAxis } from "./effects.ts";
 
@@ -56,7 +56,10 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 		bottom - (captions.isNetwork ? MISSING_LABEL_PX : DENSITY.heightPx) - 6,
 		top,
 	]);
-	const { spans, missing, ticks, note } = columnAxis(axis, captions, [plot.x, plot.x + plot.width]);
+	const { spans, missing, ticks, note, density } = columnAxis(axis, captions, [plot.x, plot.x + plot.width]);
+	const stretches =
+		density ??
+		spans.map(({ cell, fromPx, toPx }) => ({ from: fromPx, to: toPx, share: axis.cells[cell]!.share }));
 	const corners = ({ scores }: Series) =>
 		spans.flatMap((span) => listCorners(span, captions).map((x) => [x, y(scores[span.cell]!)] as const));
 	const apart = (span: Span) => [
@@ -70,9 +73,7 @@ function steps(axis: EffectAxis, series: readonly Series[], captions: Captions, 
 	return [
 		...bottomAxis(plot, (pixel) => pixel, ticks),
 		...leftAxis(plot, y, scoreTicks(range)),
-		...(captions.isNetwork
-			? []
-			: density(spans, axis.cells, bottom, captions.model.bins[axis.column]!.isDiscrete)),
+		...(captions.isNetwork ? [] : drawDensity(stretches, [spans[0]!.fromPx, spans.at(-1)!.toPx], bottom)),
 		...series.map((one) => line(corners(one), one.color, 1.8)),
 		...(missing === undefined ? [] : apart(missing)),
 		...footnote(plot, note),
@@ -85,23 +86,13 @@ function listCorners(span: Span, { isNetwork }: Captions): number[] {
 	return isNetwork ? [middleOf(span)] : [span.fromPx, span.toPx];
 }
 
-/**
- * Draws the density as equal-width bars. Bins vary in width, so each bin's records are spread over the bars
- * that it overlaps, unless they all lie at its point.
- */
-function density(
-	spans: readonly Span[],
-	cells: readonly Cell[],
-	bottom: number,
-	isDiscrete = false,
-): string[] {
-	const [left, right] = [spans[0]!.fromPx, spans.at(-1)!.toPx];
+/** Draws the density as equal-width bars. Each stretch's records are spread over the bars that it overlaps. */
+function drawDensity(stretchesPx: readonly Stretch[], [left, right]: Interval, bottom: number): string[] {
 	const width = (right - left) / DENSITY.bars;
 	const shareBelow = (x: number) =>
-		spans.reduce((sum, { cell, fromPx, toPx, pointPx }) => {
-			if (isDiscrete && pointPx !== undefined) return x >= pointPx ? sum + cells[cell]!.share : sum;
-			const part = x >= toPx ? 1 : Math.max(0, (x - fromPx) / (toPx - fromPx));
-			return sum + part * cells[cell]!.share;
+		stretchesPx.reduce((sum, { from, to, share }) => {
+			if (x >= to) return sum + share;
+			return x <= from ? sum : sum + (share * (x - from)) / (to - from);
 		}, 0);
 	const upTo = Array.from({ length: DENSITY.bars }, (_, bar) =>
 		shareBelow(right - (DENSITY.bars - 1 - bar) * width),

@@ -4,7 +4,7 @@ import { MUTED, SERIES } from "../../../charts/colors.ts";
 import { FIGURE_WIDTH_PX, type Figure, pagedFigures, pagesOf } from "../../../charts/figure.ts";
 import { type Interval, linearScale, numberText, numberTicks } from "../../../charts/scales.ts";
 import { element, rectangle, svgDocument, text } from "../../../charts/svg.ts";
-import { hasUnnamedCategory, OWN_MARK } from "../../../data/features/codeNames.ts";
+import { hasUnnamedCategory, nameCodesPart, OWN_MARK } from "../../../data/features/codeNames.ts";
 import type { Captions, ExplainedModel } from "./captions.ts";
 import type { Effect } from "./effects.ts";
 import { PANEL, panelOf } from "./panels.ts";
@@ -17,6 +17,8 @@ const MARGIN_PX = 24;
 const REPORT = { columns: 2, panels: 6, effects: 60 };
 const DENSITY_NOTE =
 	"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.";
+const CODES_NOTE =
+	'"COLUMN: codes" is not a further predictor. It shows what single frequent values add to the curve of that column.';
 
 const UNNAMED_NOTE =
 	"An unnamed category is a frequent value whose text no organization has shared. The model knows it only by a hash.";
@@ -81,10 +83,11 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 			: []),
 	];
 	const importances = importancesSvg(effects, captions);
+	const hasCodes = effects.some((effect) => captions.effect(effect).endsWith(nameCodesPart("")));
 	return [
 		{
 			title: "Importance of each column",
-			caption: "Longer bars move the prediction more.",
+			caption: `Longer bars move the prediction more.${hasCodes ? ` ${CODES_NOTE}` : ""}`,
 			svg: importances,
 		},
 		...pagedFigures(title, notes.join(" "), pages),

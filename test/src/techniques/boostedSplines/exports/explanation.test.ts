@@ -192,6 +192,22 @@ test("an unlisted category has the name that a member has shared, or else the ma
 	expect(render(nameAll("K21", true), nameAll("J45"))).not.toContain("K21");
 });
 
+test("a number's codes are left out if the penalty has shrunk them to nothing", () => {
+	const listNames = (score: number) => {
+		const codes = {
+			column: 0,
+			reads: "bucket",
+			keys: [20, 80],
+			scores: [score, 0],
+			other: [0],
+			shares: HALVES,
+		} as const;
+		return Object.keys(explainByName({ ...BASE, tables: [codes] }).effects);
+	};
+	expect(listNames(4e-8)).toEqual(["age"]);
+	expect(listNames(0.01)).toEqual(["age", "age: codes"]);
+});
+
 test("each place of a cycle shows its own score", () => {
 	const schema = buildSchema("regression");
 	const model = { ...drawModel(schema, "regression", 2), trees: [] };
