@@ -4,6 +4,7 @@ import { newestDelivery } from "../../src/privacy/budget/deliveries.ts";
 import { Evaluations } from "../analysis/evaluation/evaluations.ts";
 import { FederatedValidations } from "../analysis/evaluation/federatedValidations.ts";
 import { Forecasts } from "../analysis/evaluation/forecasts.ts";
+import { hadOverlap } from "../analysis/evaluation/validationOverlap.ts";
 import { Queries } from "../analysis/queries/queries.ts";
 import { TrainAccounts } from "../analysis/trainAccounts.ts";
 import { Uploads } from "../analysis/uploads/uploads.ts";
@@ -206,6 +207,7 @@ export function servicesOf(
 					new JobReports(
 						(job, hasOwnNames) => models.figures(job, hasOwnNames),
 						(model, hasEffects) => allModels.describe(model, hasEffects),
+						(job, context) => hadOverlap(job, context, { datasets, jobs }),
 					),
 			);
 			return jobReports;

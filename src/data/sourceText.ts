@@ -29,7 +29,7 @@ export interface SourceSummary {
 }
 
 /** Returns one entry for each source. Its phrases hold other members' text, so escape them where they are written. */
-export function summarizeSources(sources: SchemaSources): SourceSummary[] {
+export function summarizeSources(sources: SchemaSources, maxListed = MAX_LISTED_COLUMNS): SourceSummary[] {
 	const bySource = Map.groupBy(
 		sources,
 		({ source: { kind, release, member } }) => `${kind}/${release}/${member}`,
@@ -39,7 +39,7 @@ export function summarizeSources(sources: SchemaSources): SourceSummary[] {
 		const fields = Object.entries(FIELD_TEXTS).flatMap(([name, text]) =>
 			groups.some(({ field }) => field === name) ? text : [],
 		);
-		const columns = shortList([...new Set(groups.flatMap((one) => one.columns))], MAX_LISTED_COLUMNS);
+		const columns = shortList([...new Set(groups.flatMap((one) => one.columns))], maxListed);
 		return { source, origin: describeSource(source), fields: `${fields.join(", ")} (${columns})` };
 	});
 }

@@ -13,11 +13,22 @@ interface Parts {
 	readonly jobs: Pick<ReleasingJobs, "show">;
 }
 
-/** The result must not decide anything that another member can see. */
+/** Whether a completed validation's dataset overlapped the training data here. Only the data's owner gets true. */
+export async function hadOverlap(job: string, context: CallContext, parts: Parts): Promise<boolean> {
+	const { spec, history, createdAt } = await parts.jobs.show({ job });
+	const at = history.at(-1)?.finishedAt ?? createdAt;
+	return (await warnOfOverlap(spec, context, parts, at)).length > 0;
+}
+
+/**
+ * The result must not decide anything that another member can see.
+ * @param at the time of the validation, after which deliveries are not compared
+ */
 export async function warnOfOverlap(
 	spec: JsonObject,
 	{ caller }: CallContext,
 	{ datasets, jobs }: Parts,
+	at = new Date().toISOString(),
 ): Promise<string[]> {
 	const { predictions, data } = spec as Partial<ResolvedStudyJob>;
 	if (predictions === undefined || data === undefined || !ownsData(caller.role)) return [];
@@ -32,7 +43,7 @@ export async function warnOfOverlap(
 	if (training?.decision !== "accepted") return [];
 	const trainedAt = training.history.at(-1)?.finishedAt ?? training.createdAt;
 	const earlier = await datasets.findSketches(trainedOn, trainedAt);
-	const own = await datasets.findSketches(data.set, new Date().toISOString());
+	const own = await datasets.findSketches(data.set, at);
 	const overlaps = await Promise.all(
 		(earlier && own ? own.sketches : []).map((sketch) =>
 			compareSketches(sketch, earlier!, dataset.description),

@@ -1,4 +1,7 @@
-/** Makes a job's figures and report from what `job.show` and `model.show` return, so that they reveal nothing more about its result. */
+/**
+ * Makes a job's figures and report from what `job.show` and `model.show` return, so that they reveal nothing more about its
+ * result. Only the data's owner also learns whether a validation overlapped the training data.
+ */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { techniqueOf } from "../../../src/catalog/techniques.ts";
@@ -24,7 +27,7 @@ import { createWorkerPool } from "../../workers/workerPool.ts";
 import { fieldRows, listValueRows, withCoverageRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
-import { buildTrainingReport, buildValidationReport, EXACT_NOTICE } from "./modelDocument.ts";
+import { buildTrainingReport, buildValidationReport, EXACT_NOTICE, markOverlaps } from "./modelDocument.ts";
 import type { ReportContent, Typesetting } from "./typeset.ts";
 
 const THREAD_MEMORY_MIB = 1024;
@@ -34,6 +37,8 @@ const WITHOUT_MODEL = ["model.not_found", "model.removed", "model.missing_state"
 
 type ModelFigures = (model: string, hasOwnNames: boolean) => Promise<Figure[]>;
 type DescribeModel = (model: string, hasEffects: boolean) => Promise<ModelDescription>;
+/** Whether a federated validation's dataset overlaps the training data here. It is false for roles that may not know. */
+type HasOverlap = (validation: string, context: CallContext) => Promise<boolean>;
 
 async function describeNoModel(model: string): Promise<never> {
 	throw new AlthingError("model.not_found", `This node has no model ${model}.`, { model });
@@ -42,9 +47,15 @@ async function describeNoModel(model: string): Promise<never> {
 export class JobReports implements JobReportService {
 	readonly #modelFigures: ModelFigures;
 	readonly #describeModel: DescribeModel;
+	readonly #hasOverlap: HasOverlap;
 	readonly #inTurn = oneAtATime();
 
-	constructor(modelFigures: ModelFigures, describeModel: DescribeModel = describeNoModel) {
+	constructor(
+		modelFigures: ModelFigures,
+		describeModel: DescribeModel = describeNoModel,
+		hasOverlap: HasOverlap = async () => false,
+	) {
+		this.#hasOverlap = hasOverlap;
 		this.#describeModel = describeModel;
 		this.#modelFigures = modelFigures;
 	}
@@ -80,7 +91,7 @@ export class JobReports implements JobReportService {
 		if (format === "csv")
 			return packFile(name, format, writeCsv(listValueRows({ notice: EXACT_NOTICE, source, ...validation })));
 
-		const model = await this.#describeModel(validation.model, MODEL_ROLES.includes(context.caller.role));
+		const model = await this.#describeFor(validation.model, context);
 		const document = buildValidationReport(model, validation, source, new Date().toISOString());
 		return packFile(name, format, await this.#render(document, format, context));
 	}
@@ -92,14 +103,19 @@ export class JobReports implements JobReportService {
 	}
 
 	/** A job whose model was removed or lost still has the general report, and so has one without a global model. */
-	async #findModel(job: JobDetail, { caller }: CallContext): Promise<ModelDescription | undefined> {
+	async #findModel(job: JobDetail, context: CallContext): Promise<ModelDescription | undefined> {
 		if (job.model === undefined || job.localMetrics) return undefined;
 		try {
-			return await this.#describeModel(job.id, MODEL_ROLES.includes(caller.role));
+			return await this.#describeFor(job.id, context);
 		} catch (error) {
 			if (WITHOUT_MODEL.some((code) => hasCode(error, code))) return undefined;
 			throw error;
 		}
+	}
+
+	async #describeFor(name: string, context: CallContext): Promise<ModelDescription> {
+		const model = await this.#describeModel(name, MODEL_ROLES.includes(context.caller.role));
+		return await markOverlaps(model, (job) => this.#hasOverlap(job, context));
 	}
 
 	async #render(

@@ -16,6 +16,26 @@ import { learningFigures } from "./learning.ts";
 export const EXACT_NOTICE =
 	"This report holds exact figures of this organization's own records. They have no noise and small counts are not hidden, so they can reveal single records. Have them checked for disclosure before the report leaves the organization.";
 
+const OVERLAP_WARNING =
+	"At this organization, the validation's dataset has rows or persons that the model was trained on, so the figures may be optimistic. This was found from the organization's own records. The other members are not told, and the model card does not say it.";
+
+/** Marks the federated validations whose records at this organization overlap the training data. */
+export async function markOverlaps(
+	model: ModelDescription,
+	hasOverlap: (job: string) => Promise<boolean>,
+): Promise<ModelDescription> {
+	const { reporting } = model.card;
+	if (reporting === undefined) return model;
+	const evaluations = await Promise.all(
+		reporting.evaluations.map(async (one) =>
+			one.job !== undefined && (await hasOverlap(one.job))
+				? { ...one, overlapsTraining: true, isInternal: true, warnings: [OVERLAP_WARNING, ...one.warnings] }
+				: one,
+		),
+	);
+	return { ...model, card: { ...model.card, reporting: { ...reporting, evaluations } } };
+}
+
 export function buildTrainingReport(model: ModelDescription, job: JobDetail): Document {
 	const at = (job.finalEvaluation ?? job.history.at(-1))?.finishedAt ?? job.createdAt;
 	const additions = {
@@ -70,7 +90,7 @@ function presentValidation(validation: ReportedValidation, source: string): Card
 				erasureWarning ?? [],
 				unfinishedWarning ?? [],
 			].flat(),
-			notes: comparison ? [comparison.summary, ...comparison.notes] : [],
+			notes: comparison?.notes ?? [],
 			shown: validation,
 		},
 		"report",
@@ -78,10 +98,8 @@ function presentValidation(validation: ReportedValidation, source: string): Card
 	const compared = comparison === undefined ? [] : sideBySideTable(comparison, groups);
 	return {
 		...evaluation,
-		// A reader of the summary alone must not take these for new records.
-		headline:
-			evaluation.headline &&
-			`${evaluation.headline}${validation.overlapsTraining ? " (optimistic, because the records overlap the training data)" : ""}`,
+		overlapsTraining: validation.overlapsTraining,
+		verdict: comparison?.summary,
 		tables: [
 			...evaluation.tables,
 			...compared.map((table) => convertToPrinted(table, "Comparison with another model")),

@@ -26,42 +26,50 @@ export const UNNAMED_SITE = "one center";
 
 interface Measurement
 	extends Pick<CardEvaluation, "kind" | "title" | "summary">,
-		Partial<Pick<CardEvaluation, "warnings" | "notes" | "isInternal">> {
+		Partial<
+			Pick<
+				CardEvaluation,
+				"warnings" | "notes" | "isInternal" | "job" | "caption" | "protection" | "hasNoise"
+			>
+		> {
 	readonly shown?: ShownPerformance | undefined;
 }
 
-/** A figure may be copied out of the document, so its title says which evaluation it shows. */
-const FIGURE_SUFFIXES = {
+/** A table or a figure may be copied out of the document, so its title says which evaluation it shows. */
+const CAPTIONS = {
 	test: "on the test set",
 	leftOut: "with each site left out",
 	federation: "in the federated validation",
 	own: "on this organization's records",
 } as const;
 
-function drawFigures(shown: ShownPerformance, kind: CardEvaluation["kind"]): CardEvaluation["figures"] {
+function drawFigures(shown: ShownPerformance, caption: string): CardEvaluation["figures"] {
 	return drawPerformance(shown).map((figure) => ({
 		...figure,
-		title: `${figure.title}, ${FIGURE_SUFFIXES[kind]}`,
+		title: `${figure.title}, ${caption}`,
 	}));
 }
 
 /** A card has the spread between sites, but does not say how each one fared. */
 export function presentMeasurement(
-	{ shown, warnings = [], notes = [], ...measurement }: Measurement,
+	{ shown, warnings = [], notes = [], hasNoise = false, ...measurement }: Measurement,
 	audience: Audience,
 ): CardEvaluation {
-	if (shown === undefined) return { ...measurement, warnings, notes, tables: [], figures: [] };
+	const { caption = CAPTIONS[measurement.kind] } = measurement;
+	if (shown === undefined) return { ...measurement, caption, warnings, notes, tables: [], figures: [] };
 
 	const hidesSites = audience === "card";
 	const visible = hidesSites ? { ...shown, sites: [] } : shown;
 	const unnamed = shown.sites?.map((site) => ({ ...site, name: UNNAMED_SITE }));
 	return {
 		...measurement,
+		caption,
+		hasNoise,
 		warnings,
 		headline: writeHeadline(shown),
 		tables: printPerformance(shown, { isBrief: true, hidesSites }),
 		notes: [...notes, ...explainPerformance(hidesSites ? { ...shown, sites: unnamed } : shown)],
-		figures: drawFigures(visible, measurement.kind),
+		figures: drawFigures(visible, caption),
 		hasSubgroups: listLeadingMeasures(shown.groups ?? []).length > 0,
 		hasSites: listSpreads(shown).length > 0,
 	};
@@ -94,6 +102,7 @@ export function presentTestMetrics(
 		{
 			kind: "test",
 			title: "Performance on the test set",
+			caption: CAPTIONS.test,
 			headline: listText(leading.map(({ measure, model }) => `${measure} ${model}`)),
 			summary: metricNotes,
 			warnings,
@@ -108,7 +117,7 @@ export function presentTestMetrics(
 			notes: thresholds?.length
 				? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
 				: [],
-			figures: [...(figure ? [figure] : []), ...drawFigures(decisions, "test")],
+			figures: [...(figure ? [figure] : []), ...drawFigures(decisions, CAPTIONS.test)],
 		},
 	];
 }

@@ -33,14 +33,25 @@ const MEASURES = {
 } as const;
 
 const THRESHOLDS =
-	"Althing does not choose a decision threshold. Any thresholds under Results are examples, and were not optimized.";
+	"Althing does not choose or optimize a decision threshold. The thresholds under Results are those that were requested for each evaluation, or else defaults.";
+
+const OTHER_COLUMNS =
+	"The model was given no other column. Columns that were left out beforehand, by choice or because they were empty or looked like identifiers, are not listed.";
+
+const CLASS_INTERVALS =
+	"DeLong's method on the logit scale for the AUC, Wilson's for proportions, and Wald's with sandwich standard errors for the other measures";
+
+const PERSON_WEIGHTS =
+	"A person can have several rows. Where a result says that each person counts once, each of a person's k rows has the weight 1/k, and the intervals allow for the correlation of those rows. Such figures differ from those that weight all rows equally.";
 
 /** @param isBrief for a card, which leaves the settings to the job file */
 export function writeMethods(description: ModelDescription, isBrief: boolean): Part[] {
 	const { card, computation = [] } = description;
 	const { data, reporting } = card;
 	const { evaluations = [], partition, method = [], settings, preparation = [], size } = reporting ?? {};
-	const sources = summarizeSources(data.sources ?? []).map(({ origin, fields }) => `${origin}: ${fields}`);
+	const sources = summarizeSources(data.sources ?? [], isBrief ? undefined : Infinity).map(
+		({ origin, fields }) => `${origin}: ${fields}`,
+	);
 	const topics: Record<keyof typeof HEADINGS, Part[]> = {
 		sources: [
 			...joinSentences(data.description, ...(data.coverage ?? [])),
@@ -50,7 +61,10 @@ export function writeMethods(description: ModelDescription, isBrief: boolean): P
 			? [{ kind: "list", items: data.derivation }]
 			: ["The job applied no eligibility criteria of its own to the registered records."],
 		outcome: [`Label: ${data.label}.`],
-		predictors: [{ kind: "list", items: data.features }],
+		predictors: [
+			{ kind: "list", items: data.features },
+			...joinSentences(!isBrief && card.modelKind !== "trainer" && OTHER_COLUMNS),
+		],
 		preparation: [
 			...joinSentences(...preparation),
 			...(sources.length === 0 ? [] : ["Sources of the schema:", { kind: "list" as const, items: sources }]),
@@ -94,6 +108,27 @@ function describeOutput(description: ModelDescription): string | undefined {
 	return `The model outputs the expected value of ${outcome ?? "the label"}.`;
 }
 
+/** The metrics of a training's last round have their own notes on intervals. */
+function describeIntervals(
+	description: ModelDescription,
+	evaluations: readonly CardEvaluation[],
+): (string | false)[] {
+	const hasOwnMethod = evaluations.some(
+		({ hasNoise, headline }) => hasNoise === undefined && headline !== undefined,
+	);
+	const method = isClassifier(description)
+		? CLASS_INTERVALS
+		: "sandwich (infinitesimal jackknife) standard errors";
+	return [
+		evaluations.some(({ hasNoise }) => hasNoise === false) &&
+			`In ${hasOwnMethod ? "validations" : "evaluations"} without noise, the 95% confidence intervals use ${method}.`,
+		evaluations.some(({ hasNoise }) => hasNoise) &&
+			"In validations with noise, the 95% intervals cover the sampling error and the noise of differential privacy.",
+		evaluations.some(({ verdict }) => verdict !== undefined) &&
+			"Models were compared on the same records, with jackknife intervals for the paired differences.",
+	];
+}
+
 function describeEvaluation(
 	description: ModelDescription,
 	evaluations: readonly CardEvaluation[],
@@ -104,6 +139,8 @@ function describeEvaluation(
 		MEASURES[findTask(description)],
 		description.card.modelKind !== "trainer" &&
 			"Althing computed the predictions from the fitted parameters, with the preprocessing of the training. No evaluation updated the model.",
+		...describeIntervals(description, evaluations),
+		description.card.reporting?.hasPersons && PERSON_WEIGHTS,
 		bySite.length > 0 &&
 			`Under ${listText(bySite)}, performance was also estimated at each center, and the differences were summarized by a random-effects meta-analysis (REML; AUC and concordance on the logit scale).`,
 	];

@@ -2,13 +2,23 @@
 import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import type { ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { describePart, describeTotal, type ModelCost } from "../../../src/learning/formats/modelCost.ts";
-import type { Part } from "./parts.ts";
+import { createHeading, type Part } from "./parts.ts";
 
 const PARTS_NOTE =
 	"The accountant combines these parts, which usually gives less than the sum of their epsilons. The total of `althing train` is the limit that was chosen or approved for all parts together. An organization may have spent less, for example because only the proposer measures its own file first.";
 
 export function writePrivacy(card: ModelCardFacts): Part[] {
-	return [writeGuarantee(card), ...(card.cost ? writeCost(card.cost) : [])];
+	const validations = (card.reporting?.evaluations ?? []).flatMap(({ title, protection }) =>
+		protection === undefined ? [] : [`${title}. ${protection}`],
+	);
+	const training = [writeGuarantee(card), ...(card.cost ? writeCost(card.cost) : [])];
+	if (validations.length === 0) return training;
+	return [
+		createHeading("Training"),
+		...training,
+		createHeading("Federated validations"),
+		{ kind: "list", items: validations },
+	];
 }
 
 function writeGuarantee({ privacy, cost }: ModelCardFacts): Part {

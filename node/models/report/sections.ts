@@ -3,6 +3,7 @@
  * have the same sections.
  */
 import { type Figure, stackFigures } from "../../../src/charts/figure.ts";
+import { listText } from "../../../src/jobs/results/methods.ts";
 import type { CardEvaluation, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { describeTotal } from "../../../src/learning/formats/modelCost.ts";
 import { writeChecklist } from "./checklist.ts";
@@ -43,6 +44,9 @@ const KINDS: Readonly<Record<string, string>> = {
 	trainer: "computed by the organizations' own trainers",
 };
 
+const APPENDIX_NOTE =
+	'This is the disclosure statement of the training, for a data protection review. It is not meant for the manuscript. It addresses each participating organization as "you".';
+
 /** Renders the card. Text from job files and peers appears as it was written, and cannot add markup. */
 export function writeCard(description: ModelDescription): string {
 	return writeMarkdown(`Model card: ${description.card.job.name}`, buildSections(description));
@@ -51,15 +55,20 @@ export function writeCard(description: ModelDescription): string {
 /** @param additions undefined for a card, which has a shorter checklist */
 export function buildSections(description: ModelDescription, additions?: ReportAdditions): ReportSection[] {
 	const { card } = description;
+	const disclosure = writeDisclosure(card);
 	const sections: ReportSection[] = [
 		{ title: "Summary", parts: writeSummary(description, additions) },
 		{ title: "Methods", parts: writeMethods(description, additions === undefined) },
 		{ title: "Results", parts: writeResults(description, additions) },
 		{ title: "Full model", parts: writeAvailability(description) },
 		{ title: "Privacy spent", parts: writePrivacy(card) },
-		{ title: "What the training revealed", parts: writeDisclosure(card) },
+		{ title: "What the training revealed", parts: additions ? [] : disclosure },
 		{ title: "Limitations", parts: [{ kind: "list", items: [...card.limits, ...listGaps(card)] }] },
 		{ title: "Signature of the federation", parts: additions ? [] : writeSignature(card) },
+		{
+			title: "Appendix: What the training revealed",
+			parts: additions && disclosure.length > 0 ? [APPENDIX_NOTE, ...disclosure] : [],
+		},
 		{ title: "TRIPOD+AI checklist", parts: writeChecklist(description, additions === undefined) },
 	];
 	return sections.filter(({ parts }) => parts.length > 0);
@@ -85,7 +94,7 @@ function describeKind(kind: string, task: ModelCardFacts["task"]): string {
 	return KINDS[kind] ?? kind.replaceAll("_", " ");
 }
 
-function writeSummary(description: ModelDescription, additions: ReportAdditions = {}): Part[] {
+function writeSummary(description: ModelDescription, additions?: ReportAdditions): Part[] {
 	const { card, structure } = description;
 	const { federation, cost, reporting } = card;
 	const { members } = federation;
@@ -97,17 +106,17 @@ function writeSummary(description: ModelDescription, additions: ReportAdditions 
 			"Federation",
 			members === 1 ? "none: one organization trained alone" : `${federation.name} (${members} members)`,
 		],
-		...(additions.properties ?? []),
+		...(additions?.properties ?? []),
 		["Rounds", `${card.rounds.completed} of ${card.rounds.planned}`],
 		["Task", TASKS[findTask(description)]],
 		...(card.modelKind === undefined ? [] : [["Model", describeKind(card.modelKind, card.task)]]),
 		structure,
 		["Parameters", String(card.parameterCount)],
 		["Backend", card.backend],
-		...(card.writtenBy === undefined ? [] : [["Card written by", card.writtenBy]]),
+		...(card.writtenBy === undefined ? [] : [[additions ? "Software" : "Card written by", card.writtenBy]]),
 	];
 	return [
-		...(additions.summary ?? []),
+		...(additions?.summary ?? []),
 		...joinSentences(
 			`This model${reporting?.outcome ? ` predicts ${reporting.outcome}. It` : ""} was developed on the records of ${members === 1 ? "one organization" : `${members} organizations`}.`,
 			isPrivate
@@ -116,17 +125,23 @@ function writeSummary(description: ModelDescription, additions: ReportAdditions 
 		),
 		{
 			kind: "list",
-			items: (reporting?.evaluations ?? []).flatMap(({ title, headline }) =>
-				headline === undefined ? [] : [`${title}: ${headline}.`],
-			),
+			items: (reporting?.evaluations ?? []).flatMap(summarizeEvaluation),
 		},
 		{ kind: "table", columns: ["Property", "Value"], widths: [27, 73], rows },
 	];
 }
 
+function summarizeEvaluation({ title, headline, overlapsTraining, verdict }: CardEvaluation): string[] {
+	if (headline === undefined) return [];
+	// A reader of the summary alone must not take these for new records.
+	const overlap =
+		overlapsTraining && "These may be optimistic, because records or persons overlap the training data.";
+	return joinSentences(`${title}: ${headline}.`, overlap, verdict);
+}
+
 function writeResults(
 	{ card, fitted = [], effects = [] }: ModelDescription,
-	{ figures = [] }: ReportAdditions = {},
+	additions?: ReportAdditions,
 ): Part[] {
 	const evaluations = card.reporting?.evaluations ?? [];
 	const ofEvaluations = evaluations.flatMap((evaluation, at): Part[] => {
@@ -135,7 +150,12 @@ function writeResults(
 			createHeading(evaluation.title),
 			...joinSentences(...evaluation.summary),
 			...evaluation.warnings.map(createWarning),
-			...evaluation.tables.map((table) => ({ kind: "results" as const, ...table })),
+			...evaluation.tables.map((table) => ({
+				kind: "results" as const,
+				...table,
+				title: additions ? `${table.title}, ${evaluation.caption}` : table.title,
+			})),
+			...joinSentences(evaluation.verdict),
 			...joinSentences(...evaluation.notes).map((text) => ({ kind: "note" as const, text })),
 			{ kind: "figures", figures: evaluation.figures, file: file in card.files ? file : undefined },
 		];
@@ -146,7 +166,7 @@ function writeResults(
 		...joinSentences(card.reporting?.omitted),
 		...fitted,
 		...writeFigures("Effects of the predictors", "each predictor's importance and effect", effects),
-		...writeFigures("Course of the training", "the metrics in each round", figures),
+		...writeFigures("Course of the training", "the metrics in each round", additions?.figures ?? []),
 	];
 }
 
@@ -194,7 +214,12 @@ function writeAvailability({ card }: ModelDescription): Part[] {
 function listGaps({ reporting, cost }: ModelCardFacts): string[] {
 	const evaluations = reporting?.evaluations ?? [];
 	const validations = evaluations.filter(({ kind }) => kind === "federation" || kind === "own");
+	const overlapping = evaluations
+		.filter(({ overlapsTraining }) => overlapsTraining)
+		.map(({ title }) => `"${title}"`);
 	return [
+		overlapping.length > 0 &&
+			`Under ${listText(overlapping)}, some of this organization's records or persons were also in the training data. Those figures may be optimistic, and are not an independent validation.`,
 		evaluations.every(({ kind, isInternal, headline }) => kind === "test" || isInternal || !headline) &&
 			"This document reports no validation at other centers or in another period. Performance there can be worse.",
 		!evaluations.some(({ hasSubgroups }) => hasSubgroups) &&

@@ -23,6 +23,12 @@ export function presentValidations(
 	const hidesExact = audience === "card" && cost.counted !== undefined;
 	const newest = jobs.slice(0, MAX_VALIDATIONS);
 	const shown = newest.filter(({ promise }) => promise !== undefined || !hidesExact);
+	const counts = new Map<string, number>();
+	// Validations of one dataset can differ in their subgroups alone, so later ones get a number.
+	const makeDistinct = (name: string) => {
+		counts.set(name, (counts.get(name) ?? 0) + 1);
+		return counts.get(name) === 1 ? name : `${name} (no. ${counts.get(name)})`;
+	};
 	const omitted = [
 		shown.length < newest.length &&
 			"The model was also validated across the federation without noise. Those figures are not differentially private, so only the training job's report has them.",
@@ -30,13 +36,18 @@ export function presentValidations(
 			`Only the ${MAX_VALIDATIONS} newest federated validations are considered. \`althing job ls\` lists the earlier ones.`,
 	];
 	return {
-		evaluations: shown.toReversed().flatMap((job) => presentStudy(job, audience)),
+		evaluations: shown.toReversed().flatMap((job) => presentStudy(job, cost, audience, makeDistinct)),
 		omitted: omitted.filter(Boolean).join(" ") || undefined,
 	};
 }
 
-function presentStudy(job: JobDetail, audience: Audience): CardEvaluation[] {
-	const { id, answer, coverage, participants, presentation } = job;
+function presentStudy(
+	job: JobDetail,
+	cost: ModelCost,
+	audience: Audience,
+	makeDistinct: (name: string) => string,
+): CardEvaluation[] {
+	const { id, answer, coverage, participants, presentation, promise } = job;
 	if (answer === undefined) return [];
 	const spec = job.spec as unknown as ResolvedStudyJob;
 	const { sections = [], earlier } = presentation?.result ?? {};
@@ -44,17 +55,23 @@ function presentStudy(job: JobDetail, audience: Audience): CardEvaluation[] {
 	const results = listStoredModelResults(spec, { answer, nameOf, earlier });
 	return results.map(({ index, shown }) => {
 		const { summary = [], warnings = [] } = sections[index] ?? {};
-		const analysis = results.length === 1 ? "" : `, analysis ${index + 1}`;
+		const name = makeDistinct(`${spec.data.set}, ${promise === undefined ? "without" : "with"} noise`);
+		const protection = describeProtection(job, cost);
 		return presentMeasurement(
 			{
 				kind: "federation",
 				isInternal: spec.predictions?.testSetsOf !== undefined && !hasNewSites(job, spec),
-				title: `Federated validation on ${spec.data.set} (job ${id.slice(0, 12)}${analysis})`,
+				job: id,
+				title: `Federated validation on ${name}`,
+				caption: `in the federated validation on ${name}`,
+				protection,
+				hasNoise: promise !== undefined,
 				summary: [
 					...summary,
 					...(coverage ? [coverageSummary(coverage)] : []),
 					describeRecords(spec),
-					describeProtection(job),
+					protection,
+					`The validation was job ${id.slice(0, 12)}.`,
 				],
 				warnings: [...(coverage ? coverageWarnings(coverage, audience === "report") : []), ...warnings].map(
 					({ message }) => message,
@@ -78,8 +95,8 @@ function describeRecords({ predictions, data }: ResolvedStudyJob): string {
 	return "At the organizations that trained the model, it used only the test set, and a model that had not seen that set. For them, this is an internal validation.";
 }
 
-function describeProtection({ promise }: JobDetail): string {
+function describeProtection({ promise }: JobDetail, { counted }: ModelCost): string {
 	if (promise === undefined)
 		return "The figures have no noise, and follow the study's rules for small cells.";
-	return `The figures are differentially private, with a further epsilon ${promise.epsilon} at delta ${promise.delta}.`;
+	return `The figures are differentially private, with ${counted === undefined ? "" : "a further "}epsilon ${promise.epsilon} at delta ${promise.delta}.`;
 }

@@ -1,4 +1,5 @@
 /** How a trained model was developed, as far as its job tells. */
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { CardReporting } from "../../../src/learning/formats/modelCard.ts";
 import { usesAllRecords } from "../../../src/techniques/training/job/statisticsChoice.ts";
@@ -26,9 +27,11 @@ export function describeDevelopment(spec: ModelSpec, participants: number): Deve
 		...(outcome !== undefined && { outcome }),
 		method: [
 			...describeMethod(spec),
+			...describeRepeatedRows(spec),
 			...(participants > 1 ? ["The organizations fitted it jointly, without pooling their records."] : []),
 		],
 		partition: describePartition(spec),
+		hasPersons: spec.data.description.person !== undefined,
 		settings: listSettings(spec),
 		preparation: describePreparation(spec),
 	};
@@ -53,6 +56,15 @@ function describeMethod({ model, training, privacy, data }: ModelSpec): string[]
 	return [
 		`The model is of the kind "${model.kind.replaceAll("_", " ")}", and was fitted by gradient descent ${noise}.`,
 		...(isCalibrated ? ["The last rounds calibrated its probabilities on the training set."] : []),
+	];
+}
+
+function describeRepeatedRows(spec: ModelSpec): string[] {
+	if (spec.data.description.person === undefined || spec.model.kind === "trainer") return [];
+	if (traitsOf(spec).promise?.person !== undefined)
+		return ["The fit limited each person's contribution, however many rows they had."];
+	return [
+		"The fit treated a person's rows as independent and did not weight them by their number, so a person with more rows has more influence.",
 	];
 }
 
@@ -91,7 +103,10 @@ function describePreparation({ model }: ModelSpec): string[] {
 	if (model.kind === "trainer") return [];
 	return [
 		"Every organization read its records with the same schema, which fixes the type of each column.",
-		`No value was imputed from other records. Where the schema allows a missing value, ${describeGaps(model)}.`,
+		`Where the schema allows a missing value, ${describeGaps(model)}.`,
+		model.kind === "boosted_splines" || model.kind in TREES
+			? "Missing values were not imputed, and the model does not use the schema's replacements for them."
+			: "The schema has one fixed replacement for each such column, and no imputation model was used.",
 		"Predictions treat missing values in the same way.",
 	];
 }

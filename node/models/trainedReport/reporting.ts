@@ -44,15 +44,14 @@ export async function buildReporting(
 	const answer = await readSplineAnswer(loaded);
 	const nameOf = (peer: string) =>
 		audience === "card" ? UNNAMED_SITE : distinctName(job?.participants ?? [], peer);
-	const own = answer
-		? listSplineReports(spec as ResolvedSplineJob, answer, nameOf).map((report) =>
-				presentSplineReport(report, facts, audience),
-			)
-		: presentTestMetrics(facts, metrics, spec.data.description.label, hasNoise);
+	const reports = answer && listSplineReports(spec as ResolvedSplineJob, answer, nameOf);
+	const own =
+		reports?.map((report) => presentSplineReport(report, facts, audience)) ??
+		presentTestMetrics(facts, metrics, spec.data.description.label, hasNoise);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
 		...describeDevelopment(spec, stored.participants),
-		size: describeSize(metrics, hasNoise, answer),
+		size: describeSize(metrics, hasNoise, answer, reports),
 		evaluations: [...own, ...evaluations],
 		omitted,
 	};
@@ -80,17 +79,23 @@ function describeSize(
 	{ testRecords, countsPersons, tooNoisy }: ModelMetrics,
 	hasNoise: boolean,
 	answer: SplineAnswer | undefined,
+	reports: readonly PerformanceReport[] = [],
 ): string | undefined {
 	const { records, persons } = answer?.fitted ?? {};
 	const units = countsPersons ? "persons" : "records";
+	const [test, leftOut] = reports.map(({ shown }) => shown);
+	// Only leaving out sites counts the events of all records.
+	const events = leftOut?.records === records ? leftOut?.events : undefined;
 	const sentences = [
 		records !== undefined &&
 			`The final model was fitted to ${formatCount(records)} records${persons === undefined ? "" : ` of ${formatCount(persons)} persons`}.`,
+		typeof events === "number" && `They include ${formatCount(events)} events.`,
 		testRecords !== undefined &&
 			!tooNoisy &&
 			(hasNoise
 				? `The test set had about ${formatCount(Number(testRecords.toPrecision(2)))} ${units}. Under differential privacy, exact counts of records and events were not released.`
 				: `The test set had ${formatCount(testRecords)} ${units}.`),
+		typeof test?.events === "number" && `There were ${formatCount(test.events)} events in the test set.`,
 	].filter(Boolean);
 	return sentences.length === 0
 		? undefined

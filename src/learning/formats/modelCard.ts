@@ -41,7 +41,19 @@ export interface CardEvaluation {
 	readonly kind: "test" | "leftOut" | "federation" | "own";
 	/** Whether a validation reused the dataset of the training, so that it says nothing about other centers or periods. */
 	readonly isInternal?: boolean | undefined;
+	/** Whether this node knows that records or persons were in the training data. A card never has it. */
+	readonly overlapsTraining?: boolean | undefined;
+	/** The ID of the study, for a federated validation. */
+	readonly job?: string;
 	readonly title: string;
+	/** A phrase such as "on the test set", which ends the titles of its tables and figures. */
+	readonly caption: string;
+	/** The privacy guarantee of a federated validation, as a sentence. */
+	readonly protection?: string;
+	/** Whether its figures have noise. Absent if it has none, or only the metrics of a training's last round. */
+	readonly hasNoise?: boolean;
+	/** The result of a comparison with another model, as a sentence. */
+	readonly verdict?: string | undefined;
 	/** Its discrimination and calibration in one phrase. Absent if it has no figures. */
 	readonly headline?: string | undefined;
 	/** Sentences that say which model was measured on which records. */
@@ -64,6 +76,8 @@ export interface CardReporting {
 	readonly method: readonly string[];
 	/** How the records were divided between fitting and testing. */
 	readonly partition: string;
+	/** Whether a person can have several rows. */
+	readonly hasPersons?: boolean;
 	readonly settings?: string | undefined;
 	/** Present if the task alone does not say what the model outputs. */
 	readonly output?: string | undefined;

@@ -191,6 +191,35 @@ it("keeps exact validations off a private model's card, and each site's figures 
 	expect(await readReport()).toContain("Only the 5 newest");
 });
 
+it("names each validation by its dataset and noise, and tells only the owner's report of an overlap", async () => {
+	const exact = buildValidation();
+	const promise = { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } as const;
+	validations = [{ ...exact, id: "7d".repeat(16), promise }, exact, exact];
+	const knowing = new JobReports(
+		async () => [],
+		(name, hasEffects) => models.describe(name, hasEffects),
+		async (id, { caller }) => caller.role === "admin" && id.startsWith("7d"),
+	);
+	const read = async (role: string) => {
+		const { sections }: Document = JSON.parse(decode(await knowing.file(job, "json", as(role))));
+		return Object.fromEntries(sections.map(({ title, blocks }) => [title, JSON.stringify(blocks)]));
+	};
+
+	const report = await read("admin");
+	expect(report.Summary).toMatch(
+		/on gbsg2, without noise: .*on gbsg2, without noise \(no\. 2\): .*on gbsg2, with noise: [^"]*overlap the training/,
+	);
+	expect(report.Summary!.match(/overlap/g)).toHaveLength(1);
+	expect(report.Results).toMatch(/Table \d+\. [^"]*, in the federated validation on gbsg2, with noise/);
+	expect(report.Results).toMatch(/Figure \d+\. [^"]*, in the federated validation on gbsg2, with noise/);
+	expect(report.Methods).toMatch(/In validations without noise, .*DeLong.*In validations with noise/);
+	expect(report["Privacy spent"]).toMatch(/Training.*without noise.*with noise.*epsilon 1 /);
+	expect(report.Limitations).toMatch(/with noise.*were also in the training data/);
+	expect(report["Appendix: What the training revealed"]).toContain("not meant for the manuscript");
+	const others = Object.values(await read("data_scientist")).join() + (await readCard());
+	expect(others).not.toMatch(/overlap the training|were also in the training data|rows or persons that/);
+});
+
 it("adds a validation on own records to one report, with a notice, and keeps nothing of it", async () => {
 	const write = (format: "html" | "csv") =>
 		reports.validationFile(OWN, { source: HOSTILE, format }, as("admin"));
