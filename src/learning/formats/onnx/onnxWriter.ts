@@ -11,6 +11,21 @@ import {
 	textTensor,
 } from "../../engine/onnxProtobuf.ts";
 
+/**
+ * The bits of a NaN depend on the processor and on how V8 has optimized the code. Members sign a file's checksum together,
+ * so every NaN is written with these.
+ */
+const FLOAT32_NAN_BITS = 0x7fc00000;
+const FLOAT64_NAN_BYTES = [0, 0, 0, 0, 0, 0, 0xf8, 0x7f];
+
+function unifyNaNs(values: Float32Array): Float32Array {
+	if (!values.includes(Number.NaN)) return values;
+	const copy = values.slice();
+	const bits = new Uint32Array(copy.buffer);
+	for (let at = 0; at < copy.length; at++) if (Number.isNaN(copy[at])) bits[at] = FLOAT32_NAN_BITS;
+	return copy;
+}
+
 export class OnnxWriter {
 	readonly nodes: OnnxNode[] = [];
 	readonly initializers: OnnxTensor[] = [];
@@ -37,21 +52,24 @@ export class OnnxWriter {
 	}
 
 	constant(name: string, shape: readonly number[], values: Float32Array): string {
-		this.initializers.push(floatTensor(this.#prefix + name, shape, values));
+		this.initializers.push(floatTensor(this.#prefix + name, shape, unifyNaNs(values)));
 		return this.#prefix + name;
 	}
 
 	/** An unnamed one-dimensional float32 constant. */
 	floats(values: readonly number[]): string {
 		const name = this.fresh();
-		this.initializers.push(floatTensor(name, [values.length], Float32Array.from(values)));
+		this.initializers.push(floatTensor(name, [values.length], unifyNaNs(Float32Array.from(values))));
 		return name;
 	}
 
 	/** An unnamed one-dimensional float64 constant. */
 	doubles(values: readonly number[]): string {
 		const name = this.fresh();
-		this.initializers.push(doubleTensor(name, values));
+		const tensor = doubleTensor(name, values);
+		for (const [at, value] of values.entries())
+			if (Number.isNaN(value)) tensor.rawData.set(FLOAT64_NAN_BYTES, FLOAT64_NAN_BYTES.length * at);
+		this.initializers.push(tensor);
 		return name;
 	}
 
