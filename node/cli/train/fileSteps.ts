@@ -13,9 +13,10 @@ import type { Follower } from "./result/following.ts";
 const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
 const MEASURED =
-	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you:";
+	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you.";
 const READ_EXACTLY =
-	"All members will see this about your file. It was read WITHOUT NOISE, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members' records:";
+	"All members will see this about your file. It was read WITHOUT NOISE, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members' records.";
+const MOSTLY = '"Mostly" means about 80% of the values or more. The others may lie far outside that range.';
 
 /** Keeps `spent` an upper bound throughout: the node announces each charge before it makes it. */
 export async function runSteps(
@@ -82,7 +83,8 @@ export async function answerTo(
 			return true;
 		case "proposal": {
 			const rows = step.columns.map(({ name, text }) => [name, text]);
-			out.alwaysNote(`${step.isExact ? READ_EXACTLY : MEASURED}\n\n${table(["COLUMN", "KIND"], rows, "")}\n`);
+			const source = step.isExact ? READ_EXACTLY : MEASURED;
+			out.alwaysNote(`${source} ${MOSTLY}\n\n${table(["COLUMN", "KIND"], rows, "")}\n`);
 			for (const warning of step.warnings) out.note(`warning: ${printable(warning)}`);
 			if (!options.yes) await confirmOnTerminal(out, "Propose it?");
 			return true;

@@ -47,6 +47,8 @@ export interface FileTallies {
 	readonly missingLabels: number;
 	/** For each column with declared bounds or values, the number of cells that hold such a value. */
 	readonly readable: ReadonlyMap<string, number>;
+	/** Those of these columns that have a cell which is not missing. */
+	readonly filled: ReadonlySet<string>;
 	/** The columns that are declared as dates, although some of their cells have a time of day. */
 	readonly timedDates: ReadonlySet<string>;
 	/** The formats that registration needs to read the cells the same way. */
@@ -160,6 +162,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		const formatOf = new Map(formats.map((one) => [one.column, one]));
 		const columns = new Map<string, ColumnTally>();
 		const readable = new Map<string, number>();
+		const filled = new Set<string>();
 		const timedDates = new Set<string>();
 		const readers = new Map<string, CellReader>();
 		const bounded = new Set(plan.columns.flatMap(({ name, findsBounds }) => (findsBounds ? name : [])));
@@ -188,6 +191,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 					const code = codeOfCell(cell);
 					const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
 					if (isReadable) readable.set(name, readable.get(name)! + 1);
+					if (!Number.isNaN(code)) filled.add(name);
 					const mayBeTimed =
 						declared.kind === "date" && isReadable && cell.includes(":") && !timedDates.has(name);
 					if (mayBeTimed && dateFormOf(normalText(cell), formatOf.get(name)?.dateFormat) === "moment")
@@ -219,6 +223,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 			wholeLabel: everyLabel,
 			missingLabels: everyLabel?.kinds.missing ?? missingLabels,
 			readable,
+			filled,
 			timedDates,
 			formats: toRestate,
 			durations,

@@ -39,7 +39,10 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 	const filled = number + date + text + tally.doubtfulCells;
 	if (isIdentifierName(name) || (number > text && numbersRows(tally)))
 		return "Left out as identifiers or row numbers: @.";
-	if (filled === 0) return "Left out as empty: @.";
+	if (filled === 0)
+		return plan.isShared
+			? "Left out at all members, because they are empty in your file: @. To use one that others have, train again with its range in --bounds, or its values in --categories."
+			: "Left out as empty: @.";
 	if (hasShortYears(name, tally))
 		return "Left out, because their dates have two-digit years: @. To use one, give --bounds of less than 100 years, which choose the century.";
 	if (!mayHoldCodes(name, countOf(tally, "serial") > countOf(tally, "text")))

@@ -216,7 +216,7 @@ function noFeatures(): AlthingError {
  */
 function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: number): void {
 	const { label } = plan;
-	const { allRows, missingLabels, readable, wholeLabel } = tallies;
+	const { allRows, missingLabels, readable, filled, wholeLabel } = tallies;
 	const kinds = wholeLabel?.kinds;
 	const rows = allRows - missingLabels;
 	const neededRows = (1 - strayShare) * rows;
@@ -227,7 +227,8 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: nu
 			{ column: label },
 		);
 	for (const [column, count] of readable) {
-		if (count === 0) throw badDeclaration(column, "no cell of the column holds such a value");
+		const isForOthers = plan.isShared && column !== label && !filled.has(column);
+		if (count === 0 && !isForOthers) throw badDeclaration(column, "no cell of the column holds such a value");
 		if (column === label && count < neededRows)
 			throw badDeclaration(
 				column,

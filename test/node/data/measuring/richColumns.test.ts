@@ -143,6 +143,19 @@ describe("codes", () => {
 		]);
 	});
 
+	it("leave out a column that only the proposer lacks, unless it is declared", async () => {
+		const cells = { age: () => 20 + below(60), score: () => "", grade: () => "" };
+		const { warnings } = await measured(2000, cells, { federation: true });
+		expect(warnings()).toEqual([
+			expect.stringMatching(/all members.*score, grade\..*--bounds.*--categories/),
+		]);
+
+		const flags = { federation: true, bounds: ["score=0,100"], categories: ["grade=A,B"] };
+		expect((await measured(2000, cells, flags)).kinds).toMatchObject({ score: "number", grade: "category" });
+		await expect(measured(2000, { ...cells, score: () => "high" }, flags)).rejects.toThrow("no cell");
+		await expect(measured(2000, cells, { ...flags, federation: false })).rejects.toThrow("no cell");
+	});
+
 	it("are off for another model, which is told where they would help", async () => {
 		const flags = { model: "logistic_regression" } as const;
 		const { kinds, warnings } = await measured(4000, { procedure, zip: postal }, flags);
