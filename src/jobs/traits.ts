@@ -232,6 +232,8 @@ export interface ValidatedModel {
 	/** The hex SHA-256 and the size of the packed model. */
 	readonly digest: string;
 	readonly sizeBytes: number;
+	/** As its training job counts them. A study's fit has none. */
+	readonly parameters?: number | undefined;
 	/** The peers at which only the test set is read. */
 	readonly testSetsOf?: readonly string[] | undefined;
 }

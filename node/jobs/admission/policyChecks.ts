@@ -39,7 +39,8 @@ export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy):
 		);
 	if (policy.dataSets !== "all" && !policy.dataSets.includes(spec.data.set))
 		return refuse("policy.data", `our policy does not allow jobs on dataset ${spec.data.set}`);
-	const parameters = traitsOf(spec).model?.parameters() ?? 0;
+	const { model, validates } = traitsOf(spec);
+	const parameters = model?.parameters() ?? validates?.parameters ?? 0;
 	if (parameters > policy.maximumParameters) {
 		return refuse(
 			"policy.model_size",

@@ -6,12 +6,13 @@ import { type PortableModel, predictorOf } from "../../techniques/evaluation/pre
 import { MAX_PREDICTED_CLASSES, type StudyPredictions } from "../../techniques/study/contract/predictions.ts";
 import { buildFitModel, type StudyFit } from "../../techniques/study/models/fitModel.ts";
 import { openFitScorer } from "./fitScorer.ts";
-import type { StoredModel } from "./packedModel.ts";
+import { countParameters, type StoredModel } from "./packedModel.ts";
 import type { PredictionTask } from "./scorer.ts";
 import { listReadColumns } from "./studyScorer.ts";
 import { describeTask } from "./trainedScorer.ts";
 
-export interface DescribedModel extends Pick<StudyPredictions, "columns" | "outcome" | "outputs"> {
+export interface DescribedModel
+	extends Pick<StudyPredictions, "columns" | "outcome" | "outputs" | "parameters"> {
 	/** Its derivation has the model's cohort and derived columns. */
 	readonly schema: DatasetSchema;
 }
@@ -41,6 +42,7 @@ async function describeTrained(
 		schema,
 		columns: listReadColumns({ schema, outcomeColumns }),
 		outcome: outcomeColumns.at(-1)!,
+		parameters: countParameters({ trained: model }),
 		outputs: describeOutputs(describeTask(schema, form, horizons), bounds),
 	};
 }

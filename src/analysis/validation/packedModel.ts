@@ -76,6 +76,11 @@ export function unpackModel(packed: Uint8Array): StoredModel {
 	return { trained: { ...parsed, spec, parameters } as unknown as PortableModel };
 }
 
+/** Returns the number that the policy limited when the model was trained, or 0 for a study's fit. */
+export function countParameters(model: StoredModel): number {
+	return "fit" in model ? 0 : (traitsOf(model.trained.spec).model?.parameters() ?? 0);
+}
+
 export function refusePackedModel(problem: string, cause?: unknown): AlthingError {
 	return new AlthingError(
 		"evaluation.bad_model",

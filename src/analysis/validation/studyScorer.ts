@@ -16,7 +16,7 @@ import { selectValues } from "../../learning/performance/localRows.ts";
 import { listModelColumns, type StudyPredictions } from "../../techniques/study/contract/predictions.ts";
 import { openFitScorer } from "./fitScorer.ts";
 import { NeededColumns } from "./neededColumns.ts";
-import { refusePackedModel, unpackModel } from "./packedModel.ts";
+import { countParameters, refusePackedModel, type StoredModel, unpackModel } from "./packedModel.ts";
 import type { Scorer } from "./scorer.ts";
 import { openTrainedScorer } from "./trainedScorer.ts";
 
@@ -33,7 +33,12 @@ export async function openStudyScorer(
 	predictions: StudyPredictions,
 	registered: RegisteredSchema,
 ): Promise<Scorer> {
-	const scorer = await openPacked(packed, predictions).catch(blameModel);
+	const model = await Promise.resolve(packed).then(unpackModel).catch(blameModel);
+	// The policy has judged the stated number.
+	if (countParameters(model) > (predictions.parameters ?? 0))
+		throw refusePackedModel("has more parameters than the job states");
+
+	const scorer = await openModel(model, predictions).catch(blameModel);
 	const { bounds: _, ...stated } = { bounds: undefined, ...predictions.outputs };
 	const isAsStated =
 		isSameValue(scorer.predicts, stated) &&
@@ -50,8 +55,7 @@ function blameModel(cause: unknown): never {
 	throw isOurs ? cause : refusePackedModel("cannot be read", cause);
 }
 
-async function openPacked(packed: Uint8Array, { outputs, isSecondFit }: StudyPredictions): Promise<Scorer> {
-	const model = unpackModel(packed);
+async function openModel(model: StoredModel, { outputs, isSecondFit }: StudyPredictions): Promise<Scorer> {
 	const horizons = outputs.task === "survival" ? outputs.horizons : undefined;
 	if ("fit" in model) return openFitScorer(model.fit, horizons);
 	return openTrainedScorer(model.trained, horizons, { fit: isSecondFit ? "tested" : "final", isInJob: true });

@@ -159,6 +159,9 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 	};
 }
 
+/** An estimate for the packed model, its copy in the reading thread, and its decoded forms. */
+const MODEL_BYTES_PER_PACKED_BYTE = 8;
+
 function studyJobPlan(spec: ResolvedStudyJob, who: Participation, plan: StudyPlan): SumPlan {
 	const { rounds, length, pending, noise, stateBytes, valuesPerRow, modulusBits } = plan;
 	const ring = { length, modulusBits };
@@ -178,6 +181,7 @@ function studyJobPlan(spec: ResolvedStudyJob, who: Participation, plan: StudyPla
 		footprintBytes: ({ participants, rows, columns }) =>
 			sumBytes(ring, participants) +
 			2 * stateBytes +
+			MODEL_BYTES_PER_PACKED_BYTE * (spec.predictions?.sizeBytes ?? 0) +
 			Math.max(rows, BLOCK_ROWS) * (columns + 1 + valuesPerRow) * Float64Array.BYTES_PER_ELEMENT,
 		messageBytes: stateBytes,
 		passes,

@@ -44,6 +44,11 @@ export const predictionsKey = z
 			.regex(/^[0-9a-f]{64}$/)
 			.describe("The SHA-256 hash of the model, in the form in which members fetch it."),
 		sizeBytes: z.int().min(1).max(MAX_PACKED_MODEL_BYTES).describe("The size of that form."),
+		parameters: z
+			.int()
+			.min(0)
+			.optional()
+			.describe("The number of a trained model's parameters, which `policy.maximumParameters` limits."),
 		columns: z
 			.array(z.string().min(1).max(256))
 			.max(4096)

@@ -1,5 +1,6 @@
 /** The model that travels with a federated validation: what it carries, and what a member refuses to apply. */
 import { describe, expect, it } from "vitest";
+import { refusalByPolicy } from "../../../../node/jobs/admission/policyChecks.ts";
 import { describeStoredModel } from "../../../../src/analysis/validation/modelOutputs.ts";
 import { packModel, type StoredModel } from "../../../../src/analysis/validation/packedModel.ts";
 import { addModelColumns, openStudyScorer } from "../../../../src/analysis/validation/studyScorer.ts";
@@ -94,6 +95,15 @@ describe("a packed model", () => {
 			await expect.soft(predict(model)).rejects.toMatchObject(REFUSAL);
 	});
 
+	it("is refused if it has more parameters than the job states", async () => {
+		const model = buildSplines();
+		const { predictions, registered } = await describePredictions(model);
+		for (const parameters of [predictions.parameters! - 1, undefined]) {
+			const opened = openStudyScorer(packModel(model), { ...predictions, parameters }, registered);
+			await expect(opened).rejects.toThrow("more parameters than the job states");
+		}
+	});
+
 	it("is refused if it is damaged, whichever records the dataset has", async () => {
 		const analysis = { kind: "cox", formula: "Surv(dtime, death) ~ age + strata(meno)", where: "age > 30" };
 		const fit = (await fitAll([analysis], { rows: ROWS.filter((_, row) => row % 8 === 0) }))[0]!;
@@ -130,6 +140,15 @@ describe("the study of a stored model", () => {
 	it("names the identifying columns that the model reads, unless it has noise", async () => {
 		expect(traitsOf(await propose()).identifying).toEqual(["x"]);
 		expect(traitsOf(await propose(PRIVATE)).identifying).toBeUndefined();
+	});
+
+	it("is subject to the policy's limit on parameters", async () => {
+		const job = await propose();
+		const parameters = traitsOf(job).validates!.parameters!;
+		const judge = (maximumParameters: number) =>
+			refusalByPolicy(job, { techniques: ["study"], dataSets: "all", maximumParameters } as never);
+		expect(judge(parameters)).toBeUndefined();
+		expect(judge(parameters - 1)).toMatchObject({ code: "policy.model_size" });
 	});
 
 	it("tells approvers that a crafted model can single out records, unless it has noise", async () => {
