@@ -66,6 +66,7 @@ function decodeUpload({ name, base64 }: UploadedFile): Buffer {
 	return bytes;
 }
 
+/** @throws AlthingError `data.wrong_format` for a format whose size cannot be measured */
 async function unpacksPastLimit(
 	path: string,
 	bytes: Buffer,
@@ -77,6 +78,13 @@ async function unpacksPastLimit(
 
 	// The reader explains a file of no known kind.
 	const { kind } = await fileKind(path).catch(() => ({ kind: undefined }));
+	// Their reader unpacks millions of cells at once, so it cannot measure a file in bounded memory.
+	if (kind === "statistics")
+		throw new AlthingError(
+			"data.wrong_format",
+			`${path} is from SPSS, Stata or SAS, and such files cannot be uploaded. Export it as CSV, or ask an admin to use it on the node's machine.`,
+			{ path },
+		);
 	if (kind !== "parquet" && kind !== "zip") return false;
 	const table: PackedTable = {
 		path,

@@ -56,6 +56,11 @@ describe("an uploaded file", () => {
 		);
 	});
 
+	it.each(["$FL3", "<stata_dta>", "HEADER RECORD*******LIB"])(
+		"is refused if it starts with %s, because its unpacked size is unknown",
+		(start) => expect(readBack(Buffer.from(start))).rejects.toThrow(/^a\.csv is from SPSS.*as CSV/),
+	);
+
 	it("is refused unless all of it is Base64", async () => {
 		const sent = withFile({ name: "a.csv", base64: "a,b\n1,2\n" }, async () => {});
 		await expect(sent).rejects.toMatchObject({ code: "rpc.invalid_params" });
