@@ -35,6 +35,7 @@ import { factsOf } from "../../models/records.ts";
 import type { StartingModels } from "../../models/startingModels.ts";
 import { type ExternalValidationParts, validateExternal } from "./externalValidation.ts";
 import { completedJobs, type ReleasingJobs } from "./releases.ts";
+import { nameValidation } from "./validationName.ts";
 import { warnOfOverlap } from "./validationOverlap.ts";
 
 export interface FederatedValidationParts extends ExternalValidationParts {
@@ -48,7 +49,8 @@ export interface FederatedValidationParts extends ExternalValidationParts {
 
 /** What a study needs in order to name one model. */
 interface Validated {
-	readonly name: string;
+	/** The model's ID, or a word for another source of predictions. */
+	readonly subject: string;
 	readonly set: string;
 	readonly description: DatasetSchema;
 	readonly derive: readonly DerivedColumn[];
@@ -83,12 +85,11 @@ export class FederatedValidations implements FederatedValidationService {
 				? this.#describeExternal(request)
 				: await this.#share(await this.#find(appendAnalysis(job, analysis), request, context), request);
 
-		const { name, set, description, keys, predictions } = validated;
+		const { subject, set, description, keys, predictions } = validated;
 		const { by, column } = deriveSubgroups(request.by);
 		const derive = [...validated.derive, ...(column ? [column] : [])];
 		const where = [validated.where, request.where].filter((condition) => condition !== undefined);
-		const spec = {
-			name,
+		const study = {
 			technique: "study",
 			data: { set, description, ...(derive.length > 0 && { derive }) },
 			privacy: choosePrivacy(request, description),
@@ -97,7 +98,8 @@ export class FederatedValidations implements FederatedValidationService {
 				{ kind: "model_performance", ...keys, thresholds, by, sites, ...(where.length > 0 && { where }) },
 			],
 		};
-		return this.#parts.jobs.submit({ spec: JSON.parse(JSON.stringify(spec)) }, context);
+		const name = nameValidation({ subject, set, isExact: request.exact === true }, study);
+		return this.#parts.jobs.submit({ spec: JSON.parse(JSON.stringify({ name, ...study })) }, context);
 	}
 
 	validateExternal(request: ExternalValidationRequest, context: CallContext): Promise<Validation> {
@@ -115,8 +117,8 @@ export class FederatedValidations implements FederatedValidationService {
 				"Name the members' dataset with --data. Only a stored model has a default one.",
 			);
 		const { name: set, description } = this.#parts.datasets.require(request.dataset);
-		const name = request.coefficients ? "validate-coefficients" : "validate-score";
-		return { name, set, description, derive: [], keys: buildSourceKeys(request, description) };
+		const subject = request.coefficients ? "coefficients" : "score";
+		return { subject, set, description, derive: [], keys: buildSourceKeys(request, description) };
 	}
 
 	/** Only the final, common model of a job can be shared. */
@@ -190,7 +192,7 @@ export class FederatedValidations implements FederatedValidationService {
 			);
 		const digest = await this.#parts.shared.keepPacked(packed);
 		return {
-			name: `validate-${id}`,
+			subject: id,
 			set,
 			description,
 			derive: schema.derivation?.columns ?? [],

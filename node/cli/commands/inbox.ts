@@ -107,17 +107,17 @@ export async function reviewJob(session: Session, job: string, yes: boolean | un
 }
 
 /**
- * Shows the local trial of a study that is about to be approved by its ID, and asks on a terminal unless it is clear.
+ * Shows the local trial of a study that is about to be approved by its ID, and asks on a terminal unless it is clear. The
+ * validation of a stored model is shown in full, because its trial cannot tell that the model was trained on the records.
  * @throws AlthingError `usage.cancelled`
  */
-export async function reviewTrial(
-	{ client, out }: Session,
-	job: string,
-	yes: boolean | undefined,
-): Promise<void> {
+export async function reviewTrial(session: Session, job: string, yes: boolean | undefined): Promise<void> {
+	const { client, out } = session;
 	const rpc = await client();
 	const { id, technique, decision } = await rpc.call("job.status", { job });
 	if (technique !== "study" || decision !== "pending") return;
+	const { spec } = await rpc.call("job.show", { job: id });
+	if (spec.predictions !== undefined) return reviewJob(session, id, yes);
 
 	const request = await checkedRequest(rpc, id);
 	const trial = request instanceof Awaited ? UNCHECKED : request?.trial;

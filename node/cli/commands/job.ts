@@ -275,7 +275,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
 			.option(
 				"--yes",
-				"do not ask for confirmation in a terminal, for a job given by name or a flagged study",
+				"do not ask for confirmation in a terminal, for a job given by name, a flagged study or a validation",
 			)
 			.option(...ACCEPT_KEYS),
 		async (

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { registerInbox, reviewJob } from "../../../../node/cli/commands/inbox.ts";
+import { registerInbox, reviewJob, reviewTrial } from "../../../../node/cli/commands/inbox.ts";
 import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
 import { jobIdOf, namedModels, takingJobNames } from "../../../../node/cli/common/names.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
@@ -178,6 +178,22 @@ describe("a job's name", () => {
 
 		expect(printed.join("")).toMatch(/Warning: +Exact\./);
 		expect(printed.join("")).not.toMatch(/pending|Approve:|Refuse:/);
+	});
+
+	it.each([
+		[{ predictions: {} }, true],
+		[{}, false],
+	])("shows a study that is given by its ID only if it validates a model", async (spec, isShown) => {
+		const lists = { facts: [], stated: [], decisions: [] };
+		const { session, printed } = stubSession({
+			"job.status": () => ({ ...job(FIRST, "validate"), now: {} }),
+			"job.show": () => ({ spec }),
+			"inbox.show": () => ({ id: FIRST, kind: "job", title: "validate", warnings: ["Overlap."], ...lists }),
+		});
+
+		await reviewTrial(session, FIRST, true);
+
+		expect(/Warning: +Overlap\./.test(printed.join(""))).toBe(isShown);
 	});
 
 	it("shows the request with --json too, on standard error", async () => {
