@@ -4,7 +4,7 @@ import type { StatedFormats } from "../../src/data/features/columnFormat.ts";
 import { columnsOf, isLenient } from "../../src/data/features/featureColumns.ts";
 import { keyColumnsOf } from "../../src/data/features/keyColumns.ts";
 import { caseless } from "../../src/data/features/text.ts";
-import { entriesOf } from "../../src/data/mapping/keys.ts";
+import { entriesOf, ignoredBy, type Mapping } from "../../src/data/mapping/keys.ts";
 import { columnOrderWarning } from "../../src/data/schema.ts";
 import type { DataSummary } from "../../src/data/survey/recordSurvey.ts";
 import { jobName } from "../../src/jobs/keys/commonKeys.ts";
@@ -79,8 +79,7 @@ export function detailOf(
 		...view,
 		...readingOf(dataset.deliveries![i]!.location),
 	}));
-	const latestMapping = dataset.deliveries?.at(-1)?.location.mapping ?? {};
-	const isMapped = mappingOf(dataset) !== undefined || entriesOf(latestMapping).size > 0;
+	const isMapped = [mappingOf(dataset), dataset.deliveries?.at(-1)?.location.mapping].some(changesColumns);
 	const stated = about.isForOperator ? dataset.stated : statedForOthers(dataset);
 	// Files with a built-in schema have a known column order.
 	const byPlace = dataset.source === "inline" ? columnOrderWarning(dataset.description) : undefined;
@@ -147,13 +146,21 @@ function statedForOthers(dataset: RegisteredDataset): StatedFormats | undefined 
 	const strict = columnsOf(description.features).filter((column) => !isLenient(column));
 	const shown = new Set(strict.map(({ name }) => caseless(name)));
 	const { formats = {}, encoding: _, layout: _layout, ...common } = stated;
-	const columns = Object.entries(mappingOf(dataset) ? {} : formats).flatMap(([name, format]) => {
+	const mapping = mappingOf(dataset) ?? {};
+	const hidden = new Set(ignoredBy(mapping).map(caseless));
+	const columns = Object.entries(changesColumns(mapping) ? {} : formats).flatMap(([name, format]) => {
+		if (hidden.has(caseless(name))) return [];
 		if (shown.has(caseless(name))) return Object.keys(format).length === 0 ? [] : [[name, format] as const];
 		const { missingValues } = format;
 		return missingValues === undefined ? [] : [[name, { missingValues }] as const];
 	});
 	const kept = { ...common, ...(columns.length === 0 ? {} : { formats: Object.fromEntries(columns) }) };
 	return Object.keys(kept).length === 0 ? undefined : kept;
+}
+
+/** Whether a mapping does more than leave columns out, which `althing train` does without being asked. */
+function changesColumns(mapping: Mapping | undefined): boolean {
+	return entriesOf(mapping ?? {}).size > 0;
 }
 
 function accountWarning({ account }: RegisteredDataset): string[] {
@@ -178,7 +185,7 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 		return [`Its budget ${account} counts the jobs that read it between this node's backup and its restore.`];
 	if (budgetChosen)
 		return [
-			`The operator assigned it to budget ${account ?? name}. That budget does not count what other budgets spend on the same records.`,
+			`Because of --budget-of, jobs on this dataset are charged to privacy budget ${account ?? name}. A budget is named after the first dataset that used it. If the same records are also in a dataset with another budget, the two budgets do not count each other's spending.`,
 		];
 	const shared = description.person === undefined ? "records" : "persons";
 	const why = isAlike

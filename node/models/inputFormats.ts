@@ -58,7 +58,8 @@ export function chooseInputFormats(
 		return { stated: withFileNames(stated, mapping), trainedOn, mapping };
 	}
 	// The formats of a mapped dataset describe files in the organization's own terms.
-	if (dataset === undefined || (dataset.mapped && given === false)) return { stated, trainedOn };
+	const hasMapping = dataset?.mapped || dataset?.mapping !== undefined;
+	if (dataset === undefined || (hasMapping && given === false)) return { stated, trainedOn };
 
 	const hasSameSchema = isSameShape(datasetSchemaShape.parse(dataset.records), registeredSchemaOf(schema));
 	const mapping = mappingOf(dataset, hasSameSchema);
@@ -90,8 +91,8 @@ export function convertsFile({
 
 /** Without the mapping, a file in other units but with the schema's names would be misread in silence. */
 function mappingOf({ name, mapped, mapping }: DatasetDetail, hasSameSchema: boolean): Mapping | undefined {
-	if (!mapped) return undefined;
 	if (mapping !== undefined && hasSameSchema) return mappingShape.parse(mapping);
+	if (!mapped) return undefined;
 	const obstacle = hasSameSchema ? "that only the operator can read" : "to another schema than the model's";
 	throw new AlthingError(
 		"usage.invalid",

@@ -95,7 +95,7 @@ export const datasetDetail = dataset.extend({
 			}),
 		)
 		.optional(),
-	/** Whether the source, or its latest delivery, is read through a mapping of its own names, units and codes. */
+	/** Whether the source, or its latest delivery, is read through a mapping of its own names, units and codes. One that only leaves columns out does not count. */
 	mapped: z.boolean().optional(),
 	/** The mapping of the source, or of its first delivery. Shown only to the operator. */
 	mapping: jsonObject.optional(),

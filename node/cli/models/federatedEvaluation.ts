@@ -129,8 +129,10 @@ function refuseFederatedFile(file: string, trainedOn: string | undefined): Althi
 		"usage.invalid",
 		[
 			"Across the federation, --data names a dataset that each member has registered under the same name.",
-			`Here, run: althing data add NAME ${quotePath(file)} ${schema} --publish`,
-			`Each other member does the same with its own file. One that lacks the schema runs: althing data add NAME FILE --schema-from MEMBER`,
+			`Here, run: althing data add NAME ${quotePath(file)} ${schema}`,
+			"Each other member does the same with its own file.",
+			"If one lacks the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",
+			"That member then runs: althing data add NAME FILE --schema-from YOUR_ORGANIZATION",
 			`Then repeat this command with --data NAME.${budget}`,
 		].join("\n"),
 	);

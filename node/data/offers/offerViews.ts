@@ -14,7 +14,7 @@ type Member = Compared["reference"];
 
 /** Shown before such a schema is published, because that cannot be undone. */
 export const MEASURED_WARNING =
-	"This schema looks like one that althing train measured. If so, its bounds and categories are differentially private results about the records, and it names every column of the file. Members can keep it after it is withdrawn.";
+	"This schema looks like one that althing train measured. If so, its bounds and categories come from the records: with differential privacy, or without it if the training used --exact. It may also name every column of the file. Members can keep it after it is withdrawn.";
 
 interface Holder {
 	readonly member: Member;

@@ -65,6 +65,6 @@ export function adviseRegistration(
 	const add = `althing data add ${set} FILE`;
 	const commands = hasTrainingSet
 		? `run \`${add} --schema ${trainedOn} --budget-of ${trainedOn} --reason TEXT\``
-		: `ask the submitter to run \`althing data publish ${set}\`, and run \`${add} --schema-from SUBMITTER\``;
+		: `ask the submitter to run \`althing data publish ${set}\` (with --accept for a measured schema), and run \`${add} --schema-from SUBMITTER\``;
 	return `To take part when it is submitted again, ${commands}`;
 }

@@ -34,6 +34,10 @@ beforeAll(async () => {
 		path: await site.write("mapped.csv", visits(numbers(1000, 300)).replaceAll("yes", "SECRET")),
 		mapping: { ill: { values: { SECRET: "yes" } } },
 	});
+	await site.add("trimmed", {
+		path: await site.write("trimmed.csv", visits(numbers(2000, 300)).replaceAll(/^(?=.)/gm, "note,")),
+		mapping: { ignore: ["note"] },
+	});
 
 	const description = datasetSchemaShape.parse(VISITS);
 	const createdAt = new Date().toISOString();
@@ -86,6 +90,13 @@ describe.each(["validate", "predict"] as const)("upload.%s", (method) => {
 	it("does not read a data scientist's file through the dataset's mapping", async () => {
 		const call = uploads[method]({ job: "mapped", file: attach(TRAINING) }, as("data_scientist"));
 		await expect(call).rejects.toThrow("has a mapping that only the operator can read");
+	});
+
+	it("needs no confirmation for a mapping that only leaves columns out", async () => {
+		const context = as("data_scientist");
+		expect(await site.datasets.show({ name: "trimmed" }, context)).not.toHaveProperty("mapped");
+		const found = await uploads[method]({ job: "trimmed", file: attach(TRAINING) }, context);
+		expect(found.rows).toBe(TRAINING.trim().split("\n").length - 1);
 	});
 
 	it("stops reading when the call has ended", async () => {

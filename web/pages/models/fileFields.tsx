@@ -58,7 +58,7 @@ export function Warnings({ messages }: { readonly messages: readonly (string | u
 }
 
 export function UploadField({ label }: { readonly label: string }) {
-	const hint = `CSV, Excel, Parquet or another table of up to ${MAX_UPLOAD_MIB} MiB. The node reads it and does not keep it.`;
+	const hint = `CSV, Excel, Parquet or JSON of up to ${MAX_UPLOAD_MIB} MiB. The node reads it and does not keep it.`;
 	return (
 		<Field label={label} hint={hint}>
 			<input type="file" name="file" required />
@@ -86,8 +86,8 @@ export function ReadingOptions({ isMapped }: { readonly isMapped: boolean }) {
 					</label>
 					<div class="muted">
 						{mayUseMapping
-							? "Otherwise it is read through the mapping of the model’s dataset."
-							: "The model’s dataset is read through a mapping, which only an admin may use. The model card lists the columns."}
+							? "Otherwise its names, units and codes are converted like those of your organization’s training file."
+							: "Your organization’s training file had other column names, units or codes than the model, and was converted. Your file is not converted, so check it against the columns on the model card. An admin can use a file in the original form."}
 					</div>
 				</div>
 			)}

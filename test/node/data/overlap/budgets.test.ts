@@ -300,7 +300,7 @@ it("lets the operator undo a false match once, with a reason, but not separate a
 	]) {
 		await datasets.remove({ name: "second" });
 		const added = await add("second", A.slice(1), more);
-		expect(added.warnings).toEqual([expect.stringContaining("operator assigned it to budget second-own")]);
+		expect(added.warnings).toEqual([expect.stringContaining("charged to privacy budget second-own")]);
 	}
 	expect([accountOf("first"), accountOf("second")]).toEqual(["first", "second-own"]);
 	expect((await assignments())[1]?.facts).toEqual({
