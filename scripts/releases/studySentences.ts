@@ -16,6 +16,8 @@ const NOT_IN_STATES = [
 	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",
 	"mixed/clusterTerm.ts",
+	"performance/{disclosure,findings,shown}.ts",
+	"performance/sources/**",
 	"terms/modelSums.ts",
 	"**/summedSets.ts",
 	"privateRegression/{analyses,foresee}.ts",

@@ -412,7 +412,7 @@ error of the class that is named here.
     \code{personal}: TRUE or FALSE.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{model.no_personal}, \code{model.not_finite}, \code{evaluation.no_records}, \code{evaluation.bad_column}, \code{evaluation.other_split}, \code{model.bad_horizon}, \code{evaluation.too_large}, \code{model.cannot_predict}.}
-  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, against = NULL, againstColumn = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, report = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
+  \item{\code{node$model$validate(job, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, analysis = NULL, personal = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, report = NULL)}}{Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
     \code{job}: text.
     \code{path}: text.
     \code{dataset}: text.
@@ -420,6 +420,7 @@ error of the class that is named here.
     \code{where}: text.
     \code{horizons}: several: number.
     \code{thresholds}: several: number.
+    \code{weights}: "persons", "rows".
     \code{against}: text.
     \code{againstColumn}: text.
     \code{analysis}: whole number or text.
@@ -470,7 +471,7 @@ error of the class that is named here.
     \code{sites}: TRUE or FALSE.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
-  \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
+  \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
     \code{coefficients}: named list.
     \code{scoreColumn}: text.
     \code{outcome}: text.
@@ -481,6 +482,7 @@ error of the class that is named here.
     \code{where}: text.
     \code{horizons}: several: number.
     \code{thresholds}: several: number.
+    \code{weights}: "persons", "rows".
     \code{sheet}: text.
     \code{decimal}: "point", "comma".
     \code{dateFormat}: text.
@@ -1114,7 +1116,7 @@ error of the class that is named here.
 }}
 \section{upload}{
 \describe{
-  \item{\code{node$upload$validate(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, by = NULL, where = NULL, thresholds = NULL, against = NULL, againstColumn = NULL, report = NULL)}}{Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
+  \item{\code{node$upload$validate(job, file, analysis = NULL, horizons = NULL, mapping = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, by = NULL, where = NULL, thresholds = NULL, weights = NULL, against = NULL, againstColumn = NULL, report = NULL)}}{Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
     \code{job}: text.
     \code{file}: named list.
     \code{analysis}: whole number or text.
@@ -1130,6 +1132,7 @@ error of the class that is named here.
     \code{by}: text or named list.
     \code{where}: text.
     \code{thresholds}: several: number.
+    \code{weights}: "persons", "rows".
     \code{against}: text.
     \code{againstColumn}: text.
     \code{report}: "html", "pdf", "docx", "csv".

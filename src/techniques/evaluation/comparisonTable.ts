@@ -7,7 +7,12 @@ import {
 } from "../../jobs/results/performance/shown.ts";
 import type { ResultTable } from "../../jobs/results/presentation.ts";
 import { COMPARED_MEASURES } from "../../learning/performance/report.ts";
-import { chooseDecimals, formatFixed } from "../../statistics/presentation/digits.ts";
+import {
+	chooseDecimals,
+	formatFixed,
+	roundedInterval,
+	roundedValue,
+} from "../../statistics/presentation/digits.ts";
 
 export const TESTED_FIT_NOTE =
 	"A model of boosted splines is fitted to all records, including the test set. So a second fit is evaluated in its place, which was made in the same way without the test set.";
@@ -41,7 +46,11 @@ export interface SideBySide extends Paired {
 type Group = { readonly name: string; readonly comparison?: Paired | undefined };
 
 /** Returns the tables that have rows. A positive gain favors the model, also for a loss. */
-export function sideBySideTable(comparison: SideBySide, groups: readonly Group[] = []): ResultTable[] {
+export function sideBySideTable(
+	comparison: SideBySide,
+	groups: readonly Group[] = [],
+	buildRow = formatRow,
+): ResultTable[] {
 	const { against = "model", decisionCurve = [], other } = comparison;
 	const both = ["this model", OTHERS[against]];
 	const figures = [...both, "gain", "95 % interval"];
@@ -58,7 +67,7 @@ export function sideBySideTable(comparison: SideBySide, groups: readonly Group[]
 		{
 			title: "Comparison on the same records",
 			columns: ["measure", ...figures],
-			rows: listMeasures(comparison).map((row) => formatRow(row, [row])),
+			rows: listMeasures(comparison).map((row) => buildRow(row, [row])),
 		},
 		{
 			title: "Net benefit of both models",
@@ -71,7 +80,7 @@ export function sideBySideTable(comparison: SideBySide, groups: readonly Group[]
 		{
 			title: "Comparison in subgroups",
 			columns: ["group", "measure", ...figures],
-			rows: leading.map((row) => [row.name, ...formatRow(row, leading)]),
+			rows: leading.map((row) => [row.name, ...buildRow(row, leading)]),
 		},
 	];
 	return tables.filter(({ rows }) => rows.length > 0);
@@ -108,4 +117,17 @@ function formatRow(
 			: chooseDecimals(alike.map((one) => [one.model, one.model] as const));
 	const ofGain = gain === undefined ? [null, null] : formatEstimateParts(gain, decimals);
 	return [label, formatFixed(model, decimals), formatFixed(other, decimals), ...ofGain];
+}
+
+/** Gives numbers instead of text, because programs read the cells of an evaluation job's tables. */
+export function roundRow({ label, model, other, gain }: LabeledFigures): ResultTable["rows"][number] {
+	const values = [model, other].map((value) => Number(value.toFixed(3)));
+	if (gain === undefined) return [label, ...values, null, null];
+	const interval = [gain.interval[0]!, gain.interval[1]!] as const;
+	return [
+		label,
+		...values,
+		roundedValue({ value: gain.value, interval }),
+		{ interval: roundedInterval(interval) },
+	];
 }

@@ -2,12 +2,12 @@
 
 import { warningsIn } from "../../jobs/results/answerWarnings.ts";
 import { answerDetails } from "../../jobs/results/listing.ts";
-import { formatColumn, formatEstimateParts } from "../../jobs/results/performance/shown.ts";
 import { tabulatePerformance } from "../../jobs/results/performance/tables.ts";
 import { personUnitText } from "../../jobs/results/personText.ts";
 import type { JobOutcome, Presentation, ResultTable, ResultView } from "../../jobs/results/presentation.ts";
 import { isRareOutcome } from "../../learning/performance/rareOutcome.ts";
-import { type SideBySide, sideBySideTable, TESTED_FIT_NOTE } from "./comparisonTable.ts";
+import { type Interval, roundedInterval, roundedValue } from "../../statistics/presentation/digits.ts";
+import { roundRow, type SideBySide, sideBySideTable, TESTED_FIT_NOTE } from "./comparisonTable.ts";
 import type { NoisedMetrics } from "./evaluationRound.ts";
 
 const LABELS = {
@@ -80,13 +80,16 @@ export function evaluationResult(
 	counted: Counted = "records",
 ): ResultView {
 	const all = { ...measures, ...distance };
-	const rows = namesIn(all).map((name) => [LABELS[name], ...formatEstimateParts(all[name]!)]);
+	const rows = namesIn(all).map((name) => {
+		const { value, interval } = rounded(all[name]!);
+		return [LABELS[name], value, { interval }];
+	});
 	const title = counted === "persons" ? { title: "Metrics in which each person counts once" } : {};
 	return {
 		tables: [
 			...(rows.length === 0 ? [] : [{ ...title, columns: ["measure", "value", "95 % interval"], rows }]),
 			...(groups === undefined ? [] : [comparison("group", groups, counted)]),
-			...(two === undefined ? [] : sideBySideTable(two)),
+			...(two === undefined ? [] : sideBySideTable(two, [], roundRow)),
 		],
 		summary: [
 			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
@@ -153,19 +156,21 @@ function federatedResult(
 
 function comparison(heading: string, { each, gaps }: Comparison, counted: Counted): ResultTable {
 	const names = namesIn(...each.map(({ measures }) => measures));
-	const figures = names.map((name) =>
-		formatColumn([...each.map(({ measures }) => measures[name]), gaps[name]]),
-	);
-	const listCells = (row: number) => figures.map((column) => column[row]!);
+	const cells = (metrics: Metrics) => names.map((name) => (metrics[name] ? rounded(metrics[name]) : null));
 	return {
 		columns: [heading, counted, ...names.map((name) => LABELS[name])],
 		rows: [
-			...each.map(({ name, records }, row) => [name, records, ...listCells(row)]),
-			["largest gap", null, ...listCells(each.length)],
+			...each.map(({ name, records, measures }) => [name, records, ...cells(measures)]),
+			["largest gap", null, ...cells(gaps)],
 		],
 	};
 }
 
 function namesIn(...all: readonly Metrics[]): Name[] {
 	return (Object.keys(LABELS) as Name[]).filter((name) => all.some((one) => one[name] !== undefined));
+}
+
+function rounded({ value, interval: [low, high] }: Metric): { value: number; interval: Interval } {
+	const interval = [low!, high!] as const;
+	return { value: roundedValue({ value, interval }), interval: roundedInterval(interval) };
 }

@@ -12,8 +12,6 @@ import { type Block, paragraph } from "../../../src/documents/blocks.ts";
 import { Glyphs } from "../../../src/documents/textRuns.ts";
 import { docxOf } from "../../../src/documents/word/docx.ts";
 import { pngOf } from "../../../src/documents/word/pngFigure.ts";
-import { detailOfStudy } from "../techniques/study/presentation/jobDetail.ts";
-import { ANALYSES, finishedStudy } from "../techniques/study/presentation/studies.ts";
 
 const FONTS = await readFonts();
 
@@ -112,10 +110,10 @@ describe("a Word document", () => {
 	});
 
 	it("marks a mock result on its tables and on every page", async () => {
-		const client = { call: async () => ({ figures: [] }) } as never;
-		const files = await unpack(
-			await mockReport(client, detailOfStudy(finishedStudy(ANALYSES.slice(0, 1))), "docx"),
-		);
+		const table: Block = { kind: "results", title: "Characteristics", columns: ["Group"], rows: [["All"]] };
+		const base64 = Buffer.from(JSON.stringify(documentOf("T", table))).toString("base64");
+		const client = { call: async () => ({ base64 }) } as never;
+		const files = await unpack(await mockReport(client, { id: "job" } as never, "docx"));
 		expect(textsIn(files["word/document.xml"], "w:p").join("\n")).toMatch(
 			/^MOCK RESULT.*^MOCK: Characteristics/ms,
 		);

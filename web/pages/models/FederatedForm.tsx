@@ -25,10 +25,7 @@ export function FederatedForm(usable: Usable) {
 	return (
 		<>
 			<form ref={form} class="fields" onSubmit={(event) => event.preventDefault()}>
-				<Field
-					label="Dataset"
-					hint="Leave it empty for the test sets of the model’s dataset."
-				>
+				<Field label="Dataset" hint="Leave it empty for the test sets of the model’s dataset.">
 					<input name="dataset" />
 				</Field>
 				<QuestionFields {...usable} />

@@ -2046,6 +2046,7 @@ class ModelEvaluateResultPerformanceGroups(TypedDict):
 class ModelEvaluateResultPerformance(TypedDict):
     task: Literal["classification", "regression", "survival"]
     positiveClass: NotRequired[str]
+    weights: NotRequired[Literal["persons", "rows"]]
     records: int
     persons: NotRequired[int]
     events: NotRequired[int]
@@ -2129,6 +2130,7 @@ class ModelValidateResult(TypedDict):
     model: str
     task: Literal["classification", "regression", "survival"]
     positiveClass: NotRequired[str]
+    weights: NotRequired[Literal["persons", "rows"]]
     records: int
     persons: NotRequired[int]
     events: NotRequired[int]
@@ -2166,6 +2168,7 @@ class ModelValidateExternalResult(TypedDict):
     model: str
     task: Literal["classification", "regression", "survival"]
     positiveClass: NotRequired[str]
+    weights: NotRequired[Literal["persons", "rows"]]
     records: int
     persons: NotRequired[int]
     events: NotRequired[int]
@@ -3634,6 +3637,7 @@ class UploadValidateResult(TypedDict):
     model: str
     task: Literal["classification", "regression", "survival"]
     positiveClass: NotRequired[str]
+    weights: NotRequired[Literal["persons", "rows"]]
     records: int
     persons: NotRequired[int]
     events: NotRequired[int]
@@ -4263,13 +4267,13 @@ class ModelMethods(Group):
         """
         return self._call("model.evaluate", {"job": job, "dataset": dataset, "by": by, "where": where, "against": against, "analysis": analysis, "againstColumn": againstColumn, "horizons": horizons, "thresholds": thresholds, "personal": personal})
 
-    def validate(self, *, job: str, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, against: str | None = None, againstColumn: str | None = None, analysis: int | str | None = None, personal: bool | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, report: Literal["html", "pdf", "docx", "csv", "json"] | None = None) -> ModelValidateResult:
+    def validate(self, *, job: str, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, weights: Literal["persons", "rows"] | None = None, against: str | None = None, againstColumn: str | None = None, analysis: int | str | None = None, personal: bool | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, report: Literal["html", "pdf", "docx", "csv", "json"] | None = None) -> ModelValidateResult:
         """Measure a model's discrimination, calibration and error on every row of a file or a dataset, with intervals and by subgroup, or compare it with another model there; the metrics are exact, and nothing is registered or charged.
 
         Roles: admin, privacy_officer.
         Errors: model.not_found, model.clustered, model.several_fits, data.not_found, data.bad_derivation, expression.invalid, expression.too_large, evaluation.other_records, evaluation.bad_groups, query.unknown_column, model.removed, model.no_personal, model.not_finite, model.cannot_predict, model.bad_input, model.bad_horizon, data.unreadable, data.wrong_columns, data.unknown_label, data.bad_mapping, evaluation.bad_column, evaluation.no_records, evaluation.too_large.
         """
-        return self._call("model.validate", {"job": job, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "against": against, "againstColumn": againstColumn, "analysis": analysis, "personal": personal, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "report": report})
+        return self._call("model.validate", {"job": job, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "weights": weights, "against": against, "againstColumn": againstColumn, "analysis": analysis, "personal": personal, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "report": report})
 
     def proposeEvaluation(self, *, job: str, epsilon: float, delta: float, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, against: str | None = None, unit: Literal["record", "person"] | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, sites: bool | None = None, maximumRecordsPerSite: int | None = None) -> JobSummary:
         """Propose a differentially private evaluation of a finished model on all members' test sets; it is charged, and job.show returns the result.
@@ -4287,13 +4291,13 @@ class ModelMethods(Group):
         """
         return self._call("model.proposeValidation", {"job": job, "analysis": analysis, "coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "dataset": dataset, "exact": exact, "epsilon": epsilon, "delta": delta, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sites": sites})
 
-    def validateExternal(self, *, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateExternalResult:
+    def validateExternal(self, *, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, weights: Literal["persons", "rows"] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateExternalResult:
         """Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
 
         Roles: admin, privacy_officer.
         Errors: data.not_found, data.unreadable, data.wrong_columns, data.unknown_label, model.bad_input, evaluation.bad_model, evaluation.bad_groups, evaluation.no_records, evaluation.too_large.
         """
-        return self._call("model.validateExternal", {"coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
+        return self._call("model.validateExternal", {"coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "path": path, "dataset": dataset, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "weights": weights, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout})
 
 
 class MlflowMethods(Group):
@@ -5078,13 +5082,13 @@ class TuningMethods(Group):
 
 
 class UploadMethods(Group):
-    def validate(self, *, job: str, file: UploadValidateFile, analysis: int | str | None = None, horizons: List[float] | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, thresholds: List[float] | None = None, against: str | None = None, againstColumn: str | None = None, report: Literal["html", "pdf", "docx", "csv"] | None = None) -> UploadValidateResult:
+    def validate(self, *, job: str, file: UploadValidateFile, analysis: int | str | None = None, horizons: List[float] | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, thresholds: List[float] | None = None, weights: Literal["persons", "rows"] | None = None, against: str | None = None, againstColumn: str | None = None, report: Literal["html", "pdf", "docx", "csv"] | None = None) -> UploadValidateResult:
         """Measure a model as model.validate does, on a labeled file that the caller sends; only an admin learns whether it overlaps the training data.
 
         Roles: admin, data_scientist.
         Errors: upload.too_large, upload.busy, upload.needs_images, model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.not_finite, model.bad_input, model.bad_horizon, data.wrong_columns, data.bad_mapping, data.unknown_label, evaluation.no_records, evaluation.bad_groups.
         """
-        return self._call("upload.validate", {"job": job, "file": file, "analysis": analysis, "horizons": horizons, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "by": by, "where": where, "thresholds": thresholds, "against": against, "againstColumn": againstColumn, "report": report})
+        return self._call("upload.validate", {"job": job, "file": file, "analysis": analysis, "horizons": horizons, "mapping": mapping, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "by": by, "where": where, "thresholds": thresholds, "weights": weights, "against": against, "againstColumn": againstColumn, "report": report})
 
     def predict(self, *, job: str, file: UploadValidateFile, analysis: int | str | None = None, horizons: List[float] | None = None, mapping: dict[str, Any] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, threshold: float | None = None) -> UploadPredictResult:
         """Predict every row of a file that the caller sends, and return the predictions as CSV.
