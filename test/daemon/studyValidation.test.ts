@@ -223,7 +223,7 @@ it("goes on without a member that lacks the data, and tells only the owner of an
 		"--reason",
 		"mixed",
 	);
-	for (const at of [1, 2]) await register(at, "mixed", LATER[at]!.slice(0, 300), "--schema", "visits");
+	for (const at of [1, 2]) await register(at, "mixed", LATER[at + 1]!.slice(0, 300), "--schema", "visits");
 	const found = await validate(splines, "--data", "mixed", "--exact");
 	expect(found.records).toBe(900);
 	expect(found.coverage.members).toContainEqual(
@@ -255,7 +255,9 @@ it("lets a validated file be delivered for a retraining", async () => {
 		rows: LATER[0]!.length,
 	});
 
-	// The third member's dataset has a budget of its own, which exact validations leave unused.
+	// The third member's datasets have budgets of their own. Only that of `later` has paid for noise.
 	for (const name of ["later", "mixed"]) await answer(fleet.node(2), "data", "rm", name);
-	await answer(fleet.node(2), "data", "extend", "visits", join(fleet.base, "later-2.csv"));
+	await answer(fleet.node(2), "data", "extend", "visits", join(fleet.base, "mixed-2.csv"));
+	const charged = await attempt(fleet.node(2), "data", "extend", "visits", join(fleet.base, "later-2.csv"));
+	expect(charged.stderr).toContain("data.several_budgets");
 });
