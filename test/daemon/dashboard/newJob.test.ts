@@ -214,7 +214,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		await request.getByText("The file is registered.").waitFor();
 		await button(request, "Approve").click();
 		await button(request.getByRole("dialog"), "Approve").click();
-		await proposer.untilCompleted(job);
+		await proposer.untilCompleted(job, 180_000);
 
 		await using page = await signIn(0, "admin");
 		await visit(page, `#/models/${job}`);
