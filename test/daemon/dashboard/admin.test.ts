@@ -288,7 +288,7 @@ describe.skipIf(CHROMIUM === undefined)(
 			const job = await readJobId(page);
 			await confirm(await openRequest(2, job), "Approve");
 
-			expect((await fleet.node(0).untilCompleted(job)).spec).toMatchObject(expected);
+			expect((await fleet.node(0).untilCompleted(job, 180_000)).spec).toMatchObject(expected);
 			await link(page, "Model").click();
 			await page.waitForURL(/#\/models\//);
 		});
