@@ -1,7 +1,6 @@
 /** Builds and proposes the study that validates a model at every member that agrees. */
 import { AlthingError } from "../../../crypto/error.ts";
 import { buildSourceKeys, requireOneModel } from "../../../src/analysis/validation/externalModel.ts";
-import { describeStoredModel } from "../../../src/analysis/validation/modelOutputs.ts";
 import { packModel, type StoredModel } from "../../../src/analysis/validation/packedModel.ts";
 import { deriveSubgroups } from "../../../src/analysis/validation/subgroupColumn.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
@@ -179,6 +178,8 @@ export class FederatedValidations implements FederatedValidationService {
 
 		const testSetsOf = set === data.set ? await this.#listTrainers(found) : undefined;
 		const isSecondFit = testSetsOf !== undefined && found.hasTestedFit;
+		// It loads the model formats, which a daemon should not need in order to start.
+		const { describeStoredModel } = await import("../../../src/analysis/validation/modelOutputs.ts");
 		const { schema, ...described } = await describeStoredModel(
 			model,
 			horizons,
