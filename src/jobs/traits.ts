@@ -65,8 +65,6 @@ export interface JobTraits {
 	readonly start?: StartingModel | undefined;
 	/** Present if the job evaluates models. */
 	readonly evaluates?: Evaluated;
-	/** Whether the job only measures existing models, without noise. It then spends no budget and makes no model. */
-	readonly onlyValidates?: true | undefined;
 	/** Present if the job applies a model that members fetch with it. */
 	readonly validates?: ValidatedModel | undefined;
 	/**

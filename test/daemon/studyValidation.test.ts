@@ -255,9 +255,7 @@ it("lets a validated file be delivered for a retraining", async () => {
 		rows: LATER[0]!.length,
 	});
 
-	// The third member's datasets have budgets of their own. Only that of `later` has paid for noise.
-	for (const name of ["later", "mixed"]) await answer(fleet.node(2), "data", "rm", name);
-	await answer(fleet.node(2), "data", "extend", "visits", join(fleet.base, "mixed-2.csv"));
+	// The third member registered its file without --budget-of.
 	const charged = await attempt(fleet.node(2), "data", "extend", "visits", join(fleet.base, "later-2.csv"));
 	expect(charged.stderr).toContain("data.several_budgets");
 });

@@ -88,10 +88,7 @@ export class UnusedAccounts {
 		// The ledger knows nothing of a job without noise, nor of a release that has not been charged yet.
 		for await (const entry of audit.entries({ types: ["data.added", "data.used"], dataset: name })) {
 			const predatesLog = entry.type === "data.added" && entry.facts.since !== undefined;
-			// An exact validation spends nothing and leaves no model, so it must not bar a training on the same records.
-			const hasReleased =
-				entry.type === "data.used" && entry.facts.use !== "evaluation" && !entry.facts.onlyValidates;
-			if (predatesLog || hasReleased) return false;
+			if (predatesLog || (entry.type === "data.used" && entry.facts.use !== "evaluation")) return false;
 		}
 		return true;
 	}

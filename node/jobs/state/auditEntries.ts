@@ -125,8 +125,7 @@ export class JobEntries {
 		if (dataset === undefined || traitsOf(spec).bringsRecords?.(self.peer) === false) return;
 		const own = { ...dataset, peer: self.peer, submitted: proposal.submitter === self.peer };
 		const entry = dataUsed(dataset, "job", { actor: proposal.submitter, job: jobId }, shownSchema(spec, own));
-		const { onlyValidates } = traitsOf(spec);
-		await this.#log.append(onlyValidates ? { ...entry, facts: { ...entry.facts, onlyValidates } } : entry);
+		await this.#log.append(entry);
 	}
 
 	async logRelease(job: JobRuntime, finished: FinishedRound, epsilonSpent: number): Promise<void> {

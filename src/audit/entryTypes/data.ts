@@ -57,10 +57,6 @@ export const dataEntries = {
 	"data.used": z
 		.object({
 			use: z.enum(["job", "query", "tuning", "privacy_audit", "evaluation"]),
-			onlyValidates: z
-				.literal(true)
-				.optional()
-				.describe("Present if the job only measures an existing model."),
 			columns,
 			furtherColumns,
 			recordsAtMost,

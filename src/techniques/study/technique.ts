@@ -143,8 +143,6 @@ function deriveTraits(spec: ResolvedStudyJob): JobTraits {
 		fixedSet: true,
 		readsClusters: true,
 		validates: predictions,
-		onlyValidates:
-			(privacy.mechanism === "none" && analyses.every((one) => kindOf(one).onlyValidates)) || undefined,
 		analyses: analyses.length,
 		...(privacy.mechanism === "none"
 			? { isExact: true, promise: undefined, smallestCell: study.setting.smallestCell }

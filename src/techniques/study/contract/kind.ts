@@ -105,8 +105,6 @@ export interface AnalysisKind<
 	/** Present if its result is a fit that `althing model` can show, apply and export. */
 	readonly model?: KindModel<Spec, Result>;
 
-	/** Whether it measures a model that already exists, and fits none. */
-	readonly onlyValidates?: true;
 	/** Whether its result has `rowWeights`, so that a later analysis can name it in `weights`. */
 	readonly givesWeights?: true;
 	/** Whether it may exclude organizations. Its result then lists them in `sites`, and its flow is counted afterward. */

@@ -18,7 +18,6 @@ declare module "../contract/answer.ts" {
 
 export const performanceKind: AnalysisKind<PerformanceSpec, ModelPerformance> = {
 	keys: performanceKeys,
-	onlyValidates: true,
 	budgetWeight: 4,
 	columns(spec, setting) {
 		const { source, by } = prepareEvaluation(spec, setting);
