@@ -148,7 +148,10 @@ export async function expectReports(
 	for (const { id: job, name } of completed) {
 		const { base64 } = await client.call("job.report", { job, format: "html" });
 		const html = Buffer.from(base64, "base64").toString();
-		expect(html, name).toContain("The following was revealed");
+		// A model's report has the disclosure statement as a table, and any other report has it as sentences.
+		expect(html, name).toMatch(
+			/The following was revealed|Appendix: What the training revealed<.*?To whom.*?<td.*?Status: /s,
+		);
 		expect(html, name).not.toMatch(/undefined|NaN|\[object/);
 		await client.call("job.report", { job, format: "csv" });
 		reports.push({ name, html });
