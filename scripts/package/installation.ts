@@ -6,23 +6,12 @@ import { join } from "node:path";
 import { type Commit, commitText } from "../../node/build.ts";
 import { VERSION } from "../../node/version.ts";
 import { run } from "../containers/programs.ts";
-
-/** The Node.js that started npm. `npm run` puts the package's own on the path, which users do not have. */
-const USERS_NODE = process.env.npm_node_execpath ?? process.execPath;
-/** An install from Git fetches the development dependencies and builds the package. */
-const NPM_TIMEOUT_MS = 1_200_000;
-
-function npm(args: readonly string[], cwd: string): Promise<string> {
-	const script = process.env.npm_execpath;
-	return script?.endsWith("npm-cli.js")
-		? run(USERS_NODE, [script, ...args], cwd, NPM_TIMEOUT_MS)
-		: run("npm", args, cwd, NPM_TIMEOUT_MS);
-}
+import { runNpm, USERS_NODE } from "./npm.ts";
 
 /** @returns the path of the tarball, which is alone in the new folder */
 export async function pack(folder: string): Promise<string> {
 	await mkdir(folder);
-	await npm(["pack", "--loglevel=warn", "--pack-destination", folder], join(import.meta.dirname, "../.."));
+	await runNpm(["pack", "--loglevel=warn", "--pack-destination", folder], join(import.meta.dirname, "../.."));
 	const [tarball] = await readdir(folder);
 	return join(folder, tarball!);
 }
@@ -31,7 +20,7 @@ export async function pack(folder: string): Promise<string> {
 export async function install(source: string, folder: string): Promise<void> {
 	await mkdir(folder);
 	await writeFile(join(folder, "package.json"), '{ "private": true }');
-	await npm(["install", "--engine-strict", "--prefer-offline", "--no-audit", "--no-fund", source], folder);
+	await runNpm(["install", "--engine-strict", "--prefer-offline", "--no-audit", "--no-fund", source], folder);
 }
 
 /** Checks that the command names this version and commit. */

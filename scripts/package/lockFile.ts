@@ -10,6 +10,8 @@ export interface LockedPackage {
 	readonly integrity?: string;
 	readonly optional?: boolean;
 	readonly os?: string | readonly string[];
+	readonly cpu?: string | readonly string[];
+	readonly libc?: string | readonly string[];
 	readonly dependencies?: Ranges;
 	readonly optionalDependencies?: Ranges;
 	readonly peerDependencies?: Ranges;

@@ -10,7 +10,7 @@ export function noticesText({ product, components }: Inventory): string {
 		`Third-party software in ${product.name} ${product.version}`,
 		"",
 		"Each section lists components and then gives their license. A component is bundled in dist/,",
-		"installed by npm, or embedded in another component. Where a library offers a choice of licenses",
+		"installed as a package of its own, or embedded in another component. Where a library offers a choice of licenses",
 		"and publishes no text, it is used under the Apache License. NOTICE covers the datasets.",
 	].join("\n");
 	const groups = Map.groupBy(components, ({ texts }) => texts.join("\n\n"));
@@ -22,4 +22,22 @@ export function noticesText({ product, components }: Inventory): string {
 		return `${lines.join("\n")}\n\n${text}`;
 	});
 	return `${[introduction, ...sections].join(NOTICES_RULE)}\n`;
+}
+
+/** Removes the lines of these components, and each section that then has none. */
+export function removeNotices(
+	notices: string,
+	components: readonly { readonly name: string; readonly version?: string | undefined }[],
+): string {
+	const isRemoved = (line: string) =>
+		components.some(({ name, version }) => line.startsWith(`${name} ${version} (`));
+	const sections = notices.split(NOTICES_RULE).flatMap((section) => {
+		const end = section.indexOf("\n\n");
+		const lines = section
+			.slice(0, end)
+			.split("\n")
+			.filter((line) => !isRemoved(line));
+		return lines.length === 0 ? [] : [lines.join("\n") + section.slice(end)];
+	});
+	return sections.join(NOTICES_RULE);
 }

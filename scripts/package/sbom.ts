@@ -1,6 +1,6 @@
 /** Writes an inventory as a CycloneDX 1.6 document (https://cyclonedx.org/docs/1.6/json/). */
 import { createHash } from "node:crypto";
-import type { Component } from "./component.ts";
+import type { Component, CopiedFile } from "./component.ts";
 import type { Inventory } from "./inventory.ts";
 
 export const SBOM_FILE = "dist/sbom.cdx.json";
@@ -8,17 +8,28 @@ export const SBOM_FILE = "dist/sbom.cdx.json";
 /** The namespace of Althing's serial numbers, a random UUID. */
 const NAMESPACE = Buffer.from("391616b1550e46c5abed1439b40ad7da", "hex");
 
-/** The document has no time, and its serial number is derived from the rest, so the same sources give the same bytes. */
+export type SbomEntry = ReturnType<typeof entry>;
+
+export interface SbomContent {
+	readonly metadata: object;
+	readonly components: readonly SbomEntry[];
+	readonly dependencies: readonly { readonly ref: string; readonly dependsOn: readonly string[] }[];
+}
+
 export function sbomText({ product, components }: Inventory): string {
 	const { name, version, purl, license } = product;
-	const content = {
+	return writeSbom({
 		metadata: {
 			lifecycles: [{ phase: "build" }],
 			component: { type: "application", "bom-ref": purl, name, version, purl, licenses: licenses(license) },
 		},
 		components: components.map(entry),
 		dependencies: [product, ...components].map(({ purl, dependsOn }) => ({ ref: purl, dependsOn })),
-	};
+	});
+}
+
+/** The document has no time, and its serial number is derived from the rest, so the same sources give the same bytes. */
+export function writeSbom(content: SbomContent): string {
 	const document = {
 		$schema: "http://cyclonedx.org/schema/bom-1.6.schema.json",
 		bomFormat: "CycloneDX",
@@ -42,12 +53,12 @@ function licenses(license: string) {
 	return [license.includes(" ") ? { expression: license } : { license: { id: license } }];
 }
 
+export function describeFile({ path, sha256 }: CopiedFile) {
+	return { type: "file", name: path, hashes: [{ alg: "SHA-256", content: sha256 }] };
+}
+
 function entry({ name, version, purl, cpe, license, delivery, isOptional, sha512, files = [] }: Component) {
-	const parts = files.map(({ path, sha256 }) => ({
-		type: "file",
-		name: path,
-		hashes: [{ alg: "SHA-256", content: sha256 }],
-	}));
+	const parts = files.map(describeFile);
 	return {
 		type: "library",
 		"bom-ref": purl,
