@@ -85,7 +85,7 @@ export class MissedCharges {
 		while (spending.account !== account) {
 			const copies = ledger
 				.missedCharges(spending)
-				.map((charge) => copyOf(charge, account, { dataset: account }))
+				.map((charge) => copyCharge(charge, account, { dataset: account }))
 				.filter(
 					({ chargeId }) => !ledger.hasCharge(chargeId) || ledger.charge(chargeId).state !== "released",
 				);
@@ -107,7 +107,7 @@ export class MissedCharges {
 		if (freeze === undefined) return;
 
 		const copies = this.#since(freeze, account, 1).map((charge) =>
-			copyOf(charge, `delivery-${delivery}`, { deliveries: [delivery] }),
+			copyCharge(charge, `delivery-${delivery}`, { deliveries: [delivery] }),
 		);
 		await this.charge(copies, "unknown");
 	}
@@ -151,7 +151,12 @@ export class MissedCharges {
 	}
 }
 
-function copyOf(charge: ChargeView, suffix: string, changes: Partial<ChargeRequest>): ChargeRequest {
+/** Returns a request for the same cost, under an ID of its own. */
+export function copyCharge(
+	charge: ChargeView,
+	suffix: string,
+	changes: Partial<ChargeRequest>,
+): ChargeRequest {
 	const { at, state, liveAttempts, deadAttempts, epsilonAfter, deliveries, ...request } = charge;
 	return { ...request, attempt: 0, chargeId: nameCopy(charge.chargeId, suffix), ...changes };
 }

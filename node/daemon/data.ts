@@ -3,6 +3,7 @@
 import { join, resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
+import { findEndedValidations } from "../analysis/evaluation/endedValidations.ts";
 import { findValidations } from "../analysis/evaluation/federatedValidations.ts";
 import { createForecastThread, type ForecastThread } from "../analysis/evaluation/forecasts.ts";
 import { Privacy } from "../analysis/privacy/privacyService.ts";
@@ -214,6 +215,7 @@ async function openDatasets(node: NodeContext, store: Store, budgets: Budgets): 
 		},
 		() => node.later.trainers as Trainers,
 		budgets,
+		async (dataset) => node.later.jobs && findEndedValidations(node.later.jobs, dataset),
 	);
 }
 

@@ -103,6 +103,7 @@ export function servicesOf(
 		models: models.evaluated,
 		findFit: (name) => allModels.findFit(name),
 		shared: models.starting,
+		files: onDemand.jointTrainings,
 		audit: store.audit,
 		datasets,
 		jobs,

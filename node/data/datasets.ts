@@ -21,7 +21,7 @@ import type { Trainers } from "../trainers/trainers.ts";
 import { assignBudget, type OpenAccount } from "./accounts/budgetAssignment.ts";
 import { type BudgetOverride, type Match, requireValidOverride } from "./accounts/budgetChoice.ts";
 import { RecordIndex } from "./accounts/recordIndex.ts";
-import { UnusedAccounts } from "./accounts/unusedAccounts.ts";
+import { type FindValidations, UnusedAccounts } from "./accounts/unusedAccounts.ts";
 import { type AdmissionView, admissionView } from "./admissionView.ts";
 import { dataAdded } from "./auditEntries.ts";
 import { deliveryViews, detailOf, viewOf, withDurations } from "./datasetViews.ts";
@@ -111,6 +111,7 @@ export class Datasets implements DataService {
 		streaming: StreamingConfig,
 		trainers: () => Trainers,
 		budgets: Budgets | undefined,
+		findValidations: FindValidations,
 	) {
 		this.deliveries = new DeliveryStore(store);
 		this.#schemas = new SchemaHistory(store);
@@ -138,7 +139,8 @@ export class Datasets implements DataService {
 			audit: store.audit,
 			index: this.#index,
 			registered: () => this.#registered().map((one) => this.deliveries.whole(one)),
-			isLive: (name) => this.#known.has(name) || jobsOf(name).length > 0,
+			isRegistered: (name) => this.#known.has(name),
+			findValidations,
 			deleteRemoved: async (name) => {
 				await this.#collection.delete(keyName(name));
 				this.#removed.delete(name);
@@ -149,6 +151,7 @@ export class Datasets implements DataService {
 	/**
 	 * @param openAccount opens or finds a new dataset's budget account, and returns the account's name
 	 * @param budgets without them, no dataset can grow
+	 * @param findValidations by default, no job counts as a validation
 	 */
 	static async open(
 		store: Store,
@@ -157,8 +160,9 @@ export class Datasets implements DataService {
 		streaming: StreamingConfig,
 		trainers: () => Trainers = noTrainers,
 		budgets?: Budgets,
+		findValidations: FindValidations = async (name) => (jobsOf(name).length === 0 ? [] : undefined),
 	): Promise<Datasets> {
-		const datasets = new Datasets(store, openAccount, jobsOf, streaming, trainers, budgets);
+		const datasets = new Datasets(store, openAccount, jobsOf, streaming, trainers, budgets, findValidations);
 		for await (const [key, dataset] of datasets.#collection.entries()) {
 			(key === dataset.name ? datasets.#known : datasets.#removed).set(dataset.name, dataset);
 		}

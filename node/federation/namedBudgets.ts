@@ -13,6 +13,7 @@ import type {
 	BudgetReportQuery,
 } from "../api/data/budget.ts";
 import { LocalBudgetService, type LocalBudgetServiceOptions } from "../budget/budgetService.ts";
+import { listMovedJobs } from "../budget/movedSpending.ts";
 
 export interface KnownNames {
 	/** Returns organizations by peer id, including former members. */
@@ -104,7 +105,10 @@ export class NamedBudgets extends LocalBudgetService {
 			for (let at = accountOf(dataset); at !== undefined; at = accountOf(at.parent))
 				counts.set(at.id, (counts.get(at.id) ?? 0) + 1);
 		}
-		return views.map((view) => ({ ...view, exactResults: counts.get(accountOf(view.account)?.id) ?? 0 }));
+		return views.map((view) => {
+			const { id = "" } = accountOf(view.account) ?? {};
+			return { ...view, exactResults: (counts.get(id) ?? 0) + listMovedJobs(budgets.ledger, id).length };
+		});
 	}
 
 	#analystNamed(name: string): string {

@@ -138,8 +138,9 @@ export class Inbox implements InboxService {
 		return claim === undefined ? [] : approvals.explain(claim);
 	}
 
-	#trialOf({ jobId, spec, awaitsAgreement }: WaitingJob, context: CallContext) {
-		return approves(context) && isExactStudy(spec) && !awaitsAgreement
+	#trialOf(job: WaitingJob, context: CallContext) {
+		const { jobId, spec, awaitsAgreement } = job;
+		return approves(context) && isExactStudy(spec) && !awaitsAgreement && !this.#parts.files.needsFile(job)
 			? this.#parts.jobs.trialOf({ job: jobId })
 			: undefined;
 	}

@@ -121,16 +121,17 @@ function argumentsOf(spec: ResolvedSpecification): Brief {
 function askedColumnsOf(spec: ResolvedSpecification, { origin }: BriefSetting): Brief {
 	const proposal = readProposal(spec) ?? (origin && restateProposal(spec));
 	if (proposal === undefined) return [];
-	const { features, person } = proposal.schema;
+	const { features, label, person } = proposal.schema;
 	const columns = columnsOf(features);
 	const predicted = proposal.targets.map((name) => {
+		if (label.kind === "class" && label.column === name) return `${name} (${label.classes.join(", ")})`;
 		const column = columns.find((one) => one.name === name);
 		if (column?.kind === "category") return `${name} (${column.values.join(", ")})`;
 		return `${name} (${column?.kind === "yes-no" ? "yes or no" : "a number"})`;
 	});
 	const others = columns.filter(({ name }) => !proposal.targets.includes(name));
 	return Object.entries({
-		Predicts: predicted.join(" until "),
+		...(predicted.length > 0 && { Predicts: predicted.join(" until ") }),
 		From: others.map(({ name }) => name).join(", "),
 		...(person !== undefined && { "Person column": person }),
 	}).map(([name, text]) => ({ name, text: singleSpaced(text), isQuoted: true }));
@@ -174,8 +175,9 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 	return listText(more === 0 ? named : [...named, counted]);
 }
 
+const ASKED_FILE = "A file with these columns, which you name.";
+
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
-	if (readProposal(spec) && columns === undefined) return "A file with these columns, which you name.";
 	const chosen = dataChoicesOf(spec);
 	const selectsRows = filtersRows(spec) || chosen.some(({ where }) => where !== undefined);
 	const choosesLabel = chosen.some(({ label }) => label !== undefined);
@@ -186,7 +188,10 @@ function dataText(spec: ResolvedSpecification, columns: string | undefined): str
 	].filter((choice) => choice !== false);
 
 	const read = columns === undefined ? "which is not registered here" : `columns: ${columns}`;
-	return `Dataset ${spec.data.set}, ${read}.${choices.length === 0 ? "" : ` The requester ${listText(choices)}.`}`;
+	const isAsked = readProposal(spec) !== undefined && columns === undefined;
+	if (isAsked && spec.technique !== "study") return ASKED_FILE;
+	const records = isAsked ? ASKED_FILE : `Dataset ${spec.data.set}, ${read}.`;
+	return `${records}${choices.length === 0 ? "" : ` The requester ${listText(choices)}.`}`;
 }
 
 /** Returns the keys under `data` that apply at any participant. A label is listed unless it is known to be the registered one. */

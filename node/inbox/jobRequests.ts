@@ -82,8 +82,14 @@ export function jobItem(
 		askedBy: nameOf(proposal.submitter),
 		askedAt: proposal.createdAt,
 		...(expiryMs !== undefined && { expiresAt: new Date(expiryMs).toISOString() }),
-		summary: `${readProposal(spec) ? "training on a file that you name" : `${words(spec.technique)} on ${spec.data.set}`}, ${summary}`,
+		summary: `${nameTask(spec)}, ${summary}`,
 	};
+}
+
+function nameTask(spec: ResolvedSpecification): string {
+	const proposal = readProposal(spec);
+	if (proposal === undefined) return `${words(spec.technique)} on ${spec.data.set}`;
+	return `${proposal.trainedOn === undefined ? "training" : "validation"} on a file that you name`;
 }
 
 /** The statement's own summary has only the job's part of a training's limit. */
@@ -141,19 +147,18 @@ function explainedColumns(
 ): Pick<InboxDetail, "columns" | "derivedColumns"> {
 	const { spec } = job;
 	const { own, self } = around;
-	// A file that is named for a training is registered with the submitter's schema, which the brief quotes.
-	if (own === undefined || readProposal(spec) || traitsOf(spec).bringsRecords?.(self) === false) return {};
+	if (own === undefined || traitsOf(spec).bringsRecords?.(self) === false) return {};
 	// The node cannot tell which columns a trainer reads.
 	if ("heldBy" in own.description.features) return {};
 
 	const schema = schemaHere(job, around);
-	return {
-		columns: columnMeanings(columnsRead(spec, own, schema), own),
-		derivedColumns: (schema?.derivation?.columns ?? []).map(({ name, expression }) => ({
-			name: singleSpaced(name),
-			expression: singleSpaced(expression),
-		})),
-	};
+	const derivedColumns = (schema?.derivation?.columns ?? []).map(({ name, expression }) => ({
+		name: singleSpaced(name),
+		expression: singleSpaced(expression),
+	}));
+	// A file that is named for a job is registered with the submitter's schema, which the brief quotes.
+	if (readProposal(spec)) return spec.technique === "study" ? { derivedColumns } : {};
+	return { columns: columnMeanings(columnsRead(spec, own, schema), own), derivedColumns };
 }
 
 /** The keys of jobs in which only some participants contribute records or receive the result. */

@@ -269,7 +269,9 @@ export class JobDecisions {
 		const holdsAll = holdsJobs?.() === true || (isOfOther && followUps?.isReviewed(job));
 		const isHeld = judged.decision === "accept" && (holdsAll || (await this.#isHeldByRecords(job)));
 		const verdict: Verdict = isHeld ? { decision: "ask" } : judged;
-		if (verdict.decision === "ask" && isExactStudy(job.spec)) this.#parts.trials.begin(job);
+		// A study that waits for a file has no records to try yet.
+		const hasDataset = this.#options.datasets.get(job.spec.data.set) !== undefined;
+		if (verdict.decision === "ask" && isExactStudy(job.spec) && hasDataset) this.#parts.trials.begin(job);
 		return this.#prepareStartingModel(job, verdict);
 	}
 

@@ -4,7 +4,11 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { Proposal } from "../../src/techniques/queries/proposal.ts";
 import type { CallContext, NodeEvent } from "../api/call.ts";
+import type { JsonObject } from "../api/common.ts";
+import type { FileFit } from "../api/jobs/fileFit.ts";
+import type { JobSummary } from "../api/jobs/jobs.ts";
 import type {
 	JointProgress,
 	JointTrainingService,
@@ -12,6 +16,7 @@ import type {
 	NameFileRequest,
 	OwnFindings,
 	Proposed,
+	ValidatedFile,
 } from "../api/jobs/jointTraining.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { isStoreFailure } from "../store/index.ts";
@@ -102,6 +107,22 @@ export class JointTrainings implements JointTrainingService {
 		return this.inTurn(() => nameFile(this.parts, request, context));
 	}
 
+	async matchValidated(file: ValidatedFile, expected: Proposal): Promise<FileFit> {
+		const { matchValidatedFile } = await import("./member/validatedFile.ts");
+		const { mismatches, mapping } = await matchValidatedFile(this.parts, file, expected);
+		return { mismatches, mapping: mapping as JsonObject };
+	}
+
+	async submitWithFile(
+		file: ValidatedFile,
+		expected: Proposal,
+		submit: () => Promise<JobSummary>,
+		context: CallContext,
+	) {
+		const { submitWithFile } = await import("./member/validatedFile.ts");
+		return this.inTurn(() => submitWithFile(this.parts, file, expected, submit, context));
+	}
+
 	async progress({ job }: { job: string }): Promise<JointProgress> {
 		const { dataset = "" } = await this.parts.jobs.status({ job });
 		const run = await this.#findCurrentRun(dataset);
@@ -141,7 +162,9 @@ export class JointTrainings implements JointTrainingService {
 				this.parts.jobs.using(dataset).map((job) => this.parts.jobs.status({ job })),
 			);
 			const jobs = found.flatMap((one) => (one.status === "fulfilled" ? one.value : []));
-			warnings.push(describeFileRemedy(jobs, training ?? measurement ?? "", run.isExact === true));
+			warnings.push(
+				describeFileRemedy(jobs, training ?? measurement ?? "", (run.isExact ?? run.isValidation) === true),
+			);
 		}
 		return { name, dataset, measurement, measurementEpsilon, isMeasured, training, plan, problem, warnings };
 	}
@@ -200,6 +223,7 @@ export class JointTrainings implements JointTrainingService {
 
 /** Loads the steps when they are first needed, because a daemon starts without the file readers. */
 async function resume(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
+	if (run.isValidation) return (await import("./member/validatedFile.ts")).removeIfEnded(parts, run, context);
 	const { resumeTraining } = await import("./pipeline.ts");
 	await resumeTraining(parts, run, context);
 }

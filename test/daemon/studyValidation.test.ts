@@ -238,24 +238,25 @@ it("goes on without a member that lacks the data, and tells only the owner of an
 	expect(fourth!.reason).toContain("althing data add mixed FILE");
 });
 
-it("lets a validated file be delivered for a retraining", async () => {
-	const file = join(fleet.base, "later-0.csv");
-	const refused = await attempt(
-		fleet.node(0),
-		"model",
-		"evaluate",
-		splines,
-		"--data",
-		file,
-		"--federation",
-		"--exact",
-	);
-	expect(refused.stderr).toContain("--schema visits --budget-of visits");
-	expect(await answer(fleet.node(0), "data", "extend", "visits", file)).toMatchObject({
-		rows: LATER[0]!.length,
-	});
+it("keeps the evaluation of version 0.4.0 for its command line, and says how to get the full validation", async () => {
+	const privacy = ["--data", "later", "--epsilon", "2", "--delta", "1e-7"];
+	const older = await validate(network, ...privacy);
+	expect(older.notice).toContain("all records of dataset later, add --full-validation");
+	expect(await fleet.node(0).call("job.show", { job: older.job })).toMatchObject({ technique: "query" });
 
-	// The third member registered its file without --budget-of.
-	const charged = await attempt(fleet.node(2), "data", "extend", "visits", join(fleet.base, "later-2.csv"));
-	expect(charged.stderr).toContain("data.several_budgets");
+	const full = await validate(network, ...privacy, "--full-validation");
+	const { spec } = await fleet.node(0).call("job.show", { job: full.job });
+	expect(spec).toMatchObject({ technique: "study", privacy: { delta: 1e-7 } });
+	expect(full.records).toBeGreaterThan(3 * older.records);
+});
+
+it("lets a validated file be delivered for a retraining, with or without --budget-of", async () => {
+	const extend = (at: number) => ["data", "extend", "visits", join(fleet.base, `later-${at}.csv`)];
+	expect(await answer(fleet.node(0), ...extend(0))).toMatchObject({ rows: LATER[0]!.length });
+
+	const third = fleet.node(2);
+	const [{ epsilonSpent }] = (await answer(third, "budget", "show", "later")).budgets;
+	expect((await attempt(third, ...extend(2))).stderr).toContain("althing data rm");
+	await answer(third, "data", "rm", "later");
+	expect((await answer(third, ...extend(2))).delivery.epsilonSpent).toBeCloseTo(epsilonSpent, 6);
 });

@@ -52,7 +52,7 @@ const FEATURE_KEY =
 	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$/;
 /** The keys of a study that validates a model. */
 const VALIDATION_KEY =
-	/^predictions\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
+	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {

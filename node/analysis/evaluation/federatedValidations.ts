@@ -8,6 +8,7 @@ import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema
 import type { DerivedColumn } from "../../../src/data/features/derivationKeys.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { isSameShape } from "../../../src/jobs/keys/describedRecords.ts";
+import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import {
 	MAX_PACKED_MODEL_BYTES,
 	type StudyPredictions,
@@ -19,10 +20,13 @@ import type {
 	ExternalValidationRequest,
 	FederatedValidationRequest,
 	FederatedValidationService,
+	ProposedValidation,
 } from "../../api/jobs/federatedValidation.ts";
+import type { FileFit } from "../../api/jobs/fileFit.ts";
 import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import type { JobService } from "../../api/jobs/jobService.ts";
 import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
+import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";
 import type { Validation } from "../../api/jobs/validation.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
@@ -32,6 +36,7 @@ import { requireHorizons } from "../../models/horizons.ts";
 import { isFinished } from "../../models/recordedModels.ts";
 import { factsOf } from "../../models/records.ts";
 import type { StartingModels } from "../../models/startingModels.ts";
+import { describeExpectedFile } from "./expectedFile.ts";
 import { type ExternalValidationParts, validateExternal } from "./externalValidation.ts";
 import { completedJobs, type ReleasingJobs } from "./releases.ts";
 import { nameValidation } from "./validationName.ts";
@@ -44,6 +49,16 @@ export interface FederatedValidationParts extends ExternalValidationParts {
 	readonly shared: Pick<StartingModels, "keepPacked">;
 	readonly datasets: ExternalValidationParts["datasets"] & Pick<Datasets, "get" | "findSketches">;
 	readonly jobs: Pick<JobService, "submit"> & Pick<ReleasingJobs, "show">;
+	readonly files: {
+		matchValidated(file: ValidatedFile, expected: Proposal): Promise<FileFit>;
+		/** Registers the file until the job ends. */
+		submitWithFile(
+			file: ValidatedFile,
+			expected: Proposal,
+			submit: () => Promise<JobSummary>,
+			context: CallContext,
+		): Promise<ProposedValidation>;
+	};
 }
 
 /** What a study needs in order to name one model. */
@@ -57,6 +72,8 @@ interface Validated {
 	readonly where?: string | undefined;
 	readonly keys: SourceSpec;
 	readonly predictions?: StudyPredictions;
+	/** Set if each member names a file. */
+	readonly expected?: Proposal | undefined;
 }
 
 interface FoundModel {
@@ -75,8 +92,9 @@ export class FederatedValidations implements FederatedValidationService {
 		this.#parts = parts;
 	}
 
-	async propose(request: FederatedValidationRequest, context: CallContext): Promise<JobSummary> {
-		const { job, analysis, thresholds, sites } = request;
+	async propose(request: FederatedValidationRequest, context: CallContext): Promise<ProposedValidation> {
+		const { job, analysis, file, thresholds, sites } = request;
+		if (file !== undefined) requireOwnFile(request, context);
 		requireOneModel(request);
 		requireOnePrivacy(request);
 		const validated =
@@ -84,7 +102,7 @@ export class FederatedValidations implements FederatedValidationService {
 				? this.#describeExternal(request)
 				: await this.#share(await this.#find(appendAnalysis(job, analysis), request, context), request);
 
-		const { subject, set, description, keys, predictions } = validated;
+		const { subject, set, description, keys, predictions, expected } = validated;
 		const { by, column } = deriveSubgroups(request.by);
 		const derive = [...validated.derive, ...(column ? [column] : [])];
 		const where = [validated.where, request.where].filter((condition) => condition !== undefined);
@@ -93,12 +111,20 @@ export class FederatedValidations implements FederatedValidationService {
 			data: { set, description, ...(derive.length > 0 && { derive }) },
 			privacy: choosePrivacy(request, description),
 			predictions,
+			takesFile: expected && { targets: expected.targets },
 			analyses: [
 				{ kind: "model_performance", ...keys, thresholds, by, sites, ...(where.length > 0 && { where }) },
 			],
 		};
 		const name = nameValidation({ subject, set, isExact: request.exact === true }, study);
-		return this.#parts.jobs.submit({ spec: JSON.parse(JSON.stringify({ name, ...study })) }, context);
+		const { jobs, files } = this.#parts;
+		const submit = () => jobs.submit({ spec: JSON.parse(JSON.stringify({ name, ...study })) }, context);
+		return file && expected ? files.submitWithFile(file, expected, submit, context) : submit();
+	}
+
+	async match(name: string, file: ValidatedFile, context: CallContext): Promise<FileFit> {
+		const { model, data } = await this.#find(name, {}, context);
+		return this.#parts.files.matchValidated(file, describeExpectedFile(model, data));
 	}
 
 	validateExternal(request: ExternalValidationRequest, context: CallContext): Promise<Validation> {
@@ -164,11 +190,15 @@ export class FederatedValidations implements FederatedValidationService {
 	}
 
 	/** Stores the model where the other members can fetch it. */
-	async #share(found: FoundModel, { dataset, horizons }: FederatedValidationRequest): Promise<Validated> {
+	async #share(
+		found: FoundModel,
+		{ dataset, file, horizons }: FederatedValidationRequest,
+	): Promise<Validated> {
 		const { id, jobId, model, data } = found;
-		const set = dataset ?? data.set;
+		const expected = file && describeExpectedFile(model, data);
+		const set = expected?.schema.name ?? dataset ?? data.set;
 		const trained = registeredSchemaOf(data.description);
-		const description = this.#parts.datasets.get(set)?.description ?? trained;
+		const description = expected?.schema ?? this.#parts.datasets.get(set)?.description ?? trained;
 		if (!isSameShape(trained, description))
 			throw new AlthingError(
 				"evaluation.other_records",
@@ -199,6 +229,7 @@ export class FederatedValidations implements FederatedValidationService {
 			derive: schema.derivation?.columns ?? [],
 			where: schema.derivation?.where,
 			keys: {},
+			expected,
 			predictions: {
 				job: jobId,
 				model: id,
@@ -223,6 +254,20 @@ export class FederatedValidations implements FederatedValidationService {
 		const { participants } = await this.#parts.jobs.show({ job: jobId });
 		return participants.flatMap(({ peer, decision }) => (decision === "accepted" ? peer : []));
 	}
+}
+
+function requireOwnFile(
+	{ job, dataset }: FederatedValidationRequest,
+	{ caller: { role } }: CallContext,
+): void {
+	if (role !== "admin")
+		throw new AlthingError(
+			"rpc.forbidden",
+			"Only an admin may name a file, because the node reads it. Ask an admin, or name a registered dataset.",
+			{ role },
+		);
+	if (job === undefined || dataset !== undefined)
+		throw new AlthingError("rpc.invalid_params", "`file` needs `job`, and takes the place of `dataset`.");
 }
 
 function requireOnePrivacy({

@@ -1,5 +1,6 @@
 /** Compares the dataset of a federated validation with this organization's training data, from their stored sketches. */
 import { hasCode } from "../../../crypto/error.ts";
+import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -9,7 +10,7 @@ import { compareSketches } from "../../data/streaming/trainingOverlap.ts";
 import type { ReleasingJobs } from "./releases.ts";
 
 interface Parts {
-	readonly datasets: Pick<Datasets, "get" | "findSketches">;
+	readonly datasets: Pick<Datasets, "findSketches">;
 	readonly jobs: Pick<ReleasingJobs, "show">;
 }
 
@@ -33,8 +34,7 @@ export async function warnOfOverlap(
 	const { predictions, data } = spec as Partial<ResolvedStudyJob>;
 	if (predictions === undefined || data === undefined || !ownsData(caller.role)) return [];
 	const { job, trainedOn } = predictions;
-	const dataset = datasets.get(data.set);
-	if (dataset === undefined || trainedOn === data.set) return [];
+	if (trainedOn === data.set) return [];
 
 	const training = await jobs.show({ job }).catch((error: unknown) => {
 		if (hasCode(error, "job.not_found")) return undefined;
@@ -43,10 +43,11 @@ export async function warnOfOverlap(
 	if (training?.decision !== "accepted") return [];
 	const trainedAt = training.history.at(-1)?.finishedAt ?? training.createdAt;
 	const earlier = await datasets.findSketches(trainedOn, trainedAt);
+	// The sketches outlast the dataset, which is removed before its records can join the training data.
 	const own = await datasets.findSketches(data.set, at);
 	const overlaps = await Promise.all(
 		(earlier && own ? own.sketches : []).map((sketch) =>
-			compareSketches(sketch, earlier!, dataset.description),
+			compareSketches(sketch, earlier!, registeredSchemaOf(data.description)),
 		),
 	);
 

@@ -8,7 +8,9 @@ import { columnName } from "../../../src/techniques/queries/spec.ts";
 import { coefficientsKey, scoreTypeKey } from "../../../src/techniques/study/performance/sources/keys.ts";
 import type { CallContext } from "../call.ts";
 import type { JsonObject } from "../common.ts";
-import type { JobSummary } from "./jobs.ts";
+import type { FileFit } from "./fileFit.ts";
+import { jobSummary } from "./jobs.ts";
+import { type ValidatedFile, validatedFile } from "./jointTraining.ts";
 import { analysisChoice } from "./models.ts";
 import { type Validation, validationRequest } from "./validation.ts";
 
@@ -38,6 +40,11 @@ export const federatedValidationRequest = z.strictObject({
 		.describe(
 			"The name under which the members registered their records. Default: the model's dataset, of which its trainers use only their test sets",
 		),
+	file: validatedFile
+		.optional()
+		.describe(
+			"In place of `dataset`, this organization's file for a job's model. Each other member names its own with job.file. Only an admin may name one",
+		),
 	exact: z.boolean().optional().describe("Add no noise. Give either this or `epsilon`"),
 	epsilon: z.number().positive().optional().describe("The privacy budget to spend"),
 	delta: z.number().positive().optional().describe("Default: 1e-6"),
@@ -58,6 +65,13 @@ export const federatedValidationRequest = z.strictObject({
 		.optional()
 		.describe("For a classifier: the probabilities, or the points, of the table of thresholds"),
 	sites: z.boolean().optional().describe("Also reveal each organization's own metrics, by name"),
+});
+
+export const proposedValidation = jobSummary.extend({
+	warnings: z
+		.array(z.string())
+		.optional()
+		.describe("With `file`: how it was read, and its possible problems"),
 });
 
 const { by, where, horizons, thresholds } = federatedValidationRequest.shape;
@@ -82,11 +96,14 @@ export const externalValidationRequest = z.strictObject({
 
 export type ExternalValidationRequest = z.infer<typeof externalValidationRequest>;
 export type FederatedValidationRequest = z.infer<typeof federatedValidationRequest>;
+export type ProposedValidation = z.infer<typeof proposedValidation>;
 export type ExternalModel = z.infer<z.ZodObject<typeof externalModelShape>>;
 
 export interface FederatedValidationService {
 	/** Proposes a study with one analysis of the kind `model_performance`. */
-	propose(params: FederatedValidationRequest, context: CallContext): Promise<JobSummary>;
+	propose(params: FederatedValidationRequest, context: CallContext): Promise<ProposedValidation>;
+	/** `data.match` for the file of {@link propose}. */
+	match(model: string, file: ValidatedFile, context: CallContext): Promise<FileFit>;
 	/** Returns exact metrics on all rows of a file or a dataset. @throws AlthingError `rpc.forbidden` */
 	validateExternal(params: ExternalValidationRequest, context: CallContext): Promise<Validation>;
 	/**

@@ -89,6 +89,12 @@ export const matchRequest = z
 		path: z.string().max(4096).startsWith("/", "must be an absolute path"),
 		job: z.string().min(4).max(128).optional().describe("A job that takes this organization's file"),
 		again: shortName.optional().describe("Instead of a job, a training to repeat, as in train.start"),
+		model: z
+			.string()
+			.min(4)
+			.max(128)
+			.optional()
+			.describe("Instead of a job, a model to validate on the file, as in model.proposeValidation"),
 		sheet: z.string().min(1).max(256).optional(),
 		...statedFormatsSchema.shape,
 		mapping: jsonObject
@@ -100,8 +106,9 @@ export const matchRequest = z
 			.describe("Instead of a job, a schema to register the file with, such as a published one"),
 	})
 	.refine(
-		({ job, again, schema }) => [job, again, schema].filter((one) => one !== undefined).length === 1,
-		"give one of job, again and schema",
+		({ job, again, model, schema }) =>
+			[job, again, model, schema].filter((one) => one !== undefined).length === 1,
+		"give one of job, again, model and schema",
 	);
 
 export type Mismatch = z.output<typeof mismatch>;

@@ -114,6 +114,9 @@ export const nameFileRequest = z.strictObject({
 	...fitChoiceKeys,
 });
 
+/** The submitter's own file for a federated validation. */
+export const validatedFile = nameFileRequest.omit({ job: true, review: true });
+
 /** What became of a file that was named for a dataset which exists already. */
 export const deliveredFile = z.object({
 	warnings: z.array(z.string()),
@@ -139,6 +142,7 @@ export type OutlineRequest = z.output<typeof outlineRequest>;
 export type Outline = z.output<typeof outline>;
 export type ProposeRequest = z.output<typeof proposeRequest>;
 export type NameFileRequest = z.output<typeof nameFileRequest>;
+export type ValidatedFile = z.output<typeof validatedFile>;
 export type NamedFileResult = z.output<typeof namedFile>;
 export type JointProgress = z.output<typeof jointProgress>;
 export type Proposed = z.output<typeof proposed>;

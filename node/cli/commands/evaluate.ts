@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { evaluationResult } from "../../../src/techniques/evaluation/presentation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
-import { parseInteger, parsePositive, sitesPerPersonOption } from "../common/arguments.ts";
+import { parseInteger, parsePositive, repeated, sitesPerPersonOption } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { jobIdOf, namedModels } from "../common/names.ts";
 import { requireNew } from "../common/outputFiles.ts";
@@ -24,6 +24,7 @@ import {
 	requireNone,
 } from "../models/evaluateOptions.ts";
 import { warnAboutModel } from "../models/modelWarnings.ts";
+import { ACCEPT_MAPPING_OPTION, ANSWER_OPTION } from "../train/joint/fileFlags.ts";
 import { chooseFit, createAnalysisOption, createHorizonsOption } from "./predict.ts";
 
 export function registerEvaluate(model: Command, bind: Bind): void {
@@ -94,6 +95,14 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 						"sitesPerPerson",
 					]),
 				)
+				.addOption(
+					new Option(
+						"--full-validation",
+						"with --federation: validate in full also with --delta, which otherwise selects the one-round evaluation of test sets",
+					).conflicts(["against", "maximumRecords"]),
+				)
+				.option(...ACCEPT_MAPPING_OPTION)
+				.option(...ANSWER_OPTION, repeated)
 				.option("--sites", "compare organizations; all of them learn each one's metrics")
 				.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 				.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
@@ -126,6 +135,8 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					"usage.invalid",
 					"--exact requires --federation. Without it, the metrics are always exact.",
 				);
+			if (!given.federation)
+				requireNone(given, ["fullValidation", "acceptMapping", "answer"], "requires --federation");
 			if (given.out === undefined) requireNone(given, ["font", "force"], "requires --out");
 			if (given.federation)
 				requireNone(
@@ -284,7 +295,7 @@ function suggestFederation(error: unknown): never {
 	if (!hasCode(error, "rpc.forbidden") || error.facts.role !== "data_scientist") throw error;
 	throw new AlthingError(
 		error.code,
-		"A data scientist may not see exact metrics. For noisy ones, which are charged to the budget, add `--federation --epsilon EPSILON --delta DELTA`. `althing model show` gives the metrics that the job has already released.",
+		"A data scientist may not see exact metrics. For noisy ones, which are charged to the budget, add `--federation --epsilon EPSILON`. `althing model show` gives the metrics that the job has already released.",
 		error.facts,
 		{ cause: error },
 	);

@@ -76,7 +76,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 		"model evaluate JOB --against-column current_score",
 		"model evaluate JOB --by sex",
 		"model evaluate JOB --by age:18,40,65,100 --against JOB_WITHOUT_PRIVACY",
-		"model evaluate JOB --federation --exact --data later --sites",
+		"model evaluate JOB --federation --exact --data spring.csv --sites",
 		"model evaluate --coefficients model.yaml --data later --federation --epsilon 2",
 		"model evaluate --score-column news2 --outcome died --data patients.csv",
 		"model evaluate JOB --federation --sites --epsilon 1 --delta 1e-6",

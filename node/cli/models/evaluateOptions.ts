@@ -36,6 +36,10 @@ export interface EvaluateOptions
 		ExternalOptions,
 		Omit<ReportOptions, "format"> {
 	readonly exact?: boolean;
+	readonly fullValidation?: boolean;
+	readonly acceptMapping?: boolean;
+	readonly answer?: readonly string[];
+	readonly prompt?: boolean;
 	readonly analysis?: string;
 	readonly data?: string;
 	readonly allRecords?: boolean;

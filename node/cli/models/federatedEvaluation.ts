@@ -8,7 +8,10 @@ import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 import { FORMAT_KEYS } from "../data/formatOptions.ts";
+import { offerMapping } from "../data/offeringMapping.ts";
+import { READING } from "../data/passProgress.ts";
 import { registeredSchema } from "../data/registeredSchema.ts";
+import { completeGrounds } from "../data/statement/completion.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import { unitKeysOf } from "../jobs/queryArguments.ts";
 import { formatBriefResult, jobResultText } from "../jobs/resultText.ts";
@@ -20,11 +23,17 @@ import {
 	readExternalModel,
 	requireNone,
 } from "./evaluateOptions.ts";
+import { describeFile } from "./validation.ts";
 
 /** The errors with which the evaluation job of version 0.4.0 refuses a model that a study can validate. */
 const NEEDS_STUDY = ["evaluation.not_for_fits", "evaluation.not_released", "job.model_mismatch"];
 
-/** A command line of version 0.4.0 keeps the job and the fields that it had. Any other runs a study. */
+const FILE_KEYS = [...FORMAT_KEYS, "sheet", "mapping", "acceptMapping", "answer"] as const;
+
+/**
+ * A command line of version 0.4.0 keeps the job and the fields that it had. Each of those has `--epsilon` and `--delta`.
+ * Any other runs a study, and `--full-validation` makes it another without changing anything else.
+ */
 export async function acrossFederation(
 	session: Session,
 	job: string,
@@ -32,12 +41,13 @@ export async function acrossFederation(
 	isFile: boolean,
 ): Promise<Outcome> {
 	const { exact, delta, analysis, horizons, thresholds, allRecords, against, maximumRecords } = options;
-	const isReleased = !isFile && (exact ?? analysis ?? horizons ?? thresholds ?? allRecords) === undefined;
+	const newer = options.fullValidation ?? exact ?? analysis ?? horizons ?? thresholds ?? allRecords;
+	const isReleased = !isFile && newer === undefined;
 	const needsTestSets = (against ?? maximumRecords) !== undefined;
 	if (!isReleased || (delta === undefined && !needsTestSets))
 		return await inStudy(session, job, options, isFile);
 
-	requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+	requireNone(options, FILE_KEYS, "applies only to a file in --data");
 	return await onTestSets(session, job, options).catch((error: unknown) => {
 		const isRefusedModel = NEEDS_STUDY.some((code) => hasCode(error, code));
 		if (needsTestSets || !isRefusedModel) throw error;
@@ -54,9 +64,8 @@ export async function inStudy(
 	const { data, exact, epsilon, delta, rowsPerPerson, sitesPerPerson, where, horizons, thresholds, sites } =
 		options;
 	const client = await session.client();
-	const trainedOn =
-		job !== undefined && (isFile || options.allRecords) ? await findTrainingSet(client, job) : undefined;
-	if (isFile) throw refuseFederatedFile(data!, trainedOn);
+	if (isFile && job === undefined) throw refuseFederatedFile(data!);
+	const trainedOn = job !== undefined && options.allRecords ? await findTrainingSet(client, job) : undefined;
 	if (trainedOn !== undefined && (data ?? trainedOn) === trainedOn)
 		throw new AlthingError(
 			"usage.invalid",
@@ -67,11 +76,11 @@ export async function inStudy(
 			"usage.invalid",
 			"--federation requires --exact, or --epsilon for noisy metrics that are charged to the privacy budget.",
 		);
-	requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
+	if (!isFile) requireNone(options, FILE_KEYS, "applies only to a file in --data");
 	requireNone(
 		options,
 		["against", "maximumRecords"],
-		"works across the federation only with --epsilon and --delta, and without --horizons, --thresholds and --all-records",
+		"works across the federation only with --epsilon and --delta, and without a file, --horizons, --thresholds and --all-records",
 	);
 
 	const by = await parseGroups(options.by, () =>
@@ -81,26 +90,32 @@ export async function inStudy(
 	const question = {
 		job,
 		...(await readExternalModel(options)),
-		dataset: data,
+		dataset: isFile ? undefined : data,
 		by,
 		where,
 		horizons,
 		thresholds,
 		sites,
 	};
-	return await validateAcrossFederation(session, { ...question, ...privacy }, options.timeout);
+	const request = { ...question, ...privacy };
+	const id =
+		isFile && job !== undefined
+			? await proposeOnFile(session, { ...request, job }, options)
+			: (await client.call("model.proposeValidation", request, { timeoutMs: 120_000 })).id;
+	if (epsilon !== undefined && job !== undefined && !isFile)
+		session.out.note(
+			"This is the full validation. For the one-round evaluation of a classifier's or a regression's test sets, pass --epsilon and --delta without --full-validation, --thresholds or --all-records.",
+		);
+	return await printValidation(session, id, options.timeout);
 }
 
-/** Proposes the validation, waits for it, and prints its result. @throws AlthingError `evaluation.refused`, and as `answeredJob` */
-async function validateAcrossFederation(
+/** Waits for a validation, and prints its result. @throws AlthingError `evaluation.refused`, and as `answeredJob` */
+async function printValidation(
 	session: Session,
-	request: FederatedValidationRequest,
+	id: string,
 	timeoutSeconds: number | undefined,
 ): Promise<Outcome> {
 	const { out } = session;
-	const { id } = await (await session.client()).call("model.proposeValidation", request, {
-		timeoutMs: 120_000,
-	});
 	const detail = await answeredJob(session, id, timeoutSeconds);
 	if (detail === undefined) return exitCodes.interrupted;
 
@@ -119,21 +134,40 @@ async function validateAcrossFederation(
 	return exitCodes.ok;
 }
 
-/** Returns the error for `--data FILE --federation`. @param trainedOn the model's dataset, if a job has made it */
-function refuseFederatedFile(file: string, trainedOn: string | undefined): AlthingError {
-	const schema = trainedOn
-		? `--schema ${trainedOn} --budget-of ${trainedOn} --reason "new records"`
-		: "--schema SCHEMA";
-	const budget = trainedOn ? " With --budget-of, a later training can still use the file." : "";
+/** Shows how the file differs from the model's schema, offers a mapping, and proposes the validation. */
+async function proposeOnFile(
+	session: Session,
+	request: FederatedValidationRequest & { readonly job: string },
+	options: EvaluateOptions,
+): Promise<string> {
+	const { out } = session;
+	const node = await session.client();
+	const file = await describeFile(options.data!, options, () => modelSchema(node, request.job), out);
+	const offer = { node, out, request: { ...file, model: request.job }, name: "validation", flags: options };
+	const { id, dataset } = await offerMapping(offer, async (choices) => {
+		const job = await node.call(
+			"model.proposeValidation",
+			{ ...request, file: { ...file, ...choices } },
+			READING,
+		);
+		return { ...job, warnings: job.warnings ?? [] };
+	});
+	await completeGrounds(node, out, dataset!, { prompt: false });
+	out.note(`Each other member takes part with: althing job approve ${id.slice(0, 12)} --file FILE`);
+	return id;
+}
+
+/** Returns the error for a file with a model that has no schema, which the other members' files would need. */
+function refuseFederatedFile(file: string): AlthingError {
 	return new AlthingError(
 		"usage.invalid",
 		[
-			"Across the federation, --data names a dataset that each member has registered under the same name.",
-			`Here, run: althing data add NAME ${quotePath(file)} ${schema}`,
+			"Coefficients and scores have no schema, so --data must name a dataset that each member has registered under the same name.",
+			`Here, run: althing data add NAME ${quotePath(file)} --schema SCHEMA`,
 			"Each other member does the same with its own file.",
 			"If one lacks the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",
 			"That member then runs: althing data add NAME FILE --schema-from YOUR_ORGANIZATION",
-			`Then repeat this command with --data NAME.${budget}`,
+			"Then repeat this command with --data NAME.",
 		].join("\n"),
 	);
 }
@@ -169,12 +203,19 @@ async function onTestSets(session: Session, job: string, options: EvaluateOption
 		sites,
 		maximumRecordsPerSite,
 	});
+	const notice = describeTestSetJob(options);
+	session.out.note(notice);
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
-	session.out.result({ job: id, ...detail.answer }, () => jobResultText(detail, session.out));
-	if (data !== undefined)
-		session.out.note(
-			"This job measured only the test sets. To measure all records of a dataset that the model was not trained on, add --all-records.",
-		);
+	session.out.result({ job: id, ...detail.answer, notice }, () => jobResultText(detail, session.out));
 	return exitCodes.ok;
+}
+
+function describeTestSetJob({ data, against, maximumRecords }: EvaluateOptions): string {
+	const records = data === undefined ? "" : `, and all records of dataset ${data}`;
+	const remedy =
+		(against ?? maximumRecords) === undefined
+			? "add --full-validation"
+			: "add --full-validation, and leave out --against and --maximum-records";
+	return `With --delta, this is the one-round evaluation, which reads only the test sets. For the full validation, with the calibration slope${records}, ${remedy}.`;
 }

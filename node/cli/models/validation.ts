@@ -6,7 +6,9 @@ import { describeValidatedRows, explainPerformance } from "../../../src/jobs/res
 import { tabulatePerformance } from "../../../src/jobs/results/performance/tables.ts";
 import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import type { JsonObject } from "../../api/common.ts";
-import type { Validation, ValidationRequest } from "../../api/jobs/validation.ts";
+import type { FitChoices } from "../../api/jobs/fileFit.ts";
+import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";
+import type { Validation } from "../../api/jobs/validation.ts";
 import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
 import { statedByFlags } from "../data/formatOptions.ts";
@@ -20,7 +22,7 @@ export async function describeFile(
 	options: FileOptions,
 	loadSchema: () => Promise<DatasetSchema>,
 	out: Pick<Output, "note">,
-): Promise<Omit<ValidationRequest, "job">> {
+): Promise<Omit<ValidatedFile, keyof FitChoices | "stream" | "statement">> {
 	const stated = await statedByFlags(options);
 	const described = { path: resolve(file), sheet: options.sheet, ...stated };
 	if (options.mapping === undefined) return described;

@@ -6,7 +6,7 @@ import { accountOf, personColumnOf, type RegisteredDataset, splitIdOf } from "..
 import { hasSameRecords } from "../splitChoice.ts";
 import { type BudgetOverride, chooseBudget, type Lookup, type Match } from "./budgetChoice.ts";
 import type { Found, RecordIndex } from "./recordIndex.ts";
-import type { UnusedAccounts } from "./unusedAccounts.ts";
+import type { Unused, UnusedAccounts } from "./unusedAccounts.ts";
 
 /**
  * Finds or opens a dataset's budget account.
@@ -28,7 +28,8 @@ export interface AssignmentContext {
 
 /**
  * Must run in the index's turn, together with storing the dataset.
- * @throws AlthingError `data.several_budgets`, `data.bad_budget_choice`, before anything is written
+ * @throws AlthingError `data.several_budgets`, `data.bad_budget_choice`, before anything is written; and as
+ *   {@link UnusedAccounts.close}
  */
 export async function assignBudget(
 	read: ReadDataset,
@@ -52,10 +53,13 @@ export async function assignBudget(
 		original === undefined || budgetOf !== undefined || hasNewPersons
 			? await index.find(read.dataset, read.sketch)
 			: { matches: [{ dataset: original.name, account: accountOf(original) }], uncompared: [] };
-	const dropped = budgetOf === undefined ? await selectDropped(found, before, unused) : new Set<string>();
+	const dropped: Unused = budgetOf === undefined ? await selectDropped(found, before, unused) : new Map();
 	const matches = found.filter(({ account }) => !dropped.has(account));
 	const sameAs = chooseBudget(name, { matches, twin }, override, lookup);
-	await unused.forget(dropped);
+	if (dropped.size > 0) {
+		const remaining = matches[0]?.account ?? accountOf(before!);
+		await unused.close(dropped, { account: remaining, deliveries: deliveriesOf(remaining) });
+	}
 	const dealing = splitIdOf(read.dataset);
 	const account = await openAccount(name, {
 		dealing,
@@ -98,10 +102,10 @@ async function selectDropped(
 	matches: readonly Match[],
 	before: RegisteredDataset | undefined,
 	unused: UnusedAccounts,
-): Promise<Set<string>> {
+): Promise<Unused> {
 	const own = before && accountOf(before);
 	const others = matches.map(({ account }) => account).filter((account) => account !== own);
-	if (others.length + Number(own !== undefined) < 2) return new Set();
+	if (others.length + Number(own !== undefined) < 2) return new Map();
 
 	const dropped = await unused.select(others);
 	if (own === undefined && dropped.size === others.length) dropped.delete(others[0]!);

@@ -219,6 +219,11 @@ export class RecordIndex {
 		return this.#write(() => this.#sketches.forget(account));
 	}
 
+	/** Only after the account's spending has moved (unusedAccounts.ts). */
+	move(...move: Parameters<SketchStore["move"]>): Promise<void> {
+		return this.#write(() => this.#sketches.move(...move));
+	}
+
 	/** Finds the versions of datasets, current or replaced, that share person ids with a sketch. */
 	async withSamePersons({ persons }: Sketch): Promise<SketchedRecords[]> {
 		const matches: SketchedRecords[] = [];

@@ -27,6 +27,8 @@ const sketchSchema = z.strictObject({
 	fingerprint: z.string().optional(),
 	/** The records were withdrawn: they are not read again to rebuild the detail. */
 	erased: z.literal(true).optional(),
+	/** The records were only validated under another account, and have moved to this one with their spending. */
+	moved: z.literal(true).optional(),
 	columns: z.array(z.strictObject({ name: z.int(), place: z.int() })),
 	threshold: z.int(),
 	digests: bytes,
@@ -169,11 +171,15 @@ export class SketchStore {
 	}
 
 	/** Returns the versions of datasets that were sketched under an account. */
-	async list(account: string): Promise<{ readonly dataset: string; readonly erased: boolean }[]> {
+	async list(account: string): Promise<{ dataset: string; erased: boolean; moved: boolean }[]> {
 		const listed = [];
 		for await (const [, stored] of this.#sketches.entries())
 			if (stored.account === account)
-				listed.push({ dataset: stored.dataset, erased: stored.erased === true });
+				listed.push({
+					dataset: stored.dataset,
+					erased: stored.erased === true,
+					moved: stored.moved === true,
+				});
 		return listed;
 	}
 
@@ -184,6 +190,13 @@ export class SketchStore {
 			await this.#details.delete(id);
 			await this.#sketches.delete(id);
 		}
+	}
+
+	/** Gives an account's sketches to another account, whose budget then follows the records. Safe to repeat. */
+	async move(from: string, account: string, deliveryAccounts: readonly number[]): Promise<void> {
+		for (const [id, stored] of await Array.fromAsync(this.#sketches.entries()))
+			if (stored.account === from)
+				await this.#sketches.put(id, { ...stored, account, deliveryAccounts, moved: true });
 	}
 
 	/** Keys of a collection are not encrypted, and a content fingerprint reveals the exact number of records. */

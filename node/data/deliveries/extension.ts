@@ -72,7 +72,10 @@ interface Draft extends Omit<ReadDelivery, "records"> {
 	readonly replaced: readonly Delivery[];
 }
 
-/** @throws AlthingError `data.*`, `budget.delegated`, all before anything is written */
+/**
+ * @throws AlthingError `data.*`, `budget.delegated`, all before anything is written; and as {@link UnusedAccounts.close},
+ *   which leaves at most an unused delivery account
+ */
 export async function extend(extension: GuardedExtension, context: ExtensionContext): Promise<Extended> {
 	const draft = await draftDelivery(extension, context);
 	const counted = await withPersons(draft, context);
@@ -216,12 +219,12 @@ async function commitDelivery(
 	const compared = { dataset, kept, related, isVouched };
 	const known = change === "compacted" ? undefined : knownRecords(declared, compared);
 	if (isAutomatic && known !== undefined) requireExactSuccession(read, draft.replaced, compared);
-	const forgotten = await context.unused.forget(unused);
 	const inherited = (known ?? declared).accounts;
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";
 	const modifiedMs = filesOf(read).reduce((oldest, file) => Math.min(oldest, file.modifiedMs), Infinity);
 	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes, modifiedMs)] : inherited;
+	const closed = await context.unused.close(unused, { account, deliveries: accounts });
 	if (known?.mayChangeSides || !keepsSides(draft, dataset)) {
 		const dealing = splitIdOf({ ...dataset, revision: toHex(randomBytes(8)) });
 		await budgets.openAccount(dataset.name, { dealing });
@@ -247,10 +250,7 @@ async function commitDelivery(
 			...report.warnings,
 			...(hasNewAccount ? budgets.missed.deliveryNotices(account, accounts[0]!) : []),
 			...shared,
-			...forgotten.map(
-				(name) =>
-					`The delivery has records of the removed dataset ${name}, which released nothing. The node has forgotten it.`,
-			),
+			...closed,
 			...(known?.warnings ?? []),
 			...(change === "corrected" ? correctionWarnings(draft.replaced, related) : []),
 		],

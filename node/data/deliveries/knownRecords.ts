@@ -46,7 +46,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 		const has = foreign.every((one) => isAlike(one) && one.persons !== "many") ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
-			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. Use them under that name. If no job or query has used that dataset, remove it with \`althing data rm\` and deliver them again.${isExact ? "" : ` ${VOUCH}`}`,
+			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. If nothing but validations has used that dataset, remove it with \`althing data rm\`, abort its jobs that have failed or not ended, and deliver the records again. Their spending then moves with them. Otherwise, use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}

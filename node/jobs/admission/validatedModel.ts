@@ -64,7 +64,7 @@ export function adviseRegistration(
 ): string {
 	const add = `althing data add ${set} FILE`;
 	const commands = hasTrainingSet
-		? `run \`${add} --schema ${trainedOn} --budget-of ${trainedOn} --reason TEXT\``
+		? `run \`${add} --schema ${trainedOn}\``
 		: `ask the submitter to run \`althing data publish ${set}\` (with --accept for a measured schema), and run \`${add} --schema-from SUBMITTER\``;
 	return `To take part when it is submitted again, ${commands}`;
 }

@@ -1,6 +1,9 @@
 /** The methods that validate a model across the federation, or one that no job has made. */
-import { externalValidationRequest, federatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
-import { jobSummary } from "../../api/jobs/jobs.ts";
+import {
+	externalValidationRequest,
+	federatedValidationRequest,
+	proposedValidation,
+} from "../../api/jobs/federatedValidation.ts";
 import { validation } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -9,9 +12,10 @@ export const federatedValidationMethods = [
 		name: "model.proposeValidation",
 		summary:
 			"Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis",
+		// The service requires an admin for a file, which the daemon reads.
 		roles: ["data_scientist"],
 		params: federatedValidationRequest,
-		result: jobSummary,
+		result: proposedValidation,
 		errors: [
 			"model.not_found",
 			"model.removed",
@@ -20,6 +24,10 @@ export const federatedValidationMethods = [
 			"model.cannot_predict",
 			"model.bad_horizon",
 			"data.not_found",
+			"data.unreadable",
+			"data.wrong_columns",
+			"data.unknown_label",
+			"data.mapping_needed",
 			"evaluation.not_for_fits",
 			"evaluation.not_released",
 			"evaluation.other_records",
@@ -27,7 +35,7 @@ export const federatedValidationMethods = [
 			"job.invalid",
 			"federation.none",
 		],
-		timeoutMs: 120_000,
+		timeoutMs: 3_600_000,
 		service: "federatedValidations",
 		operation: "propose",
 	}),

@@ -66,7 +66,7 @@ export const jointTrainingMethods = [
 	defineMethod({
 		name: "data.match",
 		summary:
-			"List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent",
+			"List all mismatches between a file and a job's, a dataset's, a model's or a given schema, and suggest a mapping; nothing is registered or sent",
 		roles: [],
 		params: matchRequest,
 		result: fileFit,
@@ -78,9 +78,15 @@ export const jointTrainingMethods = [
 			"data.unreadable",
 			"data.bad_mapping",
 			"data.bad_description",
+			"model.not_found",
+			"evaluation.unsupported_model",
 		],
 		timeoutMs: READING_MS,
-		service: "trainings",
+		handler: async (context, { model, ...request }) => {
+			const { federatedValidations, trainings } = context.services;
+			if (model === undefined) return (await trainings()).match(request);
+			return federatedValidations.match(model, request, context);
+		},
 	}),
 	defineMethod({
 		name: "job.file",

@@ -249,7 +249,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"model.predict": `names outputs horizons unpredicted classes outsideCohort warning erasureWarning unfinishedWarning
 		inputGaps{ column unknown unreadable missing learned } inputWarning`,
 	"model.proposeEvaluation": JOB,
-	"model.proposeValidation": JOB,
+	"model.proposeValidation": `${JOB} -warnings`,
 
 	// These depend only on the model and on the file that the caller sent.
 	"upload.validate": `model task positiveClass weights rows ${PERFORMANCE} ungrouped -overlapsTraining warnings{ ${MESSAGE} } notes

@@ -56,7 +56,7 @@ export async function matchDelivery(
 }
 
 /** Returns undefined if the files are not one table with named columns. The delivery's own report then applies alone. */
-async function compareDelivery(
+export async function compareDelivery(
 	parts: JointParts,
 	dataset: RegisteredDataset,
 	given: GivenFile & FitChoices,
@@ -250,7 +250,7 @@ function findSheet({ location }: Delivery): string | undefined {
 }
 
 /** Returns an empty list for a database table or a remote file, which cannot be extended. */
-function listDeliveries(dataset: RegisteredDataset): readonly Delivery[] {
+export function listDeliveries(dataset: RegisteredDataset): readonly Delivery[] {
 	try {
 		return deliveriesIn(dataset);
 	} catch (error) {

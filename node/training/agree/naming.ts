@@ -1,5 +1,5 @@
 /**
- * `job.file`: takes the file that a member names for a job. It becomes a new dataset for a proposal, corrects the reading
+ * `job.file`: takes the file that a member names for a job. It becomes a new dataset for a proposal or a validation, corrects the reading
  * of a dataset that the members have measured, or joins a dataset as a delivery for a later training.
  */
 
@@ -25,8 +25,9 @@ import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } f
 import { labelBuckets } from "../member/ownComparison.ts";
 import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
+import { inheritReading, matchValidatedFile } from "../member/validatedFile.ts";
 import type { JointParts } from "../runs/parts.ts";
-import { type JointRun, storedCaller } from "../runs/runs.ts";
+import { type JointRun, storedCaller, VALIDATION_RUN } from "../runs/runs.ts";
 import { isOpen } from "./openSchema.ts";
 
 type Purpose =
@@ -62,7 +63,8 @@ export async function nameFile(
 	const { expected } = purpose;
 	const match = await matchForPurpose(parts, request, dataset, purpose);
 	const verdict = judgeMatch(match, request, expected.targets);
-	const isExact = purpose.kind === "proposal" && !isMeasuring(purpose.job.spec);
+	const isExact =
+		purpose.kind === "proposal" && !isMeasuring(purpose.job.spec) && expected.trainedOn === undefined;
 	const sharedNames =
 		isExact && "mapping" in verdict
 			? await readSharedNames(parts, given, expected.schema, verdict.mapping)
@@ -74,8 +76,9 @@ export async function nameFile(
 	notified?.reportMisfit("misfit" in verdict ? verdict.misfit : undefined);
 	if ("misfit" in verdict) throw addNotice(verdict.error, notified !== undefined);
 
-	const checked = await prepareRegistration(parts, given, expected.schema, verdict.mapping, match.header);
-	const changes = purpose.kind === "proposal" ? startRun(purpose.job) : REVIEWED_AGAIN;
+	const { file, notices } = inheritReading(parts, given, expected, match.header);
+	const checked = await prepareRegistration(parts, file, expected.schema, verdict.mapping, match.header);
+	const changes = purpose.kind === "proposal" ? startRun(purpose.job, expected) : REVIEWED_AGAIN;
 	const fitWarnings = summarizeUnresolved(verdict.unresolved);
 	const caller = storedCaller(context.caller);
 	await runs.put({
@@ -100,6 +103,7 @@ export async function nameFile(
 		warnings: [
 			...describeUnresolved(verdict.unresolved),
 			...describeSharedNames(sharedNames ?? []),
+			...notices,
 			...warnings,
 		],
 		mismatches: match.mismatches,
@@ -110,7 +114,8 @@ export async function nameFile(
 /** Nobody has approved a corrected reading of the file, and the earlier comparison no longer applies. */
 const REVIEWED_AGAIN = { review: true, warnings: [], bucketLabels: [] };
 
-function startRun({ jobId, spec }: JobRuntime): Partial<JointRun> {
+function startRun({ jobId, spec }: JobRuntime, { trainedOn }: Proposal): Partial<JointRun> {
+	if (trainedOn !== undefined) return { measurement: jobId, ...VALIDATION_RUN };
 	if (isMeasuring(spec)) return { measurement: jobId, measurementEpsilon: spec.query.privacy.epsilon };
 	// A training without noise measures the columns itself.
 	return { measurement: jobId, training: jobId, measurementEpsilon: 0, isMeasured: true, isExact: true };
@@ -137,6 +142,7 @@ async function matchForPurpose(
 	dataset: string,
 	{ kind, expected }: Exclude<Purpose, { kind: "delivery" }>,
 ) {
+	if (expected.trainedOn !== undefined) return matchValidatedFile(parts, given, expected);
 	if (kind === "correction")
 		return matchGivenFile(parts, given, expected, mappingOf(parts.datasets.require(dataset)));
 	return matchGivenFile(parts, given, expected, undefined, await findEarlierMapping(parts, given));

@@ -143,7 +143,7 @@ function describeMeasuredTraining(
 }
 
 /** Finds a job that this node has submitted, also if it stopped before it stored the ID. */
-async function findOwnJob(
+export async function findOwnJob(
 	{ jobs, self }: JointParts,
 	dataset: string,
 	technique: string,

@@ -42,6 +42,8 @@ export function matchGivenFile(
 			earlier: isInherited ? earlier : undefined,
 			answers: given.answers,
 			stated: file.stated,
+			// A validation states no ranges that would reveal another unit.
+			...(expected.trainedOn !== undefined && { owner: "schema" as const }),
 		},
 	});
 }

@@ -1,4 +1,4 @@
-/** The stored state of the joint trainings for which this organization has named a file, by the name of their dataset. */
+/** The stored state of the joint trainings and validations for which this organization has named a file, by the name of their dataset. */
 import { z } from "zod";
 import { proposedRangesSchema } from "../../../src/jobs/keys/proposedRanges.ts";
 import { followedBySchema } from "../../../src/techniques/queries/followedBy.ts";
@@ -71,6 +71,8 @@ const runSchema = z.strictObject({
 	isExact: z.boolean().optional(),
 	/** Set once that job has completed. If it never does, the run and its dataset are removed. */
 	hasCompleted: z.boolean().optional(),
+	/** Set if `measurement` is a validation. The run and its dataset are removed when that job ends. */
+	isValidation: z.literal(true).optional(),
 	/** The operator wants to decide on the training separately. */
 	review: z.boolean().optional(),
 	/** Set once the dataset has its measured schema. */
@@ -97,10 +99,15 @@ export type OwnProposal = z.infer<typeof proposalSchema>;
 export type Cover = z.infer<typeof coverSchema>;
 
 /** Whether this node still has a step to take. */
-export function isUnderWay({ isMeasured, proposal, training, isExact, hasCompleted }: JointRun): boolean {
+export function isUnderWay(run: JointRun): boolean {
+	const { isMeasured, proposal, training, isExact, hasCompleted, isValidation } = run;
+	if (isValidation) return true;
 	if (isExact) return !hasCompleted;
 	return !isMeasured || (proposal !== undefined && training === undefined);
 }
+
+/** The fields of a validation's run, which measures no schema. */
+export const VALIDATION_RUN = { isValidation: true, isMeasured: true, measurementEpsilon: 0 } as const;
 
 export function storedCaller({ tokenId, tokenName, person, role }: Caller): JointRun["caller"] {
 	return { tokenId, tokenName, role, ...(person !== undefined && { person }) };

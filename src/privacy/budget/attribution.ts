@@ -11,6 +11,9 @@ export const UNKNOWN_SPLIT = "missed";
 /** The train/test split of such a name once a person has named its account, and until its records are added. */
 export const ATTRIBUTED_SPLIT = "attributed";
 
+/** The train/test split of a job's mark, if the job has exact results and its records have moved to the mark's account. */
+export const MOVED_SPLIT = "moved";
+
 /** Stands for the token of a missed job that this organization submitted. It is not a valid token name. */
 export const UNKNOWN_TOKEN = "missed/token";
 
@@ -62,6 +65,16 @@ export function isMissed({
 	readonly chargeId: string;
 }): boolean {
 	return chargeId.startsWith(missedChargeId(jobId, ""));
+}
+
+/** Returns the {@link nameCopy} destination of a charge whose records have moved to another account. */
+export function nameMove(destination: string): string {
+	return `${MOVED_SPLIT}/${destination}`;
+}
+
+/** Whether a charge is a copy that followed its records from another account. Only the original pays for a round. */
+export function isMoved({ chargeId }: { readonly chargeId: string }): boolean {
+	return chargeId.includes(`/${nameMove("")}`);
 }
 
 export function missedChargeId(jobId: string, part: string): string {

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PrivacyEvent } from "../accounting/events.ts";
-import { isMissed } from "./attribution.ts";
+import { isMissed, isMoved } from "./attribution.ts";
 import type { ChargeView } from "./charges.ts";
 import { BudgetLedger } from "./ledger.ts";
 import type { ChargeRecord, LedgerEntry } from "./records.ts";
@@ -109,7 +109,7 @@ export function auditLedger(entries: Iterable<LedgerEntry>, executed: Executed):
 	for (const charge of history) {
 		const round = rounds.get(keyOf(charge));
 		if (charge.state === "refunded") counted.refunded++;
-		else if (isMissed(charge)) counted.released++;
+		else if (isMissed(charge) || isMoved(charge)) counted.released++;
 		else if (charge.state === "held") counted[round === undefined ? "open" : "wasted"]++;
 		else if (round === undefined && !recorded.has(charge.chargeId)) {
 			// The charge belongs to no round, and the node crashed before recording the result.

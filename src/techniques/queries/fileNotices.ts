@@ -11,22 +11,31 @@ const FIT =
 	"if you name a file that does not fit, whether that is due to its columns, its label or its values; and by approving, which of the requested columns it lacks";
 const FORMAT =
 	"Your file's format, such as its decimal mark, order of dates and JSON keys, is not sent, but your node reads it without noise, and epsilon does not cover it";
+const STRICT_SCHEMA =
+	"Your node reads the file without noise to check it against the submitter's schema, and one cell that this schema does not allow, such as an empty one, can keep you from approving";
 
 /** Whether a job's disclosure statement names these notices. None may be sent for any other job. */
 export function allowsFileNotices(spec: Specification): boolean {
-	return readProposal(spec) !== undefined && isEdition5(spec as WithEdition);
+	const proposal = readProposal(spec);
+	// A study has no edition, but no earlier release reads a validation.
+	return proposal !== undefined && (proposal.trainedOn !== undefined || isEdition5(spec as WithEdition));
 }
 
 export function addFileNotices(spec: Specification, statement: Disclosure): Disclosure {
 	if (!allowsFileNotices(spec)) return statement;
 	const notices = {
 		id: "file_fit",
-		what: isMeasuring(spec) ? `${FIT}. ${FORMAT}` : FIT,
+		what: describeNotices(spec),
 		to: { kind: "members" },
 		protection: { kind: "declared" },
 		assumes: [],
 	} as const;
 	return { ...statement, items: [...statement.items, notices] };
+}
+
+function describeNotices(spec: Specification): string {
+	if (isMeasuring(spec)) return `${FIT}. ${FORMAT}`;
+	return readProposal(spec)!.trainedOn === undefined ? FIT : `${FIT}. ${STRICT_SCHEMA}`;
 }
 
 /** Returns the indices of the proposal's columns that a member's file lacks, if there are any and the job may reveal them. */

@@ -29,6 +29,7 @@ import {
 	studyJobSchema,
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
+import { requireFileValidation } from "./performance/validationStudy.ts";
 import { presentStudy } from "./results/presentStudy.ts";
 import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
@@ -51,6 +52,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 	resolved: (spec, own) => {
 		const job = described(spec, own, "statistics");
 		requireFreeNames(job);
+		requireFileValidation(job);
 		// Building the analyses refuses a bad formula or column before anyone is asked to approve.
 		const { setting } = studyOf(job);
 		return { ...job, analyses: job.analyses.map((one) => kindOf(one).resolved?.(one, setting) ?? one) };

@@ -63,6 +63,17 @@ export const studyJobSchema = z.strictObject({
 		.max(MAX_ANALYSES)
 		.describe("The analyses, in the order of the answer. One approval covers all of them."),
 	predictions: predictionsKey.optional(),
+	takesFile: z
+		.strictObject({
+			targets: z
+				.array(z.string().min(1).max(256))
+				.max(3)
+				.describe("The columns that hold the outcome. Every file must have them."),
+		})
+		.optional()
+		.describe(
+			"Each member names a file of its own when it approves this validation. `althing model evaluate JOB --data FILE --federation` writes this key.",
+		),
 	labels: labelsKey.optional(),
 	levels: z
 		.record(z.string().min(1).max(256), z.array(z.number()).min(2).max(MAX_LEVELS))

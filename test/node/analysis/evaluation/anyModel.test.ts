@@ -11,9 +11,10 @@ import {
 import { readWithModel } from "../../../../node/data/streaming/modelColumns.ts";
 import { refusalByOwnModel, refusalByOwnTraining } from "../../../../node/jobs/admission/validatedModel.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../../src/catalog/techniques.ts";
+import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { parameterCount } from "../../../../src/learning/model.ts";
+import { readProposal } from "../../../../src/techniques/queries/proposal.ts";
 import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
 import type { AppliedModel } from "../../../../src/techniques/study/passes/question.ts";
 import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
@@ -168,6 +169,7 @@ describe("a stored model", () => {
 			models: { find: async () => model },
 			findFit: async () => undefined,
 			shared: { keepPacked },
+			files: { submitWithFile: (_file: object, _expected: object, submit: () => unknown) => submit() },
 			jobs: {
 				show: async () => ({ participants: [{ peer: PEER, decision: "accepted" }] }),
 				submit: async (submitted: { spec: object }) => resolveSpecification(checkAnyJob(submitted.spec)),
@@ -240,6 +242,35 @@ describe("a stored model", () => {
 		expect(() => checkAnyJob({ ...study, predictions: { ...predictions, testSetsOf: undefined } })).toThrow(
 			"testSetsOf",
 		);
+	});
+
+	it("asks each member for a file only for an admin, and only with a schema that is safe to register", async () => {
+		const file = { path: "/data/later.csv" };
+		await expect(propose({ file }, loaded, "data_scientist")).rejects.toMatchObject({
+			code: "rpc.forbidden",
+		});
+		await expect(propose({ file, dataset: "later" })).rejects.toMatchObject({ code: "rpc.invalid_params" });
+
+		const { study, predictions } = await propose({ file });
+		expect(readProposal(study)).toMatchObject({
+			schema: { name: study.data.set },
+			targets: ["ill"],
+			trainedOn: "visits",
+		});
+		expect(JSON.stringify(disclosureOf(study))).toContain("one cell that this schema does not allow");
+
+		const withSchema = (changes: object) => ({
+			data: { ...study.data, description: { ...study.data.description, ...changes } },
+		});
+		for (const [forged, lack] of [
+			[withSchema({ name: "visits" }), "the name of the dataset"],
+			[withSchema({ key: "ssn" }), "has a key"],
+			[withSchema({ features: { count: 2, bounds: [0, 1000], scale: "unit" } }), "by position"],
+			[{ analyses: [{ kind: "table_one", columns: ["x"] }] }, "only measures a stored model"],
+			[{ predictions: { ...predictions, testSetsOf: [PEER] } }, "only measures a stored model"],
+			[{ takesFile: { targets: ["ssn"] } }, "targets that the schema names"],
+		] as const)
+			expect(() => resolveSpecification(checkAnyJob({ ...study, ...forged }))).toThrow(lack);
 	});
 
 	it("is shared only when it is final, and only by an admin if it reveals one organization's records", async () => {

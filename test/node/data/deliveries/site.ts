@@ -6,6 +6,7 @@ import { vi } from "vitest";
 import type { Extension } from "../../../../node/api/data/deliveries.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../../node/budget/ledgerRecords.ts";
+import type { EndedValidation } from "../../../../node/data/accounts/unusedAccounts.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { chargedTo, withoutSpent } from "../../../../node/data/deliveries/selection.ts";
 import { rangeField } from "../../../../node/data/delivery.ts";
@@ -21,6 +22,8 @@ export class Site {
 	store!: Store;
 	budgets!: Budgets;
 	datasets!: Datasets;
+	/** By dataset, its ended validations, or undefined if it has another job. */
+	readonly validations = new Map<string, EndedValidation[] | undefined>();
 	#releases = 0;
 
 	async start(): Promise<void> {
@@ -51,6 +54,7 @@ export class Site {
 			{ ...streaming, encodersFolder: this.path("encoders"), embeddingsFolder: this.path("embeddings") },
 			undefined,
 			budgets,
+			async (name) => (this.validations.has(name) ? this.validations.get(name) : []),
 		);
 	}
 
