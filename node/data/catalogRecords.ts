@@ -6,14 +6,10 @@ import { collectRecords } from "../../src/data/collect.ts";
 import type { Dataset } from "../../src/data/dataset.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { uninterruptedUntilEnding } from "../../src/uninterrupted.ts";
+import { locateShipped } from "../installation.ts";
 import { closingAfter, openLocation } from "./sources/openLocation.ts";
 
-/** The package's data/ folder, relative to this file or to dist/. */
-export const SHIPPED_FOLDER = join(
-	import.meta.dirname,
-	import.meta.url.endsWith(".js") ? ".." : "../..",
-	"data",
-);
+export const SHIPPED_FOLDER = locateShipped("data");
 
 const LIMITS = { engineThreads: 1, engineMemoryMiB: 256, batchMemoryMiB: 0 };
 

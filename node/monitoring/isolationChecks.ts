@@ -2,8 +2,10 @@
  * The part of `althing doctor` for sent code. The node runs it, because its unit or container decides what works, and
  * an operator's shell has neither.
  */
+
 import { rm } from "node:fs/promises";
 import type { DoctorReport } from "../api/operations/node.ts";
+import { locateShipped } from "../installation.ts";
 import { Obstacle } from "../trainers/isolation/obstacle.ts";
 import type { NodeFiles } from "../trainers/isolation/sharedFiles.ts";
 import { runTrial, toolOf } from "../trainers/isolation/trial.ts";
@@ -47,7 +49,7 @@ async function tryGpu(files: NodeFiles, trainer: string, gpu: string): Promise<O
 	const { cuda } = await tryIsolation(files, trainer, gpu, true);
 	if (cuda === null) return { state: "ok", detail: "CUDA starts in the sandbox, and finds this GPU alone" };
 	if (cuda === undefined) {
-		const remedy = "install this release's sdk/python with the Python in bundles.python";
+		const remedy = `install ${locateShipped("sdk/python")} with the Python in bundles.python`;
 		return { state: "warning", detail: "this version of althing-node cannot try CUDA", remedy };
 	}
 	return {

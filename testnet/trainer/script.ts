@@ -1,4 +1,5 @@
 /** Runs a user's training script next to one organization's node, as that organization would. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -8,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { printable } from "../../node/cli/common/text.ts";
+import { locateShipped } from "../../node/installation.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
 import { until, within } from "../deadline.ts";
 import type { Organization } from "../organizations.ts";
@@ -27,7 +29,7 @@ const KILL_AFTER_MS = 5000;
 const HINTS: readonly (readonly [said: RegExp, hint: string])[] = [
 	[
 		/No module named '?althing_node/,
-		'This Python has no althing_node. In a checkout: pip install "./sdk/python[torch]".',
+		`This Python has no althing_node. Install it: pip install "${locateShipped("sdk/python")}[torch]".`,
 	],
 	[
 		/No module named '?(?<module>[\w.]+)/,

@@ -1,10 +1,10 @@
 /** The files that make an exported ONNX model an MLflow model, and the texts of its registered version. */
 import { readFile } from "node:fs/promises";
-import { join } from "node:path";
 import { stringify } from "yaml";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import { graphColumns } from "../../../src/learning/formats/onnx/onnxRecords.ts";
 import type { ModelDetail } from "../../api/jobs/models.ts";
+import { locateShipped } from "../../installation.ts";
 
 /** The model's folder within a run's artifacts. */
 export const MODEL_FOLDER = "model";
@@ -13,8 +13,6 @@ export const MODEL_FOLDER = "model";
  * different name.
  */
 const LOADER = "althing_onnx_v2";
-/** The package root, relative to this file or, in a build, to dist/. */
-const ROOT = join(import.meta.dirname, import.meta.url.endsWith(".js") ? ".." : "../../..");
 const PYTHON_VERSION = "3.11";
 const REQUIREMENTS = ["mlflow", "numpy", "onnxruntime>=1.18", "pandas"];
 /** MLflow's database column holds 5,000 characters. */
@@ -56,7 +54,7 @@ export async function packageFiles(
 			channels: ["conda-forge"],
 			dependencies: [`python=${PYTHON_VERSION}`, "pip", { pip: REQUIREMENTS }],
 		}),
-		[`code/${LOADER}.py`]: await readFile(join(ROOT, `configs/mlflow/${LOADER}.py`), "utf8"),
+		[`code/${LOADER}.py`]: await readFile(locateShipped(`configs/mlflow/${LOADER}.py`), "utf8"),
 	};
 	return Object.entries(texts).map(([name, text]) => ({ name, bytes: Buffer.from(text) }));
 }

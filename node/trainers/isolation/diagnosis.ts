@@ -1,7 +1,9 @@
 /** Tells why an isolated Python did not start, from what it printed and from the restrictions on the node's process. */
+
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import type { BundlesConfig } from "../../config/bundles.ts";
+import { locateShipped } from "../../installation.ts";
 import type { Advice } from "./obstacle.ts";
 import { runTool } from "./tools.ts";
 
@@ -54,8 +56,7 @@ export function pythonAdvice(output: string): Advice | undefined {
 	if (missing !== undefined)
 		return {
 			what: `Python's environment lacks ${missing === "numpy" ? "numpy" : "althing-node"}`,
-			remedy:
-				"install this release's sdk/python with the Python in bundles.python. An editable installation or one with --user is not visible to the code",
+			remedy: `install ${locateShipped("sdk/python")} with the Python in bundles.python. An editable installation or one with --user is not visible to the code`,
 		};
 	if (/^\S*env: .*(No such file or directory|Permission denied)$/m.test(output))
 		return {
@@ -109,8 +110,7 @@ function kernelAdvice(output: string, around: Surroundings): Advice | undefined 
 	if (around.hasAppArmorRule && /setting up uid map|RTM_NEWADDR/.test(output))
 		return {
 			what: "AppArmor restricts user namespaces",
-			remedy:
-				"copy configs/althing-bwrap.apparmor to /etc/apparmor.d/althing-bwrap, and load it with `apparmor_parser -r`",
+			remedy: `copy ${locateShipped("configs/althing-bwrap.apparmor")} to /etc/apparmor.d/althing-bwrap, and load it with \`apparmor_parser -r\``,
 		};
 	return undefined;
 }
@@ -127,8 +127,7 @@ function confinementAdvice(output: string, around: Surroundings): Advice | undef
 	if (around.startedBy === "systemd")
 		return {
 			what: "the node's systemd unit forbids what bubblewrap needs",
-			remedy:
-				"copy configs/althing-sent-code.conf to /etc/systemd/system/althing.service.d/, then run `systemctl daemon-reload` and restart the node",
+			remedy: `copy ${locateShipped("configs/althing-sent-code.conf")} to /etc/systemd/system/althing.service.d/, then run \`systemctl daemon-reload\` and restart the node`,
 		};
 	const causes = [
 		...(isFiltered ? ["has a seccomp or AppArmor profile that denies what bubblewrap needs"] : []),
@@ -136,6 +135,6 @@ function confinementAdvice(output: string, around: Surroundings): Advice | undef
 	];
 	return {
 		what: `the node's container ${causes.join(", and ")}`,
-		remedy: `start it with the options in ${GUIDE}, or on Kubernetes with configs/sent-code/values.yaml`,
+		remedy: `start it with the options in ${GUIDE}, or on Kubernetes with ${locateShipped("configs/sent-code/values.yaml")}`,
 	};
 }

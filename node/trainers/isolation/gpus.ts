@@ -1,8 +1,10 @@
 /** NVIDIA's GPUs: who has which, and what CUDA needs of the machine. No hardware has run this. */
+
 import { existsSync } from "node:fs";
 import { open, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import { locateShipped } from "../../installation.ts";
 import { Obstacle } from "./obstacle.ts";
 
 /** The driver's devices, which lie beside those of its GPUs. */
@@ -32,7 +34,7 @@ export async function findDevices(gpu: string): Promise<string[]> {
 		...DRIVER_DEVICES.map(beside),
 		...[beside(NEWER_DEVICE)].filter((one) => existsSync(one)),
 	];
-	const deployment = "Under systemd, install configs/althing-gpu.conf. In a container, pass the GPU to it";
+	const deployment = `Under systemd, install ${locateShipped("configs/althing-gpu.conf")}. In a container, pass the GPU to it`;
 
 	for (const path of devices) {
 		const status = await stat(path).catch(() => undefined);

@@ -1,7 +1,9 @@
 /** Starts the SDK's `althing_node.sandbox` as the code would start, and judges what it finds. Runs none of the code. */
+
 import { readlink } from "node:fs/promises";
 import { z } from "zod";
 import type { BundlesConfig } from "../../config/bundles.ts";
+import { locateShipped } from "../../installation.ts";
 import { bubblewrapAdvice, pythonAdvice, readSurroundings } from "./diagnosis.ts";
 import { type Advice, Obstacle } from "./obstacle.ts";
 import { lineOf, type NodeFiles } from "./sharedFiles.ts";
@@ -68,7 +70,7 @@ function parseFindings(output: string): Findings {
 	try {
 		return findingsSchema.parse(JSON.parse(output));
 	} catch {
-		const remedy = "install this release's sdk/python, and remove whatever prints when Python starts";
+		const remedy = `install ${locateShipped("sdk/python")}, and remove whatever prints when Python starts`;
 		throw new Obstacle({ what: "the trial's answer cannot be read", remedy }, { output });
 	}
 }
