@@ -1,7 +1,7 @@
 # Trains the default model without noise on 569 tumors. The charter must allow exact results.
 # See docs/how-to/train-without-noise.md.
 #
-#   npx althing testnet --job configs/jobs/breast-cancer-exact.yaml
+#   althing testnet --job configs/jobs/breast-cancer-exact.yaml
 
 name: breast-cancer-exact
 technique: federated_learning

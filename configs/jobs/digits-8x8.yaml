@@ -5,7 +5,7 @@
 # costs privacy, so tune on a similar public dataset or use `althing tune`.
 # See docs/how-to/write-a-job.md.
 #
-#   npx althing testnet --data digits-8x8
+#   althing testnet --data digits-8x8
 
 name: digits-8x8
 technique: federated_learning

@@ -2,7 +2,7 @@
 # noisy count. Epsilon includes the cost of that count.
 # See docs/explanation/differential-privacy.md.
 #
-#   npx althing testnet --job configs/jobs/digits-adaptive-clipping.yaml
+#   althing testnet --job configs/jobs/digits-adaptive-clipping.yaml
 
 name: digits-adaptive-clipping
 technique: federated_learning

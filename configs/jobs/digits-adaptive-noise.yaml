@@ -2,7 +2,7 @@
 # A privacy filter keeps the total within epsilon for any sequence of choices.
 # See docs/explanation/privacy-accounting.md.
 #
-#   npx althing testnet --job configs/jobs/digits-adaptive-noise.yaml
+#   althing testnet --job configs/jobs/digits-adaptive-noise.yaml
 
 name: digits-adaptive-noise
 technique: federated_learning

@@ -3,7 +3,7 @@
 # missed more than four rounds is discarded and recomputed.
 # See docs/explanation/large-federations.md#buffered-asynchronous-rounds.
 #
-#   npx althing testnet --job configs/jobs/digits-buffered.yaml
+#   althing testnet --job configs/jobs/digits-buffered.yaml
 
 name: digits-buffered
 technique: federated_learning

@@ -3,7 +3,7 @@
 # aggregation. The charter must allow jobs without differential privacy.
 # See docs/explanation/byzantine-robustness.md#plaintext-aggregation.
 #
-#   npx althing testnet --job configs/jobs/digits-clear.yaml
+#   althing testnet --job configs/jobs/digits-clear.yaml
 
 name: digits-clear
 technique: federated_learning

@@ -3,7 +3,7 @@
 # choice.
 # See docs/explanation/non-iid-data.md.
 #
-#   npx althing testnet --job configs/jobs/digits-clustered.yaml
+#   althing testnet --job configs/jobs/digits-clustered.yaml
 
 name: digits-clustered
 technique: federated_learning

@@ -3,7 +3,7 @@
 # on the noise and the number of participants.
 # See docs/explanation/large-federations.md#compression.
 #
-#   npx althing testnet --job configs/jobs/digits-compressed.yaml
+#   althing testnet --job configs/jobs/digits-compressed.yaml
 
 name: digits-compressed
 technique: federated_learning

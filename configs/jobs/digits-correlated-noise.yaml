@@ -3,7 +3,7 @@
 # most of the noise of earlier ones.
 # See docs/explanation/differential-privacy.md.
 #
-#   npx althing testnet --job configs/jobs/digits-correlated-noise.yaml
+#   althing testnet --job configs/jobs/digits-correlated-noise.yaml
 
 name: digits-correlated-noise
 technique: federated_learning

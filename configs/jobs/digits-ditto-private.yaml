@@ -3,7 +3,7 @@
 # depends on the personal model, so it costs no budget, but it must not leave the organization.
 # See docs/explanation/non-iid-data.md.
 #
-#   npx althing testnet --job configs/jobs/digits-ditto-private.yaml
+#   althing testnet --job configs/jobs/digits-ditto-private.yaml
 
 name: digits-ditto-private
 technique: federated_learning

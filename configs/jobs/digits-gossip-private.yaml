@@ -3,7 +3,7 @@
 # distributed differential privacy, which requires secure aggregation (digits-8x8.yaml).
 # See docs/reference/experimental.md#gossip.
 #
-#   npx althing testnet --job configs/jobs/digits-gossip-private.yaml
+#   althing testnet --job configs/jobs/digits-gossip-private.yaml
 
 name: digits-gossip-private
 technique: federated_learning

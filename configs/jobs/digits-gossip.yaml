@@ -3,7 +3,7 @@
 # must allow jobs without differential privacy. For a version with noise, use digits-gossip-private.yaml.
 # See docs/reference/experimental.md#gossip.
 #
-#   npx althing testnet --job configs/jobs/digits-gossip.yaml
+#   althing testnet --job configs/jobs/digits-gossip.yaml
 
 name: digits-gossip
 technique: federated_learning

@@ -2,7 +2,7 @@
 # excluded from the job. The charter must allow jobs without differential privacy.
 # See docs/explanation/byzantine-robustness.md#norm-bounding.
 #
-#   npx althing testnet --job configs/jobs/digits-norm-bound.yaml
+#   althing testnet --job configs/jobs/digits-norm-bound.yaml
 
 name: digits-norm-bound
 technique: federated_learning

@@ -3,7 +3,7 @@
 # the model learns little, so this file only shows the syntax.
 # See docs/explanation/differential-privacy.md.
 #
-#   npx althing testnet --job configs/jobs/digits-organizations.yaml
+#   althing testnet --job configs/jobs/digits-organizations.yaml
 
 name: digits-organizations
 technique: federated_learning

@@ -3,7 +3,7 @@
 # local instead.
 # See docs/explanation/non-iid-data.md.
 #
-#   npx althing testnet --job configs/jobs/digits-own-layers.yaml
+#   althing testnet --job configs/jobs/digits-own-layers.yaml
 
 name: digits-own-layers
 technique: federated_learning

@@ -4,8 +4,8 @@
 # (bit-flip) or scaled by four (sign-flip).
 # See docs/explanation/byzantine-robustness.md#reputation.
 #
-#   npx althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack bit-flip
-#   npx althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack sign-flip
+#   althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack bit-flip
+#   althing testnet --nodes 7 --job configs/jobs/digits-reputation.yaml --attack sign-flip
 
 name: digits-reputation
 technique: federated_learning

@@ -3,7 +3,7 @@
 # differential privacy.
 # See docs/explanation/non-iid-data.md.
 #
-#   npx althing testnet --job configs/jobs/digits-scaffold.yaml
+#   althing testnet --job configs/jobs/digits-scaffold.yaml
 
 name: digits-scaffold
 technique: federated_learning

@@ -3,7 +3,7 @@
 # individual updates. The charter must allow jobs without differential privacy.
 # See docs/explanation/byzantine-robustness.md#robust-aggregation-under-mpc.
 #
-#   npx althing testnet --job configs/jobs/digits-secret-sharing.yaml
+#   althing testnet --job configs/jobs/digits-secret-sharing.yaml
 
 name: digits-secret-sharing
 technique: federated_learning

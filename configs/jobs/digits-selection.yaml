@@ -3,7 +3,7 @@
 # previous round's certified beacon. The coordinator has no say in it.
 # See docs/explanation/large-federations.md#client-selection.
 #
-#   npx althing testnet --job configs/jobs/digits-selection.yaml
+#   althing testnet --job configs/jobs/digits-selection.yaml
 
 name: digits-selection
 technique: federated_learning

@@ -4,7 +4,7 @@
 # a federation is too large for one session.
 # See docs/explanation/large-federations.md#cohort-trees.
 #
-#   npx althing testnet --nodes 12 --job configs/jobs/digits-tree.yaml
+#   althing testnet --nodes 12 --job configs/jobs/digits-tree.yaml
 
 name: digits-tree
 technique: federated_learning

@@ -4,7 +4,7 @@
 # cannot influence the fourth.
 # See docs/explanation/large-federations.md#client-selection.
 #
-#   npx althing testnet --job configs/jobs/letter-recognition-utility.yaml
+#   althing testnet --job configs/jobs/letter-recognition-utility.yaml
 
 name: letter-recognition-utility
 technique: federated_learning

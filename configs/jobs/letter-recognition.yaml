@@ -5,7 +5,7 @@
 # costs privacy, so tune on a similar public dataset or use `althing tune`.
 # See docs/how-to/write-a-job.md.
 #
-#   npx althing testnet --data letter-recognition
+#   althing testnet --data letter-recognition
 
 name: letter-recognition
 technique: federated_learning

@@ -3,7 +3,7 @@
 # so tune on a similar public dataset or use `althing tune`.
 # See docs/reference/model-formats.md.
 #
-#   npx althing testnet --job configs/jobs/mnist10k-convolutional.yaml
+#   althing testnet --job configs/jobs/mnist10k-convolutional.yaml
 
 name: mnist10k-convolutional
 technique: federated_learning

@@ -3,7 +3,7 @@
 # coordinates, at the bit width that the noise and cohort size require.
 # See docs/explanation/large-federations.md#compression.
 #
-#   npx althing testnet --job configs/jobs/mnist10k-five-million.yaml
+#   althing testnet --job configs/jobs/mnist10k-five-million.yaml
 
 name: mnist10k-five-million
 technique: federated_learning

@@ -4,7 +4,7 @@
 # tune on a similar public dataset or use `althing tune`.
 # See docs/explanation/federated-accuracy.md.
 #
-#   npx althing testnet --job configs/jobs/mnist10k-shallow.yaml
+#   althing testnet --job configs/jobs/mnist10k-shallow.yaml
 
 name: mnist10k-shallow
 technique: federated_learning

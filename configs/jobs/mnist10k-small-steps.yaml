@@ -4,7 +4,7 @@
 # similar public dataset or use `althing tune`.
 # See docs/explanation/federated-accuracy.md.
 #
-#   npx althing testnet --job configs/jobs/mnist10k-small-steps.yaml
+#   althing testnet --job configs/jobs/mnist10k-small-steps.yaml
 
 name: mnist10k-small-steps
 technique: federated_learning

@@ -5,7 +5,7 @@
 # costs privacy, so tune on a similar public dataset or use `althing tune`.
 # See docs/how-to/write-a-job.md.
 #
-#   npx althing testnet --data mnist10k
+#   althing testnet --data mnist10k
 
 name: mnist10k
 technique: federated_learning

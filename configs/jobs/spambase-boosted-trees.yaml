@@ -2,7 +2,7 @@
 # defaults.
 # See docs/how-to/boosted-trees.md.
 #
-#   npx althing testnet --job configs/jobs/spambase-boosted-trees.yaml
+#   althing testnet --job configs/jobs/spambase-boosted-trees.yaml
 
 name: spambase-boosted-trees
 technique: federated_learning

@@ -2,7 +2,7 @@
 # their defaults.
 # See docs/how-to/boosted-trees.md.
 #
-#   npx althing testnet --job configs/jobs/spambase-explainable.yaml
+#   althing testnet --job configs/jobs/spambase-explainable.yaml
 
 name: spambase-explainable
 technique: federated_learning
