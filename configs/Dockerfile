@@ -2,33 +2,41 @@
 #
 #   docker build -f configs/Dockerfile --build-arg COMMIT="$(git rev-parse HEAD)" -t althing .
 
-# Any image with glibc, Node.js 24.7 or newer, npm, a shell and useradd.
-ARG BASE_IMAGE=docker.io/library/node:24-bookworm-slim
+# Replaces the bases of both stages. It needs glibc 2.28, libstdc++, a shell, tar, gzip and useradd. Unless TARBALL is a
+# .tar.gz, it also needs Node.js 24.7 or newer and npm.
+ARG BASE_IMAGE=""
 
-FROM ${BASE_IMAGE} AS build
+FROM ${BASE_IMAGE:-docker.io/library/node:24-bookworm-slim} AS build
 WORKDIR /build
 COPY . .
-# A tarball from `npm pack` in the build context, to install instead of building the sources.
+# A file in the build context to install instead of building the sources: the .tar.gz from `npm run package`, or the
+# tarball from `npm pack`.
 ARG TARBALL=""
 # The full hash of the sources' commit, for `althing --version`. The build context has no Git history.
 ARG COMMIT=""
 # Avoid `npm ci`: the lockfile may lack optional binaries for other platforms. Install scripts are disabled.
-# The image omits the bundled Node.js, because its base has one.
 RUN if [ -z "$TARBALL" ]; then \
-		npm install --ignore-scripts --no-audit --no-fund \
+		npm install --ignore-scripts --no-audit --no-fund --no-save \
 		&& mkdir packed && ALTHING_COMMIT="$COMMIT" npm pack --loglevel warn --pack-destination packed \
-		&& TARBALL="$(echo packed/*.tgz)"; \
+		&& TARBALL="$(echo packed/*.tgz)" || exit; \
 	fi \
-	&& npm install --prefix /app --ignore-scripts --no-audit --no-fund "./$TARBALL" \
-	&& rm -rf /app/node_modules/node-linux-* /app/node_modules/.bin/node node_modules dist packed
+	&& case "$TARBALL" in \
+		*-linux-*.tar.gz) mkdir /althing && tar -xzf "$TARBALL" -C /althing --strip-components=1 ;; \
+		*) node scripts/distribution/assemble.ts "$TARBALL" /althing ;; \
+	esac \
+	&& rm -rf node_modules dist packed
 
-FROM ${BASE_IMAGE}
+FROM ${BASE_IMAGE:-docker.io/library/debian:bookworm-slim}
 LABEL org.opencontainers.image.title="Althing" org.opencontainers.image.licenses="Apache-2.0"
+COPY --from=build /althing /usr/lib/althing
+# Images that were built on version 0.4 or earlier expect the package in /app, and a `node` command.
 RUN groupadd --gid 10001 althing \
 	&& useradd --uid 10001 --gid althing --home-dir /data --shell /usr/sbin/nologin althing \
 	&& install -d -m 0700 -o althing -g althing /data \
-	&& ln -s /app/node_modules/althing/bin/althing.mjs /usr/local/bin/althing
-COPY --from=build /app /app
+	&& ln -s /usr/lib/althing/bin/althing /usr/local/bin/althing \
+	&& mkdir -p /app/node_modules && ln -s /usr/lib/althing /app/node_modules/althing \
+	&& { command -v node || ln -s /usr/lib/althing/runtime/node /usr/local/bin/node; } \
+	&& /usr/local/bin/althing --version
 # Use a numeric ID, because Kubernetes cannot check runAsNonRoot against a name.
 USER 10001:10001
 ENV NODE_ENV=production ALTHING_DATA_DIR=/data MALLOC_ARENA_MAX=2
@@ -36,7 +44,6 @@ VOLUME /data
 EXPOSE 4001
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=30s --timeout=5s --start-period=5m \
-	CMD ["node", "-e", "fetch('http://127.0.0.1:7421/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
-# These options keep memory flat (docs/how-to/deploy.md). Without them, the command restarts itself to set them.
-ENTRYPOINT ["node", "--max-semi-space-size=4", "--heap-growing-percent=50", "--external-memory-accounted-in-global-limit", "/usr/local/bin/althing"]
+	CMD ["/usr/lib/althing/runtime/node", "-e", "fetch('http://127.0.0.1:7421/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
+ENTRYPOINT ["/usr/local/bin/althing"]
 CMD ["start"]

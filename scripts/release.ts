@@ -12,12 +12,15 @@ import { parseArgs } from "node:util";
 import { sourceCommit } from "../node/build.ts";
 import { RELEASES } from "../node/monitoring/advisories/list/releases.ts";
 import { VERSION } from "../node/version.ts";
-import { buildArtifacts, TARBALL, trySdks } from "./releases/artifacts.ts";
+import { EVERYTHING, findMissingTools } from "./distribution/buildForms.ts";
+import { findMissingEmulator } from "./distribution/trial.ts";
+import { buildArtifacts, TARBALL, tryArchives, trySdks } from "./releases/artifacts.ts";
 import { verifyChecksums } from "./releases/checksums.ts";
 import { ROOT } from "./releases/earlierBuild.ts";
 import { requirePreviousRelease, requireRecords } from "./releases/records.ts";
 import { runSteps, type Step } from "./releases/runSteps.ts";
 import { requireChangelogEntry, requireCleanTree, requireOneVersion } from "./releases/sources.ts";
+import { useInstalledPrograms } from "./suite/programs.ts";
 
 /** The release that operators upgrade from. */
 const PREVIOUS_RELEASE = "d6ae07fd2";
@@ -44,6 +47,13 @@ function verifiedCandidate(): string {
 
 const STEPS: Record<string, Step> = {
 	tree: { purpose: "everything is committed", run: () => requireCleanTree(ROOT) },
+	tools: {
+		purpose: "the programs that build and try the forms are installed",
+		run() {
+			const missing = [...findMissingTools(EVERYTHING.forms), ...findMissingEmulator()];
+			if (missing.length > 0) throw new Error(missing.join("\n"));
+		},
+	},
 	versions: {
 		purpose: `the packages, the chart and the manual name ${VERSION}`,
 		run: () => requireOneVersion(ROOT, VERSION),
@@ -74,8 +84,12 @@ const STEPS: Record<string, Step> = {
 		},
 	},
 	build: {
-		purpose: "the npm, Python and R packages, the SBOM and their checksums",
+		purpose: "every form for x64 and arm64, the npm, Python and R packages, the SBOMs and the checksums",
 		run: async (scratch) => process.stdout.write(await buildArtifacts(CANDIDATE, scratch)),
+	},
+	archives: {
+		purpose: "the archive trains a model, and the one for arm64 starts under emulation",
+		run: (scratch) => tryArchives(verifiedCandidate(), scratch),
 	},
 	sdks: {
 		purpose: "the Python and R packages install and load",
@@ -108,6 +122,7 @@ const STEPS: Record<string, Step> = {
 };
 
 async function release(names: readonly string[]): Promise<void> {
+	useInstalledPrograms();
 	const commit = sourceCommit(ROOT)?.hash;
 	const leftOut = await runSteps(STEPS, names, console.log);
 	if (leftOut.length > 0)

@@ -1,29 +1,33 @@
 /**
  * Packs the package, installs it outside the checkout, checks its size, SBOM and notices, and trains a model
- * on three of its nodes.
+ * on three of its nodes. On Linux, it does the same with the `.tar.gz` for this machine's processor.
  *
  * If the container image can be built (as root, with the programs below), this also tests the container and the
  * chart's pod, unless `--no-image` is given. With ALTHING_TEST_ALL=1, a missing program is a failure. The image
- * installs the same tarball. With `--from-source`, it builds its own, which takes much longer.
+ * installs the same `.tar.gz`. With `--from-source`, it builds its own, which takes much longer.
  *
  * `--sent-code` also builds the image with Python, and trains with sent code in a container, in the pod and under
  * systemd. It downloads Debian's and Python's packages, and takes about eight minutes more.
  *
- * `--package` tries a tarball or a Git URL of this checkout's commit, instead of packing. It builds no image.
+ * `--package` tries a tarball or a Git URL of this checkout's commit, instead of packing. It builds no other form.
  *
  * Usage: `npm run try:package -- [--package SOURCE | --no-image | --from-source] [--sent-code]`.
  */
-import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { chmod, link, mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { commitText, runningCommit } from "../node/build.ts";
+import { VERSION } from "../node/version.ts";
 import { buildImage, buildPythonImage, makeBaseImage } from "./containers/image.ts";
 import { Podman } from "./containers/podman.ts";
 import { isInstalled } from "./containers/programs.ts";
 import { tryContainerWithCode, tryPodWithCode } from "./containers/sentCode.ts";
 import { tryUnit } from "./containers/systemd.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
+import { buildForms } from "./distribution/buildForms.ts";
+import { ARCHITECTURES } from "./distribution/form.ts";
+import { tryArchive } from "./distribution/trial.ts";
 import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
 import { useInstalledPrograms } from "./suite/programs.ts";
@@ -59,6 +63,19 @@ async function tryInFolder(folder: string, packed: Promise<string>): Promise<voi
 	await step("three nodes", () => train(folder));
 }
 
+/** @returns the path of the `.tar.gz`, which is alone in its folder */
+async function buildArchive(folder: string, packed: Promise<string>): Promise<string> {
+	const architectures = ARCHITECTURES.filter((arch) => arch === process.arch);
+	const selection = { forms: ["tar"], architectures, fast: true, tarball: await packed };
+	await step("archive", () => buildForms(join(folder, "forms"), selection, () => undefined));
+
+	const built = join(folder, `forms/althing-${VERSION}-linux-${process.arch}.tar.gz`);
+	const archive = join(folder, "archive", basename(built));
+	await mkdir(join(folder, "archive"));
+	await link(built, archive);
+	return archive;
+}
+
 async function tryInImage(
 	folder: string,
 	packed: Promise<string> | undefined,
@@ -83,8 +100,6 @@ async function trySentCode(podman: Podman, folder: string): Promise<void> {
 	await step("image with Python", () => buildPythonImage(podman));
 	await step("sent code in a container", () => tryContainerWithCode(podman, join(folder, "container-code")));
 	await step("sent code in the pod", () => tryPodWithCode(podman, join(folder, "pod-code")));
-	// The user namespace's root must reach the images.
-	await chmod(folder, 0o711);
 	await step("sent code under systemd", () => tryUnit(podman, join(folder, "unit-code")));
 }
 
@@ -115,16 +130,23 @@ useInstalledPrograms();
 const withImage = given === undefined && values.image && canBuildImage();
 const folder = await mkdtemp(join(tmpdir(), "althing-trial-"));
 try {
+	// Other users must reach the unpacked archive, and a user namespace's root must reach the images.
+	await chmod(folder, 0o711);
 	const packed =
 		given === undefined
 			? step("pack", () => pack(join(folder, "packed")))
 			: Promise.resolve(URL.canParse(given) ? given : resolve(given));
-	await allOf([
-		tryInFolder(join(folder, AWKWARD_FOLDER), packed),
-		...(withImage
-			? [tryInImage(folder, values["from-source"] ? undefined : packed, values["sent-code"])]
-			: []),
-	]);
+	const trials: Promise<unknown>[] = [tryInFolder(join(folder, AWKWARD_FOLDER), packed)];
+	if (given === undefined && process.platform === "linux") {
+		const archive = buildArchive(folder, packed);
+		const unpacked = join(folder, `${AWKWARD_FOLDER} 2`);
+		trials.push(
+			archive.then((path) => step("three nodes from the archive", () => tryArchive(path, unpacked))),
+		);
+		if (withImage)
+			trials.push(tryInImage(folder, values["from-source"] ? undefined : archive, values["sent-code"]));
+	}
+	await allOf(trials);
 } finally {
 	await rm(folder, { recursive: true, force: true });
 }

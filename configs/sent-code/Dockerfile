@@ -12,7 +12,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap pyth
 # Further arguments of `pip install`: the libraries that members' code may import.
 ARG PACKAGES=""
 RUN python3 -m venv /opt/ml \
-	&& /opt/ml/bin/pip install --no-cache-dir /app/node_modules/althing/sdk/python $PACKAGES
+	&& /opt/ml/bin/pip install --no-cache-dir /usr/lib/althing/sdk/python $PACKAGES
 USER 10001:10001
 # Each sandbox leaves a process to the container's first one, and Node.js would never reap it.
 ENTRYPOINT ["tini", "--", "althing"]

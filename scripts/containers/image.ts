@@ -87,7 +87,7 @@ async function addNode(root: string): Promise<void> {
 
 /**
  * Builds the image with this machine's npm cache, which already holds nearly all packages.
- * @param tarball the package to install, alone in its folder. Without one, the image builds the sources.
+ * @param tarball the `.tar.gz` to install, alone in its folder. Without one, the image builds the sources.
  */
 export async function buildImage(podman: Podman, tarball?: string): Promise<void> {
 	await podman.build(

@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { chown, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { VERSION } from "../../node/version.ts";
 import { NOTICES_FILE } from "../package/notices.ts";
 import { SBOM_FILE } from "../package/sbom.ts";
 import { render } from "./chart.ts";
@@ -15,7 +16,7 @@ import type { Podman } from "./podman.ts";
 export const CONFINED = ["--read-only", "--tmpfs=/tmp", "--cap-drop=ALL", "--security-opt=no-new-privileges"];
 export const PASSPHRASE = "a passphrase for trials\n";
 const START_MS = 120_000;
-const PACKAGE = "/app/node_modules/althing";
+const PACKAGE = "/usr/lib/althing";
 const DIGITS = `${PACKAGE}/data/digits-8x8.csv.gz`;
 const JOB = {
 	name: "digits",
@@ -43,6 +44,8 @@ export async function tryContainer(podman: Podman, folder: string): Promise<void
 	await untilPasses(podman, name, () => podman.call("healthcheck", "run", name));
 	await assertConfined(podman, name);
 	await podman.call("exec", name, "ls", ...[SBOM_FILE, NOTICES_FILE].map((path) => `${PACKAGE}/${path}`));
+	const earlierCommand = ["node", "/app/node_modules/althing/bin/althing.mjs"];
+	assert.equal(await podman.call("exec", name, ...earlierCommand, "--version"), VERSION);
 	await podman.call("stop", name);
 	assert.equal(await podman.call("wait", name), "0");
 }

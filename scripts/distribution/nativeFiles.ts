@@ -1,5 +1,5 @@
 /** Checks that the directory's native files run on the oldest system that the manual promises. */
-import { existsSync, globSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type ElfNeeds, isElf, readElfNeeds } from "./elf.ts";
 import type { Architecture } from "./form.ts";
@@ -35,7 +35,7 @@ const NATIVE_NAME = /\.(node|so(\.\d+)*|dylib|dll|exe)$/;
 export function checkNativeFiles(directory: string, arch: Architecture): string[] {
 	const paths: string[] = [];
 	const problems: string[] = [];
-	for (const path of globSync("**", { cwd: directory }).sort()) {
+	for (const path of readdirSync(directory, { recursive: true, encoding: "utf8" }).sort()) {
 		const file = join(directory, path);
 		if (!statSync(file).isFile()) continue;
 		const bytes = readFileSync(file);

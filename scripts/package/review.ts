@@ -21,6 +21,7 @@ interface Listed {
 	readonly version?: string;
 	readonly purl: string;
 	readonly hashes?: { readonly content: string }[];
+	readonly properties?: { readonly value: string }[];
 	readonly components?: Listed[];
 }
 
@@ -36,7 +37,39 @@ const readJson = (path: string) => JSON.parse(readFileSync(path, "utf8"));
  * @returns the disk use, and the number of components in the SBOM
  */
 export function reviewInstallation(modules: string): { sizeBytes: number; components: number } {
-	const folder = join(modules, "althing");
+	const sbom = reviewPackage(join(modules, "althing"), modules);
+	const sizeBytes = diskUseBytes(modules);
+	assert.ok(sizeBytes <= MAX_INSTALLED_BYTES, `The installation takes ${sizeBytes} bytes.`);
+	return { sizeBytes, components: sbom.components.length };
+}
+
+/** Reviews the self-contained directory. Its SBOM must list no package that is absent, and hash every native file. */
+export function reviewDirectory(directory: string): void {
+	const modules = join(directory, "node_modules");
+	const { components } = reviewPackage(directory, modules);
+	const files = components.flatMap((component) => component.components ?? []).map(({ name }) => name);
+	const native = globSync(["runtime/node", "node_modules/**/*.{node,so}"], { cwd: directory });
+	assert.deepEqual(
+		native.filter((path) => !files.includes(path)),
+		[],
+		"native files that the SBOM omits",
+	);
+
+	const present = installedNames(modules);
+	const absent = components.filter(
+		({ name, properties, components: parts }) =>
+			properties?.some(({ value }) => value === "installed") &&
+			parts === undefined &&
+			!present.includes(name),
+	);
+	assert.deepEqual(
+		absent.map(({ name }) => name),
+		[],
+		"packages in the SBOM that are absent",
+	);
+}
+
+function reviewPackage(folder: string, modules: string): Sbom {
 	const sbom: Sbom = readJson(join(folder, SBOM_FILE));
 	checkSchema(sbom);
 	checkGraph(sbom);
@@ -48,9 +81,7 @@ export function reviewInstallation(modules: string): { sizeBytes: number; compon
 	checkCopies(sbom, folder);
 	const unwanted = ["**/*.{dll,exe}", "sdk/**/{tests,__pycache__}"];
 	assert.deepEqual(globSync(unwanted, { cwd: folder }), [], "files that the package should not contain");
-	const sizeBytes = diskUseBytes(modules);
-	assert.ok(sizeBytes <= MAX_INSTALLED_BYTES, `The installation takes ${sizeBytes} bytes.`);
-	return { sizeBytes, components: sbom.components.length };
+	return sbom;
 }
 
 /** Validates a document against the CycloneDX project's schema. */

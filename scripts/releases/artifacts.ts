@@ -1,11 +1,11 @@
-/** Builds the files of a release, and tries its Python and R packages. Needs Python with venv, and R with httr2. */
+/** Builds the files of a release, and tries its archives and its Python and R packages. Needs Python with venv, and R with httr2. */
 import assert from "node:assert/strict";
-import { copyFile, mkdir, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { chmod } from "node:fs/promises";
+import { join } from "node:path";
 import { VERSION } from "../../node/version.ts";
 import { run } from "../containers/programs.ts";
-import { pack } from "../package/installation.ts";
-import { SBOM_FILE } from "../package/sbom.ts";
+import { buildForms, EVERYTHING } from "../distribution/buildForms.ts";
+import { tryArchive, tryEmulatedArchive } from "../distribution/trial.ts";
 import { writeChecksums } from "./checksums.ts";
 import { ROOT } from "./earlierBuild.ts";
 import { toPythonVersion, toRVersion } from "./versions.ts";
@@ -24,21 +24,25 @@ async function installForPython(requirement: string, scratch: string): Promise<s
 }
 
 /**
- * Replaces the folder with the npm tarball, its SBOM, Python's wheel and source archive, and the R package.
+ * Replaces the folder with all that `npm run package` builds, the Python SDK's wheel and source archive, and the R package.
  * @returns their checksums
  */
 export async function buildArtifacts(folder: string, scratch: string): Promise<string> {
-	await rm(folder, { recursive: true, force: true });
-	await mkdir(dirname(folder), { recursive: true });
-
-	await pack(folder);
-	await copyFile(join(ROOT, SBOM_FILE), join(folder, `althing-${VERSION}.cdx.json`));
+	await buildForms(folder, EVERYTHING, console.log);
 
 	const python = await installForPython(PYTHON_BUILDER, scratch);
 	await run(python, ["-I", "-m", "build", "--outdir", folder, join(ROOT, "sdk/python")]);
 	await run("R", ["CMD", "build", join(ROOT, "sdk/r")], folder);
 
 	return writeChecksums(folder);
+}
+
+/** Tries each `.tar.gz`: the one for this machine's processor directly, and on x64 the one for arm64 under emulation. */
+export async function tryArchives(folder: string, scratch: string): Promise<void> {
+	const findArchive = (arch: string) => join(folder, `althing-${VERSION}-linux-${arch}.tar.gz`);
+	await chmod(scratch, 0o711);
+	await tryArchive(findArchive(process.arch), join(scratch, "native"));
+	if (process.arch === "x64") await tryEmulatedArchive(findArchive("arm64"), join(scratch, "emulated"));
 }
 
 /** Installs the wheel and the R package in `scratch`, and loads each. */

@@ -24,7 +24,7 @@ it.each(WORKFLOWS)("%s can only read the repository", (file) => {
 
 describe.skipIf(!["actionlint", "shellcheck"].every(isInstalled))("linters", { tags: ["package"] }, () => {
 	it("accept the workflows and the scripts that they run", () => {
-		const scripts = globSync([".ci/*", "scripts/*.sh"], { cwd: ROOT });
+		const scripts = globSync([".ci/*", "scripts/*.sh", "scripts/distribution/launcher.sh"], { cwd: ROOT });
 		expect(lint("actionlint", WORKFLOWS)).toEqual({ status: 0, output: "" });
 		expect(lint("shellcheck", ["--external-sources", ...scripts])).toEqual({ status: 0, output: "" });
 	});

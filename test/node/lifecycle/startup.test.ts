@@ -84,6 +84,12 @@ describe("the compile cache", () => {
 		expect(place()).toBe("");
 	});
 
+	test("is not written into the self-contained directory", () => {
+		mkdirSync(join(root, "runtime/node"), { recursive: true });
+		expect(place()).toBe("");
+		expect(readdirSync(root)).toEqual(["runtime"]);
+	});
+
 	test("is not used through a link", () => {
 		symlinkSync(root, folder);
 		expect(place()).toBe("");
