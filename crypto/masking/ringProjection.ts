@@ -50,7 +50,7 @@ export function projectRing(
  * Like {@link projectRing}, for a packed vector.
  * @throws AlthingError `crypto.bad_key`, `crypto.bad_length`
  */
-export function projectPacked(
+function projectPacked(
 	seed32: Uint8Array,
 	packed: Uint8Array,
 	modulusBits: ModulusBits,

@@ -88,7 +88,7 @@ export class Confirmation {
 }
 
 /** Whether the version that admitted this node names anyone but it and its inviter, whom the ticket vouches for. */
-export function needsConfirmation(chain: CharterChain, self: PeerId): boolean {
+function needsConfirmation(chain: CharterChain, self: PeerId): boolean {
 	const { members, changes } = admissionOf(chain, self);
 	const known = changes.flatMap(({ author, change }) =>
 		author === self && change.kind === "join" ? change.ticket.inviter : [],

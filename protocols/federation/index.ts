@@ -39,7 +39,7 @@ export {
 export { type Grant, grantSchema, signGrant, verifyGrant } from "./charter/grant.ts";
 export { protectionOf } from "./charter/protection.ts";
 export { enlarges, isLarge, rulesSchema } from "./charter/rules.ts";
-export { needsHandover, predecessorIn, predecessorsOf } from "./charter/succession.ts";
+export { predecessorIn, predecessorsOf } from "./charter/succession.ts";
 export {
 	formatTicket,
 	issueTicket,

@@ -28,12 +28,13 @@ import { ownsData } from "../../api/roles.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { dataUsed } from "../../data/auditEntries.ts";
 import { type RegisteredDataset, trainerOf } from "../../data/registered.ts";
+import { mayHaveTrainedOn, type Training } from "../../data/trainingSplit.ts";
 import { markTestedFit, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
 import { requireHorizons } from "../../models/horizons.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
 import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
-import { mayHaveTrainedOn, type Training, unseenRecords } from "./trainedSplit.ts";
+import { unseenRecords } from "./trainedSplit.ts";
 import { sortThresholds, type ValidationParts, validate } from "./validation.ts";
 
 interface EvaluationParts extends ValidationParts {

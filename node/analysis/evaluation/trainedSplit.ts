@@ -6,8 +6,6 @@ import { type RegisteredDataset, splitIdOf, splitOf } from "../../data/registere
 import { type EarlierSplit, otherSplit } from "../../data/streaming/earlierSplit.ts";
 import { mayHaveTrainedOn, registrationOf, type Training } from "../../data/trainingSplit.ts";
 
-export { mayHaveTrainedOn, type Training };
-
 interface UnseenRecords {
 	/** Present if the dataset's own split will not do. */
 	readonly earlier?: EarlierSplit;

@@ -13,8 +13,8 @@ import { mappingFrom } from "../../data/declarations.ts";
 import { chooseInputFormats } from "../../models/inputFormats.ts";
 import { describeCohort, predictInCalls } from "../../models/predictionFiles/predictionCalls.ts";
 import { addDecisions, formatPredictionsCsv } from "../../models/predictionFiles/predictionTable.ts";
+import { runInThread } from "../../workers/runInThread.ts";
 import type { ReadRows, RowsTask } from "./rowsWorker.ts";
-import { runInThread } from "./runInThread.ts";
 import type { TemporaryFile } from "./temporaryFile.ts";
 
 /** All rows and their predictions are held in memory. */
@@ -54,7 +54,7 @@ export async function predictFile(
 		options: { sheet, ...formats, limits: parts.datasets.settings },
 	};
 	const script = new URL("./rowsWorker.ts", import.meta.url);
-	const { calls, ...read } = await runInThread<RowsTask, ReadRows>(script, task, context.signal);
+	const { calls, ...read } = await runInThread<RowsTask, ReadRows>({ script }, task, context.signal);
 	read.warnings.forEach(warnAs("model.file_reading"));
 
 	const counted = { ...read, schema, isFit: model.analysis !== undefined };

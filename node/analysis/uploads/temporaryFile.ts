@@ -7,7 +7,7 @@ import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../api/jobs/uploadLimi
 import type { UploadedFile } from "../../api/jobs/uploads.ts";
 import { fileKind } from "../../data/files/fileKind.ts";
 import type { StreamSettings } from "../../data/sources/location.ts";
-import { runInThread } from "./runInThread.ts";
+import { runInThread } from "../../workers/runInThread.ts";
 import { gzipExceeds, type PackedTable } from "./unpackedSize.ts";
 
 /** Bounds the time, the memory and the disk space that a small compressed file can cost. */
@@ -92,7 +92,7 @@ async function unpacksPastLimit(
 		limitBytes,
 		engine: { threads: 1, memoryMiB: settings.engineMemoryMiB },
 	};
-	return await runInThread(new URL("./sizeWorker.ts", import.meta.url), table, signal);
+	return await runInThread({ script: new URL("./sizeWorker.ts", import.meta.url) }, table, signal);
 }
 
 function refuseUnpackedSize(name: string): AlthingError {

@@ -33,7 +33,7 @@ const thresholds = z.array(
 	}),
 );
 
-export const performance = z.object({
+const performance = z.object({
 	records: count.describe("The rows that were evaluated"),
 	persons: count.optional().describe("Present if the rows name their person"),
 	events: count.optional().describe("The rows of the positive class, or those with an event"),

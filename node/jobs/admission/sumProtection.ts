@@ -25,7 +25,7 @@ export function isPair({ members, rules }: Charter): boolean {
 }
 
 /** Whether a job's sums may hold two contributions. */
-export function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
+function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
 	if (isPair(charter)) return true;
 
 	const { fixedSet, cohortSize, contributors } = traitsOf(spec);

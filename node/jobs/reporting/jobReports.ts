@@ -23,7 +23,7 @@ import { oneAtATime } from "../../api/oneAtATime.ts";
 import { maySeeOwnNames } from "../../models/categoryNames.ts";
 import { qualityFigure } from "../../models/qualityFigure.ts";
 import type { ModelDescription } from "../../models/report/description.ts";
-import { createWorkerPool } from "../../workers/workerPool.ts";
+import { runInThread } from "../../workers/runInThread.ts";
 import { fieldRows, listValueRows, withCoverageRows } from "./fieldRows.ts";
 import { jobDocument, namesIn, specOf } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
@@ -160,16 +160,7 @@ async function reportingOf(job: JobDetail) {
 	};
 }
 
-async function typesetInThread(task: Typesetting, signal: AbortSignal): Promise<ReportContent> {
+function typesetInThread(task: Typesetting, signal: AbortSignal): Promise<ReportContent> {
 	const script = new URL("./typesettingWorker.ts", import.meta.url);
-	const pool = createWorkerPool<Typesetting, ReportContent>({
-		script,
-		threads: 1,
-		maximumMemoryMiB: THREAD_MEMORY_MIB,
-	});
-	try {
-		return await pool.run(task, { signal });
-	} finally {
-		await pool.stop();
-	}
+	return runInThread({ script, maximumMemoryMiB: THREAD_MEMORY_MIB }, task, signal);
 }

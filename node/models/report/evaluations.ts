@@ -17,7 +17,6 @@ import {
 } from "../../../src/techniques/training/evaluation/qualityText.ts";
 import { qualityFigure } from "../qualityFigure.ts";
 import type { ModelMetrics } from "../records.ts";
-import { deriveTestPerformance } from "../testPerformance.ts";
 
 /** A card leaves the federation with its model. A report stays with the person who asked for it. */
 export type Audience = "card" | "report";
@@ -90,12 +89,11 @@ export function presentTestMetrics(
 	{ quality, metricNotes = [] }: ModelCardFacts,
 	metrics: ModelMetrics,
 	label: ShownLabel,
-	hasNoise: boolean,
 ): CardEvaluation[] {
 	if (quality === undefined) return [];
 	const { rows, warnings } = quality;
-	const { thresholds, decisionCurve } = deriveTestPerformance(metrics, label, hasNoise) ?? {};
-	const decisions = { measures: {}, thresholds, decisionCurve };
+	const thresholds = metrics.tooNoisy ? [] : (metrics.thresholds ?? []);
+	const decisions = { measures: {}, thresholds, decisionCurve: thresholds };
 	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics, label)];
 	const figure = qualityFigure(metrics, label);
 	return [
@@ -114,9 +112,10 @@ export function presentTestMetrics(
 				},
 				...printPerformance(decisions, { isBrief: true }),
 			],
-			notes: thresholds?.length
-				? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
-				: [],
+			notes:
+				thresholds.length > 0
+					? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
+					: [],
 			figures: [...(figure ? [figure] : []), ...drawFigures(decisions, CAPTIONS.test)],
 		},
 	];

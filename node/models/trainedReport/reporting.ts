@@ -47,7 +47,7 @@ export async function buildReporting(
 	const reports = answer && listSplineReports(spec as ResolvedSplineJob, answer, nameOf);
 	const own =
 		reports?.map((report) => presentSplineReport(report, facts, audience)) ??
-		presentTestMetrics(facts, metrics, spec.data.description.label, hasNoise);
+		presentTestMetrics(facts, metrics, spec.data.description.label);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
 		...describeDevelopment(spec, stored.participants),

@@ -5,5 +5,5 @@
 
 export { assignCohorts } from "./cohortAssignment.ts";
 export { decodeTreeMessage, encodeTreeMessage, type TreeMessage } from "./messages.ts";
-export { type OwnSum, RootSum } from "./rootSum.ts";
+
 export { cohortTrees, TreeSum } from "./treeSum.ts";

@@ -1,6 +1,8 @@
 /** Scores rows with published coefficients or a column of scores, exactly as an exact study does. */
+
 import { readableColumns } from "../../data/derivation/compile.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
+import { RANKS_ONLY } from "../../jobs/results/performance/notes.ts";
 import type { ScoredRows } from "../../learning/performance/localRows.ts";
 import { settingOf } from "../../techniques/study/job/analyses.ts";
 import { openSource, type SourceSpec } from "../../techniques/study/performance/sources/source.ts";
@@ -8,7 +10,6 @@ import { studyTable } from "../../techniques/study/rounds/studyTable.ts";
 import { type MeasuredRecords, measureRecords, type NamedPerformance } from "./measureRecords.ts";
 import type { Block, Scorer } from "./scorer.ts";
 
-const RANKS_ONLY = "The score is not a probability, so it has no calibration and no decision curve.";
 /** A score with at most this many values gets a threshold at each. */
 const MAX_USUAL_THRESHOLDS = 20;
 

@@ -43,15 +43,6 @@ export interface Scorer {
 	dispose(): Promise<void>;
 }
 
-/** Splits a row-major matrix into its columns. */
-export function splitColumns(matrix: Float64Array, width: number): Float64Array[] {
-	return Array.from({ length: width }, (_, column) => {
-		const values = new Float64Array(matrix.length / width);
-		for (let row = 0; row < values.length; row++) values[row] = matrix[row * width + column]!;
-		return values;
-	});
-}
-
 /** Returns these columns of a block as a row-major matrix. */
 export function joinColumns(
 	{ rows, values }: Block,

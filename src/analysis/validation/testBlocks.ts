@@ -1,12 +1,19 @@
 /** Measures a test set that is held in memory, and restates the result in the shorter form that `model.evaluate` also has. */
+
 import { decodeTime, isEvent } from "../../data/survivalLabel.ts";
 import { type Estimated, gapAmong, withinUnit } from "../../learning/measures/shares.ts";
 import type { TestMetrics } from "../../learning/measures/testMetrics.ts";
 import { toScoredRows } from "../../learning/performance/localMeasures.ts";
-import { concatenateRows, type ScoredRows, weighUnitsEqually } from "../../learning/performance/localRows.ts";
+import {
+	concatenateRows,
+	numberUnits,
+	type ScoredRows,
+	splitColumns,
+	weighUnitsEqually,
+} from "../../learning/performance/localRows.ts";
 import type { Measures } from "../../learning/performance/report.ts";
 import type { MeasuredRecords, RecordsToMeasure } from "./measureRecords.ts";
-import { type PredictionTask, splitColumns } from "./scorer.ts";
+import type { PredictionTask } from "./scorer.ts";
 
 /** A block of test rows that holds all rows of its persons. */
 export interface ScoredBlock {
@@ -46,9 +53,8 @@ export function joinBlocks(
 	const parts = blocks.map(({ outputs, labels, personStarts }): ScoredRows => {
 		const rows = toScoredRows({ classes, outputs, labels });
 		if (personStarts === undefined) return rows;
-		const units = new Float64Array(labels.length);
-		for (let next = 1; next < personStarts.length; next++)
-			units.fill(persons++, personStarts[next - 1], personStarts[next]);
+		const units = numberUnits(personStarts, persons);
+		persons += personStarts.length - 1;
 		return { ...rows, units };
 	});
 	const rows = concatenateRows(parts);

@@ -1,4 +1,5 @@
 /** Scores rows with a trained model, as `model predict` does. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { buildLabelReader } from "../../data/derivation/deriveChunk.ts";
 import { listLabelColumns } from "../../data/derivation/effectiveSchema.ts";
@@ -6,6 +7,7 @@ import { columnsOf } from "../../data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../data/schema.ts";
 import { decodeTime, isEvent } from "../../data/survivalLabel.ts";
+import { splitColumns } from "../../learning/performance/localRows.ts";
 import {
 	chooseHorizons,
 	describeDroppedHorizons,
@@ -14,7 +16,7 @@ import {
 } from "../../learning/survival/survivalForm.ts";
 import { notFinite, type PortableModel, predictorOf } from "../../techniques/evaluation/predictor.ts";
 import { PREDICTED_ROWS } from "../../techniques/training/quality/networkOutputs.ts";
-import { type Block, joinColumns, type PredictionTask, type Scorer, splitColumns } from "./scorer.ts";
+import { type Block, joinColumns, type PredictionTask, type Scorer } from "./scorer.ts";
 
 interface ScoringOptions {
 	/** Of a model with two fits; by default, the one that predicts. */

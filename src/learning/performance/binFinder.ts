@@ -39,3 +39,8 @@ function createBinFinder(edges: Edges): FindBin {
 		return low;
 	};
 }
+
+/** Returns the distinct values in ascending order. As edges, they give each value a bin of its own. */
+export function sortDistinct(values: Iterable<number>): Edges {
+	return Float64Array.from(new Set(values)).sort();
+}

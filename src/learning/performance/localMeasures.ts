@@ -1,9 +1,10 @@
 /** Measures and compares predictions that are held in memory, with bins that follow from the predictions themselves. */
+
 import { sumOf } from "../../statistics/sumOf.ts";
 import { type Predictions, widthOf } from "../measures/predictions.ts";
 import { measurePerformance } from "./index.ts";
 import { chooseFineEdges, planFromRows, type Question } from "./localPlan.ts";
-import { runOnRows, type ScoredRows } from "./localRows.ts";
+import { runOnRows, type ScoredRows, splitColumns } from "./localRows.ts";
 import { comparePerformance } from "./paired/index.ts";
 import { fitAuc } from "./paired/rankings.ts";
 import type { Row } from "./passes.ts";
@@ -53,13 +54,9 @@ function viewOther(
 
 /** Converts row-major outputs. */
 export function toScoredRows({ classes, outputs, labels }: Predictions): ScoredRows {
-	const width = widthOf({ classes });
-	const outcomes = Float64Array.from(labels);
 	return {
-		predictions: Array.from({ length: width }, (_, at) =>
-			outcomes.map((_, row) => outputs[row * width + at]!),
-		),
-		outcomes,
+		predictions: splitColumns(outputs, widthOf({ classes }), labels.length),
+		outcomes: Float64Array.from(labels),
 	};
 }
 

@@ -2,7 +2,7 @@
  * Chooses bins from the rows themselves, so that they cost almost no precision. Such a plan reveals single predictions and
  * times, and must stay with the organization that holds the rows.
  */
-import { getBinFinder } from "./binFinder.ts";
+import { getBinFinder, sortDistinct } from "./binFinder.ts";
 import type { ScoredRows } from "./localRows.ts";
 import type { ConcordanceBins, Edges, EvaluationPlan, ProbabilityBins } from "./plan.ts";
 
@@ -20,6 +20,11 @@ const TIME_BINS = 2 ** 12;
 /** The product of the time bins and the score bins. The table then takes 32 MiB. */
 const CONCORDANCE_CELLS = 2 ** 21;
 export const DECISION_STEPS = 100;
+/** The thresholds of a decision curve, besides those that are asked for. */
+export const DECISION_THRESHOLDS: readonly number[] = Array.from(
+	{ length: DECISION_STEPS - 1 },
+	(_, i) => (i + 1) / DECISION_STEPS,
+);
 export const USUAL_THRESHOLDS = [
 	0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8, 0.9,
 ];
@@ -34,8 +39,10 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 	const outputs = rows.predictions.map(chooseProbabilityBins);
 	if (task === "classification") {
 		const { thresholds } = question;
-		const steps = Array.from({ length: DECISION_STEPS - 1 }, (_, i) => (i + 1) / DECISION_STEPS);
-		const decisionThresholds = mergeEdges(outputs.length === 1 ? [...steps, ...thresholds] : []);
+
+		const decisionThresholds = sortDistinct(
+			outputs.length === 1 ? [...DECISION_THRESHOLDS, ...thresholds] : [],
+		);
 		return { task, hasPersons, outputs, thresholds: Float64Array.from(thresholds), decisionThresholds };
 	}
 
@@ -46,12 +53,12 @@ export function planFromRows(rows: ScoredRows, question: Question): EvaluationPl
 		task,
 		hasPersons,
 		concordance,
-		times: mergeEdges([...eventTimes, ...horizons.flatMap((time) => [time, time * (1 + Number.EPSILON)])]),
+		times: sortDistinct([...eventTimes, ...horizons.flatMap((time) => [time, time * (1 + Number.EPSILON)])]),
 		horizons: horizons.map((time, i) => ({ time, ...outputs[i]! })),
 	};
 }
 
-export function chooseConcordanceBins(rows: ScoredRows): ConcordanceBins {
+function chooseConcordanceBins(rows: ScoredRows): ConcordanceBins {
 	const times = chooseEdges(sortEventTimes(rows), TIME_BINS);
 	const scoreBins = Math.min(FINE_BINS, Math.floor(CONCORDANCE_CELLS / (times.length + 1)));
 	return { times, scores: chooseEdges(rows.scores!.toSorted(), scoreBins) };
@@ -117,9 +124,5 @@ function chooseQuantiles(sorted: Float64Array): Edges {
 	const starts = Array.from({ length: CURVE_GROUPS - 1 }, (_, i) =>
 		Math.ceil(((i + 1) * sorted.length) / CURVE_GROUPS),
 	);
-	return mergeEdges(starts.flatMap((start) => sorted[start] ?? []));
-}
-
-export function mergeEdges(values: readonly number[]): Edges {
-	return Float64Array.from(new Set(values)).sort();
+	return sortDistinct(starts.flatMap((start) => sorted[start] ?? []));
 }

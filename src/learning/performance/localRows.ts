@@ -56,6 +56,30 @@ function buildRows(like: ScoredRows, build: (read: ReadField) => Float64Array): 
 	};
 }
 
+/** Splits the first rows of a row-major matrix into columns. */
+export function splitColumns(
+	matrix: ArrayLike<number>,
+	width: number,
+	rows = matrix.length / width,
+): Float64Array[] {
+	return Array.from({ length: width }, (_, column) => {
+		const values = new Float64Array(rows);
+		for (let row = 0; row < values.length; row++) values[row] = matrix[row * width + column]!;
+		return values;
+	});
+}
+
+/**
+ * Returns the number of each row's unit, counted from `first`.
+ * @param starts each unit's first row, followed by the number of rows
+ */
+export function numberUnits(starts: ArrayLike<number>, first = 0): Float64Array {
+	const units = new Float64Array(starts[starts.length - 1] ?? 0);
+	for (let unit = 0; unit + 1 < starts.length; unit++)
+		units.fill(first + unit, starts[unit], starts[unit + 1]);
+	return units;
+}
+
 /** Returns weights with which each unit counts once: each of its k consecutive rows gets 1 / k. */
 export function weighUnitsEqually(units: Float64Array): Float64Array {
 	const weights = new Float64Array(units.length);
@@ -70,12 +94,15 @@ export function weighUnitsEqually(units: Float64Array): Float64Array {
 /** Makes every pass that a statistic asks for. */
 export function runOnRows<Result>(rows: ScoredRows, statistic: Statistic<Result>): Result {
 	let step = statistic.next();
-	while (!step.done) {
-		const sums = new Float64Array(step.value.length);
-		visitRows(rows, openParts(step.value, sums));
-		step = statistic.next(sums);
-	}
+	while (!step.done) step = statistic.next(runPass(rows, step.value));
 	return step.value;
+}
+
+/** Returns the sums of one pass. */
+export function runPass(rows: ScoredRows, pass: Pass): Float64Array {
+	const sums = new Float64Array(pass.length);
+	visitRows(rows, openParts(pass, sums));
+	return sums;
 }
 
 function openParts(pass: Pass, sums: Float64Array): ((row: Row) => void)[] {

@@ -2,6 +2,7 @@
  * How a statistic is computed from sums. It is a generator that yields a {@link Pass} over the rows and receives the
  * totals, so it never holds a row and does not know who added them up. The length of each vector follows from the plan.
  */
+import { layOutPasses, type Results } from "./sideBySide.ts";
 
 /** One prediction with its outcome. A pass reuses this object, so do not keep it. */
 export interface Row {
@@ -86,21 +87,13 @@ export function addSquares(sums: Float64Array, values: Float64Array): void {
 	}
 }
 
-type Results<All> = { -readonly [Index in keyof All]: All[Index] extends Statistic<infer One> ? One : never };
-
 /** Computes statistics side by side, in as many passes as the longest of them needs. */
 export function* combineStatistics<const All extends readonly Statistic<unknown>[]>(
 	statistics: All,
 ): Statistic<Results<All>> {
 	const steps = statistics.map((statistic) => statistic.next());
 	for (;;) {
-		let length = 0;
-		const parts = steps.flatMap((step, index) => {
-			if (step.done) return [];
-			const start = length;
-			length += step.value.length;
-			return [{ index, pass: step.value, start, end: length }];
-		});
+		const { parts, length } = layOutPasses(steps);
 		if (parts.length === 0) return steps.map(({ value }) => value) as Results<All>;
 
 		const open = (sums: Float64Array) => {

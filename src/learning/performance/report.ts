@@ -23,6 +23,15 @@ export const MEASURES = [
 	"rootMeanSquaredError",
 ] as const;
 
+/** The measures of discrimination and calibration, which each subgroup, site or class shows in one line. */
+export const LEADING_MEASURES = [
+	"concordance",
+	"auc",
+	"r2",
+	"calibrationIntercept",
+	"calibrationSlope",
+] as const;
+
 export type Measures = { [Name in (typeof MEASURES)[number]]?: Estimate | undefined };
 
 /** A group of rows with similar predictions. */

@@ -1,5 +1,5 @@
 /** "Is it better than mine?": a model beside another, on the same rows. */
-import { capitalized, cellText } from "../../../src/jobs/results/presentation.ts";
+import { convertToPrinted } from "../../../src/jobs/results/performance/tables.ts";
 import { sideBySideTable } from "../../../src/techniques/evaluation/comparisonTable.ts";
 import { Notice, Section, type Tone } from "../../components/index.ts";
 import { Printed } from "../../components/Printed.tsx";
@@ -23,16 +23,7 @@ export function Comparison(props: {
 }) {
 	const { comparison, groups } = props;
 	const { notes } = comparison;
-	const tables = sideBySideTable(comparison, groups).map(({ title = "", columns, rows }) => ({
-		title: capitalized(title),
-		columns: columns.map(capitalized),
-		rows: rows.map((row) =>
-			row.map((cell, at) => {
-				const text = cellText(cell) ?? "-";
-				return columns[at] === "measure" ? capitalized(text) : text;
-			}),
-		),
-	}));
+	const tables = sideBySideTable(comparison, groups).map((table) => convertToPrinted(table, "Comparison"));
 	return (
 		<Section title="Comparison">
 			{tables.map((table) => (

@@ -3,6 +3,8 @@ import { remarkOnAccuracy } from "../../../learning/performance/rareOutcome.ts";
 import type { ShownMeasures, ShownPart, ShownPerformance } from "./shown.ts";
 import { listSpreads, tabulatePerformance } from "./tables.ts";
 
+export const RANKS_ONLY = "The score is not a probability, so it has no calibration and no decision curve.";
+
 /** Says how to read the tables, and why a subgroup or a site has no figures. */
 export function explainPerformance(shown: ShownPerformance): string[] {
 	const { measures, horizons = [], classes = [], groups = [], sites = [], isNoised } = shown;

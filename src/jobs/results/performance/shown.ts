@@ -2,7 +2,9 @@
  * A model's performance as the tables, notes and figures of this folder take it. A `CountedPerformance` fits, and so does
  * the result of `model.validate`. Whoever passes one has already removed what its reader may not see.
  */
+
 import type { Measures } from "../../../learning/performance/report.ts";
+import { LEADING_MEASURES } from "../../../learning/performance/report.ts";
 import {
 	chooseDecimals,
 	formatFixed,
@@ -12,10 +14,14 @@ import {
 
 export type Measure = keyof Measures;
 
-export interface ShownEstimate {
+interface PrintedEstimate {
 	readonly value: number;
 	/** The two ends of the 95% interval. */
 	readonly interval: readonly number[];
+}
+
+/** The spread between sites needs the standard error. */
+interface ShownEstimate extends PrintedEstimate {
 	readonly standardError: number;
 }
 
@@ -30,17 +36,17 @@ export interface ShownPoint {
 	readonly observed?: ShownEstimate | undefined;
 }
 
-export interface ShownThreshold {
+interface ShownThreshold {
 	readonly threshold: number;
-	readonly sensitivity?: ShownEstimate | undefined;
-	readonly specificity?: ShownEstimate | undefined;
-	readonly positivePredictiveValue?: ShownEstimate | undefined;
-	readonly negativePredictiveValue?: ShownEstimate | undefined;
+	readonly sensitivity?: PrintedEstimate | undefined;
+	readonly specificity?: PrintedEstimate | undefined;
+	readonly positivePredictiveValue?: PrintedEstimate | undefined;
+	readonly negativePredictiveValue?: PrintedEstimate | undefined;
 }
 
-export interface ShownDecision {
+interface ShownDecision {
 	readonly threshold: number;
-	readonly netBenefit: ShownEstimate;
+	readonly netBenefit: PrintedEstimate;
 	readonly treatAll: number;
 }
 
@@ -50,7 +56,7 @@ interface Measured {
 	readonly calibration?: readonly ShownPoint[] | undefined;
 }
 
-export interface ShownHorizon extends Measured {
+interface ShownHorizon extends Measured {
 	readonly time: number;
 }
 
@@ -115,36 +121,31 @@ export const MEASURE_LABELS: Readonly<Record<Measure, string>> = {
 	rootMeanSquaredError: "root mean squared error",
 };
 
-/** The measures of discrimination and calibration, which fit in one line for each subgroup, site or class. */
-const LEADING_MEASURES = ["concordance", "auc", "r2", "calibrationIntercept", "calibrationSlope"] as const;
-
-export function getInterval({ interval }: Pick<ShownEstimate, "interval">): Interval {
+export function getInterval({ interval }: PrintedEstimate): Interval {
 	return [interval[0]!, interval[1]!];
 }
 
-type Printable = Omit<ShownEstimate, "standardError">;
-
 /** Returns the decimals that the estimates of one measure share. */
-export function chooseColumnDecimals(estimates: readonly (Printable | undefined)[]): number {
+export function chooseColumnDecimals(estimates: readonly (PrintedEstimate | undefined)[]): number {
 	return chooseDecimals(estimates.filter((one) => one !== undefined).map(getInterval));
 }
 
 /** Returns the texts of the value and of the interval, such as `0.70` and `0.64 to 0.76`. */
 export function formatEstimateParts(
-	estimate: Printable,
+	estimate: PrintedEstimate,
 	decimals = chooseColumnDecimals([estimate]),
 ): [value: string, interval: string] {
 	return [formatFixed(estimate.value, decimals), formatFixedInterval(getInterval(estimate), decimals)];
 }
 
 /** Returns a text such as `0.70 (0.64 to 0.76)`. */
-export function formatEstimate(estimate: Printable, decimals?: number): string {
+export function formatEstimate(estimate: PrintedEstimate, decimals?: number): string {
 	const [value, interval] = formatEstimateParts(estimate, decimals);
 	return `${value} (${interval})`;
 }
 
 /** Formats the estimates of one measure with the same decimals. A missing one is null. */
-export function formatColumn(estimates: readonly (Printable | undefined)[]): (string | null)[] {
+export function formatColumn(estimates: readonly (PrintedEstimate | undefined)[]): (string | null)[] {
 	const decimals = chooseColumnDecimals(estimates);
 	return estimates.map((one) => (one === undefined ? null : formatEstimate(one, decimals)));
 }

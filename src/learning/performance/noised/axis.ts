@@ -2,7 +2,7 @@
  * Bins whose sums are a count and a first moment. Two points at the Gauss-Legendre nodes of a bin reproduce both, so a mean
  * over the points is free of the first-order error of binning, and for a smooth density also of the second-order error.
  */
-import { getBinFinder } from "../binFinder.ts";
+import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import type { NoisyTotals } from "./passes.ts";
 import type { NoiseSource, NoisyTable } from "./propagation.ts";
 
@@ -158,11 +158,6 @@ export class BinnedTable {
 	#read(line: number, bin: number, sum: 0 | 1): number {
 		return this.#released.totals[line * countLineSums(this.#axis) + 2 * bin + sum]!;
 	}
-}
-
-/** Returns the distinct values in ascending order. As edges, they give each value a bin of its own. */
-export function sortDistinct(values: Iterable<number>): Float64Array {
-	return Float64Array.from(new Set(values)).sort();
 }
 
 /** Returns up to `count` of the edges, at equal steps. */

@@ -1,8 +1,8 @@
 /** The probability of being uncensored, from a noisy life table. */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { getBinFinder } from "../binFinder.ts";
-import { sortDistinct } from "./axis.ts";
+import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
 import { countWithNoise, type NoisedStatistic } from "./passes.ts";
 

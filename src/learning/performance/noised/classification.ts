@@ -1,22 +1,16 @@
 /** A classifier's performance from two noised passes: one places the bins, and one fills a table of bins by outcome. */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { log } from "../../../statistics/elementary.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { sortDistinct } from "../binFinder.ts";
 import { measureClassifier } from "../classification.ts";
 import { fromLogit } from "../intervals.ts";
 import type { ScoredRows } from "../localRows.ts";
 import type { Statistic } from "../passes.ts";
 import { addToMean, estimateRatios, toMean } from "../ratios.ts";
 import type { ClassPerformance, Estimate, Performance } from "../report.ts";
-import {
-	BinnedTable,
-	countLineSums,
-	OTHER_SPREADS,
-	openAxis,
-	SPREAD,
-	sortDistinct,
-	thinEdges,
-} from "./axis.ts";
+import { BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, thinEdges } from "./axis.ts";
 import { dependsOnNoisySurprises } from "./extremeRisks.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
 import { type NoisedStatistic, shareBudget, sumWithNoise } from "./passes.ts";

@@ -1,20 +1,13 @@
 /** Harrell's concordance from a noisy table of time bins by outcome by score bins. */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { getBinFinder } from "../binFinder.ts";
+import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import { estimateConcordance } from "../concordance.ts";
 import { type ScoredRows, selectRows } from "../localRows.ts";
 import type { Statistic } from "../passes.ts";
 import type { Estimate } from "../report.ts";
-import {
-	type Axis,
-	BinnedTable,
-	countLineSums,
-	OTHER_SPREADS,
-	openAxis,
-	SPREAD,
-	sortDistinct,
-} from "./axis.ts";
+import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD } from "./axis.ts";
 import { PROBABILITY_LIMITS, TOTAL_SHOWS } from "./limits.ts";
 import { type Located, splitBulk, splitEvenly } from "./location.ts";
 import { type NoisedStatistic, sumWithNoise } from "./passes.ts";

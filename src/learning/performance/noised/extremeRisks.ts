@@ -2,11 +2,12 @@
  * Rounded risks are often exactly 0 or 1. Their logits are so large that a few cases among the zeros decide the calibration
  * slope, and the noise can invent those cases. The slope is far from linear in them, so the delta method misses this.
  */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { sortDistinct } from "../binFinder.ts";
 import { runOnRows } from "../localRows.ts";
 import { measureProbabilities } from "../probabilities.ts";
 import type { Estimate } from "../report.ts";
-import { sortDistinct } from "./axis.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
 import type { NoisyTable } from "./propagation.ts";
 

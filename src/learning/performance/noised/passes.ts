@@ -2,8 +2,10 @@
  * How a statistic is computed from noised sums. It is a generator that yields a {@link NoisedPass} and receives the noisy
  * totals. A pass is a function of earlier totals and public values alone.
  */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Row } from "../passes.ts";
+import { layOutPasses, type Results } from "../sideBySide.ts";
 
 export interface NoisedPass {
 	readonly length: number;
@@ -35,10 +37,6 @@ export function countWithNoise(cells: number, findCell: (row: Row) => number): N
 	});
 }
 
-type Results<All> = {
-	-readonly [Index in keyof All]: All[Index] extends NoisedStatistic<infer One> ? One : never;
-};
-
 /**
  * Computes statistics side by side. Each vector is multiplied by the root of its share, so a row's norm stays at most 1.
  * @param shares their relative shares of the budget, which are equal by default. One that has ended leaves its share to the others.
@@ -55,12 +53,11 @@ export function* shareBudget<const All extends readonly NoisedStatistic<unknown>
 
 		const factors = shares.map((share) => Math.sqrt(share / allShares));
 		const { totals, noise } = yield* sumWithNoise(length, (vector, start, row, weight) => {
-			for (const { index, pass, offset } of parts)
-				pass.add(vector, start + offset, row, weight * factors[index]!);
+			for (const part of parts) part.pass.add(vector, start + part.start, row, weight * factors[part.index]!);
 		});
-		for (const { index, pass, offset } of parts)
+		for (const { index, start, end } of parts)
 			steps[index] = statistics[index]!.next({
-				totals: totals.slice(offset, offset + pass.length).map((total) => total / factors[index]!),
+				totals: totals.slice(start, end).map((total) => total / factors[index]!),
 				noise: noise / factors[index]!,
 			});
 	}
@@ -83,21 +80,9 @@ export function* splitRows<Result>(
 		const byGroup = new Map(parts.map((part) => [part.index, part]));
 		const { totals, noise } = yield* sumWithNoise(length, (vector, start, row, weight) => {
 			const part = byGroup.get(findGroup(row));
-			part?.pass.add(vector, start + part.offset, row, weight);
+			part?.pass.add(vector, start + part.start, row, weight);
 		});
-		for (const { index, pass, offset } of parts)
-			steps[index] = statistics[index]!.next({ totals: totals.slice(offset, offset + pass.length), noise });
+		for (const { index, start, end } of parts)
+			steps[index] = statistics[index]!.next({ totals: totals.slice(start, end), noise });
 	}
-}
-
-/** Places the passes of the statistics that have not ended one after another. */
-function layOutPasses(steps: readonly IteratorResult<NoisedPass, unknown>[]) {
-	let length = 0;
-	const parts = steps.flatMap((step, index) => {
-		if (step.done) return [];
-		const offset = length;
-		length += step.value.length;
-		return [{ index, pass: step.value, offset }];
-	});
-	return { parts, length };
 }

@@ -1,11 +1,13 @@
 /** Places the bins of a predicted probability. They begin at round probabilities where they can, which become the thresholds. */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { sortDistinct } from "../binFinder.ts";
 import { fromLogit, toLogit } from "../intervals.ts";
 import { USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { Row } from "../passes.ts";
 import { clipProbability } from "../probabilities.ts";
-import { type Axis, sortDistinct } from "./axis.ts";
+import type { Axis } from "./axis.ts";
 import { findShareBelow, type Located, locateValues } from "./location.ts";
 import type { NoisedStatistic } from "./passes.ts";
 

@@ -2,9 +2,10 @@
  * Runs the estimators of the parent folder on a noisy table. Its cells become weighted rows, and the estimators' own
  * influence functions give the variance that is due to sampling and the variance that is due to noise (the delta method).
  */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { Z_95 } from "../../measures/shares.ts";
-import { runOnRows, type ScoredRows, selectRows } from "../localRows.ts";
+import { runOnRows, runPass, type ScoredRows, selectRows } from "../localRows.ts";
 import type { Pass, Statistic } from "../passes.ts";
 import type { Estimate } from "../report.ts";
 
@@ -90,11 +91,8 @@ function runWithVariances<Result>(
 
 /** Each sum of a pass is a count, a weighted total or a sum of squared influences. Negating the weights tells them apart. */
 function splitByDegree(pass: Pass, rows: NoisyTable["points"]) {
-	function* takePass(): Statistic<Float64Array> {
-		return yield pass;
-	}
 	const sumAt = (factor: number) =>
-		runOnRows({ ...rows, weights: rows.weights.map((weight) => factor * weight) }, takePass());
+		runPass({ ...rows, weights: rows.weights.map((weight) => factor * weight) }, pass);
 	const [constant, plus, minus] = [sumAt(0), sumAt(1), sumAt(-1)];
 	return {
 		constant,

@@ -1,16 +1,10 @@
 /** The AUC and the thresholds of a score that is not a probability, such as points, from three noised passes. */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { sortDistinct } from "../binFinder.ts";
 import type { Row } from "../passes.ts";
-import {
-	BinnedTable,
-	countLineSums,
-	OTHER_SPREADS,
-	openAxis,
-	SPREAD,
-	sortDistinct,
-	thinEdges,
-} from "./axis.ts";
+import { BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, thinEdges } from "./axis.ts";
 import { describeTable, MAX_CURVE_EDGES, OUTCOME_LINES, type SizedPerformance } from "./classification.ts";
 import { TOTAL_SHOWS } from "./limits.ts";
 import { detectWholeNumbers, type Located, locateValues, OCTAVES, splitBulk, zoomIn } from "./location.ts";

@@ -3,6 +3,7 @@
  * histograms of a training's final evaluation, whose estimators allow for a tail of errors that the noise hides, and a table
  * of predictions by errors for the calibration.
  */
+
 import { VALUE_STEPS } from "../../../privacy/kernel/cells.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -10,19 +11,11 @@ import { placeAmong } from "../../measures/quality/knots.ts";
 import { QualityTally } from "../../measures/quality/qualityTally.ts";
 import { countValueRecords, estimateValueQuality } from "../../measures/quality/valueQuality.ts";
 import { type Estimated, Z_95 } from "../../measures/shares.ts";
+import { sortDistinct } from "../binFinder.ts";
 import type { Row } from "../passes.ts";
 import { measureRegression } from "../regression.ts";
 import type { Estimate, Measures } from "../report.ts";
-import {
-	type Axis,
-	BinnedTable,
-	countLineSums,
-	OTHER_SPREADS,
-	openAxis,
-	SPREAD,
-	sortDistinct,
-	thinEdges,
-} from "./axis.ts";
+import { type Axis, BinnedTable, countLineSums, OTHER_SPREADS, openAxis, SPREAD, thinEdges } from "./axis.ts";
 import { MAX_CURVE_EDGES, type SizedPerformance } from "./classification.ts";
 import { limitRegression } from "./limits.ts";
 import { findQuantile, type Located, locateValues, OCTAVES, splitBulk, zoomIn } from "./location.ts";

@@ -2,6 +2,7 @@
  * Further figures from the score histograms that a private training and an evaluation job release anyway. Those jobs have
  * their own estimates of the AUC and the other measures, which are not repeated here.
  */
+
 import { clamp } from "../../../statistics/clamp.ts";
 import { cholesky } from "../../../statistics/matrices.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -9,10 +10,11 @@ import { SCORE_KNOTS, SCORE_STEP } from "../../measures/quality/knots.ts";
 import type { ScoreCurves } from "../../measures/quality/scoreCurves.ts";
 import type { ScoreHistogram as KnotHistogram } from "../../measures/quality/scoreHistogram.ts";
 import { type ScoreHistogram, scoreBin } from "../../measures/ranking.ts";
+import { sortDistinct } from "../binFinder.ts";
 import { fromLogit, toLogit } from "../intervals.ts";
 import { USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { DecisionPoint, Measures, ThresholdRow } from "../report.ts";
-import { OTHER_SPREADS, SPREAD, sortDistinct, thinEdges } from "./axis.ts";
+import { OTHER_SPREADS, SPREAD, thinEdges } from "./axis.ts";
 import { describeTable } from "./classification.ts";
 import type { NoiseSource, NoisyTable } from "./propagation.ts";
 

@@ -1,10 +1,13 @@
 /** The pooled performance of a classifier, or of a score that only ranks the rows. */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { CURVE_GROUPS, DECISION_STEPS, mergeEdges, USUAL_THRESHOLDS } from "../localPlan.ts";
+import { sortDistinct } from "../binFinder.ts";
+import { CURVE_GROUPS, DECISION_STEPS, DECISION_THRESHOLDS, USUAL_THRESHOLDS } from "../localPlan.ts";
 import type { ScoredRows } from "../localRows.ts";
+import { splitColumns } from "../localRows.ts";
 import type { ClassificationPlan, Edges } from "../plan.ts";
 import { type Census, locateParts } from "./census.ts";
-import { type Classes, countUnits, isFew, splitTable } from "./counts.ts";
+import { type Classes, countUnits, isFew } from "./counts.ts";
 import {
 	MAX_PER_ROW,
 	measurePlan,
@@ -68,19 +71,23 @@ export function measurePooledClassifier(census: Census, question: Question): Poo
 
 function* measureTwoClasses(census: Census, question: Question): PooledSteps<PooledPerformance> {
 	const axis = createAxis(question, 0);
-	const steps = Array.from({ length: DECISION_STEPS - 1 }, (_, at) => (at + 1) / DECISION_STEPS);
+
 	const ranges = yield* surveyAxis(census, axis, [
 		...(question.thresholds ?? USUAL_THRESHOLDS),
 		ACCURACY_CUT,
-		...steps,
+		...DECISION_THRESHOLDS,
 	]);
 	const thresholds = question.thresholds ?? chooseUsualThresholds([ranges]);
 	const first = question.thresholds ? [...thresholds, ACCURACY_CUT] : [ACCURACY_CUT, ...thresholds];
-	const wanted = { first, hasCurve: true, last: steps };
-	const fine = chooseAxisBins(census, axis, ranges, [...first, ...listTenths(ranges), ...steps]);
+	const wanted = { first, hasCurve: true, last: DECISION_THRESHOLDS };
+	const fine = chooseAxisBins(census, axis, ranges, [
+		...first,
+		...listTenths(ranges),
+		...DECISION_THRESHOLDS,
+	]);
 	const plan = yield* planOutput(census, axis, { ranges, fine }, selectClass(1), wanted);
 
-	const decisions = [...mergeEdges([...steps, ...thresholds])];
+	const decisions = [...sortDistinct([...DECISION_THRESHOLDS, ...thresholds])];
 	// The net benefit weighs a false positive by the odds of the threshold, and a person's variance holds its square.
 	const odds = decisions.at(-1)! / (1 - decisions.at(-1)!);
 	const maxPerRow = Math.max(MAX_PER_ROW, census.all.units < census.all.records ? odds * odds : 0);
@@ -113,7 +120,7 @@ function* measureScore(census: Census, question: Question): PooledSteps<PooledPe
 	return yield* measureSets(census, function* (set) {
 		const bins = selectBins(plan, set);
 		const { shown, withheld } = divideCuts(thresholds, bins);
-		const edges = mergeEdges([...bins.fine, ...shown]);
+		const edges = sortDistinct([...bins.fine, ...shown]);
 		const { placeScore, placeEdge, rank } = mapScores(ranges, edges);
 		const placed = {
 			fine: edges.map(placeEdge),
@@ -231,5 +238,5 @@ function* countHits({ all, parts }: Census): PooledSteps<Float64Array[]> {
 		},
 		all.records,
 	);
-	return splitTable(table, 2);
+	return splitColumns(table, 2);
 }

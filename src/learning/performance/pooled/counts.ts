@@ -69,13 +69,3 @@ export function countUnits(table: Table, records: number): PooledSteps<Float64Ar
 		return counts;
 	});
 }
-
-/** Returns one column of a table that has `width` values in each line. */
-function selectColumn(table: Float64Array, width: number, column: number): Float64Array {
-	return Float64Array.from({ length: table.length / width }, (_, line) => table[line * width + column]!);
-}
-
-/** Splits a table that has `width` values in each line into its columns. */
-export function splitTable(table: Float64Array, width: number): Float64Array[] {
-	return Array.from({ length: width }, (_, column) => selectColumn(table, width, column));
-}

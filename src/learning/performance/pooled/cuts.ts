@@ -2,8 +2,10 @@
  * Where the predictions may be cut. Thresholds, the decision curve and calibration groups all count the rows on one side
  * of a cut, so a reader can subtract any two. All cuts together must therefore leave no small cell.
  */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { CURVE_GROUPS, mergeEdges } from "../localPlan.ts";
+import { sortDistinct } from "../binFinder.ts";
+import { CURVE_GROUPS } from "../localPlan.ts";
 import type { Edges } from "../plan.ts";
 import { isFew } from "./counts.ts";
 import { placeRanges, type Range, type Resolution } from "./survey.ts";
@@ -68,7 +70,7 @@ export function chooseBins(
 		edges.push(ranges[at]!.low);
 		slot = findSlot(at);
 	}
-	return mergeEdges(edges);
+	return sortDistinct(edges);
 }
 
 /** The cuts that are wanted before and after those of the calibration curve. */
@@ -110,5 +112,5 @@ export function chooseCuts(
 		const [nearest] = cuts.positions.toSorted((one, other) => measureDistance(one) - measureDistance(other));
 		return edges[nearest! - 1] ?? [];
 	});
-	return { allowed: mergeEdges([...allowed, ...curve, ...last.filter(add)]), curve: mergeEdges(curve) };
+	return { allowed: sortDistinct([...allowed, ...curve, ...last.filter(add)]), curve: sortDistinct(curve) };
 }

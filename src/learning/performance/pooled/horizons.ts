@@ -1,7 +1,9 @@
 /** Which horizons of a survival model, and which of their counts, can be shown without a small cell. */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { splitColumns } from "../localRows.ts";
 import { type Census, locateParts } from "./census.ts";
-import { countUnits, isFew, splitTable } from "./counts.ts";
+import { countUnits, isFew } from "./counts.ts";
 import type { PooledSteps } from "./sums.ts";
 
 /** The units that leave follow-up before the first horizon, between each two, and after the last. */
@@ -38,7 +40,7 @@ export function* chooseHorizons(
 		},
 		all.records,
 	);
-	const series = splitTable(table, 2 * sets);
+	const series = splitColumns(table, 2 * sets);
 	const each = Array.from({ length: sets }, (_, at) => ({
 		censored: series[2 * at]!,
 		events: series[2 * at + 1]!,

@@ -1,9 +1,11 @@
 /** Chooses the bins and the cuts of one prediction, for all rows and for each subgroup. */
+
 import { getBinFinder } from "../binFinder.ts";
 import type { ScoredRows } from "../localRows.ts";
+import { splitColumns } from "../localRows.ts";
 import type { Edges, Refinement } from "../plan.ts";
 import { type Census, locateParts } from "./census.ts";
-import { type Classes, countUnits, ONE_CLASS, splitTable } from "./counts.ts";
+import { type Classes, countUnits, ONE_CLASS } from "./counts.ts";
 import { type ChosenCuts, chooseBins, chooseCuts, type WantedCuts } from "./cuts.ts";
 import { createRanker } from "./ranks.ts";
 import { type PooledSteps, sumTogether } from "./sums.ts";
@@ -142,5 +144,5 @@ function* countInBins(
 		},
 		all.records,
 	);
-	return splitTable(table, sets * classes.count);
+	return splitColumns(table, sets * classes.count);
 }

@@ -1,16 +1,17 @@
 /** Each organization's own discrimination and calibration. It computes them alone, and reveals only a row of numbers. */
+
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Measures } from "../report.ts";
+import { LEADING_MEASURES } from "../report.ts";
 import { isFew } from "./counts.ts";
 import { measurePooled } from "./index.ts";
 import type { GuardedPerformance, SitePerformance } from "./result.ts";
 import type { PooledQuestion, PooledSettings } from "./settings.ts";
 import type { PooledSteps } from "./sums.ts";
 
-const SITE_MEASURES = ["concordance", "auc", "r2", "calibrationIntercept", "calibrationSlope"] as const;
 /** A value, its interval and its standard error. */
 const ESTIMATE_VALUES = 4;
-const MEASURES_VALUES = SITE_MEASURES.length * ESTIMATE_VALUES;
+const MEASURES_VALUES = LEADING_MEASURES.length * ESTIMATE_VALUES;
 /** The records and the events. */
 const COUNT_VALUES = 2;
 /** Stands for a count or a standard error that the site does not have or show. */
@@ -81,7 +82,7 @@ export function readSiteRows(
 }
 
 function encodeMeasures(measures: Measures | undefined): number[] {
-	return SITE_MEASURES.flatMap((name) => {
+	return LEADING_MEASURES.flatMap((name) => {
 		const estimate = measures?.[name];
 		return estimate ? [estimate.value, ...estimate.interval, estimate.standardError] : [0, 0, 0, ABSENT];
 	});
@@ -89,7 +90,7 @@ function encodeMeasures(measures: Measures | undefined): number[] {
 
 function decodeMeasures(values: Float64Array): Measures {
 	const measures: Measures = {};
-	for (const [at, name] of SITE_MEASURES.entries()) {
+	for (const [at, name] of LEADING_MEASURES.entries()) {
 		const [value = 0, low = 0, high = 0, standardError = ABSENT] = values.subarray(at * ESTIMATE_VALUES);
 		if (standardError >= 0) measures[name] = { value, interval: [low, high], standardError };
 	}

@@ -1,6 +1,7 @@
 /** The sums of a pooled evaluation. Each organization computes its part from its own rows, and sees only the totals. */
-import { runOnRows, type ScoredRows } from "../localRows.ts";
+import { runPass, type ScoredRows } from "../localRows.ts";
 import type { Pass, Statistic } from "../passes.ts";
+import { layOutPasses, type Results } from "../sideBySide.ts";
 
 export interface GroupedRows extends ScoredRows {
 	/** Each row's subgroup, or -1 for none. */
@@ -54,10 +55,7 @@ export function* sumPass(
 	view: View,
 	spans: Float64Array,
 ): PooledSteps<Float64Array> {
-	function* once(): Statistic<Float64Array> {
-		return yield pass;
-	}
-	return yield { name, length: pass.length, spans, local: (rows) => runOnRows(view(rows), once()) };
+	return yield { name, length: pass.length, spans, local: (rows) => runPass(view(rows), pass) };
 }
 
 /** Answers each pass of a statistic. @param sum gets the pass and its number, from 1 */
@@ -70,37 +68,27 @@ export function* answerPasses<Result>(
 	return step.value;
 }
 
-type Results<All> = {
-	-readonly [Index in keyof All]: All[Index] extends PooledSteps<infer One> ? One : never;
-};
-
 /** Advances several computations in shared sums, which are as long as all of theirs together. */
 export function* sumTogether<const All extends readonly PooledSteps<unknown>[]>(
 	all: All,
 ): PooledSteps<Results<All>> {
 	const steps = all.map((one) => one.next());
 	for (;;) {
-		let length = 0;
-		const parts = steps.flatMap((step, index) => {
-			if (step.done) return [];
-			length += step.value.length;
-			return [{ index, sum: step.value, start: length - step.value.length }];
-		});
+		const { parts, length } = layOutPasses(steps);
 		if (parts.length === 0) return steps.map(({ value }) => value) as Results<All>;
 
 		const join = (read: (sum: PooledSum) => Float64Array) => {
 			const joined = new Float64Array(length);
-			for (const { sum, start } of parts) joined.set(read(sum), start);
+			for (const { pass, start } of parts) joined.set(read(pass), start);
 			return joined;
 		};
 		const totals = yield {
-			name: parts.length === 1 ? parts[0]!.sum.name : `${parts[0]!.sum.name} and ${parts.length - 1} more`,
+			name: parts.length === 1 ? parts[0]!.pass.name : `${parts[0]!.pass.name} and ${parts.length - 1} more`,
 			length,
 			spans: join(({ spans }) => spans),
 			local: (rows) => join((sum) => sum.local(rows)),
 		};
-		for (const { index, sum, start } of parts)
-			steps[index] = all[index]!.next(totals.subarray(start, start + sum.length));
+		for (const { index, start, end } of parts) steps[index] = all[index]!.next(totals.subarray(start, end));
 	}
 }
 

@@ -2,10 +2,10 @@
  * Finds the distribution of a number from sums. The first sum counts its orders of magnitude, and each later one finds
  * another decimal digit where many values lie. Every limit is a round number, and not a row's value.
  */
+
 import { log10 } from "../../../statistics/elementary.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
-import { getBinFinder } from "../binFinder.ts";
-import { mergeEdges } from "../localPlan.ts";
+import { getBinFinder, sortDistinct } from "../binFinder.ts";
 import type { Edges } from "../plan.ts";
 import type { PooledSteps } from "./sums.ts";
 
@@ -48,13 +48,13 @@ export function boundSurveyLength(bins: number, limits: number): number {
 
 /** Returns the ranges that hold a value, in ascending order. */
 export function* surveyValues(survey: Survey): PooledSteps<Range[]> {
-	const first = mergeEdges([...listMagnitudes(survey.isProbability), ...survey.limits]);
+	const first = sortDistinct([...listMagnitudes(survey.isProbability), ...survey.limits]);
 	let ranges = listRanges(first, yield* survey.weigh(first, 1));
 	for (let step = 2; step <= MAX_SURVEY_SUMS; step++) {
 		const open = new Set(chooseOpen(ranges, survey));
 		if (open.size === 0) break;
 
-		const edges = mergeEdges([...open].flatMap(divideRange));
+		const edges = sortDistinct([...open].flatMap(divideRange));
 		const parts = listRanges(edges, yield* survey.weigh(edges, step));
 		const wholes = ranges;
 		const countStarted = getBinFinder(Float64Array.from(wholes, ({ low }) => low));

@@ -1,7 +1,8 @@
 /** The pooled performance of a survival model. */
+
 import { log10 } from "../../../statistics/elementary.ts";
-import { getBinFinder } from "../binFinder.ts";
-import { CURVE_GROUPS, mergeEdges } from "../localPlan.ts";
+import { getBinFinder, sortDistinct } from "../binFinder.ts";
+import { CURVE_GROUPS } from "../localPlan.ts";
 import type { ConcordanceBins, Edges, SurvivalPlan } from "../plan.ts";
 import type { CountedPerformance, Estimate } from "../report.ts";
 import type { Census } from "./census.ts";
@@ -79,7 +80,7 @@ export function* measurePooledSurvival(
 		const plan: SurvivalPlan = {
 			task: "survival",
 			concordance: { times, ...(part ? scores.parts[part.index]! : scores.all) },
-			times: mergeEdges(planned.length === 0 ? [] : [...times, ...ofHorizons]),
+			times: sortDistinct(planned.length === 0 ? [] : [...times, ...ofHorizons]),
 			horizons: planned,
 		};
 		const view: View = (rows) => {

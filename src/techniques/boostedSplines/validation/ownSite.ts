@@ -1,7 +1,14 @@
 /** One participant's side of the tests: its records, and what the models predict for them. */
+
 import type { CodedRecords } from "../../../data/dataset.ts";
 import { decodeTime, isEvent } from "../../../data/survivalLabel.ts";
-import { type ScoredRows, selectRows, weighUnitsEqually } from "../../../learning/performance/localRows.ts";
+import {
+	numberUnits,
+	type ScoredRows,
+	selectRows,
+	splitColumns,
+	weighUnitsEqually,
+} from "../../../learning/performance/localRows.ts";
 import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
 import { findFollowUpEnd, interpolateHazard, predictRisks } from "../../../learning/survival/survivalForm.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -63,12 +70,12 @@ function listTestRows({ rows, heldOut, personStarts }: CodedRecords): Uint32Arra
 }
 
 function scoreRecords(records: CodedRecords, encoded: Uint8Array, question: PooledQuestion): ScoredRows {
-	const { rows, features, labels } = records;
+	const { features, labels } = records;
 	const model = decodeModel(encoded);
 	const outputs = predict(model, features);
 	const persons = weighPersons(records);
 	if (question.task !== "survival")
-		return { ...persons, predictions: splitColumns(outputs, model.intercept.length, rows), outcomes: labels };
+		return { ...persons, predictions: splitColumns(outputs, model.intercept.length), outcomes: labels };
 
 	// The scores of two models have different origins. Their log cumulative hazards at one time can be compared.
 	const { horizons } = question;
@@ -78,7 +85,7 @@ function scoreRecords(records: CodedRecords, encoded: Uint8Array, question: Pool
 	);
 	return {
 		...persons,
-		predictions: splitColumns(predictRisks(baseline, outputs, horizons), horizons.length, rows),
+		predictions: splitColumns(predictRisks(baseline, outputs, horizons), horizons.length),
 		outcomes: labels.map((label) => Number(isEvent(label))),
 		times: labels.map(decodeTime),
 		scores: Number.isFinite(origin) ? outputs.map((score) => score + origin) : outputs,
@@ -86,17 +93,8 @@ function scoreRecords(records: CodedRecords, encoded: Uint8Array, question: Pool
 }
 
 /** Gives each person the weight 1. */
-function weighPersons({ rows, personStarts }: CodedRecords): Pick<ScoredRows, "units" | "weights"> {
+function weighPersons({ personStarts }: CodedRecords): Pick<ScoredRows, "units" | "weights"> {
 	if (personStarts === undefined) return {};
-	const units = new Float64Array(rows);
-	for (let person = 0; person + 1 < personStarts.length; person++)
-		units.fill(person, personStarts[person], personStarts[person + 1]);
+	const units = numberUnits(personStarts);
 	return { units, weights: weighUnitsEqually(units) };
-}
-
-/** @param matrix [rows, width] */
-function splitColumns(matrix: Float64Array, width: number, rows: number): Float64Array[] {
-	return Array.from({ length: width }, (_, column) =>
-		new Float64Array(rows).map((_, row) => matrix[row * width + column]!),
-	);
 }

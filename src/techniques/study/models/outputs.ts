@@ -66,7 +66,7 @@ function buildForm({ outcome, design: { time, response } }: FitModel): SurvivalF
 }
 
 /** Returns the mean or the relative hazard of a linear predictor. */
-export function applyInverseLink({ outcome: { link } }: FitModel, score: number): number {
+function applyInverseLink({ outcome: { link } }: FitModel, score: number): number {
 	if (link === "identity") return score;
 	return link === "logit" ? 1 / (1 + exp(-score)) : exp(score);
 }

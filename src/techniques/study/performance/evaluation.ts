@@ -1,6 +1,12 @@
 /** What an analysis measures, and on which rows. The exact and the private form both start from this. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
-import { type ScoredRows, selectRows, weighUnitsEqually } from "../../../learning/performance/localRows.ts";
+import {
+	numberUnits,
+	type ScoredRows,
+	selectRows,
+	weighUnitsEqually,
+} from "../../../learning/performance/localRows.ts";
 import type { GuardedPerformance } from "../../../learning/performance/pooled/result.ts";
 import type { PooledQuestion } from "../../../learning/performance/pooled/settings.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -45,13 +51,9 @@ function buildQuestion({ predicts }: Source, stated: readonly number[] | undefin
 }
 
 /** Whether a row of {@link Source.score} has its outcome and all its predictions. */
-export function isComplete(
-	{ predictions, outcomes, times, scores, entries }: ScoredRows,
-	row: number,
-): boolean {
+export function isComplete({ predictions, outcomes, times, scores }: ScoredRows, row: number): boolean {
 	return (
 		Number.isFinite(outcomes[row]! + (times?.[row] ?? 0) + (scores?.[row] ?? 0)) &&
-		!Number.isNaN(entries?.[row]) &&
 		predictions.every((values) => Number.isFinite(values[row]))
 	);
 }
@@ -67,12 +69,8 @@ export function readCompleteRows(
 	const groups = levels && Int32Array.from(kept, (row) => (levels[row]! >= 0 ? levels[row]! : -1));
 	if (!hasPersons) return { ...selectRows(scored, kept), groups };
 
-	const units = new Float64Array(table.rows);
-	for (let unit = 1; unit < table.unitStarts.length; unit++)
-		units.fill(unit, table.unitStarts[unit - 1], table.unitStarts[unit]);
-	const rows = selectRows({ ...scored, units }, kept);
-	// Only one of a person's intervals is at risk at a time.
-	return { ...rows, groups, weights: source.hasIntervals ? undefined : weighUnitsEqually(rows.units!) };
+	const rows = selectRows({ ...scored, units: numberUnits(table.unitStarts) }, kept);
+	return { ...rows, groups, weights: weighUnitsEqually(rows.units!) };
 }
 
 /** Returns the fields of a result that say what was measured. */

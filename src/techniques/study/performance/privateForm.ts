@@ -37,12 +37,7 @@ export function buildPrivatePerformance(
 	setting: StudySetting,
 ): PrivateAnalysis<ModelPerformance> {
 	const evaluation = prepareEvaluation(spec, setting);
-	const { question, source } = evaluation;
-	if (source.hasIntervals)
-		throw new AlthingError(
-			"job.invalid",
-			"Intervals of follow-up cannot be validated with differential privacy. Use an exact study.",
-		);
+	const { question } = evaluation;
 
 	const [groups, sites] = countParts(spec, evaluation, setting);
 	const { shares, maxLength: ofPart } = planNoisedSums(question);

@@ -1,4 +1,5 @@
 /** A result as the shared tables and figures take it, without the counts that other analyses of the study make small. */
+import { RANKS_ONLY } from "../../../jobs/results/performance/notes.ts";
 import type { ShownPart, ShownPerformance } from "../../../jobs/results/performance/shown.ts";
 import { describeWithheld } from "../../../learning/performance/pooled/withheldText.ts";
 import type { Measures } from "../../../learning/performance/report.ts";
@@ -103,9 +104,7 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 		isNoised: isPrivate,
 		weights: setting.hasPersons ? "persons" : undefined,
 		notes: [
-			...(result.ranksOnly
-				? ["The score is not a probability, so it has no calibration and no decision curve."]
-				: []),
+			...(result.ranksOnly ? [RANKS_ONLY] : []),
 			...describeWithheld(result.suppressed, setting.smallestCell),
 			...describeGroupsWithheld(whole, context),
 			...(hidesSiteCounts

@@ -71,7 +71,7 @@ function testCells(label: string, test: HypothesisTest | undefined, shownDegrees
 }
 
 /** Replaces each spline's call, which can be long, and each column that has a label. */
-export function termLabel(term: string, splines: readonly SplineTerm[], context: Context): string {
+function termLabel(term: string, splines: readonly SplineTerm[], context: Context): string {
 	const short = splines.reduce(
 		(text, { term: call, variable }) => text.replaceAll(call, () => `${labelOf(variable, context)} (spline)`),
 		term,

@@ -10,7 +10,7 @@ import { ownResults } from "../siteFits/ownResults.ts";
 import { classesOf, type Scoring, scoredView } from "./scores.ts";
 
 /** A verdict, and whether the site has enough of each outcome. */
-export const ADMISSION_VALUES = VERDICT_VALUES + 1;
+const ADMISSION_VALUES = VERDICT_VALUES + 1;
 
 export interface Admission {
 	/** The sites in the sums. */

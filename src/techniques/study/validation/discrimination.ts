@@ -13,7 +13,7 @@ import { RankedWeights } from "../survival/concordance.ts";
 import { BINS, binOf } from "./histogram.ts";
 
 /** A site ranks up to this many distinct scores exactly. With more, it uses as many equal bins. */
-export const MAX_RANKS = 2 ** 16;
+const MAX_RANKS = 2 ** 16;
 /** The least distance between points of the ROC curve, in both rates together. */
 const ROC_STEP = 0.02;
 /** The sums of {@link pairSums}, and the number of sites that stream their records. */

@@ -6,7 +6,7 @@ import { raiseMaximum, type Scans, type Tally, valuesFrom } from "../contract/sc
 import type { StudyTable } from "../contract/table.ts";
 
 /** Times within one of these intervals count as tied, which bounds the memory. Whole days up to 44 years stay apart. */
-export const TIME_CELLS = 2 ** 14;
+const TIME_CELLS = 2 ** 14;
 /** The expected size of the logarithm of a baseline hazard, which grows with the distance of the terms from 0. */
 const LOG_HAZARD_SPAN = 1024;
 

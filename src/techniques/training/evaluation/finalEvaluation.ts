@@ -130,7 +130,7 @@ export function qualityShapeOf(
 	return { ...shape, ...describeEdition(spec) };
 }
 
-export function createTally(shape: QualityShape): QualityTally | SurvivalTally {
+function createTally(shape: QualityShape): QualityTally | SurvivalTally {
 	return shape.survival === undefined ? new QualityTally(shape) : new SurvivalTally(shape.survival);
 }
 

@@ -1,13 +1,14 @@
 /** A linear, logistic or Cox regression that is given by its published coefficients. */
+
 import { AlthingError } from "../../../../../crypto/error.ts";
+import { shortList } from "../../../../data/shortList.ts";
 import { exp, log } from "../../../../statistics/elementary.ts";
 import { needsOf } from "../../cohort/needs.ts";
 import type { StudySetting, StudyTable } from "../../contract/table.ts";
 import { designOf } from "../../formula/design.ts";
-import { productBounds } from "../../formula/intervals.ts";
 import { parseFormula } from "../../formula/parse.ts";
 import { splineCalls, splineOf } from "../../formula/splines.ts";
-import type { Bounds, Design } from "../../formula/types.ts";
+import type { Design } from "../../formula/types.ts";
 import { columnsIn } from "../../formula/variables.ts";
 import type { Source } from "./contract.ts";
 import { describeEvent } from "./eventNotes.ts";
@@ -60,23 +61,19 @@ export function openCoefficients(
 		logistic: { task: "classification", classes: design.response.levels ?? [] },
 		cox: { task: "survival", horizons: baseline.map(({ time }) => time) },
 	} as const;
-	const { response, time } = design;
+
 	return {
 		predicts: tasks[family],
 		subject: `a ${NAMES[family]} regression with given coefficients`,
 		notes: describeEvent(design),
 		columns: design.columns,
-		outcomeColumn: response.name,
+		outcomeColumn: design.response.name,
 		outcomeColumns: columnsIn(parseFormula(model.formula).response, setting),
 		needs: needsOf(design, setting).map((need) => ({
 			...need,
 			values: (table) => need.values(unclamp(table)),
 		})),
-		bounds: {
-			outcome: response.bounds,
-			score: boundPredictor(design, weights),
-			...(time && { time: time.bounds }),
-		},
+
 		design,
 		score,
 	};
@@ -145,9 +142,10 @@ function matchCoefficients({ terms, intercept, family }: Coefficients, design: D
 }
 
 function listTerms(names: readonly string[]): string {
-	const more = names.length - MAX_LISTED_TERMS;
-	const listed = names.slice(0, MAX_LISTED_TERMS).map((name) => JSON.stringify(name));
-	return `${listed.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+	return shortList(
+		names.map((name) => JSON.stringify(name)),
+		MAX_LISTED_TERMS,
+	);
 }
 
 /** Returns the cumulative baseline hazard at each horizon, by ascending time. */
@@ -178,12 +176,6 @@ function readBaseline(
 			`The model has no baseline survival at time ${unknown}. Add it to \`baselineSurvival\`, or leave out that horizon.`,
 		);
 	return known.filter(({ time }) => asked?.includes(time) ?? true);
-}
-
-function boundPredictor({ terms, offset }: Design, weights: readonly number[]): Bounds {
-	return terms
-		.map(({ bounds }, at) => productBounds(bounds, [weights[at]!, weights[at]!]))
-		.reduce<Bounds>((sum, [low, high]) => [sum[0] + low, sum[1] + high], offset?.bounds ?? [0, 0]);
 }
 
 function refuse(problem: string): AlthingError {

@@ -2,7 +2,7 @@
 import type { ScoredRows } from "../../../../learning/performance/localRows.ts";
 import type { Need } from "../../contract/kind.ts";
 import type { StudyTable } from "../../contract/table.ts";
-import type { Bounds, Design } from "../../formula/types.ts";
+import type { Design } from "../../formula/types.ts";
 
 export interface Source {
 	readonly predicts:
@@ -28,18 +28,10 @@ export interface Source {
 	readonly notes?: readonly string[];
 	/** What a row must have, for the cohort flow. A row that fails one must have a NaN in `score`. */
 	readonly needs: readonly Need[];
-	/** Public bounds, which a value may still exceed. Either end may be infinite. */
-	readonly bounds: {
-		/** Of a regression's outcome. */
-		readonly outcome?: Bounds;
-		/** Of points, or of a survival model's `scores`. */
-		readonly score?: Bounds;
-		readonly time?: Bounds;
-	};
+
 	/** Present if the job states the terms from which the predictions follow. */
 	readonly design?: Design;
-	/** Whether the rows are intervals of follow-up, which keep the weight 1. */
-	readonly hasIntervals?: boolean;
+
 	/**
 	 * Returns one entry for each row, which depends on that row alone, without `weights` and `units`. A row is left out if
 	 * its outcome, a prediction, its time or its score is not finite. It must not throw.

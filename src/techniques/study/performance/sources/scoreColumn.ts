@@ -64,11 +64,7 @@ export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source 
 		outcomeColumn: response.name,
 		outcomeColumns: columns,
 		needs: type === "probability" ? needs : needs.toSpliced(1, 1),
-		bounds: {
-			outcome: response.bounds,
-			score: type === "probability" ? [0, 1] : bounds,
-			...(time && { time: time.bounds }),
-		},
+
 		score(table) {
 			const [scores, outcomes] = [readScores(table), response.values(unclamp(table))];
 			if (time === undefined) return { predictions: [scores], outcomes };

@@ -24,14 +24,13 @@ export function openStoredModel(predictions: StudyPredictions): Source {
 		predictions: names.map((name) => table.codes(name)),
 		outcomes: table.codes(OUTCOME_COLUMN),
 	});
-	if (outputs.task === "classification") return { ...source, predicts: outputs, bounds: {}, score };
-	if (outputs.task === "regression")
-		return { ...source, predicts: { task: outputs.task }, bounds: { outcome: outputs.bounds }, score };
+	if (outputs.task === "classification") return { ...source, predicts: outputs, score };
+	if (outputs.task === "regression") return { ...source, predicts: { task: outputs.task }, score };
 
 	return {
 		...source,
 		predicts: { task: outputs.task, horizons: outputs.horizons },
-		bounds: { score: [0, 1], time: outputs.bounds },
+
 		// Under proportional hazards, the risks at any horizon have the order of the model's scores.
 		score: (table) => ({
 			...score(table),

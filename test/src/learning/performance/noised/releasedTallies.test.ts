@@ -1,4 +1,5 @@
 /** The thresholds and the calibration that trainings and evaluation jobs derive from the tallies that they release. */
+
 import { expect, it } from "vitest";
 import { createDraws, drawRows, NOISED_POPULATIONS } from "../../../../../bench/metrics/noisedPopulations.ts";
 import {
@@ -7,8 +8,9 @@ import {
 	findCoverage,
 	sampleRows,
 } from "../../../../../bench/metrics/noisedTrials.ts";
-import { heldOutMetrics } from "../../../../../node/api/jobs/metrics.ts";
-import { deriveTestPerformance } from "../../../../../node/models/testPerformance.ts";
+import { type HeldOutMetrics, heldOutMetrics } from "../../../../../node/api/jobs/metrics.ts";
+import { Z_95 } from "../../../../../src/learning/measures/shares.ts";
+
 import { Tally } from "../../../../../src/learning/measures/tally.ts";
 import type { ScoredRows } from "../../../../../src/learning/performance/localRows.ts";
 import { measureScoreBins } from "../../../../../src/learning/performance/noised/releasedTallies.ts";
@@ -16,7 +18,6 @@ import type { Performance } from "../../../../../src/learning/performance/report
 import { shown } from "../../../techniques/training/evaluation/simulatedEvaluation.ts";
 import { measure } from "../measure.ts";
 
-const LABEL = { kind: "class", classes: ["no", "yes"] };
 const OVERFITTED = NOISED_POPULATIONS[1]!;
 const draws = createDraws(3);
 const population = drawRows(OVERFITTED, 40_000, draws);
@@ -29,11 +30,27 @@ function toPredictions({ predictions, outcomes }: ScoredRows) {
 	};
 }
 
+/** Returns a training's calibration and thresholds, with the standard errors that their intervals imply. */
+function toPerformance({ thresholds, ...metrics }: HeldOutMetrics): Performance {
+	const measures = {
+		calibrationIntercept: {
+			value: metrics.calibrationIntercept,
+			interval: metrics.calibrationInterceptInterval,
+		},
+		calibrationSlope: { value: metrics.calibrationSlope, interval: metrics.calibrationSlopeInterval },
+	};
+	return JSON.parse(JSON.stringify({ measures, thresholds, decisionCurve: thresholds }), (key, field) => {
+		if (field.interval !== undefined)
+			return { ...field, standardError: (field.interval[1] - field.interval[0]) / (2 * Z_95) };
+		return key in measures ? undefined : field;
+	});
+}
+
 it("covers the population's calibration and thresholds from a private training's tally", () => {
 	const judge = createJudge(population, OVERFITTED.question);
 	const judged = Array.from({ length: 30 }, () => {
 		const metrics = shown(toPredictions(sampleRows(population, 2000, draws)));
-		return judge(deriveTestPerformance(metrics, LABEL, true) as Performance);
+		return judge(toPerformance(metrics));
 	}).flat();
 
 	for (const name of [
@@ -53,7 +70,7 @@ it("covers the population's calibration and thresholds from a private training's
 it("allows for many records with one score next to a threshold", () => {
 	const clustered = NOISED_POPULATIONS.find(({ name }) => name === "five distinct risks")!;
 	const rows = drawRows(clustered, 20_000, draws);
-	const found = deriveTestPerformance(shown(toPredictions(rows)), LABEL, true) as Performance;
+	const found = toPerformance(shown(toPredictions(rows)));
 	const judged = createJudge(rows, clustered.question)(found);
 	expect(judged.filter(({ figure }) => figure === "specificity").length).toBeGreaterThan(3);
 	expect(findCoverage(judged)).toBe(1);
@@ -67,15 +84,11 @@ it("never lets the sensitivity rise with the threshold", () => {
 	);
 });
 
-it("repeats a training's own figures, and adds none without noise or in a job of an earlier edition", () => {
+it("gives a private training thresholds, but none without noise or in a job of an earlier edition", () => {
 	const predictions = toPredictions(sampleRows(population, 2000, draws));
 	const metrics = shown(predictions);
 	expect(heldOutMetrics.parse(metrics)).toEqual(metrics);
-	expect(deriveTestPerformance(metrics, LABEL, true)?.measures).toMatchObject({
-		auc: { value: metrics.auc, interval: metrics.aucInterval },
-		meanObserved: { value: metrics.observedRate, interval: metrics.observedRateInterval },
-	});
-	expect(deriveTestPerformance({ ...metrics, tooNoisy: true }, LABEL, true)).toBeUndefined();
+	expect(metrics.thresholds?.length).toBeGreaterThan(0);
 
 	for (const options of [{ multiplier: 0 }, { edition: undefined }]) {
 		const { auc, thresholds, calibrationSlope } = shown(predictions, options);

@@ -30,7 +30,7 @@ export const { tables, random, fixed } = JSON.parse(gunzipSync(readFileSync(file
 	fixed: Cases;
 };
 
-export function columnsOf(table: Record<string, readonly number[]>): FilledColumn[] {
+function columnsOf(table: Record<string, readonly number[]>): FilledColumn[] {
 	return Object.entries(table).map(([name, values]) => {
 		const [low, high] = [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
 		return { name, kind: "number", bounds: [Math.floor(low), Math.ceil(high)], values };

@@ -25,7 +25,7 @@ export const numbers = (column: string) => text(column).map(Number);
 
 export const SITE = numbers("year").map((year) => [1986, 1989, 1991].filter((start) => year >= start).length);
 export const PERSONS = sequence(rows.length, (row) => Math.floor(row / 2));
-export const SIZE = text("size");
+const SIZE = text("size");
 
 /** @param more columns that replace or join the table's own */
 export function periods(split: Split = {}, ...more: FilledColumn[]) {

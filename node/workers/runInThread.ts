@@ -1,12 +1,13 @@
-import { createWorkerPool } from "../../workers/workerPool.ts";
+/** Runs work that is too rare to keep a pool of threads for. */
+import { createWorkerPool } from "./workerPool.ts";
 
 /** Runs one task in a thread of its own. The thread has ended when this settles, so the task's files can be removed. */
 export async function runInThread<Task, Result>(
-	script: URL,
+	options: { readonly script: URL; readonly maximumMemoryMiB?: number },
 	task: Task,
 	signal: AbortSignal,
 ): Promise<Result> {
-	const thread = createWorkerPool<Task, Result>({ script, threads: 1 });
+	const thread = createWorkerPool<Task, Result>({ ...options, threads: 1 });
 	try {
 		return await thread.run(task, { signal });
 	} finally {
