@@ -6,6 +6,7 @@ import { opendir, realpath, stat } from "node:fs/promises";
 import { isAbsolute, join, resolve, sep } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { FileEntry, FileListing, FileService } from "../api/data/files.ts";
+import { explainHiddenPath } from "../lifecycle/hiddenPaths.ts";
 
 export const MAX_FOLDER_ENTRIES = 10_000;
 
@@ -127,7 +128,7 @@ function refusePath(path: string, kind: FileEntry["kind"]): AlthingError {
 function refuseUnreadable(folder: string, reason: string): AlthingError {
 	return new AlthingError(
 		"file.unreadable_folder",
-		`${folder} cannot be listed: ${reason}. Ask the operator to check data.folders in node.yaml.`,
+		`${folder} cannot be listed: ${reason}. ${explainHiddenPath(folder) ?? "Ask the operator to check data.folders in node.yaml."}`,
 		{ path: folder },
 	);
 }

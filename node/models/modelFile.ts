@@ -10,6 +10,7 @@ import { importLayersModel, weightFilesOf } from "../../src/learning/formats/lay
 import { derivationInOnnx, importOnnx } from "../../src/learning/formats/onnx/onnx.ts";
 import { importSafetensors } from "../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../src/learning/formats/trainedModel.ts";
+import { explainHiddenPath } from "../lifecycle/hiddenPaths.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../network/port.ts";
 
 /** The allowance for headers and graphs, in addition to the weights. */
@@ -70,5 +71,6 @@ async function bytesOf(path: string, largestBytes: number): Promise<Uint8Array> 
 }
 
 function unreadable(path: string, why: string): AlthingError {
-	return new AlthingError("model.unreadable", `The model ${path} cannot be read: ${why}.`, { path });
+	const message = `The model ${path} cannot be read: ${why}. ${explainHiddenPath(path) ?? ""}`.trimEnd();
+	return new AlthingError("model.unreadable", message, { path });
 }

@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import { explainHiddenPath } from "../lifecycle/hiddenPaths.ts";
 
 const COMPILED = "__pycache__";
 /** Folders that tools generate, and that contain no reviewed code. */
@@ -79,6 +80,8 @@ function whyNotListed({ code, message }: NodeJS.ErrnoException): string {
 }
 
 function unreadable(folder: string, why: string, cause?: unknown): AlthingError {
-	const message = `The trainer's folder ${folder} cannot be used: ${why}. Keep the code in its own folder, separate from data and environments.`;
+	const advice =
+		explainHiddenPath(folder) ?? "Keep the code in its own folder, separate from data and environments.";
+	const message = `The trainer's folder ${folder} cannot be used: ${why}. ${advice}`;
 	return new AlthingError("trainer.unreadable_code", message, { folder }, { cause });
 }

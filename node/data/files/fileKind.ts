@@ -4,6 +4,7 @@ import { buffer } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
 import { AlthingError } from "../../../crypto/error.ts";
 import { encodingOf } from "../../../src/data/textEncoding.ts";
+import { explainHiddenPath } from "../../lifecycle/hiddenPaths.ts";
 import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
@@ -97,9 +98,11 @@ async function startOf(path: string, bytes: number): Promise<{ first: Buffer; gz
 }
 
 export function unreadable(path: string, why: string, cause?: unknown): AlthingError {
+	const advice =
+		explainHiddenPath(path) ?? "Check that it exists, is complete, and is readable by the daemon's user.";
 	return new AlthingError(
 		"data.unreadable",
-		`Cannot read data file ${path} (${why}). Check that it exists, is complete, and is readable by the daemon's user.`,
+		`Cannot read data file ${path} (${why}). ${advice}`,
 		{ path },
 		cause === undefined ? {} : { cause },
 	);

@@ -8,6 +8,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { decodedText } from "../../../src/data/textEncoding.ts";
 import { refuseOpenToOthers } from "../../keystore/permissions.ts";
+import { explainHiddenPath } from "../../lifecycle/hiddenPaths.ts";
 
 const text = z.string().trim().min(1).optional();
 /** The node, the command line and Ray workers have different working directories. */
@@ -53,7 +54,8 @@ export type BucketCredentials = z.output<typeof bucketCredentialsSchema>;
 
 /** @param why continues "The credentials file PATH" */
 export function badCredentials(path: string, why: string): AlthingError {
-	return new AlthingError("data.credentials", `The credentials file ${path} ${why}.`, { path });
+	const message = `The credentials file ${path} ${why}. ${explainHiddenPath(path) ?? ""}`.trimEnd();
+	return new AlthingError("data.credentials", message, { path });
 }
 
 /**
