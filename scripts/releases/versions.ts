@@ -32,7 +32,6 @@ export const VERSION_PLACES: readonly Place[] = [
 	["configs/helm/althing/Chart.yaml", /^version: (.*)/gm],
 	["configs/helm/althing/Chart.yaml", /^appVersion: (.*)/gm],
 	["configs/kuberay/cluster.yaml", /althing-ray:(\S+)/g],
-	["configs/althing.service", /althing-(\S+)\.tgz/g],
 ];
 
 /** Returns one sentence for each disagreement in the checkout at `root`. */

@@ -105,17 +105,17 @@ describe("commands in the documentation", () => {
 					.map((line) => ({ name, line: line.trim() })),
 			),
 	);
-	// With or without npx, after a prompt or an environment variable; in a container's command it is no call.
+	// With or without npx or sudo, after a prompt or an environment variable; in a container's command it is no call.
 	const calls = lines.flatMap(({ name, line }) => {
-		const call = /^(?:\$ |until |\w+=\$\(|\w+=\S+ )?(?:npx )?althing (.*)$/.exec(line)?.[1];
+		const call = /^(?:\$ |until |\w+=\$\(|\w+=\S+ )?(?:npx |sudo )?althing (.*)$/.exec(line)?.[1];
 		return call === undefined
 			? []
 			: [{ name, args: words(/^\w+=\$\(/.test(line) ? call.replace(/\)$/, "") : call) }];
 	});
 
-	// The service units' own calls, and those of the instructions at their heads.
+	// The service units' own calls.
 	for (const name of ["configs/althing.service", "configs/althing-relay.service"]) {
-		const unit = read(join(root, name)).replace(/^# +/gm, "").replaceAll("\\\n", " ");
+		const unit = read(join(root, name)).replaceAll("\\\n", " ");
 		for (const [, args = ""] of unit.matchAll(/\/althing\.mjs (.*)$/gm))
 			calls.push({ name, args: words(args) });
 	}

@@ -141,7 +141,8 @@ ${cases.join("\n")}
 	compadd -a candidates
 	_files
 }
-compdef _althing althing
+# From a folder in fpath, zsh runs this file as the function itself.
+if [[ "$funcstack[1]" == _althing ]]; then _althing "$@"; else compdef _althing althing; fi
 `;
 }
 

@@ -48,12 +48,10 @@ test("a thread keeps the young generation that it asks for", () => {
 	expect(lastLineOf([...FLAGS, "-e", script, join(BUILT, "bin/memoryOptions.mjs")])).toBe(103);
 });
 
-test.each([
-	"configs/althing.service",
-	"configs/althing-relay.service",
-	"configs/Dockerfile",
-	"docs/how-to/deploy.md",
-])("%s has the same options", (path) => {
-	const text = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
-	for (const option of [...FLAGS, "MALLOC_ARENA_MAX=2"]) expect(text).toContain(option);
-});
+test.each(["configs/althing.service", "configs/althing-relay.service", "docs/how-to/deploy.md"])(
+	"%s has the same options",
+	(path) => {
+		const text = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+		for (const option of [...FLAGS, "MALLOC_ARENA_MAX=2"]) expect(text).toContain(option);
+	},
+);

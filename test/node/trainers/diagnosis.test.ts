@@ -56,6 +56,7 @@ it("has a drop-in that turns off only these protections of the unit", () => {
 		"RestrictNamespaces=user mnt pid net ipc uts cgroup",
 		"SystemCallFilter=mount umount2 pivot_root capset sethostname",
 		"RestrictSUIDSGID=no",
+		"SystemCallErrorNumber=EPERM",
 		"ProtectHostname=no",
 		"ProtectKernelLogs=no",
 		"ProtectKernelTunables=no",
