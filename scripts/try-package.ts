@@ -4,7 +4,8 @@
  *
  * If the container image can be built (as root, with the programs below), this also tests the container and the
  * chart's pod, unless `--no-image` is given. With ALTHING_TEST_ALL=1, a missing program is a failure. The image
- * installs the same `.tar.gz`. With `--from-source`, it builds its own, which takes much longer.
+ * installs the same `.tar.gz`. With `--from-source`, it builds its own, which takes much longer. It then also follows
+ * the manual with the `.deb` and `.rpm`, on a minimal Debian without a network, under systemd.
  *
  * `--sent-code` also builds the image with Python, and trains with sent code in a container, in the pod and under
  * systemd. It downloads Debian's and Python's packages, and takes about eight minutes more.
@@ -23,7 +24,9 @@ import { buildImage, buildPythonImage, makeBaseImage } from "./containers/image.
 import { Podman } from "./containers/podman.ts";
 import { isInstalled } from "./containers/programs.ts";
 import { tryContainerWithCode, tryPodWithCode } from "./containers/sentCode.ts";
-import { tryUnit } from "./containers/systemd.ts";
+import { makeDebianImage } from "./containers/service/debian.ts";
+import { tryService } from "./containers/service/trial.ts";
+import { step } from "./containers/step.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
 import { buildForms } from "./distribution/buildForms.ts";
 import { ARCHITECTURES } from "./distribution/form.ts";
@@ -32,16 +35,9 @@ import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./p
 import { reviewInstallation } from "./package/review.ts";
 import { useInstalledPrograms } from "./suite/programs.ts";
 
-const PROGRAMS = ["podman", "runc", "debootstrap", "helm"];
+const PROGRAMS = ["podman", "runc", "debootstrap", "helm", "nfpm", "rpm", "openssl", "pg_ctlcluster"];
 /** A name that breaks code which takes a path from a URL or gives one to a shell. */
 const AWKWARD_FOLDER = "Hôpital Saint-Éloi";
-
-async function step<Result>(name: string, act: () => Promise<Result>): Promise<Result> {
-	const startedMs = performance.now();
-	const result = await act();
-	console.log(`${name}: passed after ${Math.round((performance.now() - startedMs) / 1000)} s`);
-	return result;
-}
 
 /** Waits for all trials, even after a failure, so that none is running when its files are removed. */
 async function allOf(trials: readonly Promise<unknown>[]): Promise<void> {
@@ -100,14 +96,23 @@ async function trySentCode(podman: Podman, folder: string): Promise<void> {
 	await step("image with Python", () => buildPythonImage(podman));
 	await step("sent code in a container", () => tryContainerWithCode(podman, join(folder, "container-code")));
 	await step("sent code in the pod", () => tryPodWithCode(podman, join(folder, "pod-code")));
-	await step("sent code under systemd", () => tryUnit(podman, join(folder, "unit-code")));
+}
+
+async function tryOnServer(folder: string, archive: Promise<string>, withSentCode: boolean): Promise<void> {
+	const podman = new Podman(folder);
+	try {
+		const image = await step("Debian", () => makeDebianImage(podman, join(folder, "debian")));
+		await tryService(podman, image, await archive, join(folder, "files"), withSentCode);
+	} finally {
+		await podman.close();
+	}
 }
 
 function canBuildImage(): boolean {
 	const missing = PROGRAMS.filter((program) => !isInstalled(program));
 	if (process.getuid?.() !== 0) missing.push("root");
 	if (missing.length === 0) return true;
-	const message = `Testing the image requires ${missing.join(", ")}.`;
+	const message = `Testing the image and the service requires ${missing.join(", ")}.`;
 	if (process.env.ALTHING_TEST_ALL === "1") throw new Error(message);
 	console.log(message);
 	return false;
@@ -144,7 +149,10 @@ try {
 			archive.then((path) => step("three nodes from the archive", () => tryArchive(path, unpacked))),
 		);
 		if (withImage)
-			trials.push(tryInImage(folder, values["from-source"] ? undefined : archive, values["sent-code"]));
+			trials.push(
+				tryInImage(folder, values["from-source"] ? undefined : archive, values["sent-code"]),
+				tryOnServer(join(folder, "server"), archive, values["sent-code"]),
+			);
 	}
 	await allOf(trials);
 } finally {

@@ -59,7 +59,7 @@ async function installDebian(root: string): Promise<void> {
 	await writeFile(join(root, "etc/pip.conf"), "[global]\ncert = /usr/local/etc/ca.pem\n");
 }
 
-async function debianMirror(): Promise<string> {
+export async function debianMirror(): Promise<string> {
 	const mirrors = await run("apt-get", ["indextargets", "--format", "$(REPO_URI)", "Label: Debian"]);
 	const [mirror] = mirrors.split("\n");
 	if (!mirror) throw new Error("apt has no Debian mirror. Run apt-get update.");
