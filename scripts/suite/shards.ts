@@ -17,7 +17,8 @@ export const INSTALL_MINUTES = {
 	flare: 0.5,
 	tensorboard: 0.3,
 	rclone: 0.3,
-	containers: 0.8,
+	containers: 1.2,
+	nfpm: 2.5,
 	actionlint: 0.4,
 } as const;
 
@@ -167,11 +168,13 @@ export const SHARDS: readonly Shard[] = [
 			".ci",
 			".github",
 			"bin",
-			"configs/{Dockerfile*,helm}",
-			"scripts/{build.ts,bundle.ts,containers,package}",
+			"configs/{Dockerfile*,althing*,helm}",
+			"docs/how-to/{deploy,install}.md",
+			"node/cli/setup",
+			"scripts/{build.ts,bundle.ts,containers,distribution,package}",
 			"package*.json",
 		],
-		needs: ["containers", "actionlint"],
+		needs: ["containers", "nfpm", "actionlint"],
 		script: "try:package",
 	},
 	{
@@ -205,7 +208,11 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "validation",
 		minutes: 6,
-		tests: ["daemon/{leaveSitesOut,modelReport,studyValidation}", "src/techniques/boostedSplines/leftOut"],
+		tests: [
+			"daemon/{fileValidation,leaveSitesOut,modelReport,studyValidation}",
+			"node/analysis/evaluation/sameAsOneFile",
+			"src/techniques/boostedSplines/leftOut",
+		],
 		sources: [
 			"src/{analysis/validation,jobs/results/performance,learning/performance}",
 			"src/techniques/{boostedSplines,study/performance}",
