@@ -234,6 +234,8 @@ export interface ValidatedModel {
 	readonly parameters?: number | undefined;
 	/** The peers at which only the test set is read. */
 	readonly testSetsOf?: readonly string[] | undefined;
+	/** Whether the fit without the test sets is applied in place of the final one. */
+	readonly isSecondFit?: boolean | undefined;
 }
 
 /** How the participants find the records that they all hold. */

@@ -1,4 +1,5 @@
 /** Checks a validation against this organization's own training of its model. No record decides a refusal. */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
@@ -8,6 +9,7 @@ import type { ValidatedModel } from "../../../src/jobs/traits.ts";
 import type { Registration } from "../../../src/privacy/budget/tree.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { mayHaveTrainedOn } from "../../data/trainingSplit.ts";
+import { findFamily } from "../../models/families.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
 import { type Acceptance, refuse } from "./judgement.ts";
 
@@ -38,7 +40,7 @@ export async function refusalByOwnModel(
 }
 
 export function refusalByOwnTraining(
-	{ testSetsOf = [] }: ValidatedModel,
+	{ testSetsOf = [], isSecondFit = false }: ValidatedModel,
 	{ self, dataset, trained, charged }: OwnTraining,
 ): Acceptance | undefined {
 	if (trained?.spec.data.set !== dataset.name) return undefined;
@@ -47,6 +49,11 @@ export function refusalByOwnTraining(
 		return refuse(
 			"evaluation.other_split",
 			`we trained the model on dataset ${dataset.name}, and the job would read our training set. ${remedy}`,
+		);
+	if (!isSecondFit && findFamily(trained.spec).hasTestedFit)
+		return refuse(
+			"evaluation.other_split",
+			"the final model was also trained on our test set, and the job would report it as tested on unseen records. Submit the job with `althing model evaluate JOB --federation`, which tests the model that was trained without that set",
 		);
 	if (!mayHaveTrainedOn(dataset, { charged, dataset, finishedAt: trained.record.createdAt }))
 		return undefined;

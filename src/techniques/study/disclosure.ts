@@ -130,6 +130,7 @@ function discloseModel({ model, trainedOn, testSetsOf }: StudyPredictions, isExa
 		details: [
 			`the model reveals what its own job's statement says about the records of dataset ${trainedOn}, and this job spends no budget on it`,
 			"a study's fit comes with the whole result of its analysis, including the counts that tables hide",
+			"a model of boosted splines comes with its second model, which was trained without the test sets. The differences between the two can rest on a single record",
 			testSetsOf === undefined
 				? "every participant applies it to all of its records"
 				: "the members that trained it apply it to their test sets, and all others to all of their records",

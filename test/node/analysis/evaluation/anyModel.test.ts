@@ -1,4 +1,5 @@
 /** The sources of a validation's predictions, on a node's real datasets. The daemon test has the federation. */
+
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { decodeCanonical, encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../../crypto/primitives/hash.ts";
@@ -18,6 +19,7 @@ import { readProposal } from "../../../../src/techniques/queries/proposal.ts";
 import type { ResolvedStudyJob } from "../../../../src/techniques/study/job/studyJob.ts";
 import type { AppliedModel } from "../../../../src/techniques/study/passes/question.ts";
 import { modelOf } from "../../../../src/techniques/training/plan/plan.ts";
+import { resolveJob } from "../../../src/techniques/boostedSplines/jobs.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
 import { Site } from "../../data/deliveries/site.ts";
 import { numbers, VISITS, visits } from "../../data/deliveries/visits.ts";
@@ -271,6 +273,14 @@ describe("a stored model", () => {
 			[{ takesFile: { targets: ["ssn"] } }, "targets that the schema names"],
 		] as const)
 			expect(() => resolveSpecification(checkAnyJob({ ...study, ...forged }))).toThrow(lack);
+	});
+
+	it("is refused where the job would test a final model on the test set that it was fitted to", async () => {
+		const { predictions } = await propose({});
+		const trained = { ...loaded, spec: { ...resolveJob({}), data: spec.data } } as never;
+		const own = { self: PEER, dataset: site.datasets.require("visits"), trained, charged: undefined };
+		expect(refusalByOwnTraining(predictions, own)).toMatchObject({ code: "evaluation.other_split" });
+		expect(refusalByOwnTraining({ ...predictions, isSecondFit: true }, own)).toBeUndefined();
 	});
 
 	it("is shared only when it is final, and only by an admin if it reveals one organization's records", async () => {
