@@ -172,7 +172,7 @@ describe("a federation's boosted splines", () => {
 		const all = await answerOf(fleet.node(1), "model", "evaluate", job, ...flags);
 		expect(Math.abs(all.measures.accuracy.value * records - right)).toBeLessThan(6 * all.noiseRecords);
 		const { presentation } = await fleet.node(2).untilCompleted(all.job);
-		expect(presentation?.result?.summary?.join()).toContain("second fit");
+		expect(presentation?.result?.summary?.join()).toContain("second model");
 	});
 
 	it("refuse the formats that cannot hold them", async () => {

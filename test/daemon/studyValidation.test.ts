@@ -153,7 +153,7 @@ it("uses only the trainers' test sets of the training dataset, with the fit that
 	expect(found.horizons).toMatchObject([{ time: 1825, measures: { auc: {} } }]);
 	const own = await Promise.all([0, 1, 2].map((at) => answer(fleet.node(at), "model", "evaluate", survival)));
 	expect(found.records).toBe(own.reduce((sum, { records }) => sum + records, VISITS[3]!.length));
-	expect((await attempt(fleet.node(0), "job", "show", found.job)).stdout).toContain("a second fit");
+	expect((await attempt(fleet.node(0), "job", "show", found.job)).stdout).toContain("a second model");
 
 	const refused = await attempt(
 		fleet.node(0),

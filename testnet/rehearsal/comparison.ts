@@ -1,9 +1,10 @@
 /** Answers "is it worth joining?": each site alone, the federated model and the pooled records, on one test set. */
+
 import type { JobDetail } from "../../node/api/jobs/jobs.ts";
 import { table } from "../../node/cli/common/text.ts";
 import { cellWriter } from "../../node/models/cells.ts";
 import type { RpcClient } from "../../node/rpc/client.ts";
-import { baseline, type CodedRows } from "../../src/analysis/comparison/baseline/baseline.ts";
+import { baseline, type CodedRows, nameLearner } from "../../src/analysis/comparison/baseline/baseline.ts";
 import { comparePredictions } from "../../src/analysis/comparison/paired.ts";
 import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { featureComputation } from "../../src/data/derivation/modelInputs.ts";
@@ -137,7 +138,7 @@ async function federatedOutputs(
 export function comparisonText({ metric, testRecords, alone, federated, pooled }: Comparison): string {
 	const signed = (value: number) => `${value < 0 ? "" : "+"}${value.toFixed(3)}`;
 	const row = ({ name, records, model, score, gain }: Scored, privacy = "none") => [
-		...[name, records, model, privacy, score?.toFixed(3)],
+		...[name, records, nameLearner(model, metric === "AUC"), privacy, score?.toFixed(3)],
 		gain && `${signed(gain.value)} (${gain.interval.map(signed).join(" to ")})`,
 	];
 	const sitesWhere = (title: string, verdict: ReturnType<typeof verdictOn>) => {

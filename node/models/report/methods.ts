@@ -125,7 +125,7 @@ function describeIntervals(
 		evaluations.some(({ hasNoise }) => hasNoise) &&
 			"In validations with noise, the 95% intervals cover the sampling error and the noise of differential privacy.",
 		evaluations.some(({ verdict }) => verdict !== undefined) &&
-			"Models were compared on the same records, with jackknife intervals for the paired differences.",
+			"Models were compared on the same records. The paired differences have t intervals, with DeLong's variance for the AUC, the infinitesimal jackknife's for the concordance, and the jackknife's for the other measures.",
 	];
 }
 

@@ -2,6 +2,7 @@
  * Answers "is it better than mine?" on one organization's test rows. The result is exact, and must stay at that
  * organization.
  */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { FeatureEncoder } from "../../data/features/featureEncoder.ts";
 import { type DatasetSchema, labelNamesOf } from "../../data/schema.ts";
@@ -13,7 +14,7 @@ import { notFinite, type PortableModel, predictorOf } from "../../techniques/eva
 import { PREDICTED_ROWS } from "../../techniques/training/quality/networkOutputs.ts";
 import type { MeasuredComparison } from "../validation/measureRecords.ts";
 import { MAY_HAVE_SEEN, readScores } from "../validation/scoreColumn.ts";
-import { type Baseline, baseline } from "./baseline/baseline.ts";
+import { type Baseline, baseline, nameLearner } from "./baseline/baseline.ts";
 import { variableCount } from "./baseline/variables.ts";
 import { comparePredictions } from "./paired.ts";
 import { type ComparedRecords, type Sample, sampledRows } from "./sampledRows.ts";
@@ -130,7 +131,7 @@ async function ownModelOn(context: Context, train: Sample, test: Sample): Promis
 	const { learner, outputs } = await baseline(context, train, test.codes, context.signal);
 	const rows = isSampled ? `${trainingRows} of your ${train.of}` : `your ${trainingRows}`;
 	const notes = [
-		`Your own model: ${learner}, fitted without privacy to ${rows} training rows.`,
+		`Your own model: ${nameLearner(learner, context.classes > 0)}, fitted without privacy to ${rows} training rows.`,
 		...(isSampled ? ["With all of them, it could be better than it is here."] : []),
 	];
 	const name = isSampled ? `your own model of ${trainingRows} sampled rows` : "your own model";

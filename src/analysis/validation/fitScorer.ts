@@ -12,7 +12,7 @@ import { type Block, joinColumns, type PredictionTask, type Scorer } from "./sco
 const UNWEIGHTED = "The metrics do not use the analysis's weights.";
 const ALL_ROWS = "The analysis kept one row of each person, but the metrics use all of them.";
 const INTERVALS =
-	"The rows are intervals of follow-up, so there are no metrics at horizons. The concordance compares the rows that are at risk at each event.";
+	"The model was fitted to start-stop data, so there are no metrics at horizons. The concordance compares the rows that are at risk at each event.";
 const NO_BASELINE = "The fit has no baseline hazard, so there are no metrics at horizons.";
 const ACROSS_STRATA =
 	"The concordance also compares rows of different strata, so it differs from that of R's `coxph`.";

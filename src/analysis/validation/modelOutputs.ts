@@ -50,9 +50,13 @@ async function describeTrained(
 function describeFit(fit: StudyFit, horizons: readonly number[] | undefined): DescribedModel {
 	const { design, outcome, isForOrganization } = buildFitModel(fit);
 	if (isForOrganization)
-		throw refuse("The term site() makes it another model at each organization. Fit it without that term.");
+		throw refuse(
+			"Its formula contains site(), so its predictions differ between organizations. Fit it again without that term.",
+		);
 	if (design.start !== undefined)
-		throw refuse("Its rows are intervals of follow-up. Evaluate it at each member, with --data FILE.");
+		throw refuse(
+			"It was fitted to start-stop data, as in Surv(start, stop, event). Evaluate it at each member instead, with --data FILE and without --federation.",
+		);
 	if (outcome.link === "hazard" && outcome.baseline === undefined)
 		throw refuse(`It has no baseline hazard. ${outcome.remedy}`);
 

@@ -47,7 +47,7 @@ export async function openStudyScorer(
 		listReadColumns(scorer).every((name) => predictions.columns.includes(name));
 	if (isAsStated) return scorer;
 	await scorer.dispose();
-	throw refusePackedModel("reads or predicts something else than the job states");
+	throw refusePackedModel("does not have the inputs or the outputs that the job states");
 }
 
 function blameModel(cause: unknown): never {

@@ -15,7 +15,7 @@ import {
 } from "../../statistics/presentation/digits.ts";
 
 export const TESTED_FIT_NOTE =
-	"A model of boosted splines is fitted to all records, including the test set. So a second fit is evaluated in its place, which was made in the same way without the test set.";
+	"The final model was trained on all records, including the test set, so it cannot be tested on that set. These metrics describe a second model, which was trained in the same way without the test set.";
 
 const OTHERS = { own: "your own", column: "existing scores", model: "other model" } as const;
 

@@ -398,7 +398,7 @@ describe("files", () => {
 		await finish(19, { spec });
 		await finish(20, { spec, metrics: { ...full, ...curve } }, 19);
 		const card = await textOf("model-card.md");
-		expect(card).toContain("| Accuracy | 70 % (66 to 74 %) | 40.0 %, the majority class |");
+		expect(card).toContain("| Accuracy | 70.0 % (66.0 to 74.0 %) | 40.0 %, the majority class |");
 		expect(card).toContain("cover the privacy noise and the sampling error of about 900 test records");
 		for (const name of ["quality.svg", "importances.svg", "curves.svg"]) {
 			expect(card).toContain(`](${name})`);

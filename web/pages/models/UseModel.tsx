@@ -80,7 +80,7 @@ function describeTestSet(model: Model, answer: unknown): Basis | undefined {
 	const classes = test.classes?.map((one, at) => ({ ...one, name: names[at] }));
 	// The model itself was fitted to all records.
 	return {
-		source: `${source}, by a second fit that left it out`,
+		source: `${source}, with a second model that was trained without it`,
 		performance: { ...test, positiveClass, classes, weights },
 	};
 }

@@ -805,7 +805,8 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"`althing model predict` on a file, if a later delivery of the job's dataset has its own mapping",
 		fault:
 			"the file was read through the first delivery's mapping, and so possibly in the wrong units or codes",
-		remedy: "Predict again for any file that has the later delivery's units or codes.",
+		remedy:
+			"If you predicted a file that uses the units or codes of a later delivery, run `althing model predict` on it again, and discard the earlier predictions. The file is now read through the latest delivery's mapping; to choose another, pass `--mapping`.",
 		unchecked: "The node keeps no predictions.",
 	},
 	{

@@ -173,3 +173,8 @@ function boosted(problem: Problem, leaves: number, rounds: number, pause: Pause)
 		return model.outputs();
 	};
 }
+
+/** Returns a learner's name for people. Results keep "ridge regression" also for classes, because programs read them. */
+export function nameLearner(learner: string, isClassifier: boolean): string {
+	return learner === "ridge regression" && isClassifier ? "penalized logistic regression" : learner;
+}

@@ -82,8 +82,14 @@ export function countsText(result: AnalysisResult, context: Context): string {
 	const excluded = lost
 		? ` there, and ${bound ? "more than " : ""}${isFewDropped(lost, context) ? few("record") : count(bound ?? lost.records, "record", flowTexts?.dropped[0])} left out at ${count(sites, "excluded site")}`
 		: "";
-	if (countsOnlyPersons)
-		return `${count(result.records, "person")}${events}${from}; ${count(result.dropped, "person")} without a complete record dropped`;
+	if (countsOnlyPersons) {
+		// A noisy count is 0 unless it stands out from the noise, so 0 does not mean that nobody was left out.
+		const unscored =
+			result.dropped === 0
+				? "any persons who were left out for missing values are too few to count with noise"
+				: `${count(result.dropped, "person")} left out for missing values`;
+		return `${count(result.records, "person")}${events}${from}; ${unscored}`;
+	}
 	return `${count(result.records, "record", size)}${persons}${events}${from}; ${dropped} dropped${excluded}`;
 }
 

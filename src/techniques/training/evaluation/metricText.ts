@@ -1,6 +1,9 @@
 /** A model's metrics as text. The CLI, model cards and the dashboard share this file, so it imports little. */
+
 import { isRareOutcome } from "../../../learning/performance/rareOutcome.ts";
 import {
+	chooseDecimals,
+	formatFixed,
 	type Interval,
 	intervalText,
 	roundedInterval,
@@ -147,7 +150,7 @@ const MAX_AUC_WIDTH = 0.45;
 
 export function formatAuc(auc: number | undefined, interval: Interval | undefined): string | undefined {
 	const isVague = auc !== undefined && interval !== undefined && interval[1] - interval[0] > MAX_AUC_WIDTH;
-	return isVague ? intervalText(interval) : estimateText(auc, interval);
+	return isVague ? formatRange(interval) : estimateText(auc, interval);
 }
 
 /**
@@ -156,8 +159,24 @@ export function formatAuc(auc: number | undefined, interval: Interval | undefine
  */
 function withInterval(rounded: number, interval: Interval, unit = ""): string {
 	const [low, high] = roundedInterval(interval);
-	const range = `${intervalText(interval)}${unit}`;
-	return low < high && (rounded === low || rounded === high) ? range : `${rounded}${unit} (${range})`;
+	const range = `${formatRange(interval)}${unit}`;
+	const isAtEnd = low < high && (rounded === low || rounded === high);
+	return isAtEnd ? range : `${padDecimals(rounded, interval)}${unit} (${range})`;
+}
+
+export function formatRange(interval: Interval): string {
+	return intervalText(interval, (end) => padDecimals(end, interval));
+}
+
+/** Adds trailing zeros up to the decimals that the interval supports. A value that has more digits keeps them. */
+function padDecimals(rounded: number, interval: Interval): string {
+	const padded = formatFixed(rounded, chooseDecimals([interval]));
+	return Number(padded) === rounded ? padded : String(rounded);
+}
+
+/** Returns three significant digits with their trailing zeros, such as `0.330`. */
+export function formatBaseline(value: number): string {
+	return padDecimals(Number(value.toPrecision(3)), [value, value]);
 }
 
 /** A value to the digits that its interval supports. A small loss keeps one digit, because 0 would read as perfect. */

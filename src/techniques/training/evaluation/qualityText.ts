@@ -1,5 +1,6 @@
 /** A final model's quality in words: each measure beside its baseline, what the intervals cover, and warnings. */
-import { type Interval, intervalText } from "../../../statistics/presentation/digits.ts";
+
+import type { Interval } from "../../../statistics/presentation/digits.ts";
 import {
 	accuracyText,
 	basicIntervalNote,
@@ -7,6 +8,8 @@ import {
 	errorText,
 	estimateText,
 	formatAuc,
+	formatBaseline,
+	formatRange,
 	hasRareOutcome,
 	informative,
 	lossText,
@@ -54,7 +57,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 		source?: string,
 	): QualityRow[] =>
 		model === undefined ? [] : [{ measure, model, baseline: baseline && `${baseline}, ${source}` }];
-	const rounded = (value: number | undefined) => (value === undefined ? undefined : threeDigits(value));
+	const rounded = (value: number | undefined) => (value === undefined ? undefined : formatBaseline(value));
 	if (metrics.meanError !== undefined)
 		return [
 			...row("R²", estimateText(r2, r2Interval), "0", "the mean label"),
@@ -66,7 +69,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			),
 			...(metrics.meanLabel === undefined
 				? row(
-						"mean of prediction less label",
+						"mean of prediction minus label",
 						estimateText(metrics.bias, metrics.biasInterval),
 						"0",
 						"no bias",
@@ -81,7 +84,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	const risk = ofRarerClass(metrics, label);
 	const isRare = hasRareOutcome(metrics);
 	const errors = [
-		...row("log loss", lossText(metrics), rounded(baselineLoss), "the classes' shares"),
+		...row("log loss", lossText(metrics), rounded(baselineLoss), "predicting the base rate"),
 		...row(
 			"accuracy",
 			accuracyText(metrics),
@@ -113,8 +116,15 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 /** Returns the rows of the calibration intercept and slope, if the evaluation has them. */
 export function listCalibrationRows(metrics: ShownMetrics, label?: ShownLabel): QualityRow[] {
 	const risk = ofRarerClass(informative(metrics), label);
+	// The job's result and its other tables are about the second class, whose intercept has the opposite sign.
+	const ofClass =
+		risk.className === label?.classes?.[1] || hasManyClasses(label) ? "" : ` for "${risk.className}"`;
 	const rows = [
-		["calibration intercept", estimateText(risk.calibrationIntercept, risk.calibrationInterceptInterval), 0],
+		[
+			`calibration intercept${ofClass}`,
+			estimateText(risk.calibrationIntercept, risk.calibrationInterceptInterval),
+			0,
+		],
 		["calibration slope", estimateText(risk.calibrationSlope, risk.calibrationSlopeInterval), 1],
 	] as const;
 	return rows.flatMap(([measure, model, ideal]) =>
@@ -129,7 +139,7 @@ function formatMean(value: number | undefined, interval: Interval | undefined): 
 	if (value === undefined || interval === undefined) return estimateText(value, interval);
 	const reaches = [value - interval[0], interval[1] - value];
 	const isGuess = Math.max(...reaches) > MAX_LOPSIDEDNESS * Math.min(...reaches);
-	return isGuess ? intervalText(interval) : estimateText(value, interval);
+	return isGuess ? formatRange(interval) : estimateText(value, interval);
 }
 
 export function hasManyClasses(label: ShownLabel | undefined): boolean {
@@ -347,8 +357,8 @@ function lossVerdict(metrics: ShownMetrics): string | undefined {
 	if (evaluationLossInterval[0] <= baselineLoss || evaluationLoss! <= MAX_LOSS_FACTOR * baselineLoss)
 		return undefined;
 
-	const figure = `log loss ${lossText(metrics)} against ${threeDigits(baselineLoss)}`;
-	return `The model's probabilities are worse than a constant, the classes' shares: ${figure}. Recalibrate them before you rely on them.`;
+	const figure = `log loss ${lossText(metrics)} against ${formatBaseline(baselineLoss)}`;
+	return `The model's probabilities are worse than a constant prediction of the base rate: ${figure}. Recalibrate them before you rely on them.`;
 }
 
 /** Compares odds, so that it makes no difference which class is the rare one. */

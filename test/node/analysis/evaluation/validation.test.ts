@@ -464,5 +464,5 @@ it("measures a study's fits as they predict, on a file and on a dataset", { time
 
 	const intervals = await run(3, { path });
 	expect(intervals).toMatchObject({ records: 745, horizons: [], measures: { concordance: {} } });
-	expect(intervals.notes.join()).toMatch(/intervals of follow-up.*different strata/);
+	expect(intervals.notes.join()).toMatch(/start-stop data.*different strata/);
 });

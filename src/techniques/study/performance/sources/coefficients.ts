@@ -87,25 +87,34 @@ function buildDesign({ family, formula, reference }: Coefficients, setting: Stud
 		binary: family === "logistic",
 	});
 	if (family === "linear" && design.response.levels !== undefined)
-		throw refuse(`The outcome ${design.response.name} has two values. Set the family to logistic.`);
+		throw refuse(
+			`The outcome ${design.response.name} has only two values, but a linear regression predicts a number. If the coefficients are log odds ratios, write \`family: logistic\`. Otherwise correct the outcome in \`formula\`.`,
+		);
 	if (design.usesSite || design.strata.length > 0 || (design.grouping ?? design.errorClusters) !== undefined)
 		throw refuse(
-			"The formula of a published model cannot have site(), strata() or cluster(). Remove that term.",
+			"The formula of a published model cannot contain site(), strata(), cluster() or a random effect. Remove that term, and validate a stratified model separately in each stratum, with --where.",
 		);
 	if (design.start !== undefined)
-		throw refuse("A published model cannot be validated on intervals of follow-up. Write Surv(time, event).");
+		throw refuse(
+			"Start-stop data, as in Surv(start, stop, event), is not supported for a published model. Use one row for each person, with the predictors at the start of follow-up, and write Surv(time, event).",
+		);
 
 	for (const call of splineCalls(parseFormula(formula).predictors)) {
 		const { name, states } = splineOf(call, setting);
 		if (!states.interior || !states.boundary)
-			throw refuse(`${name} needs the model's own knots. Give it \`knots\` and \`Boundary.knots\`.`);
+			throw refuse(
+				`The spline ${name} needs the model's own knots, because its coefficients depend on them. Add the published \`knots\` and \`Boundary.knots\` to it in \`formula\`.`,
+			);
 	}
 	return design;
 }
 
 /** Returns the coefficients in the order of the design's terms. Names are compared without their spaces, if need be. */
 function matchCoefficients({ terms, intercept, family }: Coefficients, design: Design): number[] {
-	if (design.hasIntercept && intercept === undefined) throw refuse("The model needs its `intercept`.");
+	if (design.hasIntercept && intercept === undefined)
+		throw refuse(
+			"The model needs its `intercept`. Add the published value, or end the formula with `- 1` if the model has none.",
+		);
 	if (!design.hasIntercept && intercept !== undefined)
 		throw refuse(
 			`${family === "cox" ? "A Cox model" : "The formula"} has no intercept. Remove \`intercept\`.`,
@@ -113,7 +122,9 @@ function matchCoefficients({ terms, intercept, family }: Coefficients, design: D
 
 	const expected = design.terms.slice(Number(design.hasIntercept)).map(({ name }) => name);
 	if (new Set(expected).size < expected.length)
-		throw refuse("Two terms of the formula have the same name. Write one of them in another way.");
+		throw refuse(
+			"Two terms of the formula get the same name, so their coefficients cannot be told apart. This can happen if the name of one column begins with that of another. Rename one of the columns.",
+		);
 	const unused = new Map(Object.entries(terms));
 	const squeeze = (name: string) => name.replaceAll(" ", "");
 	const findKey = (name: string) =>
@@ -154,7 +165,9 @@ function readBaseline(
 	asked: readonly number[] | undefined,
 ): { readonly time: number; readonly hazard: number }[] {
 	if (family !== "cox" && (baselineSurvival ?? center ?? asked) !== undefined)
-		throw refuse("Only a Cox model has `baselineSurvival`, `center` and horizons. Leave them out.");
+		throw refuse(
+			"`baselineSurvival`, `center` and horizons apply only to a Cox model. Remove them, or write `family: cox`.",
+		);
 	if (baselineSurvival !== undefined && center === undefined)
 		throw refuse(
 			"`baselineSurvival` needs `center`, the linear predictor that it refers to. If the publication subtracts no mean, write `center: 0`.",

@@ -23,9 +23,14 @@ const PLURALS = { probability: "probabilities", points: "points", number: "predi
 export function openScoreColumn(spec: ScoreSpec, setting: StudySetting): Source {
 	const column = columnOf(setting, spec.score);
 	if (column.kind !== "number" && column.kind !== "yes-no")
-		throw refuse(`The score "${column.name}" must be a number or a yes-no column. Derive one from it.`);
+		throw refuse(
+			`Column "${column.name}" cannot be a score, because it is not a number or a yes-no column. Name a column that holds the model's numeric predictions.`,
+		);
 	const { outcome, columns } = compileOutcome(spec, setting);
-	if (columns.includes(column.name)) throw refuse("The score cannot be part of its own outcome.");
+	if (columns.includes(column.name))
+		throw refuse(
+			`Column "${column.name}" is both the score and a part of the outcome. Name the column of predictions as the score, and the observed values as the outcome.`,
+		);
 
 	const { response, time } = outcome;
 	const bounds = column.kind === "number" ? column.bounds : ([0, 1] as const);
@@ -82,9 +87,12 @@ function compileOutcome({ outcome: text, scoreType }: ScoreSpec, setting: StudyS
 	const column = findColumn(setting, text);
 	const node = parseExpression(column ? quotedName(column.name) : text, "outcome");
 	if (hasStart(node))
-		throw refuse("A score cannot be validated on intervals of follow-up. Write Surv(time, event).");
+		throw refuse(
+			"Start-stop data, as in Surv(start, stop, event), is not supported for a column of scores. Use one row for each person, with the score at the start of follow-up, and write Surv(time, event).",
+		);
 	const columns = columnsIn(node, setting);
-	if (columns.length === 0) throw refuse("The outcome must name a column.");
+	if (columns.length === 0)
+		throw refuse("The outcome must name a column, as in `died` or `Surv(days, died)`.");
 
 	const isEvent =
 		scoreType === undefined ? column !== undefined && hasTwoValues(column) : scoreType !== "number";
@@ -109,13 +117,17 @@ function describeTask(
 ): Source["predicts"] {
 	if (type === "number" && response.levels !== undefined)
 		throw refuse(
-			`The outcome ${response.name} is not a number. The score's type must be probability or points.`,
+			`The score type "number" needs a numeric outcome, but ${response.name} has only two values. Choose the score type "probability" or "points".`,
 		);
 	const hasRisks = time !== undefined && type === "probability";
 	if (hasRisks && horizons?.length !== 1)
-		throw refuse("A column of risks needs one horizon: the time that its risks refer to.");
+		throw refuse(
+			'A column of predicted risks needs one horizon. Give the time by which it predicts the event, as in --horizons 365. To measure only the concordance, choose the score type "points" and give no horizon.',
+		);
 	if (!hasRisks && horizons !== undefined)
-		throw refuse("Only the risks of a Surv(time, event) outcome have a horizon. Leave it out.");
+		throw refuse(
+			"A horizon applies only if the score is a probability and the outcome is Surv(time, event). Leave out the horizon, or change the score type or the outcome.",
+		);
 
 	if (time !== undefined) return { task: "survival", horizons: horizons ?? [] };
 	if (response.levels === undefined) return { task: "regression" };

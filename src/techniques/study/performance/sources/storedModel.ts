@@ -8,6 +8,9 @@ import {
 } from "../../contract/predictions.ts";
 import type { Source } from "./contract.ts";
 
+const TESTED_FIT_NOTE =
+	"The final model was trained on all records, including the test sets, so it cannot be tested on them. These metrics describe a second model, which was trained in the same way without the test sets.";
+
 export function openStoredModel(predictions: StudyPredictions): Source {
 	const { model, outcome, outputs } = predictions;
 	const names = namePredictions(outputs);
@@ -41,16 +44,9 @@ export function openStoredModel(predictions: StudyPredictions): Source {
 }
 
 function describeRecords({ trainedOn, testSetsOf, isSecondFit }: StudyPredictions): string[] {
-	if (testSetsOf === undefined)
-		return [
-			`The model was trained on dataset ${trainedOn}, and is measured on all records of another dataset.`,
-		];
-	return [
-		`The model was trained on this dataset, ${trainedOn}. The members that trained it used only their test sets, and any other member used all of its records.`,
-		...(isSecondFit
-			? [
-					"The final model was fitted to the test sets too, so these are the figures of a second fit that left them out.",
-				]
-			: []),
-	];
+	const records =
+		testSetsOf === undefined
+			? `The model was trained on dataset ${trainedOn}, and is measured on all records of another dataset.`
+			: `The model was trained on this dataset, ${trainedOn}. The members that trained it used only their test sets, and any other member used all of its records.`;
+	return isSecondFit ? [records, TESTED_FIT_NOTE] : [records];
 }

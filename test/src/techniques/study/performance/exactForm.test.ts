@@ -99,6 +99,7 @@ describe("the result", () => {
 		};
 		const noised = run(rows, { ...RISK, by: "sex" }, { privacy });
 		expect(noised.text).toMatch(/About \d+ persons with about \d+ weighted events/);
+		expect(noised.text).not.toContain("about 0 persons");
 		expect(noised.text).toContain("Group | Persons | Weighted events");
 		expect(noised.text).not.toMatch(/about \d+ (incomplete )?records|Records \|/i);
 		expect(noised.csv).not.toContain(",records,");

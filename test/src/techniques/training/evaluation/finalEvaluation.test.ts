@@ -163,7 +163,7 @@ it("prints no more digits than an interval supports, and says what an older mode
 	expect(metricsText({ accuracy: 0.77123, accuracyInterval: [0.7012, 0.8391] })).toBe(
 		"accuracy 77 % (70 to 84 %)",
 	);
-	expect(metricsText({ meanError: 0.004, meanErrorInterval: [0, 0.31] })).toBe("off by 0.004 (0 to 0.31)");
+	expect(metricsText({ meanError: 0.004, meanErrorInterval: [0, 0.31] })).toBe("off by 0.004 (0.00 to 0.31)");
 	expect(metricsText({ tooNoisy: true })).toBe("metrics too noisy to show");
 	const model = { round: 20, epsilon: 2, accuracy: 0.579 };
 	expect(modelCaveat({ ...model, evaluatedRounds: 19 })).toBe(

@@ -286,7 +286,7 @@ it("warns of a log loss that is clearly above its baseline", () => {
 	const at = (evaluationLoss: number, low: number, high: number) =>
 		({ ...ranking, evaluationLoss, evaluationLossInterval: [low, high] }) as const;
 	expect(verdictsOn(at(0.41, 0.34, 0.48))).toEqual([
-		expect.stringMatching(/worse than a constant.*log loss 0.41 \(0.34 to 0.48\) against 0.33\./),
+		expect.stringMatching(/worse than a constant.*log loss 0.41 \(0.34 to 0.48\) against 0.330\./),
 	]);
 	expect(verdictsOn(at(0.41, 0.33, 0.49))).toEqual([]);
 	expect(verdictsOn(at(0.335, 0.333, 0.337))).toEqual([]);
@@ -325,21 +325,21 @@ it("shows only the interval of an estimate at the end of its range", () => {
 	const figures = (metrics: Parameters<typeof qualityRows>[0]) =>
 		qualityRows(metrics).map((row) => row.model);
 	expect(figures({ auc: 1, aucInterval: [0.762, 1], accuracy: 1, accuracyInterval: [0.85, 1] })).toEqual([
-		"0.76 to 1",
+		"0.76 to 1.00",
 		"85 to 100 %",
 	]);
 	expect(figures({ r2: 1, r2Interval: [0.6, 1], meanError: 0, meanErrorInterval: [0, 3] })).toEqual([
-		"0.6 to 1",
-		"0 to 3",
+		"0.60 to 1.00",
+		"0.0 to 3.0",
 	]);
-	expect(figures({ auc: 0.998, aucInterval: [0.762, 1] })).toEqual(["0.76 to 1"]);
-	expect(figures({ auc: 0.99, aucInterval: [0.762, 1] })).toEqual(["0.99 (0.76 to 1)"]);
+	expect(figures({ auc: 0.998, aucInterval: [0.762, 1] })).toEqual(["0.76 to 1.00"]);
+	expect(figures({ auc: 0.99, aucInterval: [0.762, 1] })).toEqual(["0.99 (0.76 to 1.00)"]);
 });
 
 it("shows only the interval of a vague AUC or of a mean that the tail decides, and names the exact evaluation", () => {
 	const vague = { testRecords: 540, accuracy: 0.95, auc: 0.56, aucInterval: [0.3, 0.84] } as const;
-	expect(qualityRows(vague)[0]!.model).toBe("0.3 to 0.84");
-	expect(verdictsOn(vague)[0]).toContain("AUC 0.3 to 0.84. To measure the model without noise");
+	expect(qualityRows(vague)[0]!.model).toBe("0.30 to 0.84");
+	expect(verdictsOn(vague)[0]).toContain("AUC 0.30 to 0.84. To measure the model without noise");
 	const means = {
 		meanError: 9,
 		meanLabel: 33,
@@ -373,4 +373,26 @@ it("judges a model with two distinct scores by its log loss", () => {
 	};
 	expect(shareOf(20, isDoubted(true))).toBeLessThan(0.2);
 	expect(shareOf(20, isDoubted(false))).toBe(1);
+});
+
+it("keeps trailing zeros, and names the class of an intercept whose sign it has changed", () => {
+	const metrics = {
+		auc: 0.97,
+		aucInterval: [0.941, 0.996],
+		evaluationLoss: 0.2,
+		evaluationLossInterval: [0.1, 0.29],
+		baselineLoss: 0.6,
+		meanPredicted: 0.7,
+		meanPredictedInterval: [0.65, 0.76],
+		observedRate: 0.75,
+		observedRateInterval: [0.7, 0.81],
+		calibrationIntercept: 0.3,
+		calibrationInterceptInterval: [0.1, 0.5],
+	} as const;
+	expect(qualityRows(metrics, { kind: "class", classes: ["sick", "well"] })).toMatchObject([
+		{ model: "0.970 (0.941 to 0.996)" },
+		{ model: "0.20 (0.10 to 0.29)", baseline: "0.600, predicting the base rate" },
+		{ measure: 'mean predicted risk of "sick"' },
+		{ measure: 'calibration intercept for "sick"', model: "-0.30 (-0.50 to -0.10)" },
+	]);
 });
