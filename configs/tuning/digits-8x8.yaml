@@ -1,6 +1,6 @@
 # Private hyperparameter tuning on one organization's own data. The full cost is charged to the dataset's
 # budget before the first trial, and only the best candidate is revealed.
-# See docs/how-to/tune-and-evaluate.md.
+# See docs/how-to/tune-a-job.md.
 #
 #   althing tune configs/jobs/digits-8x8.yaml configs/tuning/digits-8x8.yaml
 
