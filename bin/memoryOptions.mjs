@@ -18,7 +18,7 @@ const ARENAS = { MALLOC_ARENA_MAX: "2" };
 /** Whether a command may run a node, in this process or in a child that inherits its options. */
 function runsNode(args) {
 	const { command, options } = commandOf(args);
-	return ["start", "train", "relay"].includes(command) || options.start === true;
+	return ["setup", "start", "train", "relay"].includes(command) || options.start === true;
 }
 
 /** Returns the flags of Node.js and the variables that a command lacks. The operator's own values stand. */

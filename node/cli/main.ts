@@ -37,6 +37,7 @@ import { registerQuery } from "./commands/query.ts";
 import { registerRelay } from "./commands/relay.ts";
 import { registerSchedule } from "./commands/schedule.ts";
 import { registerSessions } from "./commands/sessions.ts";
+import { registerSetup } from "./commands/setup.ts";
 import { registerTestnet } from "./commands/testnet.ts";
 import { registerToken } from "./commands/token.ts";
 import { registerTrain } from "./commands/train.ts";
@@ -73,6 +74,7 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 		.option("--json", "print JSON on stdout, errors too");
 	const forJobs = takingJobNames(bind);
 	const forModels = takingJobNames(bind, { list: namedModels });
+	registerSetup(program, bind);
 	registerNode(program, bind);
 	registerDisk(program, bind);
 	registerTrain(program, bind);

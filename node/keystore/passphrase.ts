@@ -26,6 +26,7 @@ const processTerminal: Terminal = { input: process.stdin, output: process.stderr
  * Reads the passphrase. The variable is removed from the environment once read, so that
  * child processes and crash reports do not carry it.
  * @param options.confirm ask twice (for a new keystore); applies to the prompt
+ * @param options.generate supplies the passphrase if the user only presses Enter at the prompt
  * Throws `keystore.passphrase_file`, `keystore.permissions`, `keystore.empty_passphrase`,
  * `keystore.no_passphrase` (no source and no terminal), `keystore.passphrase_mismatch`,
  * `keystore.cancelled`.
@@ -34,6 +35,7 @@ export async function readPassphrase(
 	options: {
 		file?: string | undefined;
 		confirm?: boolean;
+		generate?: () => string;
 		which?: keyof typeof SOURCES;
 		environment?: NodeJS.ProcessEnv;
 		terminal?: Terminal;
@@ -52,7 +54,10 @@ export async function readPassphrase(
 			`No passphrase: pass ${flag} FILE, set ${variable}, or run in a terminal.`,
 		);
 	}
-	const first = notEmpty(await ask(prompt, terminal), "The passphrase");
+	const { generate } = options;
+	const typed = await ask(generate ? "Passphrase (Enter to generate one): " : prompt, terminal);
+	if (typed === "" && generate) return generate();
+	const first = notEmpty(typed, "The passphrase");
 	if (options.confirm && (await ask("Again: ", terminal)) !== first) {
 		throw new AlthingError(
 			"keystore.passphrase_mismatch",
@@ -95,8 +100,9 @@ function notEmpty(passphrase: string, source: string): string {
 function ask(question: string, { input, output }: Terminal): Promise<string> {
 	return new Promise((resolve, reject) => {
 		const typed: Buffer[] = [];
-		output.write(question);
+		// Echo is off before the question appears, so that a prompt answer is not shown.
 		input.setRawMode(true);
+		output.write(question);
 		input.resume();
 		const finish = (error?: AlthingError) => {
 			input.off("data", read);

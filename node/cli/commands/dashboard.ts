@@ -36,9 +36,10 @@ export function registerDashboard(program: Command, bind: Bind): void {
 }
 
 function isAtDesktop(): boolean {
-	const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION } = process.env;
+	const { DISPLAY, WAYLAND_DISPLAY, SSH_CONNECTION, SUDO_USER } = process.env;
 	const hasScreen = process.platform in OPENERS || Boolean(DISPLAY || WAYLAND_DISPLAY);
-	return process.stdout.isTTY && hasScreen && SSH_CONNECTION === undefined;
+	// Under sudo, the browser would run as root.
+	return process.stdout.isTTY && hasScreen && (SSH_CONNECTION ?? SUDO_USER) === undefined;
 }
 
 /**

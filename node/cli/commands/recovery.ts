@@ -49,7 +49,8 @@ export function registerRecovery(program: Command, bind: Bind): void {
 		async ({ dataDirectory: directory, out }, _, options) => {
 			const { readPassphrase } = await import("../../keystore/passphrase.ts");
 			const { changePassphrase } = await import("../../keystore/keystore.ts");
-			const passphrase = await readPassphrase({ file: options.passphraseFile });
+			const { findPassphraseFile, readNodePassphrase, storePassphrase } = await import("../operations/storedPassphrase.ts");
+			const { passphrase, file } = await readNodePassphrase(directory, options.passphraseFile);
 			const newPassphrase = await readPassphrase({
 				file: options.newPassphraseFile,
 				which: "new",
@@ -57,10 +58,18 @@ export function registerRecovery(program: Command, bind: Bind): void {
 			});
 
 			await changePassphrase({ directory, passphrase, newPassphrase });
-			out.result({ changed: true }, () =>
+			// A file that the operator named is the operator's to update.
+			const isStored = options.passphraseFile === undefined && findPassphraseFile(directory) !== undefined;
+			const stored = isStored && (await storePassphrase(directory, newPassphrase).catch(() => undefined));
+			const advice = stored
+				? [`The passphrase is changed, also in ${stored}. Back it up again.`]
+				: [
+						"The passphrase is changed. A running node continues, but its next start needs the new passphrase:",
+						`put it in ${file ?? "the file or variable that the node starts with"} now.`,
+					];
+			out.result({ changed: true, ...(stored && { passphraseFile: stored }) }, () =>
 				[
-					"The passphrase is changed. A running node continues, but its next start needs the new passphrase:",
-					`put it in ${options.passphraseFile ?? "the file or variable that the node starts with"} now.`,
+					...advice,
 					"Earlier backups still open with the old passphrase, and hold the same keys. Make a new backup.",
 				].join("\n"),
 			);

@@ -11,6 +11,7 @@
  * | 5 | not found, such as a job, model, dataset, request or federation |
  * | 6 | refused by policy or privacy budget, or the job was rejected |
  * | 7 | timed out |
+ * | 8 | `althing setup` only: the node is running, but the other members cannot be reached |
  * | 130 | interrupted (Ctrl-C) |
  *
  * `althing start` uses the daemon's codes instead (`node/lifecycle/exitCodes.ts`).
@@ -26,6 +27,7 @@ export const exitCodes = {
 	notFound: 5,
 	refused: 6,
 	timedOut: 7,
+	unreachable: 8,
 	interrupted: 130,
 } as const;
 

@@ -1,7 +1,6 @@
 /** The context of a command: global options, output and an RPC client. */
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -11,6 +10,7 @@ import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
+import { controlsService, findDefaultDataDirectory, HOW_TO_USE_SERVICE, locateService, suggestService } from "./service.ts";
 import { printable } from "./text.ts";
 
 export interface GlobalOptions {
@@ -43,16 +43,17 @@ export type Outcome = number | void;
 export function createSession(options: GlobalOptions, out: Output): Session {
 	const environment = process.env;
 	const dataDirectory = resolve(
-		options.dataDir ?? environment.ALTHING_DATA_DIR ?? join(homedir(), ".althing"),
+		options.dataDir ?? environment.ALTHING_DATA_DIR ?? findDefaultDataDirectory(),
 	);
 	const named = [options.url, options.socket, environment.ALTHING_URL, environment.ALTHING_SOCKET];
 	const url = options.url ?? environment.ALTHING_URL;
+	const isLocal = named.every((where) => where === undefined);
 	let hasWarned = false;
 	return {
 		out,
 		url,
 		dataDirectory,
-		isLocal: named.every((where) => where === undefined),
+		isLocal,
 		async client() {
 			const socketPath = options.socket ?? environment.ALTHING_SOCKET ?? (await findSocket(dataDirectory));
 			const tokenPath =
@@ -68,7 +69,9 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 					hasWarned = true;
 				},
 			});
-			return withLoadingNotes(client, out);
+			if (!isLocal || !controlsService(dataDirectory)) return withLoadingNotes(client, out);
+			const { withServiceAccess } = await import("./serviceClient.ts");
+			return withLoadingNotes(withServiceAccess(client, out), out);
 		},
 	};
 }
@@ -121,15 +124,19 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 		if (cause instanceof AlthingError) throw cause;
 		const { code } = cause as NodeJS.ErrnoException;
 		if (code === "EACCES") {
+			const isServices = isOwn && dataDirectory === locateService().dataDirectory && !controlsService(dataDirectory);
 			throw new AlthingError(
 				"rpc.forbidden",
-				`You do not have permission to read the access token ${path}.`,
+				`You do not have permission to read the access token ${path}.${isServices ? ` ${HOW_TO_USE_SERVICE}` : ""}`,
 				{ path },
 				{ cause },
 			);
 		}
+		const remedy =
+			suggestService(dataDirectory) ??
+			"Run `althing setup` or `althing start`, or select another node with --data-dir or --token-file.";
 		const message = isOwn
-			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. Run \`althing start\`, or select another node with --data-dir or --token-file.`
+			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. ${remedy}`
 			: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;
 		throw new AlthingError("rpc.not_running", message, { path }, { cause });
 	}

@@ -1,7 +1,7 @@
 /** `althing federation abandon`. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type Abandoned, abandonFederation } from "../../backup/abandon.ts";
-import { readPassphrase } from "../../keystore/passphrase.ts";
+import { readNodePassphrase } from "../operations/storedPassphrase.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
@@ -22,7 +22,7 @@ export async function abandon({ dataDirectory, out }: Session, flags: AbandonFla
 			"Abandoning a federation cannot be undone. To confirm it, pass --yes.",
 		);
 
-	const passphrase = await readPassphrase({ file: flags.passphraseFile });
+	const { passphrase } = await readNodePassphrase(dataDirectory, flags.passphraseFile);
 	becomeOwnerOf(dataDirectory);
 
 	const confirm = async (outcome: Abandoned) => {

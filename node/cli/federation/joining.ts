@@ -47,15 +47,11 @@ export async function joinFederation(
 			invitationText(invitation),
 		);
 	}
-	out.note(rules === undefined ? NO_RULES : `${invitationText(invitation)}\n`);
-	// Before the question if the node runs.
-	const isRunning = rules !== undefined && (await runningNode(session)) !== undefined;
-	if (isRunning) await notePolicy(session, rules);
-	if (rules !== undefined && !flags.yes) await confirmOnTerminal(out, "Ask to join under these rules?");
+	const hasNotedPolicy = await reviewInvitation(session, invitation, flags);
 
 	await startIfAsked(session, { ...flags, organization: flags.start && inviteeOf(ticket) });
 	const node = await client();
-	if (rules !== undefined && !isRunning) await notePolicy(session, rules);
+	if (rules !== undefined && !hasNotedPolicy) await notePolicy(session, rules);
 	// A script from before `confirm` would wait for ever.
 	const holdJobs = flags.holdJobs ?? (!out.json && process.stdout.isTTY);
 	const params = { ticket, declaration, waitSeconds: flags.wait, ...(holdJobs && { holdJobs }) };
@@ -67,6 +63,27 @@ export async function joinFederation(
 	out.note(
 		`Once admitted, confirm the charter, unless your inviter is the only other member. ${HOW_TO_CONFIRM}`,
 	);
+}
+
+/**
+ * Shows an invitation's rules, and asks for consent in a terminal.
+ * @returns whether it also compared them with the node's policy, which needs a running node
+ * @throws AlthingError `usage.cancelled`
+ */
+export async function reviewInvitation(
+	session: Session,
+	invitation: Invitation,
+	{ yes }: Pick<JoinFlags, "yes">,
+): Promise<boolean> {
+	const { out } = session;
+	const { rules } = invitation;
+	out.note(rules === undefined ? NO_RULES : `${invitationText(invitation)}\n`);
+	if (rules === undefined) return false;
+
+	const isRunning = (await runningNode(session)) !== undefined;
+	if (isRunning) await notePolicy(session, rules);
+	if (!yes) await confirmOnTerminal(out, "Ask to join under these rules?");
+	return isRunning;
 }
 
 async function reportAdmission(

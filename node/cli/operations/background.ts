@@ -6,12 +6,14 @@ import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { CONFIG_FILE, LOG_FILE } from "../../api/paths.ts";
-import { readPassphrase } from "../../keystore/passphrase.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
+import { controlsService } from "../common/service.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
+import { isPassphraseGiven, type NodePassphrase, readNodePassphrase } from "./storedPassphrase.ts";
+import { startService } from "./systemd.ts";
 
 export interface StartFlags {
 	readonly start?: true;
@@ -45,7 +47,10 @@ export async function startIfAsked(session: Session, flags: StartFlags): Promise
 		);
 	if ((await runningNode(session)) !== undefined) return;
 
-	const passphrase = await readPassphrase({ file: flags.passphraseFile, confirm: isNew });
+	if (isStartedBySystemd(directory, flags.passphraseFile))
+		return session.out.note(serviceText(await startService(session)));
+
+	const { passphrase, file } = await readNodePassphrase(directory, flags.passphraseFile, { confirm: isNew });
 	const { initializeIfNew } = await import("./initialize.ts");
 	await initializeIfNew({ ...flags, directory, passphrase });
 	if (isNew)
@@ -53,8 +58,17 @@ export async function startIfAsked(session: Session, flags: StartFlags): Promise
 			`Created a node in ${directory}. Keep its passphrase safe: the keys cannot be recovered without it.`,
 		);
 	session.out.note(
-		backgroundText(await startInBackground(directory, { passphrase, file: flags.passphraseFile })),
+		backgroundText(await startInBackground(directory, { passphrase, file })),
 	);
+}
+
+/** Whether the node is the system service, and the command was given no passphrase to run it with itself. */
+export function isStartedBySystemd(directory: string, passphraseFile: string | undefined): boolean {
+	return controlsService(directory) && !isPassphraseGiven(passphraseFile) && existsSync(join(directory, CONFIG_FILE));
+}
+
+export function serviceText({ organization, peer }: NodeStatus): string {
+	return `${printable(organization)} is running as a system service, as peer ${peer}.\nRead its log with \`journalctl -u althing\`.`;
 }
 
 export function backgroundText({ organization, peer, dataDirectory }: NodeStatus): string {
@@ -69,7 +83,7 @@ export function backgroundText({ organization, peer, dataDirectory }: NodeStatus
  */
 export async function startInBackground(
 	directory: string,
-	{ passphrase, file }: { readonly passphrase: string; readonly file: string | undefined },
+	{ passphrase, file }: NodePassphrase,
 	flags: readonly string[] = [],
 ): Promise<NodeStatus> {
 	const logFile = join(resolve(directory), LOG_FILE);

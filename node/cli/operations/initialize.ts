@@ -13,6 +13,22 @@ import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { freePort } from "../../network/freePort.ts";
 
+/** The name of a node that `althing train` creates outside any federation. `althing setup` replaces it. */
+export const PLACEHOLDER_ORGANIZATION = "This organization";
+
+interface ConfigurationOptions {
+	organization?: string | undefined;
+	/** The addresses of relays. */
+	relay?: readonly string[];
+	/** False for a node that only dials out. */
+	listen?: boolean;
+	/** For several nodes on one machine. */
+	loopback?: boolean | undefined;
+	/** Further keys of the `network` section. */
+	network?: object;
+	usesFreeHealthPort?: boolean;
+}
+
 export interface Initialized {
 	readonly dataDirectory: string;
 	readonly configFile: string;
@@ -25,35 +41,41 @@ export interface Initialized {
  * @throws AlthingError `config.exists`, `keystore.exists`, `usage.missing_organization` without a name or
  *   terminal, or `rpc.socket_path_too_long`
  */
-export async function initialize(options: {
+export async function initialize(options: ConfigurationOptions & {
 	directory: string;
-	organization?: string | undefined;
 	passphraseFile?: string;
 	/** Prompted for if absent. */
 	passphrase?: string;
 	/** The key derivation cost. Only the testnet sets it. */
 	cost?: PassphraseCost;
-	/** The addresses of relays. */
-	relay?: readonly string[];
-	/** False for a node that only dials out. */
-	listen?: boolean;
-	/** For several nodes on one machine. */
-	loopback?: boolean | undefined;
 }): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
-	const network = await networkSection(options);
-	// The port is fixed, because members that all restart know only one another's last addresses.
-	const sections = options.loopback
-		? { network: { ...network, listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] }, health: { port: 0 } }
-		: { network };
-	const organization = checkedName(options.organization ?? (await askOrganization()));
+	const { organization, text } = await composeConfiguration(options);
 	const passphrase =
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
-	const text = await configurationText(organization, sections);
 	const { directory, cost = PASSPHRASE_COST } = options;
 	const peer = await asOwnerOf(directory, (own) => createFiles(own, text, { passphrase, cost }));
 	const dataDirectory = resolve(directory);
 	return { dataDirectory, configFile: join(dataDirectory, CONFIG_FILE), organization, peer };
+}
+
+/** Returns the text of a new node.yaml. @throws AlthingError `usage.*` */
+export async function composeConfiguration(
+	options: ConfigurationOptions,
+): Promise<{ organization: string; text: string }> {
+	const { loopback, usesFreeHealthPort } = options;
+	const network = {
+		...options.network,
+		...(await networkSection(options)),
+		// The port is fixed, because members that all restart know only one another's last addresses.
+		...(loopback && { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] }),
+	};
+	const sections = {
+		...(Object.keys(network).length > 0 && { network }),
+		...((loopback || usesFreeHealthPort) && { health: { port: 0 } }),
+	};
+	const organization = checkOrganizationName(options.organization ?? (await askOrganization()));
+	return { organization, text: await configurationText(organization, sections) };
 }
 
 async function createFiles(
@@ -145,7 +167,8 @@ async function writeConfiguration(path: string, text: string): Promise<void> {
 	}
 }
 
-function checkedName(name: string): string {
+/** Returns the trimmed name. @throws AlthingError `usage.organization` */
+export function checkOrganizationName(name: string): string {
 	const trimmed = name.trim();
 	if (trimmed.length >= 1 && trimmed.length <= 100 && !/\p{Cc}/u.test(trimmed)) return trimmed;
 	throw new AlthingError(

@@ -7,12 +7,13 @@ import { personName, unverifiedActor } from "../../../src/audit/actor.ts";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { LOG_FILE } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
-import { readPassphrase } from "../../keystore/passphrase.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
-import { backgroundText, type StartReport, startInBackground } from "./background.ts";
+import { backgroundText, isStartedBySystemd, type StartReport, serviceText, startInBackground } from "./background.ts";
+import { readNodePassphrase } from "./storedPassphrase.ts";
+import { startService } from "./systemd.ts";
 
 export interface StartOptions {
 	readonly config?: string;
@@ -47,15 +48,23 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 }
 
 /** Resolves when the daemon has stopped, with its exit code (`node/lifecycle/exitCodes.ts`). */
-export async function start({ dataDirectory, out }: Session, options: StartOptions): Promise<number> {
+export async function start(session: Session, options: StartOptions): Promise<number> {
+	const { dataDirectory, out } = session;
 	if (options.loopback && !options.init)
 		throw new AlthingError("usage.invalid", "--loopback requires --init.");
 	const report = (outcome: StartReport) =>
 		new Promise((sent) => (options.detached && process.send ? process.send(outcome, sent) : sent(undefined)));
 	try {
-		const passphrase = options.detached
-			? String((await once(process, "message"))[0])
-			: await readPassphrase({ file: options.passphraseFile });
+		// The unit cannot pass these flags on.
+		const runsHere = options.detached ?? options.config ?? options.haltJobs ?? options.allowTechnique;
+		if (!runsHere && isStartedBySystemd(dataDirectory, options.passphraseFile)) {
+			out.result(await startService(session), serviceText);
+			return 0;
+		}
+
+		const { passphrase, file } = options.detached
+			? { passphrase: String((await once(process, "message"))[0]), file: options.passphraseFile }
+			: await readNodePassphrase(dataDirectory, options.passphraseFile);
 		if (options.init) {
 			const { initializeIfNew } = await import("./initialize.ts");
 			await initializeIfNew({ ...options, directory: dataDirectory, passphrase });
@@ -67,7 +76,7 @@ export async function start({ dataDirectory, out }: Session, options: StartOptio
 				...(options.allowTechnique ?? []).flatMap((technique) => ["--allow-technique", technique]),
 			];
 			out.result(
-				await startInBackground(dataDirectory, { passphrase, file: options.passphraseFile }, flags),
+				await startInBackground(dataDirectory, { passphrase, file }, flags),
 				backgroundText,
 			);
 			return 0;
@@ -79,7 +88,7 @@ export async function start({ dataDirectory, out }: Session, options: StartOptio
 		const { stopped, status } = await startDaemon({
 			dataDirectory,
 			passphrase,
-			passphraseFile: options.passphraseFile && resolve(options.passphraseFile),
+			passphraseFile: file && resolve(file),
 			logFile: options.detached ? join(dataDirectory, LOG_FILE) : undefined,
 			haltsJobs: options.haltJobs,
 			consent: options.allowTechnique && {

@@ -3,14 +3,12 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { CONFIG_FILE } from "../../api/paths.ts";
-import { readPassphrase } from "../../keystore/passphrase.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { runningNode, type Session } from "../common/session.ts";
-import { initialize } from "../operations/initialize.ts";
-
-/** The placeholder name of a node outside any federation. The operator can change it in node.yaml. */
-const ORGANIZATION = "This organization";
+import { isStartedBySystemd } from "../operations/background.ts";
+import { initialize, PLACEHOLDER_ORGANIZATION } from "../operations/initialize.ts";
+import { chooseNewPassphrase, describeStoredPassphrase, readNodePassphrase, storePassphrase } from "../operations/storedPassphrase.ts";
 
 /**
  * @param options.passphraseFile used if the node is not running
@@ -25,13 +23,12 @@ export async function withNode<T>(
 	const running = await runningNode(session);
 	if (running !== undefined) return use(running);
 	const { dataDirectory: directory, out } = session;
-	const isNew = !existsSync(join(directory, CONFIG_FILE));
-	if (isNew)
-		out.note(
-			`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`,
-		);
-	const passphrase = await readPassphrase({ file: options.passphraseFile, confirm: isNew });
-	if (isNew) await initialize({ directory, organization: ORGANIZATION, passphrase });
+	// Only its operator starts the service, so the first call reports that it is stopped.
+	if (isStartedBySystemd(directory, options.passphraseFile)) return use(await session.client());
+
+	const passphrase = existsSync(join(directory, CONFIG_FILE))
+		? (await readNodePassphrase(directory, options.passphraseFile)).passphrase
+		: await createNode(session, options.passphraseFile);
 	const { startDaemon } = await import("../../daemon/daemon.ts");
 	const owner = becomeOwnerOf(directory);
 	if (owner !== undefined) out.note(`This command continues as user ${owner}, who owns ${directory}.`);
@@ -47,4 +44,13 @@ export async function withNode<T>(
 		await client.call("node.stop", {});
 		await stopped;
 	}
+}
+
+/** Returns the new node's passphrase. */
+async function createNode({ dataDirectory: directory, out }: Session, file: string | undefined): Promise<string> {
+	out.note(`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`);
+	const { passphrase, isGenerated } = await chooseNewPassphrase(directory, file);
+	if (isGenerated) out.alwaysNote(describeStoredPassphrase(await storePassphrase(directory, passphrase)));
+	await initialize({ directory, organization: PLACEHOLDER_ORGANIZATION, passphrase });
+	return passphrase;
 }

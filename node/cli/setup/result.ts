@@ -1,0 +1,92 @@
+/** What `althing setup` reports, and the commands that it suggests next. */
+import { join } from "node:path";
+import type { ReachReport } from "../../api/operations/reach.ts";
+import { LOG_FILE } from "../../api/paths.ts";
+import { formatCommand } from "../common/commandLine.ts";
+import type { Output } from "../common/output.ts";
+import { controlsService, findDefaultDataDirectory } from "../common/service.ts";
+import { fields, printable } from "../common/text.ts";
+import { reachText } from "../operations/reach.ts";
+import type { Change } from "./apply.ts";
+import type { Membership, Standing } from "./membership.ts";
+
+interface NextStep {
+	readonly purpose: string;
+	readonly command: string;
+}
+
+export interface SetupResult {
+	readonly changed: boolean;
+	readonly changes: readonly Change[];
+	readonly mode: "service" | "background";
+	readonly organization: string;
+	readonly peer: string;
+	readonly dataDirectory: string;
+	/** Null unless the passphrase is stored. */
+	readonly passphraseFile: string | null;
+	readonly standing: Standing;
+	/** Null until the node is admitted. */
+	readonly federation: string | null;
+	readonly failure: { readonly code: string; readonly message: string } | undefined;
+	readonly reach: ReachReport;
+	readonly next: readonly NextStep[];
+}
+
+const STANDING_TEXTS: Readonly<Record<Standing, string>> = {
+	none: "none yet",
+	undelivered: "no member has received the request to join",
+	refused: "the request to join was refused",
+	expired: "the ticket has expired",
+	candidate: "the request to join is waiting for the members' approval",
+	member: "member of",
+	former: "former member of",
+};
+
+/** Returns a command for this node, with `sudo` and `--data-dir` where it needs them. */
+function formatNodeCommand(dataDirectory: string, words: string): string {
+	const isService = controlsService(dataDirectory);
+	// sudo does not pass the variable on.
+	const named = isService ? undefined : process.env.ALTHING_DATA_DIR;
+	const isFound = dataDirectory === (named ?? findDefaultDataDirectory());
+	const command = formatCommand([...(isFound ? [] : ["--data-dir", dataDirectory]), ...words.split(" ")]);
+	return isService ? `sudo ${command}` : command;
+}
+
+export function listNextSteps(dataDirectory: string, { standing, view }: Membership, isConnected: boolean): NextStep[] {
+	const step = (purpose: string, words: string) => ({ purpose, command: formatNodeCommand(dataDirectory, words) });
+	const trainAlone = step("To train a first model", "train FILE --label COLUMN --epsilon 2");
+
+	if (standing === "refused" || standing === "expired")
+		return [step("To try again with a new invitation", "setup --ticket-file FILE")];
+	if (standing === "undelivered" || !isConnected) return [step("To test again once the obstacle is removed", "setup")];
+	if (standing === "candidate")
+		return [step("To wait for admission, and see how to confirm the charter", "setup --wait-for-admission 3600")];
+	if (standing === "former") return [step("To be able to join again", "federation abandon")];
+	if (view === undefined)
+		return [step("To found a federation", "federation create NAME --invite PARTNER"), trainAlone];
+	if (view.unconfirmed !== undefined) return [step("To confirm the charter", "federation confirm HASH")];
+	return [step("To open the dashboard", "dashboard"), trainAlone];
+}
+
+/** @param unconfirmed the warning of a member that has yet to confirm its charter */
+export function formatSetup(result: SetupResult, unconfirmed: string | undefined, out: Output): string {
+	const { mode, dataDirectory, standing, federation, failure } = result;
+	const where = mode === "service" ? "as a system service" : "in the background";
+	const about = fields([
+		["peer id", result.peer],
+		["data directory", dataDirectory],
+		["log", mode === "service" ? "journalctl -u althing" : join(dataDirectory, LOG_FILE)],
+		["federation", [STANDING_TEXTS[standing], federation ?? []].flat().join(" ")],
+	]);
+	const restart = `The node does not start with the machine. After a reboot, run: ${formatNodeCommand(dataDirectory, "start --detach")}`;
+	return [
+		`${printable(result.organization)} is running ${where}.${result.changed ? "" : " Nothing was changed."}\n${about}`,
+		reachText(result.reach, out.colors),
+		failure && printable(`Not joined: ${failure.message}`),
+		unconfirmed && printable(unconfirmed),
+		mode === "background" && restart,
+		result.next.map(({ purpose, command }) => `${purpose}:\n  ${command}`).join("\n"),
+	]
+		.filter(Boolean)
+		.join("\n\n");
+}

@@ -1,0 +1,78 @@
+/** `althing setup`: checks the answers, creates and starts the node, asks to join, and tests the network. */
+import { accessSync, constants } from "node:fs";
+import { AlthingError } from "../../../crypto/error.ts";
+import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
+import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
+import { createSession, type GlobalOptions, type Session } from "../common/session.ts";
+import { testReach } from "../operations/reach.ts";
+import { findPassphraseFile } from "../operations/storedPassphrase.ts";
+import { applyPlan } from "./apply.ts";
+import { createInvalidError, type SetupFlags } from "./flags.ts";
+import { joinIfInvited, settleMembership } from "./membership.ts";
+import { planSetup } from "./plan.ts";
+import { formatSetup, listNextSteps, type SetupResult } from "./result.ts";
+
+/** @returns the exit code */
+export async function setUp(given: Session, options: GlobalOptions, flags: SetupFlags): Promise<number> {
+	const session = chooseNode(given, options);
+	const { dataDirectory, out } = session;
+	const plan = await planSetup(session, flags);
+	const { status, changes } = await applyPlan(session, plan);
+
+	const { invitation, hasAsked } = await joinIfInvited(session, plan, flags);
+	const membership = await settleMembership(session, flags.waitForAdmission);
+	const { standing, view, failure } = membership;
+	out.note("Testing the network ...");
+	const reach = await testReach(await session.client(), view === undefined ? invitation?.ticket : undefined);
+
+	const result: SetupResult = {
+		changed: changes.length > 0 || hasAsked,
+		changes: hasAsked ? [...changes, "request"] : changes,
+		mode: plan.isService ? "service" : "background",
+		organization: status.organization,
+		peer: status.peer,
+		dataDirectory,
+		passphraseFile: findPassphraseFile(dataDirectory) ?? null,
+		standing,
+		federation: view?.name ?? null,
+		failure: failure && { code: failure.code, message: failure.message },
+		reach,
+		next: listNextSteps(dataDirectory, membership, reach.connected),
+	};
+	out.result(result, () => formatSetup(result, view?.unconfirmed, out));
+
+	if (failure !== undefined && standing !== "undelivered") return exitCodeOf(failure);
+	return failure === undefined && reach.connected ? exitCodes.ok : exitCodes.unreachable;
+}
+
+/** Root sets up the service, unless it names another data directory. */
+function chooseNode(session: Session, options: GlobalOptions): Session {
+	const { out, dataDirectory } = session;
+	if (!session.isLocal)
+		throw createInvalidError("althing setup selects the node by --data-dir, not by a socket or URL.");
+	if ((options.dataDir ?? process.env.ALTHING_DATA_DIR) !== undefined) {
+		requireAccess(dataDirectory);
+		return session;
+	}
+
+	const service = locateService().dataDirectory;
+	if (controlsService(service)) return createSession({ ...options, dataDir: service }, out);
+	if (hasServiceUnit() && !isRoot())
+		out.note(`This sets up your own node in ${dataDirectory}. For the system service, run \`sudo althing setup\`.`);
+	return session;
+}
+
+/** A directory that is closed to this user would otherwise look empty. */
+function requireAccess(directory: string): void {
+	try {
+		accessSync(directory, constants.R_OK | constants.W_OK | constants.X_OK);
+	} catch (cause) {
+		if ((cause as NodeJS.ErrnoException).code !== "EACCES") return;
+		throw new AlthingError(
+			"rpc.forbidden",
+			`You do not have permission to use ${directory}. Run the command with sudo, or choose another --data-dir.`,
+			{ path: directory },
+			{ cause },
+		);
+	}
+}
