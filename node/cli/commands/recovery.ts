@@ -49,7 +49,9 @@ export function registerRecovery(program: Command, bind: Bind): void {
 		async ({ dataDirectory: directory, out }, _, options) => {
 			const { readPassphrase } = await import("../../keystore/passphrase.ts");
 			const { changePassphrase } = await import("../../keystore/keystore.ts");
-			const { findPassphraseFile, readNodePassphrase, storePassphrase } = await import("../operations/storedPassphrase.ts");
+			const { findPassphraseFile, readNodePassphrase, storePassphrase } = await import(
+				"../operations/storedPassphrase.ts"
+			);
 			const { passphrase, file } = await readNodePassphrase(directory, options.passphraseFile);
 			const newPassphrase = await readPassphrase({
 				file: options.newPassphraseFile,

@@ -45,7 +45,10 @@ export function registerSetup(program: Command, bind: Bind): void {
 		.option("--proxy <url>", "web proxy of the system service, without a login")
 		.addOption(new Option("--proxy-file <file>", "file with the proxy's URL and login").conflicts("proxy"))
 		.option("--proxy-exceptions <hosts>", "hosts that the service dials directly, written as in NO_PROXY")
-		.option("--declaration <file>", "YAML file with this organization's declaration about itself and its data")
+		.option(
+			"--declaration <file>",
+			"YAML file with this organization's declaration about itself and its data",
+		)
 		.option("--yes", "do not ask for consent to the invitation's rules in a terminal")
 		.option("--wait <seconds>", "time for a member to receive the request, from 1 to 50", parseInteger, 20)
 		.option(

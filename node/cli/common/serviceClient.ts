@@ -26,7 +26,7 @@ import { withCleanup } from "./scratchFolder.ts";
 import { locateService, SERVICE_USER } from "./service.ts";
 import { printable } from "./text.ts";
 
-export const MAX_COPY_BYTES = 1024 ** 3;
+const MAX_COPY_BYTES = 1024 ** 3;
 
 /** The parameters that name something for the node to read. `file` may hold them too. */
 const PATH_KEYS = ["path", "folder", "standIn"];
@@ -120,13 +120,15 @@ function isHiddenFromService(path: string): boolean {
 	}
 }
 
-/** Opens the root folder of the running node. Returns undefined if there is none, or if the system forbids that. */
+/** Opens the root folder of the running node. Returns undefined if it is not running. */
 function openServiceRoot(dataDirectory: string): number | undefined {
+	const flags = constants.O_RDONLY | constants.O_DIRECTORY;
 	try {
 		const lock = asOwnerOfSync(dataDirectory, (own) => readFileSync(join(own, LOCK_FILE), "utf8"));
-		return openSync(`/proc/${Number(JSON.parse(lock).pid)}/root`, constants.O_RDONLY | constants.O_DIRECTORY);
-	} catch {
-		return undefined;
+		return openSync(`/proc/${Number(JSON.parse(lock).pid)}/root`, flags);
+	} catch (error) {
+		// A container's root may not inspect other users' processes. File permissions can still be checked.
+		return (error as NodeJS.ErrnoException).code === "EACCES" ? openSync("/", flags) : undefined;
 	}
 }
 

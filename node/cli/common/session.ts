@@ -10,7 +10,13 @@ import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
 import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
-import { controlsService, findDefaultDataDirectory, HOW_TO_USE_SERVICE, locateService, suggestService } from "./service.ts";
+import {
+	controlsService,
+	findDefaultDataDirectory,
+	HOW_TO_USE_SERVICE,
+	locateService,
+	suggestService,
+} from "./service.ts";
 import { printable } from "./text.ts";
 
 export interface GlobalOptions {
@@ -124,7 +130,8 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 		if (cause instanceof AlthingError) throw cause;
 		const { code } = cause as NodeJS.ErrnoException;
 		if (code === "EACCES") {
-			const isServices = isOwn && dataDirectory === locateService().dataDirectory && !controlsService(dataDirectory);
+			const isServices =
+				isOwn && dataDirectory === locateService().dataDirectory && !controlsService(dataDirectory);
 			throw new AlthingError(
 				"rpc.forbidden",
 				`You do not have permission to read the access token ${path}.${isServices ? ` ${HOW_TO_USE_SERVICE}` : ""}`,

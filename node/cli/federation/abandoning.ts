@@ -1,11 +1,11 @@
 /** `althing federation abandon`. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type Abandoned, abandonFederation } from "../../backup/abandon.ts";
-import { readNodePassphrase } from "../operations/storedPassphrase.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { printable, shortId } from "../common/text.ts";
+import { readNodePassphrase } from "../operations/storedPassphrase.ts";
 
 export interface AbandonFlags {
 	readonly passphraseFile?: string;

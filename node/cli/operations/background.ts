@@ -57,14 +57,16 @@ export async function startIfAsked(session: Session, flags: StartFlags): Promise
 		session.out.note(
 			`Created a node in ${directory}. Keep its passphrase safe: the keys cannot be recovered without it.`,
 		);
-	session.out.note(
-		backgroundText(await startInBackground(directory, { passphrase, file })),
-	);
+	session.out.note(backgroundText(await startInBackground(directory, { passphrase, file })));
 }
 
 /** Whether the node is the system service, and the command was given no passphrase to run it with itself. */
 export function isStartedBySystemd(directory: string, passphraseFile: string | undefined): boolean {
-	return controlsService(directory) && !isPassphraseGiven(passphraseFile) && existsSync(join(directory, CONFIG_FILE));
+	return (
+		controlsService(directory) &&
+		!isPassphraseGiven(passphraseFile) &&
+		existsSync(join(directory, CONFIG_FILE))
+	);
 }
 
 export function serviceText({ organization, peer }: NodeStatus): string {

@@ -41,14 +41,16 @@ export interface Initialized {
  * @throws AlthingError `config.exists`, `keystore.exists`, `usage.missing_organization` without a name or
  *   terminal, or `rpc.socket_path_too_long`
  */
-export async function initialize(options: ConfigurationOptions & {
-	directory: string;
-	passphraseFile?: string;
-	/** Prompted for if absent. */
-	passphrase?: string;
-	/** The key derivation cost. Only the testnet sets it. */
-	cost?: PassphraseCost;
-}): Promise<Initialized> {
+export async function initialize(
+	options: ConfigurationOptions & {
+		directory: string;
+		passphraseFile?: string;
+		/** Prompted for if absent. */
+		passphrase?: string;
+		/** The key derivation cost. Only the testnet sets it. */
+		cost?: PassphraseCost;
+	},
+): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
 	const { organization, text } = await composeConfiguration(options);
 	const passphrase =

@@ -11,7 +11,13 @@ import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
-import { backgroundText, isStartedBySystemd, type StartReport, serviceText, startInBackground } from "./background.ts";
+import {
+	backgroundText,
+	isStartedBySystemd,
+	type StartReport,
+	serviceText,
+	startInBackground,
+} from "./background.ts";
 import { readNodePassphrase } from "./storedPassphrase.ts";
 import { startService } from "./systemd.ts";
 
@@ -75,10 +81,7 @@ export async function start(session: Session, options: StartOptions): Promise<nu
 				...(options.haltJobs ? ["--halt-jobs"] : []),
 				...(options.allowTechnique ?? []).flatMap((technique) => ["--allow-technique", technique]),
 			];
-			out.result(
-				await startInBackground(dataDirectory, { passphrase, file }, flags),
-				backgroundText,
-			);
+			out.result(await startInBackground(dataDirectory, { passphrase, file }, flags), backgroundText);
 			return 0;
 		}
 

@@ -33,9 +33,17 @@ export function runSystemCommand(program: string, ...args: string[]): Promise<st
 }
 
 export async function readUnitState(): Promise<UnitState> {
-	const shown = await runSystemCommand("systemctl", "show", "--property=ActiveState,UnitFileState", SERVICE_UNIT);
+	const shown = await runSystemCommand(
+		"systemctl",
+		"show",
+		"--property=ActiveState,UnitFileState",
+		SERVICE_UNIT,
+	);
 	const lines = shown.split("\n");
-	return { isEnabled: lines.includes("UnitFileState=enabled"), isActive: lines.includes("ActiveState=active") };
+	return {
+		isEnabled: lines.includes("UnitFileState=enabled"),
+		isActive: lines.includes("ActiveState=active"),
+	};
 }
 
 export async function enableService(): Promise<void> {
@@ -46,7 +54,10 @@ export async function enableService(): Promise<void> {
  * Starts or restarts the unit, and resolves when the node is ready.
  * @throws AlthingError `service.command_failed`, and as {@link awaitService}
  */
-export async function startService(session: Session, verb: "start" | "restart" = "start"): Promise<NodeStatus> {
+export async function startService(
+	session: Session,
+	verb: "start" | "restart" = "start",
+): Promise<NodeStatus> {
 	await runSystemCommand("systemctl", "daemon-reload");
 	// This lifts the limit on repeated starts. It fails for a unit that is not loaded, which has no such limit.
 	await runSystemCommand("systemctl", "reset-failed", SERVICE_UNIT).catch(() => undefined);

@@ -34,7 +34,10 @@ export type Change =
 	| "request";
 
 /** Resolves when the node is ready. */
-export async function applyPlan(session: Session, plan: Plan): Promise<{ status: NodeStatus; changes: Change[] }> {
+export async function applyPlan(
+	session: Session,
+	plan: Plan,
+): Promise<{ status: NodeStatus; changes: Change[] }> {
 	const { dataDirectory: directory, out } = session;
 	const { configText, passphrase } = plan;
 	const changes: Change[] = [];
@@ -72,7 +75,9 @@ export async function applyPlan(session: Session, plan: Plan): Promise<{ status:
 	}
 	const status = await (await session.client()).call("node.status", {});
 	if (await hasChangedSinceStart([join(directory, CONFIG_FILE)], status))
-		out.alwaysNote(`warning: ${CONFIG_FILE} has changed. To apply it, stop the node and run this command again.`);
+		out.alwaysNote(
+			`warning: ${CONFIG_FILE} has changed. To apply it, stop the node and run this command again.`,
+		);
 	return { status, changes };
 }
 
@@ -82,7 +87,8 @@ async function installServiceFiles({ environment, certificateFiles, config }: Pl
 	await createServiceDirectory();
 	const changes: Change[] = [];
 	if (await installEnvironment(environment)) changes.push("proxy");
-	if (certificateFiles !== undefined && (await installCertificate(certificateFiles))) changes.push("certificate");
+	if (certificateFiles !== undefined && (await installCertificate(certificateFiles)))
+		changes.push("certificate");
 	if (listensOnPrivilegedPort(config) && (await installLowPortDropIn())) changes.push("drop-in");
 	return changes;
 }

@@ -66,7 +66,8 @@ export async function joinIfInvited(
 	const node = await session.client();
 	const before = await findMembership(node);
 	const mayAsk = ["none", "refused", "expired"].includes(before.standing) && !plan.isInvitationSettled;
-	const invitation = plan.invitation ?? (mayAsk && isInteractive(session.out) ? await askInvitation() : undefined);
+	const invitation =
+		plan.invitation ?? (mayAsk && isInteractive(session.out) ? await askInvitation() : undefined);
 	if (invitation === undefined) return { invitation, hasAsked: false };
 
 	const { ticket, rules } = invitation;
@@ -103,7 +104,10 @@ async function requireSameRequest(node: RpcClient, invitation: Invitation): Prom
 }
 
 /** Returns the membership, after waiting for a candidate's admission if `timeoutSeconds` is given. */
-export async function settleMembership(session: Session, timeoutSeconds: number | undefined): Promise<Membership> {
+export async function settleMembership(
+	session: Session,
+	timeoutSeconds: number | undefined,
+): Promise<Membership> {
 	const node = await session.client();
 	const found = await findMembership(node);
 	if (timeoutSeconds === undefined || found.standing !== "candidate") return found;

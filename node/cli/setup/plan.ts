@@ -124,7 +124,9 @@ async function inspectNode(session: Session, invitation: Invitation | undefined)
 /** Whether node.yaml is exactly what `althing train` writes, which holds no choice of the operator. */
 async function hasPlaceholderConfiguration(dataDirectory: string): Promise<boolean> {
 	const { text } = await composeConfiguration({ organization: PLACEHOLDER_ORGANIZATION });
-	const found = await asOwnerOf(dataDirectory, (own) => readFile(join(own, CONFIG_FILE), "utf8").catch(() => ""));
+	const found = await asOwnerOf(dataDirectory, (own) =>
+		readFile(join(own, CONFIG_FILE), "utf8").catch(() => ""),
+	);
 	return found === text;
 }
 
@@ -150,7 +152,13 @@ async function planConfiguration(
 	if (issue !== undefined) throw createInvalidError(`The organization's name ${issue.message}.`);
 	checkSocketPath(join(dataDirectory, SOCKET_NAME));
 	const compose = async (usesFreeHealthPort: boolean) => {
-		const { text } = await composeConfiguration({ organization, relay, loopback, network, usesFreeHealthPort });
+		const { text } = await composeConfiguration({
+			organization,
+			relay,
+			loopback,
+			network,
+			usesFreeHealthPort,
+		});
 		return { config: parseConfig(text, configFile), configText: text };
 	};
 	const usual = await compose(false);
@@ -162,7 +170,9 @@ async function planConfiguration(
 		() => false,
 	);
 	if (isHealthPortFree) return usual;
-	out.alwaysNote(`warning: Port ${port} is in use, so the health checks and metrics get a free port (health.port).`);
+	out.alwaysNote(
+		`warning: Port ${port} is in use, so the health checks and metrics get a free port (health.port).`,
+	);
 	return compose(true);
 }
 
@@ -180,7 +190,9 @@ async function readDeclaration(file: string): Promise<JsonObject> {
 	const declaration = await readObjectFile(file);
 	const [issue] = declarationSchema.partial().safeParse(declaration).error?.issues ?? [];
 	if (issue === undefined) return declaration as JsonObject;
-	throw createInvalidError(`${file} is not valid at ${issue.path.join(".") || "the top level"}: ${issue.message}.`);
+	throw createInvalidError(
+		`${file} is not valid at ${issue.path.join(".") || "the top level"}: ${issue.message}.`,
+	);
 }
 
 async function readProxyFlags(

@@ -74,8 +74,9 @@ export async function askNetwork(flags: NetworkFlags): Promise<NetworkFlags> {
 	const answered = { ...flags, listen, publicAddress };
 	if (port !== HTTPS_PORT || flags.certificate !== undefined) return answered;
 
-	const certificate = await askUntilValid("Certificate file, for secure WebSockets (Enter for plain TCP)", (path) =>
-		path === "" ? undefined : requireFile(path),
+	const certificate = await askUntilValid(
+		"Certificate file, for secure WebSockets (Enter for plain TCP)",
+		(path) => (path === "" ? undefined : requireFile(path)),
 	);
 	if (certificate === undefined) return answered;
 	return { ...answered, certificate, key: await askUntilValid("Its private key file", requireFile) };

@@ -52,15 +52,25 @@ function formatNodeCommand(dataDirectory: string, words: string): string {
 	return isService ? `sudo ${command}` : command;
 }
 
-export function listNextSteps(dataDirectory: string, { standing, view }: Membership, isConnected: boolean): NextStep[] {
-	const step = (purpose: string, words: string) => ({ purpose, command: formatNodeCommand(dataDirectory, words) });
+export function listNextSteps(
+	dataDirectory: string,
+	{ standing, view }: Membership,
+	isConnected: boolean,
+): NextStep[] {
+	const step = (purpose: string, words: string) => ({
+		purpose,
+		command: formatNodeCommand(dataDirectory, words),
+	});
 	const trainAlone = step("To train a first model", "train FILE --label COLUMN --epsilon 2");
 
 	if (standing === "refused" || standing === "expired")
 		return [step("To try again with a new invitation", "setup --ticket-file FILE")];
-	if (standing === "undelivered" || !isConnected) return [step("To test again once the obstacle is removed", "setup")];
+	if (standing === "undelivered" || !isConnected)
+		return [step("To test again once the obstacle is removed", "setup")];
 	if (standing === "candidate")
-		return [step("To wait for admission, and see how to confirm the charter", "setup --wait-for-admission 3600")];
+		return [
+			step("To wait for admission, and see how to confirm the charter", "setup --wait-for-admission 3600"),
+		];
 	if (standing === "former") return [step("To be able to join again", "federation abandon")];
 	if (view === undefined)
 		return [step("To found a federation", "federation create NAME --invite PARTNER"), trainAlone];

@@ -54,7 +54,8 @@ export async function requireServiceOwner(): Promise<void> {
 export async function createServiceDirectory(): Promise<void> {
 	const { dataDirectory } = locateService();
 	await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
-	if ((await stat(dataDirectory)).uid === 0) await runSystemCommand("chown", `${SERVICE_USER}:`, dataDirectory);
+	if ((await stat(dataDirectory)).uid === 0)
+		await runSystemCommand("chown", `${SERVICE_USER}:`, dataDirectory);
 }
 
 /** Sets variables in the service's environment file, and keeps its other lines. */

@@ -58,7 +58,9 @@ function chooseNode(session: Session, options: GlobalOptions): Session {
 	const service = locateService().dataDirectory;
 	if (controlsService(service)) return createSession({ ...options, dataDir: service }, out);
 	if (hasServiceUnit() && !isRoot())
-		out.note(`This sets up your own node in ${dataDirectory}. For the system service, run \`sudo althing setup\`.`);
+		out.note(
+			`This sets up your own node in ${dataDirectory}. For the system service, run \`sudo althing setup\`.`,
+		);
 	return session;
 }
 

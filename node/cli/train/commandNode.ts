@@ -8,7 +8,12 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { isStartedBySystemd } from "../operations/background.ts";
 import { initialize, PLACEHOLDER_ORGANIZATION } from "../operations/initialize.ts";
-import { chooseNewPassphrase, describeStoredPassphrase, readNodePassphrase, storePassphrase } from "../operations/storedPassphrase.ts";
+import {
+	chooseNewPassphrase,
+	describeStoredPassphrase,
+	readNodePassphrase,
+	storePassphrase,
+} from "../operations/storedPassphrase.ts";
 
 /**
  * @param options.passphraseFile used if the node is not running
@@ -47,7 +52,10 @@ export async function withNode<T>(
 }
 
 /** Returns the new node's passphrase. */
-async function createNode({ dataDirectory: directory, out }: Session, file: string | undefined): Promise<string> {
+async function createNode(
+	{ dataDirectory: directory, out }: Session,
+	file: string | undefined,
+): Promise<string> {
 	out.note(`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`);
 	const { passphrase, isGenerated } = await chooseNewPassphrase(directory, file);
 	if (isGenerated) out.alwaysNote(describeStoredPassphrase(await storePassphrase(directory, passphrase)));
