@@ -4,6 +4,11 @@ import { pathOf } from "../common/commandTree.ts";
 
 /** By command, the simplest first. Each is what follows `althing` in a shell. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
+	setup: [
+		"setup",
+		'setup --organization "Hospital A" --generate-passphrase --public-address althing.example.org',
+		"setup --ticket-file hospital-b.ticket --passphrase-file passphrase --no-listen --proxy http://proxy.example.org:3128 --json",
+	],
 	init: ['init --organization "Hospital A"'],
 	start: ["start", "start --detach --passphrase-file ~/passphrase"],
 	stop: ["stop"],

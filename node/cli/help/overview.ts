@@ -14,7 +14,7 @@ const GROUPS: readonly Group[] = [
 		heading: "Getting started:",
 		common: {
 			testnet: "try a whole federation on this machine",
-			init: "create your node's keys and configuration",
+			setup: "create and start your node, and join a federation",
 			start: "run your node",
 			federation: "create, join and govern a federation",
 			data: "describe and register your datasets",
@@ -55,6 +55,7 @@ const GROUPS: readonly Group[] = [
 			token: "give people and programs access",
 		},
 		more: [
+			"init",
 			"disk",
 			"restore",
 			"peers",

@@ -19,7 +19,7 @@ export interface UnitState {
 
 /**
  * Runs one of the system's programs, and returns its output.
- * @throws AlthingError `service.command_failed`
+ * @throws AlthingError `node.system_command_failed`
  */
 export function runSystemCommand(program: string, ...args: string[]): Promise<string> {
 	const PATH = [process.env.PATH, "/usr/bin", "/bin"].filter(Boolean).join(delimiter);
@@ -27,7 +27,7 @@ export function runSystemCommand(program: string, ...args: string[]): Promise<st
 		execFile(program, args, { env: { ...process.env, PATH } }, (cause, stdout, stderr) => {
 			if (cause === null) return resolve(stdout);
 			const message = `\`${[program, ...args].join(" ")}\` failed: ${stderr.trim() || cause.code}`;
-			reject(new AlthingError("service.command_failed", message, { program }, { cause }));
+			reject(new AlthingError("node.system_command_failed", message, { program }, { cause }));
 		});
 	});
 }
@@ -52,7 +52,7 @@ export async function enableService(): Promise<void> {
 
 /**
  * Starts or restarts the unit, and resolves when the node is ready.
- * @throws AlthingError `service.command_failed`, and as {@link awaitService}
+ * @throws AlthingError `node.system_command_failed`, and as {@link awaitService}
  */
 export async function startService(
 	session: Session,

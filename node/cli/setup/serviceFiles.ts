@@ -1,8 +1,9 @@
 /** Writes what the system service needs outside its data directory. Each function returns whether it changed anything. */
 import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, readFile, stat } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import { locateShipped } from "../../installation.ts";
 import { LOST_AND_FOUND } from "../../lifecycle/dataDirectory.ts";
 import { parseNoProxy } from "../../outbound/noProxy.ts";
 import { WebProxy } from "../../outbound/proxy.ts";
@@ -11,7 +12,6 @@ import { locateService, SERVICE_USER } from "../common/service.ts";
 import { runSystemCommand } from "../operations/systemd.ts";
 import { createInvalidError } from "./flags.ts";
 
-const PACKAGE_ROOT = join(import.meta.dirname, import.meta.url.endsWith(".js") ? ".." : "../../..");
 /** These characters would need quoting in an environment file. */
 const SPECIAL_CHARACTERS = /[\s\p{Cc}"'`\\]/u;
 
@@ -35,7 +35,7 @@ export function checkProxyExceptions(list: string): string {
 	);
 }
 
-/** @throws AlthingError `service.command_failed` if the user is missing, `lifecycle.data_directory` */
+/** @throws AlthingError `node.system_command_failed` if the user is missing, `lifecycle.data_directory` */
 export async function requireServiceOwner(): Promise<void> {
 	const { dataDirectory } = locateService();
 	const found = await stat(dataDirectory).catch(() => undefined);
@@ -85,7 +85,7 @@ export async function installCertificate(files: { certificate: string; key: stri
 export async function installLowPortDropIn(): Promise<boolean> {
 	const { lowPortDropIn } = locateService();
 	if (existsSync(lowPortDropIn)) return false;
-	return installFile(lowPortDropIn, await readFile(join(PACKAGE_ROOT, "configs/althing-443.conf")), 0o644);
+	return installFile(lowPortDropIn, await readFile(locateShipped("configs/althing-443.conf")), 0o644);
 }
 
 async function installFile(path: string, content: Buffer, mode: number, gid = 0): Promise<boolean> {
