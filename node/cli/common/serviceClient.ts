@@ -143,7 +143,7 @@ async function listFilesToCopy(path: string): Promise<string[]> {
 	if (!found.isFile() || found.size > MAX_COPY_BYTES)
 		throw new AlthingError(
 			"usage.hidden_from_service",
-			`The service cannot read ${named}, and only a single file of up to 1 GiB is copied for it. Move it to a folder such as /srv/data, outside /home, /root and /tmp, and let the user ${SERVICE_USER} read it.`,
+			`The service cannot read ${named}, and only a single file of up to 1 GiB is copied for it. Move it to a folder such as /srv/althing, outside /home, /root and /tmp, and let the user ${SERVICE_USER} read it.`,
 			{ path: named },
 		);
 	if (!/\.sas7bdat(?:\.\w+)?$/i.test(path)) return [path];

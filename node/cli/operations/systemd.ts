@@ -51,7 +51,7 @@ export async function enableService(): Promise<void> {
 }
 
 /**
- * Starts or restarts the unit, and resolves when the node is ready.
+ * Starts or restarts the unit, and resolves when the node answers.
  * @throws AlthingError `node.system_command_failed`, and as {@link awaitService}
  */
 export async function startService(
@@ -72,13 +72,12 @@ export async function awaitService({ client }: Session): Promise<NodeStatus> {
 		if (!(await readUnitState()).isActive)
 			throw new AlthingError("node.start_failed", `The service did not start. ${READ_LOG}`);
 		try {
-			const status = await (await client()).call("node.status", {});
-			if (status.ready) return status;
+			return await (await client()).call("node.status", {});
 		} catch (error) {
 			// The token and the socket appear during the start.
 			if (!(error instanceof AlthingError && error.code.startsWith("rpc."))) throw error;
 		}
 		await sleep(LOOK_MS);
 	}
-	throw new AlthingError("node.start_timeout", `The service is not ready after five minutes. ${READ_LOG}`);
+	throw new AlthingError("node.start_timeout", `The service does not answer after five minutes. ${READ_LOG}`);
 }

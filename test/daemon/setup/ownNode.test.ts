@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { freePort } from "../../../node/network/freePort.ts";
 import { createMachine } from "./machine.ts";
 
-describe("althing setup for a user", { timeout: 240_000 }, () => {
+describe("althing setup for a user", { timeout: 120_000 }, () => {
 	it("changes nothing if an answer is missing or invalid", async () => {
 		const machine = await createMachine();
 		const named = ["--organization", "Clinic", "--loopback"];

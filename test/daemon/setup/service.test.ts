@@ -15,7 +15,7 @@ function writeTable(): string {
 	return `age,weight,ill\n${rows.join("")}`;
 }
 
-describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { timeout: 240_000 }, () => {
+describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { timeout: 120_000 }, () => {
 	it("finishes after a failed start, and then changes only what is asked", async () => {
 		const machine = await createMachine(true);
 		expect((await machine.run(["status"])).stderr).toContain("sudo althing setup");
