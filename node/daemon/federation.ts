@@ -10,6 +10,7 @@ import { jobPayloadBytes } from "../config/payloads.ts";
 import { Offers } from "../data/offers/offers.ts";
 import { Publications } from "../data/offers/publications.ts";
 import { FederationCommands } from "../federation/commands.ts";
+import { serveDialBack } from "../federation/dialBack.ts";
 import { Federation } from "../federation/federation.ts";
 import { serveTime } from "../federation/memberClocks.ts";
 import type { Jobs } from "../jobs/jobs.ts";
@@ -85,6 +86,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 			await keys.open(network, joined);
 			await keyUses.open(network, joined);
 			serveTime(network, node.clock.nowMs);
+			serveDialBack(network);
 			await recovery.attach(network, joined);
 			await jobs.start(network, joined, keyUses);
 		},

@@ -7,11 +7,11 @@ const METHOD = "clock";
 const TIMEOUT_MS = 2000;
 
 /**
- * Answers members' requests for this node's time.
+ * Answers requests for this node's time. Candidates may ask too, because a wrong clock can keep them from joining.
  * @returns a function that unregisters the handler
  */
 export function serveTime(network: Pick<Network, "onRequest">, nowMs: () => number): () => void {
-	return network.onRequest(METHOD, async () => ({ body: encodeCanonical(nowMs()) }));
+	return network.onRequest(METHOD, async () => ({ body: encodeCanonical(nowMs()) }), { open: "candidates" });
 }
 
 /**

@@ -23,6 +23,7 @@ import { keyChecks } from "../threshold/keyCheck.ts";
 import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
 import { policyChecks } from "./policyCheck.ts";
+import { clockChecks } from "./reach/clock.ts";
 import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
 import { scheduleChecks } from "./scheduleChecks.ts";
 import { versionChecks } from "./versionChecks.ts";
@@ -111,26 +112,9 @@ function clock(): Check {
 	};
 }
 
-/** Compares with the median of the other members' clocks, since any one of them may be wrong. */
 async function membersClocks({ chain, network }: Federation): Promise<Check[]> {
 	if (chain === undefined || network === undefined) return [];
-	const ahead = [...(await askTime(network, Date.now)).values()].sort((a, b) => a - b);
-	const middle = ahead[Math.floor(ahead.length / 2)];
-	if (middle === undefined) return [];
-	const name = "members' clocks";
-	const seconds = Math.round(Math.abs(middle) / 1000);
-	const compared = `the clocks of ${ahead.length} other members`;
-	if (Math.abs(middle) < CLOCK_DRIFT_MS)
-		return [{ name, state: "ok", detail: `within ${seconds + 1} s of ${compared}` }];
-	return [
-		{
-			name,
-			state: "warning",
-			detail: `${seconds} s ${middle < 0 ? "ahead of" : "behind"} ${compared}`,
-			remedy:
-				"synchronize this machine's clock with NTP, because budget renewal, budget expiry and invitations depend on it",
-		},
-	];
+	return clockChecks([...(await askTime(network, Date.now)).values()].map((aheadMs) => aheadMs / 1000));
 }
 
 function budgetClock({ wallMs, trustedMs, hasJumped }: BudgetTime): Check[] {

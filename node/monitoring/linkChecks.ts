@@ -46,15 +46,18 @@ export function memberChecks(
 				? "they may be down; rounds continue without them if enough participants remain"
 				: "no quorum: check the network and contact the other members. A member that lost its disk runs `althing restore` with its backup. If it has no backup and the rest are too few for a quorum, run `althing federation abandon` and found a federation anew",
 		},
-		...groupFailures(missing).map(
-			({ names, failure }): Check => ({
-				name: `link to ${names}`,
-				state,
-				detail: failureText(failure),
-				remedy: failure.advice,
-			}),
-		),
+		...lostLinkChecks(missing, state),
 	];
+}
+
+/** Returns one check for each way in which these members are unreachable. */
+export function lostLinkChecks(missing: Parameters<typeof groupFailures>[0], state: Check["state"]): Check[] {
+	return groupFailures(missing).map(({ names, failure }) => ({
+		name: `link to ${names}`,
+		state,
+		detail: failureText(failure),
+		remedy: failure.advice,
+	}));
 }
 
 /** Reports each relay without a reservation. It fails if this node then has neither a relay nor a link. */

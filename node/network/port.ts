@@ -8,6 +8,7 @@
 
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { OptionalCapability } from "../../protocols/version.ts";
+import type { Obstacle } from "../api/operations/reach.ts";
 
 /** A message of at most {@link MAX_MESSAGE_BYTES} with an optional large payload. */
 export interface Packet {
@@ -65,6 +66,7 @@ export const LINK_STEPS = [
 /** Why the last attempt to link to a peer failed. */
 export interface LinkFailure {
 	readonly step: (typeof LINK_STEPS)[number];
+	readonly obstacle: Obstacle;
 	/** The multiaddr that was dialed, or empty if none is known. */
 	readonly address: string;
 	/** What went wrong, as a clause without secrets, e.g. `the connection was refused`. */

@@ -14,7 +14,7 @@ import nodeTls, {
 } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
 import { readChain } from "./certificates.ts";
-import { authorityOf, explain, OutboundError, type OutboundStep } from "./failure.ts";
+import { authorityOf, explain, OutboundError, type OutboundStep, readStatedCertificate, type StatedCertificate } from "./failure.ts";
 import { type Environment, ignoredProxyVariable, WebProxy } from "./proxy.ts";
 
 /** Peers choose their own host names, which must not add lines to a CONNECT request or a log. */
@@ -49,7 +49,10 @@ const systemDialer: Dialer = {
 /** A connection in progress. */
 interface Attempt {
 	step: OutboundStep;
+	/** Whether the step concerns the proxy itself. */
+	isAtProxy: boolean;
 	socket?: Socket;
+	certificate?: StatedCertificate | undefined;
 	readonly signal: AbortSignal;
 }
 
@@ -116,19 +119,20 @@ export class Connector {
 		if (isIP(host) === 0 && !HOST_NAME.test(host))
 			throw new OutboundError({ step: "dns", host: "?", port, reason: "the host name is not valid" });
 		const proxy = this.#proxyOf(target);
-		const attempt: Attempt = { step: "dns", signal };
+		const attempt: Attempt = { step: "dns", isAtProxy: proxy !== undefined, signal };
 		try {
 			const socket = await (proxy ? this.#tunnel(proxy, target, attempt) : this.#dial(target, attempt));
 			if (tls === undefined) return socket;
-			attempt.step = "tls";
+			attempt.isAtProxy = false;
 			return await this.#secure(socket, this.tlsOptions(host, tls), attempt);
 		} catch (cause) {
 			attempt.socket?.destroy();
 			if (cause instanceof AlthingError) throw cause;
-			const step = proxy !== undefined && attempt.step !== "tls" ? "proxy" : attempt.step;
+			const step = attempt.isAtProxy ? "proxy" : attempt.step;
 			const why = explain(cause, signal);
 			const reason = step === attempt.step ? why.reason : `the proxy cannot be reached: ${why.reason}`;
-			throw new OutboundError({ ...why, step, host, port, proxy: proxy?.address, reason });
+			const seen = attempt.isAtProxy ? { stepAtProxy: attempt.step } : { certificate: attempt.certificate };
+			throw new OutboundError({ ...why, ...seen, step, host, port, proxy: proxy?.address, reason });
 		}
 	}
 
@@ -199,7 +203,14 @@ export class Connector {
 	}
 
 	#secure(socket: Socket, options: ConnectionOptions, attempt: Attempt): Promise<Socket> {
-		return established(connectTls({ ...options, socket }), "secureConnect", attempt);
+		attempt.step = "tls";
+		attempt.certificate = undefined;
+		const secure = connectTls({ ...options, socket });
+		// Node.js verifies the certificate in its own listener, and discards one that it refuses.
+		secure.prependOnceListener("secure", () => {
+			attempt.certificate = readStatedCertificate(secure.getPeerCertificate() ?? {});
+		});
+		return established(secure, "secureConnect", attempt);
 	}
 }
 

@@ -1,11 +1,23 @@
 /** The error of an outbound connection, which names the step that failed. */
+import type { PeerCertificate } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
+
+/** X.509 allows a common name of this length. */
+const MAX_ISSUER_CHARACTERS = 64;
 
 /**
  * `proxy` covers everything up to an open tunnel, including the proxy's own name, port and certificate. `handshake`
  * is the upgrade to a WebSocket.
  */
 export type OutboundStep = "dns" | "tcp" | "proxy" | "tls" | "handshake";
+
+/** What a certificate states about itself. It was refused, so none of this is verified. */
+export interface StatedCertificate {
+	/** Limited to letters, digits and simple punctuation. */
+	readonly issuer: string;
+	readonly validFrom?: string;
+	readonly validTo?: string;
+}
 
 interface Failure {
 	readonly step: OutboundStep;
@@ -21,6 +33,10 @@ interface Failure {
 	readonly status?: number | undefined;
 	/** True if the step was still running when the caller's signal aborted. */
 	readonly isTimeout?: boolean;
+	/** For the step `proxy`, how far the connection to the proxy itself came. */
+	readonly stepAtProxy?: OutboundStep | undefined;
+	/** For the step `tls`, the certificate that the other side presented. */
+	readonly certificate?: StatedCertificate | undefined;
 }
 
 export class OutboundError extends AlthingError {
@@ -32,8 +48,11 @@ export class OutboundError extends AlthingError {
 	readonly systemCode: string | undefined;
 	readonly status: number | undefined;
 	readonly isTimeout: boolean;
+	readonly stepAtProxy: OutboundStep | undefined;
+	readonly certificate: StatedCertificate | undefined;
 
-	constructor({ step, host, port, proxy, reason, systemCode, status, isTimeout = false }: Failure) {
+	constructor(failure: Failure) {
+		const { step, host, port, proxy, reason, systemCode, status, isTimeout = false } = failure;
 		const through = proxy === undefined ? "" : ` through the proxy ${proxy}`;
 		const message = `The connection to ${authorityOf(host, port)}${through} failed: ${reason}.`;
 		super("egress.unreachable", message, { step, host, port, proxy, reason });
@@ -45,6 +64,8 @@ export class OutboundError extends AlthingError {
 		this.systemCode = systemCode;
 		this.status = status;
 		this.isTimeout = isTimeout;
+		this.stepAtProxy = failure.stepAtProxy;
+		this.certificate = failure.certificate;
 	}
 }
 
@@ -81,6 +102,18 @@ export function explain(
 	if (typeof code !== "string") return { reason: "no reason was given" };
 	const explanation = EXPLANATIONS.find(([pattern]) => pattern.test(code))?.[1];
 	return { reason: `${explanation ?? "an error occurred"} (${code})`, systemCode: code };
+}
+
+/** Reads the issuer and the dates of a certificate that the other side chose. */
+export function readStatedCertificate(certificate: Partial<PeerCertificate>): StatedCertificate | undefined {
+	const { issuer, valid_from: from = "", valid_to: to = "" } = certificate;
+	if (issuer === undefined) return undefined;
+	const name = String(issuer.CN ?? issuer.O ?? "").replace(/[^\p{L}\p{N} .,()&_-]/gu, "?");
+	const [validFrom, validTo] = [new Date(from).toJSON(), new Date(to).toJSON()];
+	return {
+		issuer: name.length > MAX_ISSUER_CHARACTERS ? `${name.slice(0, MAX_ISSUER_CHARACTERS)}…` : name,
+		...(validFrom && validTo && { validFrom, validTo }),
+	};
 }
 
 /** Whether an HTTP request may succeed later. */

@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { count, peerId, time, upgradeNeeded } from "../common.ts";
 import type { Expiry } from "./expiries.ts";
+import { linkFailure, type ReachReport } from "./reach.ts";
 import type { NodeResources } from "./resources.ts";
 
 export const nodeStatus = z.object({
@@ -60,16 +61,6 @@ export const doctorReport = z.object({
 	),
 });
 
-/** Why the last attempt to connect to a peer failed. */
-const linkFailure = z.object({
-	step: z.enum(["address", "dns", "tcp", "proxy", "tls", "websocket", "relay", "handshake", "version"]),
-	/** The multiaddr that was dialed, or empty if none is known. */
-	address: z.string(),
-	reason: z.string(),
-	/** What to change or to ask the network team for. */
-	advice: z.string(),
-});
-
 export const peerView = z.object({
 	peer: peerId,
 	organization: z.string().optional(),
@@ -115,4 +106,6 @@ export interface NodeService {
 
 export interface PeerService {
 	list(context: CallContext): Promise<PeerView[]>;
+	/** Opens new connections to the members, or to a ticket's addresses, and asks the members to dial back. */
+	test(params: { readonly ticket?: string | undefined }): Promise<ReachReport>;
 }

@@ -111,8 +111,14 @@ export function registerNode(program: Command, bind: Bind): void {
 		program
 			.command("doctor")
 			.description("diagnose this machine and, if it is running, the node")
-			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns"),
-		async (session, _, { advisory }: { advisory?: string }) => {
+			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns")
+			.addOption(
+				new Option("--ticket-file <file>", "only test the addresses in this invitation or ticket").conflicts("advisory"),
+			),
+		async (session, _, { advisory, ticketFile }: { advisory?: string; ticketFile?: string }) => {
+			const { checkLines, diagnoseTicket, requestLines } = await import("../operations/reach.ts");
+			if (ticketFile !== undefined) return diagnoseTicket(session, ticketFile);
+
 			const { detailLines, findAdvisory, summaryLines } = await import("../operations/advisories.ts");
 			if (advisory !== undefined) {
 				const found = await findAdvisory(session, advisory);
@@ -126,19 +132,14 @@ export function registerNode(program: Command, bind: Bind): void {
 
 			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
-			const { colors } = session.out;
-			const color = { ok: colors.green, warning: colors.yellow, failed: colors.red };
-			session.out.result(report, ({ checks, healthy, advisories = [] }) => {
+			session.out.result(report, ({ checks, healthy, advisories = [], reach }) => {
 				const advised = summaryLines(advisories).map((line) => printable(line));
-				const lines = checks.flatMap((check) => [
-					`${color[check.state](check.state.padEnd(8))} ${printable(check.name)}: ${printable(check.detail)}`,
-					...(check.remedy === undefined ? [] : [`         ${colors.dim(printable(check.remedy))}`]),
-				]);
-				// The checks come last, where a terminal keeps them in view.
+				// The checks come after the advisories, where a terminal keeps them in view.
 				return [
 					...(advised.length > 0 ? ["Advisories on earlier results:", ...advised, ""] : []),
-					...lines,
+					...checkLines(checks, session.out.colors),
 					healthy ? "No blocking problems found." : "Fix the failed checks first.",
+					...requestLines(reach),
 				].join("\n");
 			});
 			return report.healthy ? exitCodes.ok : exitCodes.failed;

@@ -4,6 +4,7 @@ import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { AdvisoryView } from "../../api/operations/advisories.ts";
 import type { DoctorReport } from "../../api/operations/node.ts";
+import type { ReachReport } from "../../api/operations/reach.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import type { NodeConfig } from "../../config/schema.ts";
 import { KEYSTORE_FILE } from "../../keystore/keystore.ts";
@@ -12,11 +13,13 @@ import { hasCompilerFault } from "../../lifecycle/compilerFault.ts";
 import { hasRunBefore } from "../../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { loadOwnersConfig } from "../../lifecycle/ownersConfig.ts";
+import { routeChecks } from "../../monitoring/reach/checks.ts";
 import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import type { Session } from "../common/session.ts";
 import { checkAdvisories } from "./advisories.ts";
+import { testReach } from "./reach.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -25,7 +28,7 @@ const LOW_DISK_BYTES = 1024 ** 3;
 /** With less free space than this, the next start may fail. */
 const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
-export async function examine(session: Session): Promise<DoctorReport & { advisories?: AdvisoryView[] }> {
+export async function examine(session: Session): Promise<DoctorReport & { advisories?: AdvisoryView[]; reach?: ReachReport }> {
 	const { dataDirectory } = session;
 	const workaround = hasCompilerFault() ? ", with a faulty optimization switched off" : "";
 	const checks: Check[] = [
@@ -35,13 +38,30 @@ export async function examine(session: Session): Promise<DoctorReport & { adviso
 		await configuration(dataDirectory),
 		await disk(dataDirectory),
 	];
+	// The test comes first, so that the node's checks of its links are current.
+	const { checks: routes, ...tested } = await testConnections(session);
 	const told = await online(session);
 	const isRunning = told[0]?.state === "ok";
 	// Prefer the node's version of a check, which has more detail.
-	const own = checks.filter(({ name }) => !told.some((check) => check.name === name));
+	const isUntold = ({ name }: Check) => !told.some((check) => check.name === name);
+	const own = [...checks.filter(isUntold), ...told, ...(isRunning ? routes.filter(isUntold) : [])];
 	const { check: advised, ...found } = isRunning ? await checkAdvisories(session) : { check: undefined };
-	const all = [...own, ...told, ...(advised ? [advised] : await startable(dataDirectory))];
-	return { healthy: all.every((check) => check.state !== "failed"), checks: all, ...found };
+	const all = [...own, ...(advised ? [advised] : await startable(dataDirectory))];
+	return { healthy: all.every((check) => check.state !== "failed"), checks: all, ...found, ...tested };
+}
+
+async function testConnections(session: Session): Promise<{ checks: Check[]; reach?: ReachReport }> {
+	try {
+		const reach = await testReach(await session.client());
+		return { checks: routeChecks(reach), reach };
+	} catch (error) {
+		if (!(error instanceof AlthingError)) throw error;
+		const name = "routes";
+		if (error.code === "rpc.forbidden")
+			return { checks: [{ name, state: "ok", detail: "not tested, because only an administrator may do so" }] };
+		const remedy = "If the node still runs an earlier version, restart it.";
+		return { checks: [{ name, state: "warning", detail: `not tested: ${error.message}`, remedy }] };
+	}
 }
 
 async function secretPath(name: string, path: string): Promise<Check> {

@@ -2,19 +2,29 @@
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { authorityOf, type OutboundError } from "../../outbound/failure.ts";
 import type { LinkFailure } from "../port.ts";
+import { classifyError, UNTRUSTED } from "./obstacles.ts";
 
 /** A failure without its address. */
 export type Finding = Omit<LinkFailure, "address">;
 
 const LOOPBACK = /^(?:127\.|::1$|localhost$)/;
-const UNTRUSTED = /SELF_SIGNED|^UNABLE_TO_(?:GET_ISSUER|VERIFY_LEAF)/;
 const ADD_AUTHORITY = `Add the file to outbound.certificateAuthorities, and ${RESTART_THE_NODE}.`;
 
 /** Returns the step, the reason and the advice for a connection that never opened. */
 export function outboundFinding(error: OutboundError): Finding {
 	const step = error.step === "handshake" ? "websocket" : error.step;
 	const target = authorityOf(error.host, error.port);
-	return { step, reason: error.reason, advice: ADVICE[step](error, target) };
+	const obstacle = classifyError(error);
+	const reason = `${error.reason}${describeCertificate(obstacle)}`;
+	return { step, obstacle, reason, advice: ADVICE[step](error, target) };
+}
+
+/** The issuer shows whether a proxy inspects TLS, and the dates whether this machine's clock is wrong. */
+function describeCertificate({ code, issuer, validFrom, validTo }: Finding["obstacle"]): string {
+	if (issuer === undefined) return "";
+	if (code === "certificate_untrusted") return `; its issuer is "${issuer}"`;
+	const isForDates = code === "certificate_expired" || code === "certificate_not_yet_valid";
+	return isForDates && validTo !== undefined ? `; it is valid from ${validFrom} to ${validTo}` : "";
 }
 
 const ADVICE = {
@@ -66,7 +76,7 @@ function tlsAdvice({ host, systemCode = "" }: OutboundError, target: string): st
 	if (systemCode.endsWith("ALTNAME_INVALID"))
 		return `Ask the operator of ${target} for a certificate that names ${host}, or for an address with the name in the certificate.`;
 	if (UNTRUSTED.test(systemCode))
-		return `Ask the operator of ${target} for its authority's certificate, or your network team for the proxy's if it inspects TLS. ${ADD_AUTHORITY}`;
+		return `Ask the operator of ${target} for its authority's certificate, or your network team if the issuer is a proxy or firewall that inspects TLS. ${ADD_AUTHORITY}`;
 	return `Ask the operator of ${target} whether it serves TLS 1.2 or later with a valid certificate, and your network team to let TLS to ${target} pass uninspected.`;
 }
 

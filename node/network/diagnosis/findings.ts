@@ -8,6 +8,7 @@ import { type Finding, outboundFinding } from "./advice.ts";
 
 export const NO_ADDRESS: Finding = {
 	step: "address",
+	obstacle: { code: "no_address" },
 	reason: "no address that this node can dial is known",
 	advice:
 		"Ask the other operator to set network.announce to a TCP or WebSocket address, or to use a relay. You can add its address to network.bootstrap.",
@@ -15,12 +16,14 @@ export const NO_ADDRESS: Finding = {
 
 export const BANNED: Finding = {
 	step: "handshake",
+	obstacle: { code: "hello" },
 	reason: "this node has banned the peer for a short time",
 	advice: "Look for the peer's faults in this node's log.",
 };
 
 export const TURNED_AWAY: Finding = {
 	step: "handshake",
+	obstacle: { code: "not_admitted" },
 	reason: "the peer does not know this node as a member or as a candidate",
 	advice:
 		"The network needs no change. If this node is joining, its ticket is used or has expired, so ask for a new one. Otherwise, compare `althing federation show` with the other operator.",
@@ -28,6 +31,7 @@ export const TURNED_AWAY: Finding = {
 
 export const RELAY_UNREACHED: Finding = {
 	step: "relay",
+	obstacle: { code: "relay" },
 	reason: "the relay could not be reached",
 	advice: "Ask the relay's operator whether it is running.",
 };
@@ -39,14 +43,16 @@ export function dialFinding(error: unknown, isTimeout: boolean, isLoopback = fal
 	if (String(error).includes("does not match expected remote identity"))
 		return {
 			step,
-			reason: "another node answered",
+			obstacle: { code: "other_node" },
+	reason: "another node answered",
 			advice: isLoopback
 				? "A loopback address leads to this machine, so this is expected if the peer runs on another: `althing doctor` tries its other addresses. If it runs here, ask its operator for the current address and peer ID."
 				: "Ask the other operator for the node's current address and peer ID.",
 		};
 	return {
 		step,
-		reason: isTimeout
+		obstacle: { code: "handshake" },
+	reason: isTimeout
 			? "the connection opened, but the Noise handshake got no answer"
 			: "the connection opened, but the Noise handshake failed",
 		advice:
@@ -62,20 +68,23 @@ export function circuitFinding(error: unknown): Finding {
 		case "CONNECTION_FAILED":
 			return {
 				step,
-				reason: "the relay answered, but the peer is not connected to it",
+				obstacle: { code: "relay" },
+	reason: "the relay answered, but the peer is not connected to it",
 				advice:
 					"Your network needs no change. Ask the other operator to start the node and run `althing doctor`.",
 			};
 		case "PERMISSION_DENIED":
 			return {
 				step,
-				reason: "the relay refused to connect this node to the peer",
+				obstacle: { code: "relay" },
+	reason: "the relay refused to connect this node to the peer",
 				advice: "Ask the relay's operator to admit both nodes.",
 			};
 		default:
 			return {
 				step,
-				reason: "the relay was reached, but opened no circuit",
+				obstacle: { code: "relay" },
+	reason: "the relay was reached, but opened no circuit",
 				advice:
 					"Ask the relay's operator to check its log and its limits, and whether `--only` leaves out either node.",
 			};
@@ -88,14 +97,16 @@ export function helloFinding(error: unknown): Finding {
 	if (known?.code === "network.version_mismatch")
 		return {
 			step: "version",
-			// This node wrote the message, and validated the name of the peer's build in it.
+			obstacle: { code: "version" },
+	// This node wrote the message, and validated the name of the peer's build in it.
 			reason: known.message.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, ""),
 			advice: "The network needs no change. See docs/how-to/backup-and-upgrade.md.",
 		};
 	if (known?.code === "network.refused") return TURNED_AWAY;
 	return {
 		step: "handshake",
-		reason: "the encrypted connection opened, but the peer did not complete the hello",
+		obstacle: { code: "hello" },
+	reason: "the encrypted connection opened, but the peer did not complete the hello",
 		advice: "The peer may be overloaded, or may have banned this node. Ask its operator to check the log.",
 	};
 }

@@ -1,5 +1,6 @@
 /** Assembles links, payload transfers, discovery and gossip into the network port. */
 import { performance } from "node:perf_hooks";
+import type { Connection } from "@libp2p/interface";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
@@ -16,12 +17,14 @@ import type {
 	SendOptions,
 } from "../port.ts";
 import { Calls } from "./calls.ts";
-import { listenError, reachabilityNotes } from "./discovery/addresses.ts";
+import { privateKeyOf } from "./config.ts";
+import { listenError, reachabilityNotes, withPeer } from "./discovery/addresses.ts";
 import { Dialer } from "./discovery/dialer.ts";
 import { type Discovered, Discovery } from "./discovery/discovery.ts";
 import { LinkFailures } from "./discovery/linkFailures.ts";
 import type { MemberAddresses } from "./discovery/memberAddresses.ts";
 import { MemberSearch } from "./discovery/memberSearch.ts";
+import { Prober } from "./discovery/prober.ts";
 import { pushChanges } from "./discovery/selfUpdates.ts";
 import { Gate } from "./gate.ts";
 import { Gossip } from "./gossip.ts";
@@ -32,7 +35,7 @@ import type { Hello } from "./links/hello.ts";
 import { PeerVersions } from "./links/peerVersions.ts";
 import { ControlServer } from "./links/serve.ts";
 import type { Node } from "./node.ts";
-import type { NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
+import type { Membership, NetworkLimits, NetworkOptions, PeerClass } from "./options.ts";
 import { AheadReceiver } from "./payloads/aheadReceiver.ts";
 import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
 import { offerOf, PayloadSender } from "./payloads/payloadSender.ts";
@@ -63,8 +66,9 @@ export class Libp2pNetwork implements Network {
 	readonly relays: Relays;
 	readonly failures: LinkFailures;
 	readonly versions: PeerVersions;
+	readonly prober: Prober;
+	readonly limits: NetworkLimits;
 	readonly #options: NetworkOptions;
-	readonly #limits: NetworkLimits;
 	readonly #sizes: PayloadLimits;
 	readonly #names: FederationNames;
 	readonly #handlers = new Handlers();
@@ -93,7 +97,7 @@ export class Libp2pNetwork implements Network {
 	) {
 		this.self = self;
 		this.#options = options;
-		this.#limits = limits;
+		this.limits = limits;
 		this.#sizes = new PayloadLimits(limits);
 		this.#names = names;
 
@@ -105,6 +109,12 @@ export class Libp2pNetwork implements Network {
 		const ours = { ...SPOKEN, softwareVersion: options.softwareVersion, build: buildId() };
 		this.versions = new PeerVersions({ ours, withheld: options.withheld, log, nameOf, nowMs: this.#nowMs });
 		this.failures = new LinkFailures({ log, nameOf, isRelay: (peer) => this.relays.uses(peer) });
+		this.prober = new Prober({
+			privateKey: () => privateKeyOf(options.identitySeed),
+			prologue: names.prologue,
+			connector: options.connector,
+			limits,
+		});
 
 		this.#conduct = new Conduct({
 			limits,
@@ -245,7 +255,7 @@ export class Libp2pNetwork implements Network {
 			missesSomebody: () =>
 				membership.members().length === 0 ||
 				this.#links.redialer.missing().some((peer) => this.#links.connectionsTo(peer).length === 0),
-			longestPauseMs: this.#limits.discoveryIntervalMs,
+			longestPauseMs: this.limits.discoveryIntervalMs,
 		});
 
 		this.#watch(node);
@@ -287,6 +297,7 @@ export class Libp2pNetwork implements Network {
 		this.#isRunning = false;
 		this.relays.stop();
 		this.#dialer.stop();
+		this.prober.stop();
 		this.#search?.stop();
 		this.#discovery?.stop();
 		this.#server.acknowledge();
@@ -299,6 +310,38 @@ export class Libp2pNetwork implements Network {
 	/** Multiaddrs at which others can reach this node. */
 	addresses(): string[] {
 		return (this.#node?.getMultiaddrs() ?? []).map((address) => address.toString());
+	}
+
+	/** The configured multiaddrs on which this node accepts connections. */
+	get listenAddresses(): readonly string[] {
+		return this.#options.listen;
+	}
+
+	/** Returns the members that this node keeps links to. May include this node. */
+	members(): ReturnType<Membership["members"]> {
+		return this.#options.membership.members();
+	}
+
+	isLinked(peer: PeerId): boolean {
+		return this.#links.open.has(peer);
+	}
+
+	connectionsTo(peer: PeerId): Connection[] {
+		return this.#links.connectionsTo(peer);
+	}
+
+	/** Returns the addresses that this node would dial for a peer, and those at which it has an open connection. */
+	async routesTo(peer: PeerId): Promise<string[]> {
+		const dialed = this.connectionsTo(peer).filter(({ direction }) => direction === "outbound");
+		const open = dialed.map(({ remoteAddr }) => withPeer(remoteAddr.toString(), peer));
+		return [...new Set([...open, ...(await this.#dialer.candidates(peer)).map(String)])];
+	}
+
+	/** Tries to link to a member now, whatever the backoff. Resolves within ten seconds, also if that fails. */
+	async linkNow(peer: PeerId): Promise<void> {
+		this.#links.redialer.poke(peer);
+		// `failures` has the reason.
+		await this.#links.reach(peer).catch(() => {});
 	}
 
 	send(to: PeerId, channel: string, packet: Packet, options: SendOptions = {}): Promise<void> {
@@ -418,7 +461,7 @@ export class Libp2pNetwork implements Network {
 			...this.versions.announced,
 			federation: this.#names.tag,
 			charterVersion: this.#options.charterVersion(),
-			messagesPerSecond: this.#limits.messagesPerSecond,
+			messagesPerSecond: this.limits.messagesPerSecond,
 			maxBlobBytes: this.#sizes.largestBytes,
 			aheadMemoryBytes: this.#received.aheadMemoryBytes,
 		};
@@ -449,7 +492,7 @@ export class Libp2pNetwork implements Network {
 			for (const { peer, connection } of [...this.#links.open.values()]) {
 				if (this.#gossip?.broken(connection)) this.#links.cut(peer, "network.gossip_broken");
 			}
-		}, this.#limits.silenceMs);
+		}, this.limits.silenceMs);
 		timer.unref();
 		this.#closers.push(() => clearInterval(timer));
 	}

@@ -69,6 +69,8 @@ export interface NetworkLimits {
 	readonly silenceMs: number;
 	/** Time for a dial that may need a proxy's tunnel, TLS, a WebSocket and a relay before its own handshake. */
 	readonly layeredDialMs: number;
+	/** Time for a test of an address that needs no proxy, and for dialing a member back. */
+	readonly probeMs: number;
 	/** Longest pause between two dials of an unreachable member. */
 	readonly redialCapMs: number;
 	/** How long a peer that exceeded a limit is banned. */
@@ -105,6 +107,7 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	heartbeatMs: 5_000,
 	silenceMs: 15_000,
 	layeredDialMs: 15_000,
+	probeMs: 6_000,
 	redialCapMs: 60_000,
 	banMs: 30_000,
 	acknowledgeMs: 30_000,

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { advisoryReport } from "../../api/operations/advisories.ts";
 import { expiry } from "../../api/operations/expiries.ts";
 import { doctorReport, nodeStatus, peerView } from "../../api/operations/node.ts";
+import { reachReport } from "../../api/operations/reach.ts";
 import { nodeResources } from "../../api/operations/resources.ts";
 import { defineMethod } from "../registry.ts";
 
@@ -84,5 +85,18 @@ export const nodeMethods = [
 		result: z.object({ peers: z.array(peerView) }),
 		service: "peers",
 		resultKey: "peers",
+	}),
+	defineMethod({
+		name: "peer.test",
+		summary: "Test the connections to and from each member, name each obstacle, and write the firewall request",
+		roles: [],
+		params: z.strictObject({
+			ticket: z.string().optional().describe("Test this ticket's addresses instead, without using it up."),
+		}),
+		result: reachReport,
+		errors: ["federation.bad_ticket"],
+		// The test waits for addresses that drop packets.
+		timeoutMs: 90_000,
+		service: "peers",
 	}),
 ] as const;

@@ -99,7 +99,7 @@ describe("errors as problem documents", () => {
 			} as typeof silentLog,
 			services: ({ services }) => ({
 				...services,
-				peers: { list: () => Promise.reject(new Error("password is hunter2")) },
+				peers: { ...services.peers, list: () => Promise.reject(new Error("password is hunter2")) },
 			}),
 		});
 		const answer = await post(one, "peer.list", {}, await one.token("admin"));
@@ -110,7 +110,7 @@ describe("errors as problem documents", () => {
 
 	it("a result of the wrong shape is a defect too", async () => {
 		const one = await harness({
-			services: ({ services }) => ({ ...services, peers: { list: async () => [{ peer: 7 }] as never } }),
+			services: ({ services }) => ({ ...services, peers: { ...services.peers, list: async () => [{ peer: 7 }] as never } }),
 		});
 		expect((await post(one, "peer.list", {}, await one.token("admin"))).json()).toMatchObject({
 			code: "rpc.internal",
@@ -160,7 +160,7 @@ describe("limits", () => {
 			limits: { callTimeoutMs: 1 },
 			services: ({ services, budgetAudit }) => ({
 				...services,
-				peers: { list: () => new Promise(() => undefined) },
+				peers: { ...services.peers, list: () => new Promise(() => undefined) },
 				// It ends only after a later call has timed out.
 				budgets: {
 					...services.budgets,
@@ -189,6 +189,7 @@ describe("limits", () => {
 			services: ({ services }) => ({
 				...services,
 				peers: {
+...services.peers,
 					list: ({ signal }) => {
 						signal.addEventListener("abort", () => aborted.resolve());
 						return new Promise(() => undefined);
@@ -215,6 +216,7 @@ describe("limits", () => {
 			services: ({ services }) => ({
 				...services,
 				peers: {
+...services.peers,
 					list: () => {
 						begun.resolve();
 						return new Promise(() => undefined);

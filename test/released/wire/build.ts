@@ -32,6 +32,7 @@ export const SCHEMAS = {
 	offers: ["protocols/offers/messages.ts", "offerMessageSchema"],
 	"missed jobs question": ["protocols/recovery/messages.ts", "questionSchema"],
 	"missed jobs answer": ["protocols/recovery/messages.ts", "answerSchema"],
+	"dial-back answer": ["node/federation/dialBack.ts", "answerSchema"],
 	"offered schema": ["src/data/schema.ts", "registeredSchemaShape"],
 } as const;
 

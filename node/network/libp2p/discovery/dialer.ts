@@ -71,7 +71,7 @@ export class Dialer {
 	 */
 	async dial(peer: PeerId, patient: boolean): Promise<Connection> {
 		const node = this.#deps.node();
-		const addresses = await this.#candidates(peer);
+		const addresses = await this.candidates(peer);
 		// Dialing by id alone would make libp2p search the DHT for up to ten seconds. The discovery loop runs
 		// that search for all members together.
 		if (addresses.length === 0) throw unreachable(peer, "its address is unknown");
@@ -144,7 +144,8 @@ export class Dialer {
 		return connection;
 	}
 
-	async #candidates(peer: PeerId): Promise<Multiaddr[]> {
+	/** Returns the addresses that {@link dial} would try, each with the peer's id. */
+	async candidates(peer: PeerId): Promise<Multiaddr[]> {
 		const routes = this.#deps.relays.routesTo(peer, await this.allAddressesOf(peer));
 		return parseAll([...new Set(routes.map((address) => withPeer(address, peer)))]);
 	}

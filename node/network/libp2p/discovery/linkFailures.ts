@@ -12,13 +12,12 @@ import {
 	NO_ADDRESS,
 	RELAY_UNREACHED,
 } from "../../diagnosis/findings.ts";
-import { LINK_STEPS, type LinkFailure } from "../../port.ts";
-import { isRelayed } from "../wire/circuits.ts";
+import type { LinkFailure } from "../../port.ts";
+import { chooseFailure, classifyAddress, showAddress } from "./addressKinds.ts";
 
 /** Strangers can make the DHT dial any number of peers and addresses, so the oldest are forgotten. */
 const MAX_PEERS = 2_000;
 const MAX_ADDRESSES = 32;
-const MAX_SHOWN_CHARACTERS = 300;
 
 type DialOptions = AbortOptions & { onProgress?: (event: { readonly type: string }) => void };
 
@@ -30,7 +29,7 @@ interface Transports {
 interface Trouble {
 	/** The last failure at each address. */
 	readonly dials: Map<string, { readonly finding: Finding; readonly unreachedRelay?: PeerId | undefined }>;
-	/** The last attempt's failure, if it was not at a dial. */
+	/** The last attempt's failure, if it was not at a dial, or that of a later test. */
 	other?: LinkFailure | undefined;
 	readonly logged: Set<string>;
 }
@@ -82,8 +81,13 @@ export class LinkFailures {
 
 	helloFailed({ remotePeer, remoteAddr }: Connection, error: unknown): void {
 		const peer = remotePeer.toString();
-		this.#troubleOf(peer).other = { ...helloFinding(error), address: shown(remoteAddr.toString()) };
+		this.#troubleOf(peer).other = { ...helloFinding(error), address: showAddress(remoteAddr.toString()) };
 		this.#report(peer);
+	}
+
+	/** Records the result of a test, which is newer than the last dial. */
+	tested(peer: PeerId, failure: LinkFailure): void {
+		this.#troubleOf(peer).other = failure;
 	}
 
 	linked(peer: PeerId): void {
@@ -110,7 +114,7 @@ export class LinkFailures {
 			const failed = {
 				toRelay: { finding: RELAY_UNREACHED, unreachedRelay: relay },
 				circuit: { finding: circuitFinding(error) },
-				toPeer: { finding: dialFinding(error, isTimeout, isLoopback(address.toString())) },
+				toPeer: { finding: dialFinding(error, isTimeout, classifyAddress(address.toString()) === "local") },
 			}[stage];
 			setNewest(this.#troubleOf(peer).dials, address.toString(), failed, MAX_ADDRESSES);
 			// A relay has no link, so `unanswered` is never called for it.
@@ -121,15 +125,12 @@ export class LinkFailures {
 
 	/** @param followsRelays false for a relay's own failures, because relays could name each other */
 	#bestDial(peer: PeerId, followsRelays: boolean): LinkFailure | undefined {
-		const ranked = [...(this.#troubles.get(peer)?.dials ?? [])].map(
-			([address, { finding, unreachedRelay }]) => {
-				const atRelay = followsRelays && unreachedRelay ? this.#bestDial(unreachedRelay, false) : undefined;
-				const failure = atRelay ?? { ...finding, address: shown(address) };
-				return { failure, rank: rankOf(address, failure) };
-			},
-		);
-		return ranked.sort((a, b) => b.rank - a.rank || a.failure.address.localeCompare(b.failure.address))[0]
-			?.failure;
+		const attempts = [...(this.#troubles.get(peer)?.dials ?? [])].map(([route, { finding, unreachedRelay }]) => {
+			const atRelay = followsRelays && unreachedRelay ? this.#bestDial(unreachedRelay, false) : undefined;
+			return { route, failure: atRelay ?? { ...finding, address: showAddress(route) } };
+		});
+		// The order of the dials changes, and the reported address should not.
+		return chooseFailure(attempts.sort((a, b) => a.failure.address.localeCompare(b.failure.address)));
 	}
 
 	/** Logs each distinct failure once until the peer is linked. A version mismatch has its own warning. */
@@ -153,25 +154,6 @@ export class LinkFailures {
 		setNewest(this.#troubles, peer, trouble, MAX_PEERS);
 		return trouble;
 	}
-}
-
-/**
- * Nodes also advertise loopback and LAN addresses, which other organizations are not meant to reach. A relayed
- * address therefore outranks a direct one, and loopback ranks last. Among equals, the later step wins.
- */
-function rankOf(address: string, { step }: LinkFailure): number {
-	const route = isRelayed(address) ? 2 : isLoopback(address) ? 0 : 1;
-	return route * LINK_STEPS.length + LINK_STEPS.indexOf(step);
-}
-
-function isLoopback(address: string): boolean {
-	return !isRelayed(address) && /^\/(?:ip4\/127\.|ip6\/::1\/)/.test(address);
-}
-
-/** Peers choose their addresses, so anything that could pass for a sentence or for markup is replaced. */
-function shown(address: string): string {
-	const plain = address.replace(/\/p2p\/\w+$/, "").replace(/[^\w/.:%-]/g, "?");
-	return plain.length > MAX_SHOWN_CHARACTERS ? `${plain.slice(0, MAX_SHOWN_CHARACTERS)}…` : plain;
 }
 
 /** Sets an entry as the newest, and drops the oldest beyond `limit`. */

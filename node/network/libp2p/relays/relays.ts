@@ -96,6 +96,11 @@ export class Relays {
 		}
 	}
 
+	/** Asks the relays for missing reservations now, whatever the backoff. */
+	hurry(): void {
+		for (const reservation of this.#reservations.values()) reservation.hurry();
+	}
+
 	stop(): void {
 		for (const reservation of this.#reservations.values()) reservation.stop();
 	}
