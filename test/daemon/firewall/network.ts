@@ -16,14 +16,12 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The machines outside the firewall. Each is named MACHINE.example.org. */
-const OUTSIDE = ["relay", "standby"];
 export const PROXY = { address: "10.77.0.1:3128", user: "althing", password: "proxy-secret" };
 
 const PATH = `${process.env.PATH}:/usr/sbin:/sbin`;
 
 /** Packets are rejected rather than dropped, so that a probe needs no timeout. */
-const RULES = `table inet firewall {
+const writeRules = (outside: readonly string[]) => `table inet firewall {
 	counter blocked {}
 	chain block {
 		meta l4proto tcp counter name blocked reject with tcp reset
@@ -31,7 +29,7 @@ const RULES = `table inet firewall {
 	}
 	chain input {
 		type filter hook input priority 0; policy drop;
-		iifname { lo, ${OUTSIDE.map((machine) => `to-${machine}`).join(", ")} } accept
+		iifname { lo, ${outside.map((machine) => `to-${machine}`).join(", ")} } accept
 		tcp dport 3128 accept
 		jump block
 	}
@@ -91,16 +89,22 @@ export class FirewalledNetwork {
 	/** The process that holds each machine's network and mount namespaces. */
 	readonly #holders = new Map<string, ChildProcess>();
 	readonly #machines: readonly string[];
+	readonly #outside: readonly string[];
 	readonly #running = new Set<Running>();
+	#proxy: Running | undefined;
 
-	private constructor(directory: string, members: readonly string[]) {
-		this.#machines = [...OUTSIDE, ...members];
+	private constructor(directory: string, members: readonly string[], outside: readonly string[]) {
+		this.#machines = [...outside, ...members];
+		this.#outside = outside;
 		this.directory = directory;
 	}
 
-	/** Builds the machines `gateway`, `relay`, `standby` and `members`, and starts the proxy. Cleans up if that fails. */
-	static async build(members: readonly string[]): Promise<FirewalledNetwork> {
-		const network = new FirewalledNetwork(await mkdtemp(join(tmpdir(), "althing-firewall-")), members);
+	/**
+	 * Builds the gateway and the other machines, and starts the proxy. Cleans up if that fails.
+	 * @param outside the machines outside the firewall. Each is named MACHINE.example.org.
+	 */
+	static async build(members: readonly string[], outside = ["relay", "standby"]): Promise<FirewalledNetwork> {
+		const network = new FirewalledNetwork(await mkdtemp(join(tmpdir(), "althing-firewall-")), members, outside);
 		try {
 			await network.#wire();
 			return network;
@@ -127,6 +131,17 @@ export class FirewalledNetwork {
 		return stdout;
 	}
 
+	/** Starts the proxy, or restarts it. @param allowed the only hosts that it tunnels to, if it has an allow-list */
+	async startProxy(allowed?: readonly string[]): Promise<void> {
+		await this.#proxy?.kill();
+		const list = join(this.directory, "gateway/allowed.txt");
+		await writeFile(list, (allowed ?? []).map((host) => `^${host}$\n`).join(""));
+		const filter = allowed === undefined ? "" : `Filter "${list}"\nFilterDefaultDeny Yes\n`;
+		await writeFile(join(this.directory, "gateway/proxy.conf"), PROXY_CONFIGURATION + filter);
+		this.#proxy = this.start("gateway", "exec tinyproxy -d -c proxy.conf");
+		await this.#proxy.untilPrinted("Accepting connections");
+	}
+
 	/** Returns the number of TCP and UDP packets that the firewall has rejected. */
 	async blockedPackets(): Promise<number> {
 		const listed = await this.run("gateway", "nft list counter inet firewall blocked");
@@ -144,13 +159,12 @@ export class FirewalledNetwork {
 	}
 
 	async #wire(): Promise<void> {
-		const hosts = OUTSIDE.map((machine) => `${this.addressOf(machine)} ${machine}.example.org\n`);
+		const hosts = this.#outside.map((machine) => `${this.addressOf(machine)} ${machine}.example.org\n`);
 		await this.#addMachine("gateway", hosts.join(""));
 		for (const machine of this.#machines) await this.#attach(machine);
-		await writeFile(join(this.directory, "gateway/rules.nft"), RULES);
-		await writeFile(join(this.directory, "gateway/proxy.conf"), PROXY_CONFIGURATION);
+		await writeFile(join(this.directory, "gateway/rules.nft"), writeRules(this.#outside));
 		await this.run("gateway", `${FORWARD} && nft --file rules.nft`);
-		await this.start("gateway", "exec tinyproxy -d -c proxy.conf").untilPrinted("Accepting connections");
+		await this.startProxy();
 	}
 
 	async #attach(machine: string): Promise<void> {

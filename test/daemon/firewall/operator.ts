@@ -2,6 +2,7 @@
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
+import { parse, stringify } from "yaml";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 import type { FirewalledNetwork, Running } from "./network.ts";
@@ -16,9 +17,9 @@ export async function installAlthing({ directory }: FirewalledNetwork): Promise<
 	await writeFile(join(directory, "bin/althing"), script, { mode: 0o755 });
 }
 
-/** Writes all commands and their output, and then the logs, to reports/firewall.txt. */
-export function saveTranscript(logs: readonly string[]): Promise<void> {
-	return writeFile(join(REPORTS, "firewall.txt"), [...transcript, ...logs].join(""));
+/** Writes all commands and their output, and then the logs, to a file in reports/. */
+export function saveTranscript(logs: readonly string[], file = "firewall.txt"): Promise<void> {
+	return writeFile(join(REPORTS, file), [...transcript, ...logs].join(""));
 }
 
 export class Operator {
@@ -39,6 +40,12 @@ export class Operator {
 	export(variable: string, value: string): void {
 		this.#environment[variable] = value;
 		transcript.push(`${this.machine}$ export ${variable}=${value}\n`);
+	}
+
+	/** Sets keys in one section of node.yaml. */
+	async configure(section: string, keys: object): Promise<void> {
+		const config = parse(await readFile(this.path("data/node.yaml"), "utf8"));
+		await writeFile(this.path("data/node.yaml"), stringify({ ...config, [section]: { ...config[section], ...keys } }));
 	}
 
 	/** Runs a command, expects its exit code, and returns its output. */
