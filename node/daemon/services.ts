@@ -217,7 +217,15 @@ export function servicesOf(
 		reports: new Reports(store),
 		trainers,
 		tuning,
-		peers: { list: async () => peersOf(federation) },
+		peers: {
+			list: async () => peersOf(federation),
+			test: async ({ ticket }) => {
+				const { testPeers } = await import("../monitoring/reach/service.ts");
+				const { config, secrets, connector, clock } = node;
+				const tested = { organization: config.organization.name, identitySeed: secrets.identitySeed };
+				return testPeers({ ...tested, federation, connector, nowMs: clock.nowMs }, ticket);
+			},
+		},
 	};
 	return services;
 }

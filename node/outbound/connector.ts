@@ -14,7 +14,14 @@ import nodeTls, {
 } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
 import { readChain } from "./certificates.ts";
-import { authorityOf, explain, OutboundError, type OutboundStep, readStatedCertificate, type StatedCertificate } from "./failure.ts";
+import {
+	authorityOf,
+	explain,
+	OutboundError,
+	type OutboundStep,
+	readStatedCertificate,
+	type StatedCertificate,
+} from "./failure.ts";
 import { type Environment, ignoredProxyVariable, WebProxy } from "./proxy.ts";
 
 /** Peers choose their own host names, which must not add lines to a CONNECT request or a log. */

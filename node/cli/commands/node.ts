@@ -113,7 +113,9 @@ export function registerNode(program: Command, bind: Bind): void {
 			.description("diagnose this machine and, if it is running, the node")
 			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns")
 			.addOption(
-				new Option("--ticket-file <file>", "only test the addresses in this invitation or ticket").conflicts("advisory"),
+				new Option("--ticket-file <file>", "only test the addresses in this invitation or ticket").conflicts(
+					"advisory",
+				),
 			),
 		async (session, _, { advisory, ticketFile }: { advisory?: string; ticketFile?: string }) => {
 			const { checkLines, diagnoseTicket, requestLines } = await import("../operations/reach.ts");

@@ -28,7 +28,9 @@ const LOW_DISK_BYTES = 1024 ** 3;
 /** With less free space than this, the next start may fail. */
 const MIN_DISK_BYTES = LOW_DISK_BYTES / 16;
 
-export async function examine(session: Session): Promise<DoctorReport & { advisories?: AdvisoryView[]; reach?: ReachReport }> {
+export async function examine(
+	session: Session,
+): Promise<DoctorReport & { advisories?: AdvisoryView[]; reach?: ReachReport }> {
 	const { dataDirectory } = session;
 	const workaround = hasCompilerFault() ? ", with a faulty optimization switched off" : "";
 	const checks: Check[] = [
@@ -58,7 +60,9 @@ async function testConnections(session: Session): Promise<{ checks: Check[]; rea
 		if (!(error instanceof AlthingError)) throw error;
 		const name = "routes";
 		if (error.code === "rpc.forbidden")
-			return { checks: [{ name, state: "ok", detail: "not tested, because only an administrator may do so" }] };
+			return {
+				checks: [{ name, state: "ok", detail: "not tested, because only an administrator may do so" }],
+			};
 		const remedy = "If the node still runs an earlier version, restart it.";
 		return { checks: [{ name, state: "warning", detail: `not tested: ${error.message}`, remedy }] };
 	}

@@ -47,5 +47,10 @@ export function checkLines(checks: DoctorReport["checks"], colors: Colors): stri
 export function requestLines({ firewallRequest }: Pick<ReachReport, "firewallRequest"> = {}): string[] {
 	if (firewallRequest === undefined) return [];
 	const lines = firewallRequest.split("\n").map((line) => printable(line));
-	return ["", "Send this to your network team, and run `althing doctor` again after the change:", "", ...lines];
+	return [
+		"",
+		"Send this to your network team, and run `althing doctor` again after the change:",
+		"",
+		...lines,
+	];
 }

@@ -32,7 +32,9 @@ export function outageChecks({ members, relays, connected }: ReachReport): Check
 		...lost.flatMap(({ name, failure }): Check[] => {
 			const check = { name: `link to ${name}`, state: "failed" } as const;
 			if (failure === undefined) return [{ ...check, detail: "still connecting", remedy: "Test again." }];
-			return failure.step === "version" ? [{ ...check, detail: failureText(failure), remedy: failure.advice }] : [];
+			return failure.step === "version"
+				? [{ ...check, detail: failureText(failure), remedy: failure.advice }]
+				: [];
 		}),
 		...relays.flatMap(({ failure }): Check[] => {
 			const state = connected ? "warning" : "failed";
@@ -51,7 +53,9 @@ export function routeChecks(report: ReachReport): Check[] {
 		...[...routes].map(([detail, members]): Check => {
 			const name = `route to ${members.map(nameMember).join(", ")}`;
 			const [{ hasRoute, failure }] = members as [MemberReach];
-			return hasRoute ? { name, state: "ok", detail } : { name, state: "warning", detail, remedy: failure?.advice };
+			return hasRoute
+				? { name, state: "ok", detail }
+				: { name, state: "warning", detail, remedy: failure?.advice };
 		}),
 		...inboundChecks(report),
 		...clockChecks(report.members.flatMap(({ clockAheadSeconds }) => clockAheadSeconds ?? [])),
@@ -61,7 +65,8 @@ export function routeChecks(report: ReachReport): Check[] {
 function describeRoute({ outbound, failure, hasRoute }: MemberReach): string {
 	const why = failure === undefined ? "" : `: ${failureText(failure)}`;
 	if (!hasRoute) return `connected, but a new connection cannot be opened${why}`;
-	if (failure?.obstacle.code === "no_address") return "it connects to this node, and advertises no direct address";
+	if (failure?.obstacle.code === "no_address")
+		return "it connects to this node, and advertises no direct address";
 	return ROUTES[outbound] ?? `it connects to this node, which cannot dial it directly${why}`;
 }
 
@@ -87,7 +92,8 @@ function inboundChecks({ members, relays, inbound: { needed, failure }, rules }:
 
 	const hasAllRoutes = members.every(({ hasRoute }) => hasRoute);
 	if (!needed && hasAllRoutes) {
-		const why = members.length === 0 ? "this node has a relay" : "this node or a relay opens every connection";
+		const why =
+			members.length === 0 ? "this node has a relay" : "this node or a relay opens every connection";
 		return [{ name, state: "ok", detail: `${detail}. No inbound port is needed, because ${why}` }];
 	}
 	// A lone node on loopback is a trial on one machine.

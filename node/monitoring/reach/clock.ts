@@ -23,13 +23,19 @@ export function clockChecks(aheadSeconds: readonly number[]): DoctorReport["chec
 	const compared = `the clocks of ${aheadSeconds.length} other members`;
 	const skewSeconds = findSkewSeconds(aheadSeconds);
 	if (skewSeconds !== undefined)
-		return [{ name, state: "warning", detail: `${describeSkew(skewSeconds)} ${compared}`, remedy: SYNCHRONIZE }];
+		return [
+			{ name, state: "warning", detail: `${describeSkew(skewSeconds)} ${compared}`, remedy: SYNCHRONIZE },
+		];
 	const boundSeconds = Math.round(Math.abs(findMedian(aheadSeconds))) + 1;
 	return [{ name, state: "ok", detail: `within ${boundSeconds} s of ${compared}` }];
 }
 
 /** Names the clock as the obstacle if a certificate that was refused for its dates is valid at the members' time. */
-export function blameClock(failure: LinkFailure, skewSeconds: number | undefined, nowMs: number): LinkFailure {
+export function blameClock(
+	failure: LinkFailure,
+	skewSeconds: number | undefined,
+	nowMs: number,
+): LinkFailure {
 	const { code, validFrom = "", validTo = "" } = failure.obstacle;
 	if (skewSeconds === undefined || (code !== "certificate_expired" && code !== "certificate_not_yet_valid"))
 		return failure;

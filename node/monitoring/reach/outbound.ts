@@ -62,7 +62,9 @@ export class OutboundTest {
 			return { outbound: direct.route, failure: isAfterHandshake ? last : undefined };
 		if (isRelayUp && isAfterHandshake) return { outbound: "relay", failure: last };
 		if (isRelayUp)
-			return last?.obstacle.code === "relay" ? { outbound: "failed", failure: last } : { outbound: "unknown" };
+			return last?.obstacle.code === "relay"
+				? { outbound: "failed", failure: last }
+				: { outbound: "unknown" };
 		return { outbound: "failed", failure: observed ?? last ?? { ...NO_ADDRESS, address: "" } };
 	}
 

@@ -117,7 +117,9 @@ async function compareClocks(
 	members: ReadonlySet<PeerId>,
 ): Promise<Map<PeerId, number>> {
 	// Earlier releases count a candidate's request for the time as a fault.
-	const asked = network.peers().filter(({ peer }) => members.has(peer) && (isMember || isUpgraded(network, peer)));
+	const asked = network
+		.peers()
+		.filter(({ peer }) => members.has(peer) && (isMember || isUpgraded(network, peer)));
 	const aheadMs = await askTime({ peers: () => asked, request: network.request.bind(network) }, nowMs);
 	return new Map([...aheadMs].map(([peer, ms]) => [peer, Math.round(ms / 1000) || 0]));
 }

@@ -7,7 +7,8 @@ const TITLES: Readonly<Record<FirewallRule["kind"], string>> = {
 	inbound: "Allow inbound connections",
 	dns: "Let this machine resolve the destination's name, and connect to it",
 	proxy_allow: "Add the destination to the proxy's allow-list for CONNECT",
-	proxy_login: "Provide a Basic login for the proxy at the destination, or exempt this machine from its login",
+	proxy_login:
+		"Provide a Basic login for the proxy at the destination, or exempt this machine from its login",
 	tls_inspection: "If you inspect TLS to the destination, exempt it, and allow WebSocket upgrades",
 };
 
@@ -28,7 +29,8 @@ export function writeRequest(rules: readonly FirewallRule[], organization: strin
 }
 
 function describeRule(rule: FirewallRule): string[] {
-	const unlisted = rule.direction === "inbound" ? "any, or the addresses that their operators name" : "this machine";
+	const unlisted =
+		rule.direction === "inbound" ? "any, or the addresses that their operators name" : "this machine";
 	const rows = [
 		["Direction", rule.direction],
 		["Source", rule.source.join(", ") || unlisted],
@@ -39,5 +41,7 @@ function describeRule(rule: FirewallRule): string[] {
 		["Purpose", rule.purpose],
 		["Observed", rule.observed],
 	];
-	return rows.flatMap(([label, value]) => (value === undefined ? [] : `   ${`${label}:`.padEnd(14)}${value}`));
+	return rows.flatMap(([label, value]) =>
+		value === undefined ? [] : `   ${`${label}:`.padEnd(14)}${value}`,
+	);
 }

@@ -89,7 +89,8 @@ function deriveOutboundRule(
 	// A status from 500 comes from a web server whose node is down.
 	if (kind === undefined || status >= 500) return undefined;
 
-	const isForProxy = proxy !== undefined && (code === "proxy_dns" || code === "proxy_unreachable" || code === "proxy_login");
+	const isForProxy =
+		proxy !== undefined && (code === "proxy_dns" || code === "proxy_unreachable" || code === "proxy_login");
 	const target = isForProxy ? endpointOf(new URL(`http://${proxy}`)) : { host, port };
 	const hostKind = classifyHost(target.host, ownHosts);
 	if (hostKind === "local" && kind !== "proxy_login") return undefined;

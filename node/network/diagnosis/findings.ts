@@ -44,7 +44,7 @@ export function dialFinding(error: unknown, isTimeout: boolean, isLoopback = fal
 		return {
 			step,
 			obstacle: { code: "other_node" },
-	reason: "another node answered",
+			reason: "another node answered",
 			advice: isLoopback
 				? "A loopback address leads to this machine, so this is expected if the peer runs on another: `althing doctor` tries its other addresses. If it runs here, ask its operator for the current address and peer ID."
 				: "Ask the other operator for the node's current address and peer ID.",
@@ -52,7 +52,7 @@ export function dialFinding(error: unknown, isTimeout: boolean, isLoopback = fal
 	return {
 		step,
 		obstacle: { code: "handshake" },
-	reason: isTimeout
+		reason: isTimeout
 			? "the connection opened, but the Noise handshake got no answer"
 			: "the connection opened, but the Noise handshake failed",
 		advice:
@@ -69,7 +69,7 @@ export function circuitFinding(error: unknown): Finding {
 			return {
 				step,
 				obstacle: { code: "relay" },
-	reason: "the relay answered, but the peer is not connected to it",
+				reason: "the relay answered, but the peer is not connected to it",
 				advice:
 					"Your network needs no change. Ask the other operator to start the node and run `althing doctor`.",
 			};
@@ -77,14 +77,14 @@ export function circuitFinding(error: unknown): Finding {
 			return {
 				step,
 				obstacle: { code: "relay" },
-	reason: "the relay refused to connect this node to the peer",
+				reason: "the relay refused to connect this node to the peer",
 				advice: "Ask the relay's operator to admit both nodes.",
 			};
 		default:
 			return {
 				step,
 				obstacle: { code: "relay" },
-	reason: "the relay was reached, but opened no circuit",
+				reason: "the relay was reached, but opened no circuit",
 				advice:
 					"Ask the relay's operator to check its log and its limits, and whether `--only` leaves out either node.",
 			};
@@ -98,7 +98,7 @@ export function helloFinding(error: unknown): Finding {
 		return {
 			step: "version",
 			obstacle: { code: "version" },
-	// This node wrote the message, and validated the name of the peer's build in it.
+			// This node wrote the message, and validated the name of the peer's build in it.
 			reason: known.message.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, ""),
 			advice: "The network needs no change. See docs/how-to/backup-and-upgrade.md.",
 		};
@@ -106,7 +106,7 @@ export function helloFinding(error: unknown): Finding {
 	return {
 		step: "handshake",
 		obstacle: { code: "hello" },
-	reason: "the encrypted connection opened, but the peer did not complete the hello",
+		reason: "the encrypted connection opened, but the peer did not complete the hello",
 		advice: "The peer may be overloaded, or may have banned this node. Ask its operator to check the log.",
 	};
 }

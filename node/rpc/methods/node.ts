@@ -88,7 +88,8 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "peer.test",
-		summary: "Test the connections to and from each member, name each obstacle, and write the firewall request",
+		summary:
+			"Test the connections to and from each member, name each obstacle, and write the firewall request",
 		roles: [],
 		params: z.strictObject({
 			ticket: z.string().optional().describe("Test this ticket's addresses instead, without using it up."),

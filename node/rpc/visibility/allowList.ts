@@ -169,7 +169,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		federation{ id name charterVersion unconfirmed } pausedRenewal connectedPeers runningJobs queuedJobs
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
 	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build
-		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice } }`,
+		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice
+		obstacle{ code host port proxy status issuer validFrom validTo skewSeconds } } }`,
 	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
 		quorum mayBeDown protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
 	"federation.charter": `version charter ${SIGNATURE}`,

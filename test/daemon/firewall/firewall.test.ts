@@ -274,7 +274,11 @@ describe.skipIf(skipped)(`behind a proxy${skipped ? ` (skipped: ${skipped})` : "
 
 	it("no node has tried to get around the proxy, or logged its login", async () => {
 		const printed = await members[1].types("althing doctor");
-		for (const text of ["all 3 other members are connected", "only through a relay", "No inbound port is needed"])
+		for (const text of [
+			"all 3 other members are connected",
+			"only through a relay",
+			"No inbound port is needed",
+		])
 			expect(printed).toContain(text);
 		expect(await network.blockedPackets()).toBe(blockedByProbes);
 		for (const { process } of nodes.values()) expect(process.output()).not.toContain(PROXY.password);

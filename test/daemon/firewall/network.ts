@@ -104,7 +104,11 @@ export class FirewalledNetwork {
 	 * @param outside the machines outside the firewall. Each is named MACHINE.example.org.
 	 */
 	static async build(members: readonly string[], outside = ["relay", "standby"]): Promise<FirewalledNetwork> {
-		const network = new FirewalledNetwork(await mkdtemp(join(tmpdir(), "althing-firewall-")), members, outside);
+		const network = new FirewalledNetwork(
+			await mkdtemp(join(tmpdir(), "althing-firewall-")),
+			members,
+			outside,
+		);
 		try {
 			await network.#wire();
 			return network;

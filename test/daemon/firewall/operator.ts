@@ -45,7 +45,10 @@ export class Operator {
 	/** Sets keys in one section of node.yaml. */
 	async configure(section: string, keys: object): Promise<void> {
 		const config = parse(await readFile(this.path("data/node.yaml"), "utf8"));
-		await writeFile(this.path("data/node.yaml"), stringify({ ...config, [section]: { ...config[section], ...keys } }));
+		await writeFile(
+			this.path("data/node.yaml"),
+			stringify({ ...config, [section]: { ...config[section], ...keys } }),
+		);
 	}
 
 	/** Runs a command, expects its exit code, and returns its output. */

@@ -52,7 +52,8 @@ let behindNat: Operator;
 let behindProxy: Operator;
 const nodes = new Map<Operator, Running>();
 
-const eventually = <Value>(check: () => Promise<Value>) => vi.waitFor(check, { timeout: 60_000, interval: 200 });
+const eventually = <Value>(check: () => Promise<Value>) =>
+	vi.waitFor(check, { timeout: 60_000, interval: 200 });
 
 async function startNode(operator: Operator): Promise<void> {
 	await nodes.get(operator)?.kill();
@@ -106,10 +107,17 @@ describe.skipIf(skipped)(`the firewall request${skipped ? ` (skipped: ${skipped}
 		await network.run("gateway", `ip address add ${OUTSIDE}/32 dev lo && nft --file closed.nft`);
 		await network.startProxy(["updates.example.org"]);
 		await installAlthing(network);
-		[hub, behindNat, behindProxy] = ["hub", "N", "P"].map((name) => new Operator(network, name)) as [Operator, Operator, Operator];
+		[hub, behindNat, behindProxy] = ["hub", "N", "P"].map((name) => new Operator(network, name)) as [
+			Operator,
+			Operator,
+			Operator,
+		];
 
 		const create = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90";
-		await network.run("hub", `${create} -subj /CN=hub -keyout key.pem -out hub.pem -addext subjectAltName=DNS:${HUB}`);
+		await network.run(
+			"hub",
+			`${create} -subj /CN=hub -keyout key.pem -out hub.pem -addext subjectAltName=DNS:${HUB}`,
+		);
 		await Promise.all([
 			hub.types('althing init --organization "Hospital H"'),
 			behindNat.types('althing init --organization "Hospital N"'),
@@ -117,7 +125,10 @@ describe.skipIf(skipped)(`the firewall request${skipped ? ` (skipped: ${skipped}
 		]);
 		await hub.configure("network", {
 			announce: [`/dns4/${HUB}/tcp/4001`, `/dns4/${HUB}/tcp/443/wss`],
-			webSocket: { listen: ["/ip4/0.0.0.0/tcp/443/wss"], tls: { certificate: "../hub.pem", key: "../key.pem" } },
+			webSocket: {
+				listen: ["/ip4/0.0.0.0/tcp/443/wss"],
+				tls: { certificate: "../hub.pem", key: "../key.pem" },
+			},
 		});
 		await behindProxy.configure("outbound", { certificateAuthorities: [hub.path("hub.pem")] });
 		behindProxy.export("HTTPS_PROXY", `http://${PROXY.user}:${PROXY.password}@${PROXY.address}`);
@@ -129,7 +140,10 @@ describe.skipIf(skipped)(`the firewall request${skipped ? ` (skipped: ${skipped}
 
 	afterAll(async () => {
 		await network?.remove();
-		await saveTranscript([...nodes].map(([{ machine }, node]) => `Log of ${machine}:\n${node.output()}`), "firewall-request.txt");
+		await saveTranscript(
+			[...nodes].map(([{ machine }, node]) => `Log of ${machine}:\n${node.output()}`),
+			"firewall-request.txt",
+		);
 	});
 
 	it("opens the way to a ticket's address for a node behind NAT, before it joins", async () => {

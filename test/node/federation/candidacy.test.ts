@@ -8,7 +8,13 @@ import { peerOf, until } from "../network/fixtures.ts";
 import { type OpenFederation, openFederation } from "./fixtures.ts";
 
 const HOUR_MS = 3_600_000;
-const refused: LinkFailure = { step: "tcp", obstacle: { code: "port_refused" }, address: "", reason: "it was refused", advice: "Ask." };
+const refused: LinkFailure = {
+	step: "tcp",
+	obstacle: { code: "port_refused" },
+	address: "",
+	reason: "it was refused",
+	advice: "Ask.",
+};
 
 /** Starts a founder that approves nobody by itself. */
 async function found() {

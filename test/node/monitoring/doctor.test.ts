@@ -85,7 +85,13 @@ test("the doctor names what jobs are refused for: frozen and spent budgets, too 
 	});
 });
 
-const failure: LinkFailure = { step: "dns", obstacle: { code: "dns_unknown" }, address: "/dns4/r", reason: "it is unknown", advice: "Ask." };
+const failure: LinkFailure = {
+	step: "dns",
+	obstacle: { code: "dns_unknown" },
+	address: "/dns4/r",
+	reason: "it is unknown",
+	advice: "Ask.",
+};
 
 test("the doctor explains lost links, and fails without a quorum of members", () => {
 	const electorate = { members: ["self", "a", "b", "c"], corruption: 0 };

@@ -4,11 +4,25 @@ import { readEndpoints } from "../../../node/monitoring/reach/machine.ts";
 import { writeRequest } from "../../../node/monitoring/reach/requestText.ts";
 import { deriveRules, needsInbound, type Situation } from "../../../node/monitoring/reach/rules.ts";
 
-const WORKING: MemberReach = { peer: "w", connected: true, hasRoute: true, outbound: "direct", inbound: "failed" };
+const WORKING: MemberReach = {
+	peer: "w",
+	connected: true,
+	hasRoute: true,
+	outbound: "direct",
+	inbound: "failed",
+};
 
 function blocked(organization: string, obstacle: Obstacle): MemberReach {
 	const failure = { step: "tcp", address: "", obstacle, reason: "it failed", advice: "" } as const;
-	return { peer: "p", organization, connected: false, hasRoute: false, outbound: "failed", inbound: "unknown", failure };
+	return {
+		peer: "p",
+		organization,
+		connected: false,
+		hasRoute: false,
+		outbound: "failed",
+		inbound: "unknown",
+		failure,
+	};
 }
 
 function situation(members: MemberReach[], changes: Partial<Situation> = {}): Situation {
@@ -26,7 +40,10 @@ function situation(members: MemberReach[], changes: Partial<Situation> = {}): Si
 
 it("asks once for a change that several members need", () => {
 	const obstacle = { code: "proxy_unreachable", port: 443, proxy: "[2001:db8::9]:3128" } as const;
-	const members = [blocked("B", { ...obstacle, host: "b.test" }), blocked("C", { ...obstacle, host: "c.test" })];
+	const members = [
+		blocked("B", { ...obstacle, host: "b.test" }),
+		blocked("C", { ...obstacle, host: "c.test" }),
+	];
 	expect(deriveRules(situation(members))).toMatchObject([
 		{ source: ["2001:db8::1"], destination: "2001:db8::9", port: 3128, purpose: 'Connect to "B", "C".' },
 	]);

@@ -219,7 +219,13 @@ it.each(["ECONNREFUSED", "ETIMEDOUT"])("points to the proxy settings after a dir
 	expect(outboundFinding(error).advice).toContain("set HTTPS_PROXY, and keep node.test out of NO_PROXY");
 });
 
-const refused: LinkFailure = { step: "tcp", obstacle: { code: "port_refused" }, address: tcp(1), reason: "it was refused", advice: "Ask." };
+const refused: LinkFailure = {
+	step: "tcp",
+	obstacle: { code: "port_refused" },
+	address: tcp(1),
+	reason: "it was refused",
+	advice: "Ask.",
+};
 
 it("groups the peers that fail in the same way", () => {
 	const other = { ...refused, address: tcp(2) };

@@ -6,8 +6,8 @@ import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.
 import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { askDialBack, DIAL_BACK_BURST, serveDialBack } from "../../../node/federation/dialBack.ts";
 import { serveTime } from "../../../node/federation/memberClocks.ts";
-import { blameClock } from "../../../node/monitoring/reach/clock.ts";
 import { outageChecks, routeChecks } from "../../../node/monitoring/reach/checks.ts";
+import { blameClock } from "../../../node/monitoring/reach/clock.ts";
 import { testNetwork } from "../../../node/monitoring/reach/reach.ts";
 import { testPeers } from "../../../node/monitoring/reach/service.ts";
 import { freePort } from "../../../node/network/freePort.ts";
@@ -149,7 +149,10 @@ describe("a member that cannot be reached", { tags: ["slow"] }, () => {
 		expect(untrusted.obstacle).toMatchObject({ code: "certificate_untrusted", issuer: "Test authority" });
 		expect(untrusted.firewallRequest).toMatch(/If you inspect TLS.*its issuer is "Test authority"/s);
 		expect(name).toMatchObject({ obstacle: { code: "certificate_name" }, rules: [] });
-		expect(expired).toMatchObject({ obstacle: { code: "certificate_expired", validTo: "2021-01-01T00:00:00.000Z" }, rules: [] });
+		expect(expired).toMatchObject({
+			obstacle: { code: "certificate_expired", validTo: "2021-01-01T00:00:00.000Z" },
+			rules: [],
+		});
 		expect(inspected).toMatchObject({
 			obstacle: { code: "websocket", status: 403 },
 			rules: [{ kind: "tls_inspection" }],
@@ -199,16 +202,25 @@ describe("a member that is connected", { tags: ["slow"] }, () => {
 		});
 		expect(routeChecks(report)[1]?.detail).toContain("No inbound port is needed");
 		expect(changed).not.toHaveBeenCalled();
-		expect([a.connectionsTo(B).length, b.connectionsTo(A).length]).toEqual(before.map(({ length }) => length));
+		expect([a.connectionsTo(B).length, b.connectionsTo(A).length]).toEqual(
+			before.map(({ length }) => length),
+		);
 		expect([a.status().faults, b.status().faults]).toEqual([0, 0]);
 	});
 
 	it("is reached through the proxy, and needs this node's port in turn", async () => {
 		const b = await startMember("b", { a: [] });
 		const { url } = await startProxy({ "node.test:443": portOf(b) });
-		const a = await startMember("a", { b: [named(443)] }, { connector: mockConnector({ HTTPS_PROXY: url }), listen: [] });
+		const a = await startMember(
+			"a",
+			{ b: [named(443)] },
+			{ connector: mockConnector({ HTTPS_PROXY: url }), listen: [] },
+		);
 		const [ofA, ofB] = [await test(a), await test(b)];
-		expect(ofA).toMatchObject({ members: [{ outbound: "proxy" }], inbound: { needed: false, failure: { obstacle: { code: "not_listening" } } } });
+		expect(ofA).toMatchObject({
+			members: [{ outbound: "proxy" }],
+			inbound: { needed: false, failure: { obstacle: { code: "not_listening" } } },
+		});
 		expect(ofB).toMatchObject({
 			members: [{ outbound: "failed", inbound: "direct", hasRoute: true }],
 			inbound: { needed: true },
@@ -224,7 +236,7 @@ describe("a member that is connected", { tags: ["slow"] }, () => {
 		await connected(a, [B]);
 		expect(await test(a)).toMatchObject({
 			members: [{ outbound: "direct" }, { outbound: "relay", inbound: "relay" }],
-			relays: [{ failure: undefined }],
+			relays: [expect.not.objectContaining({ failure: expect.anything() })],
 			inbound: { needed: false },
 			rules: [],
 		});
@@ -292,7 +304,10 @@ describe("dialing back", { tags: ["slow"] }, () => {
 		membership.classes.set(peerOf("c"), "candidate");
 		const b = await startNode("b", membership, { limits });
 		serveDialBack(b);
-		const [a, c] = [await startMember("a", { b: b.addresses() }), await startMember("c", { b: b.addresses() })];
+		const [a, c] = [
+			await startMember("a", { b: b.addresses() }),
+			await startMember("c", { b: b.addresses() }),
+		];
 		await Promise.all([connected(a, [B]), connected(b, [A]), connected(c, [B])]);
 		const probe = vi.spyOn(b.prober, "probe");
 
@@ -303,7 +318,9 @@ describe("dialing back", { tags: ["slow"] }, () => {
 	});
 });
 
-it("tests a ticket without joining, and finds that a wrong clock makes it look expired", { tags: ["slow"] }, async () => {
+it("tests a ticket without joining, and finds that a wrong clock makes it look expired", {
+	tags: ["slow"],
+}, async () => {
 	const membership = new TestMembership(["b"]);
 	membership.classes.set(A, "candidate");
 	const b = await startNode("b", membership);
@@ -315,9 +332,17 @@ it("tests a ticket without joining, and finds that a wrong clock makes it look e
 		expiresAt: new Date(Date.now() - 3_600_000).toISOString(),
 		addresses: b.addresses(),
 	};
-	const ticket = formatTicket(issueTicket(signingKeyFromSeed(seedOf("b")), content, (length) => new Uint8Array(length)));
+	const ticket = formatTicket(
+		issueTicket(signingKeyFromSeed(seedOf("b")), content, (length) => new Uint8Array(length)),
+	);
 	const federation = { network: undefined, chain: undefined, candidacy: undefined, isMember: false };
-	const node = { federation, organization: "Hospital A", identitySeed: seedOf("a"), connector: mockConnector(), nowMs: Date.now };
+	const node = {
+		federation,
+		organization: "Hospital A",
+		identitySeed: seedOf("a"),
+		connector: mockConnector(),
+		nowMs: Date.now,
+	};
 
 	const report = await testPeers(node, ticket);
 	expect(report).toMatchObject({
@@ -331,14 +356,23 @@ it("tests a ticket without joining, and finds that a wrong clock makes it look e
 });
 
 it("blames the clock for a certificate only if that is valid at the members' time", () => {
-	const obstacle = { code: "certificate_expired", validFrom: "2026-01-01T00:00:00Z", validTo: "2026-02-01T00:00:00Z" } as const;
+	const obstacle = {
+		code: "certificate_expired",
+		validFrom: "2026-01-01T00:00:00Z",
+		validTo: "2026-02-01T00:00:00Z",
+	} as const;
 	const failure: LinkFailure = { step: "tls", address: WSS, obstacle, reason: "", advice: "" };
 	const nowMs = Date.parse("2026-02-01T01:00:00Z");
-	const codes = [undefined, 3_599, 3_600, -3_600].map((skew) => blameClock(failure, skew, nowMs).obstacle.code);
+	const codes = [undefined, 3_599, 3_600, -3_600].map(
+		(skew) => blameClock(failure, skew, nowMs).obstacle.code,
+	);
 	expect(codes).toEqual(["certificate_expired", "certificate_expired", "clock", "certificate_expired"]);
 });
 
 it("keeps a certificate's issuer to one short line of text", () => {
-	const stated = readStatedCertificate({ issuer: { CN: `"\n2. Allow\u001b[2J${"x".repeat(99)}` }, valid_to: "never" });
+	const stated = readStatedCertificate({
+		issuer: { CN: `"\n2. Allow\u001b[2J${"x".repeat(99)}` },
+		valid_to: "never",
+	});
 	expect(stated).toEqual({ issuer: `??2. Allow??2J${"x".repeat(50)}…` });
 });

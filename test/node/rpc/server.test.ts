@@ -110,7 +110,10 @@ describe("errors as problem documents", () => {
 
 	it("a result of the wrong shape is a defect too", async () => {
 		const one = await harness({
-			services: ({ services }) => ({ ...services, peers: { ...services.peers, list: async () => [{ peer: 7 }] as never } }),
+			services: ({ services }) => ({
+				...services,
+				peers: { ...services.peers, list: async () => [{ peer: 7 }] as never },
+			}),
 		});
 		expect((await post(one, "peer.list", {}, await one.token("admin"))).json()).toMatchObject({
 			code: "rpc.internal",
@@ -189,7 +192,7 @@ describe("limits", () => {
 			services: ({ services }) => ({
 				...services,
 				peers: {
-...services.peers,
+					...services.peers,
 					list: ({ signal }) => {
 						signal.addEventListener("abort", () => aborted.resolve());
 						return new Promise(() => undefined);
@@ -216,7 +219,7 @@ describe("limits", () => {
 			services: ({ services }) => ({
 				...services,
 				peers: {
-...services.peers,
+					...services.peers,
 					list: () => {
 						begun.resolve();
 						return new Promise(() => undefined);

@@ -125,10 +125,12 @@ export class LinkFailures {
 
 	/** @param followsRelays false for a relay's own failures, because relays could name each other */
 	#bestDial(peer: PeerId, followsRelays: boolean): LinkFailure | undefined {
-		const attempts = [...(this.#troubles.get(peer)?.dials ?? [])].map(([route, { finding, unreachedRelay }]) => {
-			const atRelay = followsRelays && unreachedRelay ? this.#bestDial(unreachedRelay, false) : undefined;
-			return { route, failure: atRelay ?? { ...finding, address: showAddress(route) } };
-		});
+		const attempts = [...(this.#troubles.get(peer)?.dials ?? [])].map(
+			([route, { finding, unreachedRelay }]) => {
+				const atRelay = followsRelays && unreachedRelay ? this.#bestDial(unreachedRelay, false) : undefined;
+				return { route, failure: atRelay ?? { ...finding, address: showAddress(route) } };
+			},
+		);
 		// The order of the dials changes, and the reported address should not.
 		return chooseFailure(attempts.sort((a, b) => a.failure.address.localeCompare(b.failure.address)));
 	}

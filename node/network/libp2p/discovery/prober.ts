@@ -12,8 +12,8 @@ import type { LinkFailure } from "../../port.ts";
 import type { NetworkLimits } from "../options.ts";
 import { endpointOf, targetOf } from "../transports/endpoint.ts";
 import { transport } from "../transports/transports.ts";
-import { classifyAddress, showAddress } from "./addressKinds.ts";
 import { parseAddress } from "./addresses.ts";
+import { classifyAddress, showAddress } from "./addressKinds.ts";
 
 export interface ProbeResult {
 	/** How the first address that answered was reached. */
@@ -31,7 +31,10 @@ interface ProberDeps {
 
 /** The part of libp2p's `TransportManager` that dials without the queue, which would merge dials to one peer. */
 interface Transports {
-	dial(address: Multiaddr, options: { signal: AbortSignal; skipStreamMuxerNegotiation: true }): Promise<unknown>;
+	dial(
+		address: Multiaddr,
+		options: { signal: AbortSignal; skipStreamMuxerNegotiation: true },
+	): Promise<unknown>;
 }
 
 /** The errors with which libp2p ends a handshake that has proved the expected identity: the gater's, and this node's own. */
