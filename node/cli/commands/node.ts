@@ -119,7 +119,10 @@ export function registerNode(program: Command, bind: Bind): void {
 			),
 		async (session, _, { advisory, ticketFile }: { advisory?: string; ticketFile?: string }) => {
 			const { checkLines, diagnoseTicket, requestLines } = await import("../operations/reach.ts");
-			if (ticketFile !== undefined) return diagnoseTicket(session, ticketFile);
+			if (ticketFile !== undefined) {
+				const { readInvitation } = await import("../federation/invitation.ts");
+				return diagnoseTicket(session, (await readInvitation(ticketFile)).ticket);
+			}
 
 			const { detailLines, findAdvisory, summaryLines } = await import("../operations/advisories.ts");
 			if (advisory !== undefined) {

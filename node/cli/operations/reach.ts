@@ -19,9 +19,7 @@ export function testReach(client: RpcClient, ticket?: string): Promise<ReachRepo
 }
 
 /** `althing doctor --ticket-file`. Returns the exit code. */
-export async function diagnoseTicket({ client, out }: Session, file: string): Promise<number> {
-	const { readInvitation } = await import("../federation/invitation.ts");
-	const { ticket } = await readInvitation(file);
+export async function diagnoseTicket({ client, out }: Session, ticket: string): Promise<number> {
 	const reach = await testReach(await client(), ticket);
 	const checks = [...outageChecks(reach), ...routeChecks(reach)];
 	out.result({ healthy: reach.connected, checks, reach }, () => reachText(reach, out.colors));
