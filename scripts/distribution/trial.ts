@@ -1,7 +1,8 @@
 /** Unpacks the `.tar.gz` and uses it as someone without Node.js would. Each check throws on failure. */
 import assert from "node:assert/strict";
 import { type ExecFileOptions, execFile } from "node:child_process";
-import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
 import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { commitText, runningCommit } from "../../node/build.ts";
@@ -86,11 +87,25 @@ export function findMissingEmulator(): string[] {
 		: ["Trying arm64 needs Debian's qemu-user and libstdc++6-arm64-cross. Run .ci/install containers."];
 }
 
+/**
+ * Writes the folder in which QEMU looks for a file first. ONNX Runtime crashes if /proc/cpuinfo describes an x64
+ * processor, so this one describes a Cortex-A72.
+ */
+function writeEmulatedRoot(root: string): string {
+	mkdirSync(join(root, "proc"), { recursive: true });
+	symlinkSync(join(EMULATOR.libraries, "lib"), join(root, "lib"));
+	const fields =
+		"Features\t: fp asimd\nCPU implementer\t: 0x41\nCPU architecture: 8\nCPU variant\t: 0x0\nCPU part\t: 0xd08\nCPU revision\t: 3";
+	const cores = cpus().map((_, index) => `processor\t: ${index}\n${fields}\n\n`);
+	writeFileSync(join(root, "proc/cpuinfo"), cores.join(""));
+	return root;
+}
+
 /** Checks under emulation that the arm64 command starts, and that each native part loads. It starts no node. */
 export async function tryEmulatedArchive(archive: string, folder: string): Promise<void> {
 	const directory = await unpack(archive, folder);
 	reviewDirectory(directory);
-	const emulator = ["-L", EMULATOR.libraries];
+	const emulator = ["-L", writeEmulatedRoot(join(folder, "root"))];
 	const command = [join(directory, RUNTIME), join(directory, "bin/althing.mjs")];
 	assert.equal(await run(EMULATOR.program, [...emulator, ...command, "--version"]), VERSION);
 	await useNativeParts(directory, "arm64", [EMULATOR.program, ...emulator]);
