@@ -12,7 +12,7 @@ import type { Repeats } from "../audit/repeats.ts";
  * entry.
  */
 const POLLED =
-	/(^|\.)(charter|checks|clock|doctor|entries|events|exhaustion|expiries|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^job\.(check|curve|rounds)$/;
+	/(^|\.)(charter|checks|clock|doctor|entries|events|exhaustion|expiries|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^peer\.test$|^job\.(check|curve|rounds)$/;
 
 export class CallEntries {
 	readonly #log: Pick<AuditLog, "append">;
