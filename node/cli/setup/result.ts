@@ -1,10 +1,12 @@
 /** What `althing setup` reports, and the commands that it suggests next. */
 import { join } from "node:path";
+import type { ReachReport } from "../../api/operations/reach.ts";
 import { LOG_FILE } from "../../api/paths.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { controlsService, findDefaultDataDirectory } from "../common/service.ts";
 import { fields, printable } from "../common/text.ts";
+import { reachText } from "../operations/reach.ts";
 import type { Change } from "./apply.ts";
 import type { Membership, Standing } from "./membership.ts";
 
@@ -26,6 +28,7 @@ export interface SetupResult {
 	/** Null until the node is admitted. */
 	readonly federation: string | null;
 	readonly failure: { readonly code: string; readonly message: string } | undefined;
+	readonly reach: ReachReport;
 	readonly next: readonly NextStep[];
 }
 
@@ -88,6 +91,7 @@ export function formatSetup(result: SetupResult, unconfirmed: string | undefined
 	const restart = `The node does not start with the machine. After a reboot, run: ${formatNodeCommand(dataDirectory, "start --detach")}`;
 	return [
 		`${printable(result.organization)} is running ${where}.${result.changed ? "" : " Nothing was changed."}\n${about}`,
+		reachText(result.reach, out.colors),
 		failure && printable(`Not joined: ${failure.message}`),
 		unconfirmed && printable(unconfirmed),
 		mode === "background" && restart,

@@ -4,6 +4,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
 import { createSession, type GlobalOptions, type Session } from "../common/session.ts";
+import { testReach } from "../operations/reach.ts";
 import { findPassphraseFile } from "../operations/storedPassphrase.ts";
 import { applyPlan } from "./apply.ts";
 import { createInvalidError, type SetupFlags } from "./flags.ts";
@@ -18,9 +19,11 @@ export async function setUp(given: Session, options: GlobalOptions, flags: Setup
 	const plan = await planSetup(session, flags);
 	const { status, changes } = await applyPlan(session, plan);
 
-	const { hasAsked } = await joinIfInvited(session, plan, flags);
+	const { invitation, hasAsked } = await joinIfInvited(session, plan, flags);
 	const membership = await settleMembership(session, flags.waitForAdmission);
 	const { standing, view, failure } = membership;
+	out.note("Testing the network ...");
+	const reach = await testReach(await session.client(), view === undefined ? invitation?.ticket : undefined);
 
 	const result: SetupResult = {
 		changed: changes.length > 0 || hasAsked,
@@ -33,12 +36,13 @@ export async function setUp(given: Session, options: GlobalOptions, flags: Setup
 		standing,
 		federation: view?.name ?? null,
 		failure: failure && { code: failure.code, message: failure.message },
-		next: listNextSteps(dataDirectory, membership, true),
+		reach,
+		next: listNextSteps(dataDirectory, membership, reach.connected),
 	};
 	out.result(result, () => formatSetup(result, view?.unconfirmed, out));
 
 	if (failure !== undefined && standing !== "undelivered") return exitCodeOf(failure);
-	return failure === undefined ? exitCodes.ok : exitCodes.unreachable;
+	return failure === undefined && reach.connected ? exitCodes.ok : exitCodes.unreachable;
 }
 
 /** Root sets up the service, unless it names another data directory. */

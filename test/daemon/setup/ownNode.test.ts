@@ -63,6 +63,7 @@ describe("althing setup for a user", { timeout: 120_000 }, () => {
 			organization: "Hospital B",
 			standing: "undelivered",
 			failure: { code: "federation.unreachable" },
+			reach: { connected: false },
 		});
 
 		// The stored passphrase starts the node without a prompt.
@@ -79,6 +80,7 @@ describe("althing setup for a user", { timeout: 120_000 }, () => {
 			changed: false,
 			standing: "member",
 			federation: "cardio",
+			reach: { connected: true },
 		});
 	});
 
