@@ -10,7 +10,7 @@ export const remoteSources = z
 			.min(1)
 			.optional()
 			.describe(
-				"The directory where DuckDB's httpfs extension is installed. Only a single remote file needs it. The node never downloads it.",
+				"Not needed. If this directory holds DuckDB's httpfs extension, DuckDB streams a single remote file without a temporary copy, and without the node's proxy and certificate authorities.",
 			),
 		allowHostRole: z
 			.boolean()
@@ -23,25 +23,21 @@ export const remoteSources = z
 			.min(1)
 			.max(1_048_576)
 			.default(REMOTE_DEFAULTS.maximumObjectMiB)
-			.describe(
-				"The largest file of a folder on S3, in MiB. Each reader keeps a temporary copy of one file on disk.",
-			),
+			.describe("The largest remote file, in MiB. Each reader keeps a temporary copy of one file on disk."),
 		timeoutSeconds: z
 			.int()
 			.min(1)
 			.max(3600)
 			.default(REMOTE_DEFAULTS.timeoutSeconds)
-			.describe("How long the server of a folder on S3 may stay silent before a request fails."),
+			.describe("How long the server of a remote file may stay silent before a request fails."),
 		retries: z
 			.int()
 			.min(0)
 			.max(100)
 			.default(REMOTE_DEFAULTS.retries)
 			.describe(
-				"How often a request for a folder on S3 is repeated after transient failures, counted from its last new byte. The pause doubles from 0.1 s to at most 20 s.",
+				"How often a request for a remote file is repeated after transient failures. With credentials for S3, a transfer continues where it broke, and each new byte starts the count again. The pause doubles from 0.1 s to at most 20 s.",
 			),
 	})
 	.optional()
-	.describe(
-		"Allow datasets at https:// and s3:// URLs, which are refused by default. For folders on S3, `{}` is enough.",
-	);
+	.describe("Allow datasets at https:// and s3:// URLs, which are refused by default. `{}` is enough.");

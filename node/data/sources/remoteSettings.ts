@@ -2,6 +2,9 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import { REMOTE_DEFAULTS } from "../../config/remoteSources.ts";
 
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 20_000;
+
 /** See `data.streaming.remote`. */
 export interface RemoteSettings extends Partial<typeof REMOTE_DEFAULTS> {
 	readonly extensionDirectory?: string | undefined;
@@ -27,4 +30,9 @@ export function allowedRemote(remote: RemoteSettings | undefined, url: string) {
 		`${url} is remote, and this node does not allow remote sources. The operator can enable them by setting data.streaming.remote to {} in node.yaml.`,
 		{ url },
 	);
+}
+
+/** Returns how long to wait before a request is repeated. */
+export function choosePauseMs(earlierFailures: number): number {
+	return Math.min(FIRST_PAUSE_MS * 2 ** earlierFailures * (1 + Math.random()), LONGEST_PAUSE_MS);
 }

@@ -1,6 +1,6 @@
 /**
- * Reads a Parquet file from https:// or s3://, if the node's configuration allows it. DuckDB's httpfs extension
- * streams it. The operator installs the extension, and the node never downloads it.
+ * Reads a Parquet file from https:// or s3://, if the node's configuration allows it. The node downloads it to a
+ * temporary copy. Where the operator has set `extensionDirectory`, DuckDB's httpfs extension streams it instead.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
@@ -8,11 +8,14 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { type BucketCredentials, bucketCredentialsSchema, readCredentials } from "./credentials.ts";
 import { type EngineLimits, type LockedEngine, openLockedEngine } from "./engine/lockedEngine.ts";
 import { sqlText } from "./engine/sql.ts";
+import { downloadHttps } from "./httpsDownload.ts";
 import { allowedRemote, type FileAccess } from "./remoteSettings.ts";
 import { download } from "./s3/download.ts";
+import { isOnS3, locatePublicObject } from "./s3/endpoint.ts";
 import { findObject } from "./s3/listObjects.ts";
 import { TableSource, type TableSourceOptions } from "./tableSource.ts";
 import { parquetTable } from "./tables/parquetTable.ts";
+import type { TemporaryCopy } from "./temporaryCopy.ts";
 
 export interface RemoteFile {
 	readonly url: string;
@@ -52,14 +55,10 @@ export async function openRemote(
 async function openEngine({ url, credentialsFile }: RemoteFile, options: RemoteOptions): Promise<Opened> {
 	const { extensionDirectory } = allowedRemote(options.remote, url);
 	const credentials = credentialsFile && (await readCredentials(credentialsFile, bucketCredentialsSchema));
-	if (credentials && credentials.keyId === undefined) return openCopy(url, credentialsFile, options);
+	// The extension cannot renew a provider's keys during a pass.
+	if (extensionDirectory === undefined || (credentials && credentials.keyId === undefined))
+		return openCopy(await downloadFile({ url, credentialsFile }, options), options);
 
-	if (extensionDirectory === undefined)
-		throw new AlthingError(
-			"data.extension_missing",
-			`${url} is a single file, which needs DuckDB's ${EXTENSION} extension. Install it and set data.streaming.remote.extensionDirectory. A folder on S3 needs no extension: end its address with a slash.`,
-			{ url },
-		);
 	const secret = credentials ? [secretOf(credentials, url)] : [];
 	const engine = await openLockedEngine([url], options.limits, {
 		extensionDirectory,
@@ -70,7 +69,7 @@ async function openEngine({ url, credentialsFile }: RemoteFile, options: RemoteO
 		throw new AlthingError(
 			missing ? "data.extension_missing" : "data.credentials",
 			missing
-				? `${url} needs DuckDB's ${EXTENSION} extension, which is not installed in ${extensionDirectory} for this version. Fetch it with \`INSTALL ${EXTENSION}\` in DuckDB's own shell of the same version, and point data.streaming.remote.extensionDirectory at it.`
+				? `data.streaming.remote.extensionDirectory names ${extensionDirectory}, which has no ${EXTENSION} extension for this version of DuckDB. Remove that key, and the node downloads ${url} itself.`
 				: `The credentials file ${credentialsFile} is not accepted by the ${EXTENSION} extension.`,
 			{ url },
 		);
@@ -78,11 +77,17 @@ async function openEngine({ url, credentialsFile }: RemoteFile, options: RemoteO
 	return { engine, path: url };
 }
 
-/** The extension cannot renew a provider's keys during a pass, so the node downloads such a file itself. */
-async function openCopy(url: string, credentialsFile: string, options: RemoteOptions): Promise<Opened> {
-	const object = await findObject(decodeURIComponent(url), credentialsFile, options);
-	const { path, release } = await download({ ...object, credentialsFile }, options);
+async function downloadFile(
+	{ url, credentialsFile }: RemoteFile,
+	access: FileAccess,
+): Promise<TemporaryCopy> {
+	if (!isOnS3(url)) return downloadHttps(new URL(url), access);
+	if (credentialsFile === undefined) return downloadHttps(locatePublicObject(url), access);
+	const object = await findObject(decodeURIComponent(url), credentialsFile, access);
+	return download({ ...object, credentialsFile }, access);
+}
 
+async function openCopy({ path, release }: TemporaryCopy, options: RemoteOptions): Promise<Opened> {
 	const engine = await openLockedEngine([path], options.limits).catch(async (error) => {
 		await release();
 		throw error;

@@ -113,7 +113,7 @@ describe("a remote file", () => {
 		});
 	});
 
-	it("needs the extension, which is never fetched", async () => {
+	it("never fetches the extension into a directory that lacks it", async () => {
 		await expect(openRemote({ url }, description, options(folder))).rejects.toMatchObject({
 			code: "data.extension_missing",
 			message: expect.stringContaining(folder),

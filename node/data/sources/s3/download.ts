@@ -1,13 +1,15 @@
 /** Downloads an object to a temporary file, and verifies it before any record is read. */
-import { createHash, randomUUID } from "node:crypto";
-import { appendFileSync } from "node:fs";
-import { constants, type FileHandle, open, access as requireAccess, rm } from "node:fs/promises";
+import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { changed } from "../../../../src/data/split/split.ts";
 import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
+import {
+	type CopyWriter,
+	createCopy,
+	requireAllowedSize,
+	requireWritableScratch,
+	type TemporaryCopy,
+} from "../temporaryCopy.ts";
 import { bucketAndKey } from "./endpoint.ts";
 import { badAnswer, S3Failure } from "./failure.ts";
 import { getFromS3 } from "./request.ts";
@@ -27,36 +29,14 @@ const CHANGED_STATUSES = [404, 412, 416];
 /** Few enough for `althing doctor` to learn the cause in time. */
 const PROBE_RETRIES = 3;
 
-/**
- * On Linux the file loses its name before its first byte is written, so the system frees it however the process ends.
- * @throws AlthingError `data.changed`, `data.unreadable`, and as {@link getFromS3}
- */
-export async function download(
-	object: PinnedObject,
-	access: FileAccess,
-): Promise<{ readonly path: string; release(): Promise<void> }> {
-	const { maximumObjectMiB } = allowedRemote(access.remote, object.path);
-	if (object.sizeBytes > maximumObjectMiB * 2 ** 20)
-		throw new AlthingError(
-			"data.unreadable",
-			`Data file ${object.path} is larger than data.streaming.remote.maximumObjectMiB (${maximumObjectMiB}). Export smaller files, or raise the limit.`,
-		);
-	const name = join(scratchOf(access), `althing-object-${randomUUID()}`);
-	const file = await open(name, "ax", 0o600).catch(unwritable(access));
-	const release = () => file.close().finally(() => rm(name, { force: true }));
-	try {
-		const isNameless = process.platform === "linux";
-		if (isNameless) await rm(name);
-		await fill(file, object, access);
-		return { path: isNameless ? `/proc/self/fd/${file.fd}` : name, release };
-	} catch (error) {
-		await release();
-		throw error;
-	}
+/** @throws AlthingError `data.changed`, `data.unreadable`, and as {@link getFromS3} */
+export async function download(object: PinnedObject, access: FileAccess): Promise<TemporaryCopy> {
+	requireAllowedSize(object.path, object.sizeBytes, access);
+	return await createCopy(access, (copy) => fill(copy, object, access));
 }
 
 /** A broken transfer continues at the byte where it stopped. */
-async function fill(file: FileHandle, object: PinnedObject, access: FileAccess): Promise<void> {
+async function fill(copy: CopyWriter, object: PinnedObject, access: FileAccess): Promise<void> {
 	const { path, credentialsFile, sizeBytes, version, digest } = object;
 	const { bucket, key } = bucketAndKey(path);
 	const differs = () => changed(`Data file ${path}`);
@@ -71,7 +51,7 @@ async function fill(file: FileHandle, object: PinnedObject, access: FileAccess):
 		// Some servers ignore If-Match or Range.
 		if (etag && answer.headers.etag?.replaceAll('"', "") !== etag) throw differs();
 		if (answer.statusCode === 200) {
-			await file.truncate().catch(unwritable(access));
+			await copy.clear();
 			hash = createHash("sha256");
 			receivedBytes = 0;
 		} else if (!answer.headers["content-range"]?.startsWith(`bytes ${receivedBytes}-`))
@@ -80,12 +60,7 @@ async function fill(file: FileHandle, object: PinnedObject, access: FileAccess):
 			receivedBytes += chunk.length;
 			if (receivedBytes > sizeBytes) throw differs();
 			if (digest !== undefined) hash.update(chunk);
-			try {
-				// Readers have threads of their own, and the thread pool would cost more than these small writes.
-				appendFileSync(file.fd, chunk);
-			} catch (error) {
-				unwritable(access)(error as NodeJS.ErrnoException);
-			}
+			copy.append(chunk);
 		}
 	};
 	const request = { bucket, key, credentialsFile, headers, receivedBytes: () => receivedBytes };
@@ -100,7 +75,7 @@ export async function probeObject(
 ): Promise<void> {
 	const allowed = allowedRemote(access.remote, path);
 	const remote = { ...allowed, retries: Math.min(allowed.retries, PROBE_RETRIES) };
-	await requireAccess(scratchOf(access), constants.W_OK).catch(unwritable(access));
+	await requireWritableScratch(access);
 	const request = { ...bucketAndKey(path), credentialsFile, headers: () => ({ range: "bytes=0-0" }) };
 	await getFromS3(request, { ...access, remote }, async () => {}).catch(restated(path));
 }
@@ -112,18 +87,5 @@ function restated(path: string): (error: unknown) => never {
 			CHANGED_STATUSES.includes(error.status) &&
 			error.refusal !== "NoSuchBucket";
 		throw hasChanged ? changed(`Data file ${path}`) : error;
-	};
-}
-
-function scratchOf({ copiesFolder }: FileAccess): string {
-	return copiesFolder ?? tmpdir();
-}
-
-function unwritable(access: FileAccess): (error: NodeJS.ErrnoException) => never {
-	return ({ code }) => {
-		throw new AlthingError(
-			"data.unreadable",
-			`Cannot write a temporary copy of an S3 object to ${scratchOf(access)} (${code}). Free space there, or lower data.streaming.parallelFiles.`,
-		);
 	};
 }

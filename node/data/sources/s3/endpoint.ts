@@ -36,6 +36,14 @@ export function bucketUrl(bucket: string, place: Place, file: string): URL {
 	return isInHost ? new URL(`https://${bucket}.${server.host}/`) : new URL(`/${bucket}/`, server);
 }
 
+/** Returns the https:// address of an object that needs no credentials. @param url with its key escaped */
+export function locatePublicObject(url: string): URL {
+	const { bucket, key } = bucketAndKey(url);
+	// Amazon's global name serves a bucket of any region, but its certificate does not cover a name with dots.
+	if (/^[a-z\d-]+$/.test(bucket)) return new URL(`https://${bucket}.s3.amazonaws.com/${key}`);
+	return new URL(`https://s3.amazonaws.com/${bucket}/${key}`);
+}
+
 /** Returns the URL of the Security Token Service. @throws as {@link bucketUrl} */
 export function stsUrl(place: Place, file: string): URL {
 	return serverOf("sts", place, file);

@@ -10,7 +10,7 @@ import { passEnded } from "../../../../src/data/cancellation.ts";
 import { Connector } from "../../../outbound/connector.ts";
 import { explain, mayPass, OutboundError } from "../../../outbound/failure.ts";
 import { endpointOf } from "../../../outbound/proxy.ts";
-import { allowedRemote, type FileAccess } from "../remoteSettings.ts";
+import { allowedRemote, choosePauseMs, type FileAccess } from "../remoteSettings.ts";
 import { bucketUrl } from "./endpoint.ts";
 import { refusalOf, S3Failure } from "./failure.ts";
 import { type Login, type LoginRequest, logIn } from "./login.ts";
@@ -27,8 +27,6 @@ export interface S3Request {
 	readonly credentialsFile: string;
 }
 
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 20_000;
 /** Refusals of keys that were revoked or replaced before they were due for renewal. */
 const STALE_KEYS = ["ExpiredToken", "InvalidAccessKeyId", "InvalidToken"];
 
@@ -68,10 +66,9 @@ export async function getFromS3<T>(
 			if (error.status >= 300 && error.status <= 403) login?.discard?.();
 			if (login?.discard && STALE_KEYS.includes(error.refusal) && !repeats.hasRenewed)
 				repeats.hasRenewed = true;
-			else if (error.isTransient && repeats.failures < retries) {
-				const pauseMs = FIRST_PAUSE_MS * 2 ** repeats.failures++ * (1 + Math.random());
-				await pause(Math.min(pauseMs, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {});
-			} else throw error;
+			else if (error.isTransient && repeats.failures < retries)
+				await pause(choosePauseMs(repeats.failures++), undefined, { signal }).catch(() => {});
+			else throw error;
 		}
 	}
 	throw passEnded(`s3://${bucket}`);

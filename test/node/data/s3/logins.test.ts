@@ -17,7 +17,7 @@ import { methods } from "../../../../node/rpc/methods/index.ts";
 import type { DatasetSchema } from "../../../../src/data/schema.ts";
 import { listen } from "../../integrations/alerts/receivers.ts";
 import { AUTHORITY, identity, startProxy, walledConnector } from "../../outbound/fixtures.ts";
-import { type Fault, folderOf, mockBucket } from "./mockBucket.ts";
+import { type Fault, folderOf, LOGIN, mockBucket } from "./mockBucket.ts";
 
 const MINUTE_MS = 60_000;
 const ROLE = "arn:aws:iam::111122223333:role/lake";
@@ -398,8 +398,8 @@ describe("a web identity", () => {
 		expect(bucket.requests).toMatchObject([{ method: "POST" }]);
 	});
 
-	it("reads a single file, without DuckDB's extension", async () => {
-		const { bucket, home } = await setUp(WEB_IDENTITY);
+	it.each([WEB_IDENTITY, LOGIN])("reads a single file, without DuckDB's extension", async (keys) => {
+		const { bucket, home } = await setUp(keys);
 		const writer = await DuckDBInstance.create();
 		await (await writer.connect()).run(`COPY (SELECT 7 AS age) TO '${home}/a.parquet'`);
 		writer.closeSync();
