@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "rolldown";
 import { bundledSources, type Contents, copyFiles } from "./package/contents.ts";
+import { READSTAT_FOLDER } from "./package/readStat.ts";
 import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -19,6 +20,7 @@ const SCRIPTS = [
 	"node/budget/summaryWorker.ts",
 	"node/budget/tightAccountingWorker.ts",
 	"node/compliance/reporting/reportWorker.ts",
+	"node/data/files/statistics/conversionWorker.ts",
 	"node/data/streaming/streamWorker.ts",
 	"node/jobs/reporting/typesettingWorker.ts",
 	"node/jobs/runs/mpc/partyWorker.ts",
@@ -53,13 +55,16 @@ const ASSETS = [
 	"@jsquash/webp/codec/dec/webp_dec.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
+	"dcmjs-codecs/build/dcmjs-codecs.min.js",
+	"dcmjs-codecs/build/dcmjs-native-codecs.wasm",
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf",
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
 	"node-seal/dist/seal_throws.wasm",
 ];
-const PYTHON_SCRIPTS = [
+const OWN_ASSETS = [
 	"node/data/cluster/rayDriver.py",
-	"node/data/files/statistics/convertTable.py",
+	`${READSTAT_FOLDER}/charsets.json.gz`,
+	`${READSTAT_FOLDER}/readstat.wasm`,
 	"node/encoders/predict.py",
 ];
 
@@ -107,7 +112,7 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 		},
 	});
 	const dashboard = await bundleWeb(join(directory, "dashboard"));
-	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...PYTHON_SCRIPTS].map((path) => ({
+	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...OWN_ASSETS].map((path) => ({
 		from: join(root, path),
 		to: join(directory, basename(path)),
 	}));

@@ -6,9 +6,6 @@ export const MAX_MEGAPIXELS = 100;
 /** JPEG's own limit. It bounds the weights of resizing. */
 export const MAX_SIDE_PIXELS = 65_535;
 
-/** The optional package that decodes compressed DICOM. package.json has the same version. */
-export const DICOM_CODECS = { name: "dcmjs-codecs", version: "0.0.8" };
-
 const TO_PNG = "Convert it with ImageMagick: `mogrify -format png FILE`";
 
 /** Each completes "the image ...". */
@@ -24,7 +21,6 @@ export const IMAGE_FAULTS = {
 		"is a variant of DICOM that is not read, such as video, 32-bit gray or 16-bit color. Save it as PNG from a viewer, and name that file and its patient in a table",
 	headless: "lacks the header of a DICOM file. Add it with DCMTK: `dcmconv OLD NEW`",
 	report: "is a DICOM file without pixels, such as a report",
-	codecs: `is compressed DICOM, which needs an optional package. Install it beside Althing, and restart the node: \`npm install -g --ignore-scripts ${DICOM_CODECS.name}@${DICOM_CODECS.version}\``,
 	oversized: `has more than ${MAX_MEGAPIXELS} megapixels, ${MAX_SIDE_PIXELS} pixels a side or ${MAX_IMAGE_MIB} MiB`,
 	pages: "has several pages or frames. Save each one that you need as a file of its own",
 	depth: "has samples other than unsigned integers of up to 16 bits",

@@ -34,6 +34,8 @@ const copied = (name: string, license: string, version?: string): Library => ({
 	...(version === undefined ? {} : { version }),
 });
 
+const IJG_CREDIT = "This software is based in part on the work of the Independent JPEG Group.";
+
 const tslib = () => copied("tslib", "0BSD");
 const emscripten = () => stored("github/emscripten-core", "emscripten", "MIT");
 
@@ -82,10 +84,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				origin: "github/mozilla",
 				name: "mozjpeg",
 				license: "IJG AND BSD-3-Clause AND Zlib",
-				texts: [
-					"This software is based in part on the work of the Independent JPEG Group.",
-					readText(join(folder, "codec/LICENSE.codec.md")),
-				],
+				texts: [IJG_CREDIT, readText(join(folder, "codec/LICENSE.codec.md"))],
 			},
 			emscripten(),
 		],
@@ -146,6 +145,58 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				license: "BSD-3-Clause",
 				texts: [readText(join(folder, "deps/snappy/snappy/COPYING"))],
 			},
+		],
+	},
+	"dcmjs-codecs": {
+		reviewed: ["0.0.8"],
+		libraries: (folder) => [
+			{ ...stored("github/team-charls", "charls", "BSD-3-Clause"), version: "2.3.4" },
+			{
+				...stored("github/uclouvain", "openjpeg", "BSD-2-Clause"),
+				version: "2.5.0",
+				product: "uclouvain:openjpeg",
+			},
+			{ ...stored("github/aous72", "openjph", "BSD-2-Clause"), version: "0.18.2" },
+			{
+				...stored("github/libjxl", "libjxl", "BSD-3-Clause"),
+				version: "0.11.2",
+				product: "libjxl_project:libjxl",
+			},
+			{ ...stored("github/google", "brotli", "MIT"), version: "1.2.0", product: "google:brotli" },
+			{
+				origin: "generic",
+				name: "libjpeg",
+				version: "6b",
+				product: "ijg:libjpeg",
+				// With DCMTK's changes for 12 and 16 bits.
+				license: "IJG AND BSD-3-Clause",
+				texts: [IJG_CREDIT, storedText("libjpeg"), standardText("BSD-3-Clause", "OFFIS e.V.")],
+			},
+			{
+				origin: "github/google",
+				name: "highway",
+				version: "1.2.0",
+				license: "Apache-2.0 AND BSD-3-Clause",
+				texts: [
+					...licenseTexts("highway", "Apache-2.0", ""),
+					standardText("BSD-3-Clause", "Google LLC and Arm Limited"),
+				],
+			},
+			{
+				origin: "generic",
+				name: "skcms",
+				license: "BSD-3-Clause",
+				texts: [standardText("BSD-3-Clause", "Google Inc.")],
+			},
+			{
+				origin: "github/aantron",
+				name: "better-enums",
+				version: "0.11.3",
+				license: "BSD-2-Clause",
+				texts: [standardText("BSD-2-Clause", "Anton Bachin")],
+			},
+			...["loglevel", "loglevel-plugin-prefix"].map((name) => inlined(name, "MIT", folder)),
+			emscripten(),
 		],
 	},
 	docx: {

@@ -39,7 +39,7 @@ export async function train(folder: string): Promise<void> {
 
 /** Checks that the Ray driver is shipped, and that the workers' command starts and greets. */
 export async function checkCluster(folder: string): Promise<void> {
-	for (const script of ["rayDriver.py", "convertTable.py", "predict.py"])
+	for (const script of ["rayDriver.py", "predict.py"])
 		await access(join(folder, "node_modules/althing/dist", script));
 	const command = join(folder, "node_modules/.bin/althing");
 	assert.match(execFileSync(USERS_NODE, [command, "map-worker"], { input: "", encoding: "utf8" }), /\{\}$/);

@@ -1,12 +1,13 @@
 /** Lists the third-party software of an installation, from what the build used and from the lock file. */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
-import { type Component, npmPurl } from "./component.ts";
+import { dirname, join, relative } from "node:path";
+import { type Component, type CopiedFile, npmPurl } from "./component.ts";
 import type { Contents } from "./contents.ts";
 import { embeddedIn, requireReviewed } from "./embedded.ts";
 import { allowedLicense, licenseTexts } from "./licenses.ts";
 import { declaredBy, type Lock, locationOf, nameAt, runtimeLocations } from "./lockFile.ts";
+import { listReadStatComponents, READSTAT_FOLDER } from "./readStat.ts";
 
 export interface Inventory {
 	/** Althing itself. */
@@ -40,8 +41,12 @@ export function takeInventory(root: string, contents: Contents, system: string):
 	const purlAt = (location: string) => npmPurl(nameAt(lock, location), lock[location]!.version);
 	const purlsOf = (locations: string[]) => locations.filter((one) => included.has(one)).map(purlAt);
 
-	const components = merged(
-		[...included].flatMap((location): Component[] => {
+	const readStat = listReadStatComponents(
+		listCopies(root, contents, (from) => dirname(from) === READSTAT_FOLDER),
+	);
+	const components = merged([
+		...readStat,
+		...[...included].flatMap((location): Component[] => {
 			const { version, license: declared, integrity, optional } = lock[location]!;
 			const name = nameAt(lock, location);
 			const license = allowedLicense(name, declared);
@@ -60,12 +65,12 @@ export function takeInventory(root: string, contents: Contents, system: string):
 				...(integrity?.startsWith("sha512-")
 					? { sha512: Buffer.from(integrity.slice(7), "base64").toString("hex") }
 					: {}),
-				files: copiedFrom(root, location, contents),
+				files: listCopies(root, contents, (from) => locationOf(from) === location),
 				dependsOn: [...needed, ...inside.map(({ purl }) => purl)],
 			};
 			return [component, ...inside];
 		}),
-	);
+	]);
 	const direct = purlsOf(declaredBy(lock, "", [...LIBRARY_FIELDS, "devDependencies"]));
 	// The bundler can drop a library that only re-exports another, which is then left without a parent.
 	const needed = new Set(components.flatMap(({ dependsOn }) => dependsOn));
@@ -90,9 +95,10 @@ function locationWithTexts(location: string): string {
 		.replace(/\/node-linux-\w+$/, `/node-linux-${process.arch}`);
 }
 
-function copiedFrom(root: string, location: string, { copies }: Contents) {
+/** @param isWanted gets the path of the original, relative to `root` */
+function listCopies(root: string, { copies }: Contents, isWanted: (from: string) => boolean): CopiedFile[] {
 	return copies
-		.filter(({ from }) => locationOf(relative(root, from)) === location)
+		.filter(({ from }) => isWanted(relative(root, from)))
 		.map(({ to }) => ({
 			path: relative(root, to),
 			sha256: createHash("sha256").update(readFileSync(to)).digest("hex"),

@@ -27,7 +27,10 @@ const STATED_ELSEWHERE: Readonly<Record<string, string>> = { "dejavu-fonts-ttf":
 export const storedText = (name: string) => readText(join(import.meta.dirname, "texts", `${name}.txt`));
 
 /** The standard terms, for a library that names its license but publishes no text on npm. */
-export function standardText(license: "MIT" | "ISC", author: string): string {
+export function standardText(
+	license: "MIT" | "ISC" | "BSD-2-Clause" | "BSD-3-Clause",
+	author: string,
+): string {
 	return `By ${author}, under the ${license} license. The npm package has no text, so the standard terms follow.\n\n${storedText(license)}`;
 }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { describeLargeUpload, MAX_UPLOAD_BYTES } from "../../api/jobs/uploadLimits.ts";
 import type { UploadedFile } from "../../api/jobs/uploads.ts";
-import { fileKind } from "../../data/files/fileKind.ts";
+import { type FileKind, fileKind } from "../../data/files/fileKind.ts";
 import type { StreamSettings } from "../../data/sources/location.ts";
 import { runInThread } from "../../workers/runInThread.ts";
 import { gzipExceeds, type PackedTable } from "./unpackedSize.ts";
@@ -66,7 +66,7 @@ function decodeUpload({ name, base64 }: UploadedFile): Buffer {
 	return bytes;
 }
 
-/** @throws AlthingError `data.wrong_format` for a format whose size cannot be measured */
+/** @throws AlthingError `data.*` */
 async function unpacksPastLimit(
 	path: string,
 	bytes: Buffer,
@@ -77,14 +77,11 @@ async function unpacksPastLimit(
 	if (bytes[0] === 0x1f && bytes[1] === 0x8b) return await gzipExceeds(bytes, limitBytes);
 
 	// The reader explains a file of no known kind.
-	const { kind } = await fileKind(path).catch(() => ({ kind: undefined }));
-	// Their reader unpacks millions of cells at once, so it cannot measure a file in bounded memory.
-	if (kind === "statistics")
-		throw new AlthingError(
-			"data.wrong_format",
-			`${path} is from SPSS, Stata or SAS, and such files cannot be uploaded. Export it as CSV, or ask an admin to use it on the node's machine.`,
-			{ path },
-		);
+	const { kind, statistics } = await fileKind(path).catch((): Partial<FileKind> => ({}));
+	if (statistics !== undefined) {
+		const { statisticsExceed } = await import("../../data/files/statistics/statisticsText.ts");
+		return await statisticsExceed(path, statistics, limitBytes, signal);
+	}
 	if (kind !== "parquet" && kind !== "zip") return false;
 	const table: PackedTable = {
 		path,

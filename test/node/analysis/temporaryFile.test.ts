@@ -1,7 +1,7 @@
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type TemporaryFile, withTemporaryFile } from "../../../node/analysis/uploads/temporaryFile.ts";
@@ -56,10 +56,28 @@ describe("an uploaded file", () => {
 		);
 	});
 
-	it.each(["$FL3", "<stata_dta>", "HEADER RECORD*******LIB"])(
-		"is refused if it starts with %s, because its unpacked size is unknown",
-		(start) => expect(readBack(Buffer.from(start))).rejects.toThrow(/^a\.csv is from SPSS.*as CSV/),
-	);
+	describe("from SPSS, Stata or SAS", { tags: "slow" }, () => {
+		const readFixture = (name: string) =>
+			readFile(join(import.meta.dirname, "../data/statistics/fixtures", name));
+
+		it.each(["ward.zsav", "edges/hebrew.dta", "ward.sas7bdat", "ward.xpt"])(
+			"is accepted: %s",
+			async (name) => {
+				const bytes = await readFixture(name);
+				expect(await readBack(bytes)).toEqual(bytes);
+			},
+		);
+
+		it.each(["labels", "texts"])("is refused if its repeated %s exceed the limit", async (name) => {
+			const bytes = gunzipSync(await readFixture(`edges/${name}.dta.gz`));
+			await expect(readBack(bytes)).rejects.toMatchObject({ code: "upload.too_large" });
+		});
+
+		it("is refused under the caller's name if it is damaged", async () => {
+			const cut = (await readFixture("ward.sav")).subarray(0, -70);
+			await expect(readBack(cut)).rejects.toThrow(/a\.csv \(this SPSS file is damaged/);
+		});
+	});
 
 	it("is refused unless all of it is Base64", async () => {
 		const sent = withFile({ name: "a.csv", base64: "a,b\n1,2\n" }, async () => {});

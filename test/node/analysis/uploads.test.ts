@@ -108,6 +108,13 @@ describe.each(["validate", "predict"] as const)("upload.%s", (method) => {
 		await expect(call).rejects.toMatchObject({ code: expect.stringMatching(/pass_ended|workers.aborted/) });
 	});
 
+	it("reads an SPSS file with its labels", { tags: "slow" }, async () => {
+		const file = attach(
+			await readFile(new URL("../data/statistics/fixtures/edges/visits.sav", import.meta.url)),
+		);
+		expect(await uploads[method]({ job: "visits", file }, as("data_scientist"))).toMatchObject({ rows: 40 });
+	});
+
 	it("reads Parquet, unless it unpacks past the limit", async () => {
 		const send = async (x: string) => {
 			const file = await writeParquet(`SELECT ${x} AS x, range AS y, 'no' AS ill FROM range(1000)`);

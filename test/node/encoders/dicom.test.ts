@@ -1,7 +1,6 @@
-import { readFileSync } from "node:fs";
 import fc from "fast-check";
-import { expect, it, onTestFinished } from "vitest";
-import { DICOM_CODECS, IMAGE_FAULTS } from "../../../node/encoders/imageFaults.ts";
+import { expect, it } from "vitest";
+import { IMAGE_FAULTS } from "../../../node/encoders/imageFaults.ts";
 import { decodeImage, dicomFactsOf } from "../../../node/encoders/images.ts";
 import { bytesOf, DICOM, dicomOf, gapBetween, PIXELS } from "./fixtures.ts";
 
@@ -42,19 +41,6 @@ it("finds the patient, unless the id is blank", async () => {
 	expect(await dicomFactsOf(dicomOf("ab7 "))).toEqual({ patient: "ab7", isImage: true });
 	expect(await dicomFactsOf(fileOf("deflated"))).toEqual({ patient: "P-01", isImage: true });
 	expect(await dicomFactsOf(dicomOf("    "))).toEqual({ patient: undefined, isImage: true });
-});
-
-it("needs the optional package only for compressed files, and names the version that is tested", async () => {
-	const { name, version } = DICOM_CODECS;
-	const manifest = JSON.parse(readFileSync(new URL("../../../package.json", import.meta.url), "utf8"));
-	expect(manifest.devDependencies[name]).toBe(version);
-
-	onTestFinished(() => void Object.assign(DICOM_CODECS, { name }));
-	DICOM_CODECS.name = "./not-installed.js";
-	expect(await faultIn(fileOf("with a window"))).toBe("none");
-	await expect(decodeImage(fileOf("in JPEG-LS"), PIXELS)).rejects.toThrow(
-		`npm install -g --ignore-scripts ${name}@${version}`,
-	);
 });
 
 it("answers a corrupt file with a square or a fault", { tags: "slow" }, async () => {

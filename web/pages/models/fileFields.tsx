@@ -58,7 +58,7 @@ export function Warnings({ messages }: { readonly messages: readonly (string | u
 }
 
 export function UploadField({ label }: { readonly label: string }) {
-	const hint = `CSV, Excel, Parquet or JSON of up to ${MAX_UPLOAD_MIB} MiB. The node reads it and does not keep it.`;
+	const hint = `CSV, Excel, Parquet, JSON, SPSS, Stata or SAS, of up to ${MAX_UPLOAD_MIB} MiB. The node reads it and does not keep it.`;
 	return (
 		<Field label={label} hint={hint}>
 			<input type="file" name="file" required />

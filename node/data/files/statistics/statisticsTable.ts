@@ -1,8 +1,7 @@
 /** How the table of an SPSS, Stata or SAS file is converted, as stored with its registration. */
 import { z } from "zod";
 import { STATISTICS_FORMATS } from "../fileKind.ts";
-
-export const PROGRAMS = { sav: "SPSS", dta: "Stata", sas7bdat: "SAS", xport: "SAS" } as const;
+import { PROGRAMS } from "./conversion.ts";
 
 /** Numbers of cells, by the name of their column. Only the operator may see them. */
 const cellCounts = z.array(z.tuple([z.string(), z.int()]));

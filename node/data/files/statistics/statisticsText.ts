@@ -84,6 +84,21 @@ export async function variablesIn(path: string, { format, namesEncoding }: Stati
 	return variables.map(({ label, ...variable }) => ({ ...variable, description: asDescription(label) }));
 }
 
+/**
+ * Returns whether reading a file would take more than `limitBytes` of memory or of text.
+ * @throws AlthingError as {@link converted}
+ */
+export function statisticsExceed(
+	path: string,
+	{ format, namesEncoding }: StatisticsFile,
+	limitBytes: number,
+	signal: AbortSignal,
+) {
+	// The operator may yet state an encoding, and every byte is valid in this one.
+	const encoding = namesEncoding ? undefined : "ISO-8859-1";
+	return answerTo({ task: "exceeds", path, format, encoding, limitBytes }, z.boolean(), signal);
+}
+
 /** Returns undefined if the catalog cannot be read. */
 function digestOf(catalog: string): Promise<string | undefined> {
 	return readFile(catalog).then(

@@ -15,7 +15,7 @@ const countedValues = z.array(
 		.transform(([code, label, cells]) => ({ value: [code, label] as CodedValue, cells })),
 );
 
-/** What convertTable.py finds in one variable. */
+/** What table/tally.ts finds in one variable. */
 export const surveyedVariableSchema = z.object({
 	name: z.string(),
 	isDate: z.boolean(),
@@ -30,6 +30,7 @@ export const surveyedVariableSchema = z.object({
 	merged: count,
 });
 type SurveyedVariable = z.infer<typeof surveyedVariableSchema>;
+export type PrintedVariable = z.input<typeof surveyedVariableSchema>;
 
 export interface VariableReading {
 	/** Whether codes are replaced by their labels. */

@@ -1,7 +1,10 @@
-/** Compressed DICOM, through the optional package dcmjs-codecs, which holds C libraries compiled to WebAssembly. */
+/** Compressed DICOM, through dcmjs-codecs, which holds C libraries compiled to WebAssembly. */
+import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { compileFunction } from "node:vm";
 import type * as Codecs from "dcmjs-codecs";
-import { DICOM_CODECS, ImageError } from "../../imageFaults.ts";
+import { ImageError } from "../../imageFaults.ts";
 
 /** How a frame's samples are stored, under the library's names. */
 export interface Layout {
@@ -36,13 +39,16 @@ const DECODERS = new Map(
 /** The baseline, extended, progressive and lossless frames of JPEG, and that of JPEG-LS. */
 const FRAME_MARKERS = [0xffc0, 0xffc1, 0xffc2, 0xffc3, 0xfff7];
 
+let codecs: typeof Codecs | undefined;
+
 export function canDecompress(syntax: string): boolean {
 	return DECODERS.has(syntax);
 }
 
 /** @throws ImageError, or the library's errors */
 export async function decompress(encodedBuffer: Uint8Array, syntax: string, layout: Layout): Promise<Frame> {
-	const { Context, NativeCodecs } = loadCodecs();
+	codecs ??= loadCodecs();
+	const { Context, NativeCodecs } = codecs;
 	const decoder = DECODERS.get(syntax)!;
 	if (decoder !== "decodeRle") requireWhole(Buffer.from(encodedBuffer), layout, decoder.endsWith("2000"));
 
@@ -88,15 +94,23 @@ function sizeOfJpeg2000(stream: Buffer): number[] {
 	return [sideAt(8), sideAt(12), segment.readUInt16BE(40)];
 }
 
-/** The package stays out of the bundle, because few need its 35 MB. */
+/**
+ * Runs the library's script, which is shipped as it is, because it finds its WebAssembly file through `eval` and
+ * `__dirname`. It also imports dcmjs, which is 30 MB with its dependencies, but the decoders do not use that.
+ */
 function loadCodecs(): typeof Codecs {
-	try {
-		const codecs: typeof Codecs = createRequire(import.meta.url)(DICOM_CODECS.name);
-		// Its messages may quote the file.
-		codecs.log.setLevel("silent", false);
-		return codecs;
-	} catch (error) {
-		if ((error as NodeJS.ErrnoException).code === "MODULE_NOT_FOUND") throw new ImageError("codecs");
-		throw error;
-	}
+	const require = createRequire(import.meta.url);
+	const shipped = join(import.meta.dirname, "dcmjs-codecs.min.js");
+	const filename = existsSync(shipped) ? shipped : require.resolve("dcmjs-codecs");
+	const module = { exports: {} as typeof Codecs };
+	const scope = {
+		module,
+		exports: module.exports,
+		require: (name: string) => (name === "dcmjs" ? { data: {} } : require(name)),
+		__dirname: dirname(filename),
+	};
+	compileFunction(readFileSync(filename, "utf8"), Object.keys(scope), { filename })(...Object.values(scope));
+	// Its messages may quote the file.
+	module.exports.log.setLevel("silent", false);
+	return module.exports;
 }

@@ -28,7 +28,10 @@ async function textAt({ path, format }: FileLocation): Promise<string> {
 	return Buffer.concat(await Array.fromAsync(inUtf8({ ...format!, path }, "utf-8"))).toString();
 }
 
-describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
+/** Some tests write their files with pyreadstat. */
+const itWithPython = it.skipIf(!HAS_PYREADSTAT);
+
+describe("a file", () => {
 	it.each(["ward.sav", "ward.zsav"])("reads the labels, missing codes and dates of %s", async (name) => {
 		expect(await tableIn(fixture(name))).toEqual({
 			names: ["ward", "pain", "weight", "sex", "born", "seen", "stay"],
@@ -98,22 +101,25 @@ describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
 		});
 	});
 
-	it("reads each record of a long file once, and counts merged, unlabelled and empty ones", async () => {
-		const path = join(folder, "long.sav");
-		const write = `import sys, pandas, pyreadstat
+	itWithPython(
+		"reads each record of a long file once, and counts merged, unlabelled and empty ones",
+		async () => {
+			const path = join(folder, "long.sav");
+			const write = `import sys, pandas, pyreadstat
 table = pandas.DataFrame({"id": [*range(60_000), None], "ward": [1, 2, 3] * 19_999 + [7, 7, 1, None]})
 pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_labels={"ward": {1: "a", 2: "b", 3: "b"}})`;
-		execFileSync("python3", ["-c", write, path]);
+			execFileSync("python3", ["-c", write, path]);
 
-		const { rows, warnings } = await tableIn(path);
-		expect(rows.map(([id]) => id).join()).toBe(Array.from({ length: 60_000 }, (_, id) => id).join());
-		expect(warnings).toEqual([
-			expect.stringMatching(/their labels: "ward" 59998\.$/),
-			expect.stringMatching(/no label.*: "ward" 2\.$/),
-			expect.stringMatching(/one value: "ward" 39998\.$/),
-			expect.stringMatching(/left out: 1\.$/),
-		]);
-	});
+			const { rows, warnings } = await tableIn(path);
+			expect(rows.map(([id]) => id).join()).toBe(Array.from({ length: 60_000 }, (_, id) => id).join());
+			expect(warnings).toEqual([
+				expect.stringMatching(/their labels: "ward" 59998\.$/),
+				expect.stringMatching(/no label.*: "ward" 2\.$/),
+				expect.stringMatching(/one value: "ward" 39998\.$/),
+				expect.stringMatching(/left out: 1\.$/),
+			]);
+		},
+	);
 
 	it("keeps its copy private, and only while the table is open", async () => {
 		const copiesFolder = mkdtempSync(join(folder, "copies-"));
@@ -131,10 +137,10 @@ pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_label
 	it("refuses files that are cut, packed, or hold two tables", async () => {
 		const [transport, sas] = [readFileSync(fixture("ward.xpt")), readFileSync(fixture("ward.sas7bdat"))];
 		const cases = [
-			[readFileSync(fixture("ward.sav")).subarray(0, -70), "data.unreadable", /SPSS file damaged/],
-			[readFileSync(fixture("ward.dta")).subarray(0, -300), "data.unreadable", /Stata file damaged/],
-			[sas.subarray(0, -100), "data.unreadable", /SAS file damaged/],
-			[transport.subarray(0, -60), "data.unreadable", /SAS file damaged/],
+			[readFileSync(fixture("ward.sav")).subarray(0, -70), "data.unreadable", /SPSS file is damaged/],
+			[readFileSync(fixture("ward.dta")).subarray(0, -300), "data.unreadable", /Stata file is damaged/],
+			[sas.subarray(0, -100), "data.unreadable", /SAS file is damaged/],
+			[transport.subarray(0, -60), "data.unreadable", /SAS file is damaged/],
 			[Buffer.concat([transport, transport.subarray(240)]), "data.unreadable", /several tables/],
 			[gzipSync(sas), "data.wrong_format", /inside gzip.*Unpack/],
 		] as const;
@@ -142,21 +148,24 @@ pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_label
 			await expect(recognized({ path: saved(content) })).rejects.toMatchObject(refusal(code, message));
 	});
 
-	it("notices a cut within a transport file's record, or within the labels of an old Stata file", async () => {
-		const [transport, stata] = [join(folder, "whole.xpt"), join(folder, "whole.dta")];
-		const write = `import sys, pandas, pyreadstat
+	itWithPython(
+		"notices a cut within a transport file's record, or within the labels of an old Stata file",
+		async () => {
+			const [transport, stata] = [join(folder, "whole.xpt"), join(folder, "whole.dta")];
+			const write = `import sys, pandas, pyreadstat
 table = pandas.DataFrame({name: [1, 2] * 10 for name in "abc"})
 pyreadstat.write_xport(table, sys.argv[1])
 pyreadstat.write_dta(table, sys.argv[2], version=12, variable_value_labels={"a": {1: "female", 2: "male"}})`;
-		execFileSync("python3", ["-c", write, transport, stata]);
+			execFileSync("python3", ["-c", write, transport, stata]);
 
-		await expect(recognized({ path: saved(readFileSync(transport).subarray(0, -80)) })).rejects.toThrow(
-			"damaged or cut short",
-		);
-		expect((await tableIn(saved(readFileSync(stata).subarray(0, -10)))).warnings).toContainEqual(
-			expect.stringMatching(/cut short.*"a" 20\.$/),
-		);
-	});
+			await expect(recognized({ path: saved(readFileSync(transport).subarray(0, -80)) })).rejects.toThrow(
+				"damaged or cut short",
+			);
+			expect((await tableIn(saved(readFileSync(stata).subarray(0, -10)))).warnings).toContainEqual(
+				expect.stringMatching(/cut short.*"a" 20\.$/),
+			);
+		},
+	);
 
 	it("drafts descriptions and units from the variable labels", async () => {
 		const columns = ["weight", "pain", "stay"].map((name) => ({
@@ -171,15 +180,11 @@ pyreadstat.write_dta(table, sys.argv[2], version=12, variable_value_labels={"a":
 	});
 });
 
-it("names the command that installs the reader", async () => {
-	vi.stubEnv("ALTHING_PYTHON", "/no such/python");
-	onTestFinished(() => void vi.stubEnv("ALTHING_PYTHON", undefined));
-	await expect(recognized({ path: fixture("ward.dta") })).rejects.toMatchObject(
-		refusal(
-			"data.wrong_format",
-			/Stata.*run:\n {2}'\/no such\/python' -m pip install '.*sdk\/python\[statistics\]'$/m,
-		),
-	);
+it("needs no Python, whatever ALTHING_PYTHON names", async () => {
+	const { PATH } = process.env;
+	vi.stubEnv("ALTHING_PYTHON", "/no such/python").stubEnv("PATH", "");
+	onTestFinished(() => void vi.stubEnv("ALTHING_PYTHON", undefined).stubEnv("PATH", PATH));
+	expect((await tableIn(fixture("ward.dta"))).rows).toHaveLength(4);
 });
 
 describe("labels or codes", () => {
