@@ -20,6 +20,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { IMAGE_TABLE } from "./imageTable.ts";
 import type { Output } from "./output.ts";
 import { writeWhole } from "./outputFiles.ts";
 import { withCleanup } from "./scratchFolder.ts";
@@ -137,7 +138,6 @@ function openServiceRoot(dataDirectory: string): number | undefined {
  * @throws AlthingError `usage.hidden_from_service` for anything but a single file of at most {@link MAX_COPY_BYTES}
  */
 async function listFilesToCopy(path: string): Promise<string[]> {
-	const { IMAGE_TABLE } = await import("../data/imageListing.ts");
 	const named = basename(path) === IMAGE_TABLE ? dirname(path) : path;
 	const found = await stat(named);
 	if (!found.isFile() || found.size > MAX_COPY_BYTES)

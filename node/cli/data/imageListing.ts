@@ -13,9 +13,10 @@ import {
 	isDicom,
 	readImage,
 } from "../../encoders/images.ts";
+import { IMAGE_TABLE } from "../common/imageTable.ts";
 import { unreadFormatOf, unreadText } from "./unreadImages.ts";
 
-export const IMAGE_TABLE = "althing-images.csv";
+export { IMAGE_TABLE };
 
 /** What file managers and archives leave in a folder. */
 const HOUSEKEEPING = /(?:^|\/)(?:thumbs\.db|desktop\.ini|dicomdir|.*:zone\.identifier)$/i;

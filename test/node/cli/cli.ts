@@ -23,7 +23,12 @@ export function startCli(
 	options: { env?: Record<string, string>; input?: string; cwd?: string } = {},
 ): Running {
 	const child = spawn(process.execPath, [builtProgram("althing.mjs"), ...args], {
-		env: { PATH: process.env.PATH ?? "", HOME: "/nonexistent", ...options.env },
+		env: {
+			PATH: process.env.PATH ?? "",
+			HOME: "/nonexistent",
+			ALTHING_SYSTEM_ROOT: "/nonexistent",
+			...options.env,
+		},
 		cwd: options.cwd,
 	});
 	let stdout = "";
