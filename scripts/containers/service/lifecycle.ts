@@ -97,7 +97,7 @@ export async function provideRpm(server: Server): Promise<void> {
 	await server.run(`sudo ln -s /host/usr/lib/rpm /usr/lib/rpm
 		sudo install -m 0755 /dev/stdin /usr/local/bin/rpm <<END
 #!/bin/sh
-exec ${libraries}/ld-linux-*.so.? --library-path ${libraries} /host/usr/bin/rpm --force-debian --nodeps "\\$@"
+exec ${libraries}/ld-linux-*.so.? --library-path ${libraries} /host/usr/bin/rpm --force-debian --nodeps --noplugins "\\$@"
 END`);
 }
 
