@@ -62,7 +62,7 @@ export async function followHiddenFileAdvice(server: Server): Promise<void> {
 		const add = (path: string) =>
 			`sudo -u althing althing --data-dir /var/lib/althing data add ${name} ${path} --schema table-jsonl`;
 		const path = `'${folder}/ward ${index}.csv'`;
-		await server.run(`(echo age; seq ${30 + index} 60) | sudo install -m 0600 /dev/stdin ${path}`);
+		await server.run(`(echo age; seq ${30 + index} 60) | sudo install -m 0644 /dev/stdin ${path}`);
 
 		const refusal = await server.runFailing(add(path));
 		const [, hidden, copy, remedy] = /unit hides (\S+) from it.* use (.*) instead: (.*)/.exec(refusal) ?? [];
@@ -89,9 +89,8 @@ export async function fetchDashboard(server: Server): Promise<void> {
 }
 
 export async function runRelay(server: Server): Promise<void> {
-	const { id } = await server.ask("federation create cardio");
 	await server.run(`cp ${INPUTS}/*.pem .`);
-	for (const commands of readCommands("deploy.md", "Run a relay", { FEDERATION_ID: id }))
+	for (const commands of readCommands("deploy.md", "Run a relay", { FEDERATION_ID: "5a".repeat(32) }))
 		await server.run(commands);
 	await server.waitFor("true </dev/tcp/127.0.0.1/443");
 	await server.run("sudo systemctl disable --now althing-relay");
