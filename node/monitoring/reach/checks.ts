@@ -73,6 +73,15 @@ function describeRoute({ outbound, failure, hasRoute }: MemberReach): string {
 function inboundChecks({ members, relays, inbound: { needed, failure }, rules }: ReachReport): Check[] {
 	if (members.length === 0 && relays.length === 0 && !needed) return [];
 	const name = "inbound connections";
+	// A ticket names only the inviter, and the other members may need this node's port.
+	if (members.some(({ untested }) => untested === "not_member"))
+		return [
+			{
+				name,
+				state: "ok",
+				detail: `not tested, because ${UNTESTED.not_member}. Run \`althing doctor\` once it is`,
+			},
+		];
 	const list = (wanted: MemberReach["inbound"]) =>
 		members
 			.filter(({ inbound }) => inbound === wanted)

@@ -351,6 +351,7 @@ it("tests a ticket without joining, and finds that a wrong clock makes it look e
 		clock: { code: "clock", skewSeconds: 86_400 },
 	});
 	expect(outageChecks(report)).toEqual([]);
+	expect(JSON.stringify(routeChecks(report))).not.toContain("No inbound port");
 	expect(b.status().faults).toBe(0);
 	await expect(testPeers(node, "althing1:x")).rejects.toMatchObject({ code: "federation.bad_ticket" });
 });
