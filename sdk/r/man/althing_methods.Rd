@@ -29,6 +29,10 @@ error of the class that is named here.
 \describe{
   \item{\code{node$peer$list()}}{List known peers and their connection state.
     Roles: admin, data_scientist, privacy_officer, auditor.}
+  \item{\code{node$peer$test(ticket = NULL)}}{Test the connections to and from each member, name each obstacle, and write the firewall request.
+    \code{ticket}: text.
+    Roles: admin.
+    Errors: \code{federation.bad_ticket}.}
 }}
 \section{disk}{
 \describe{
@@ -222,10 +226,11 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
-  \item{\code{node$data$match(path, job = NULL, again = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL, schema = NULL)}}{List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent.
+  \item{\code{node$data$match(path, job = NULL, again = NULL, model = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL, schema = NULL)}}{List all mismatches between a file and a job's, a dataset's, a model's or a given schema, and suggest a mapping; nothing is registered or sent.
     \code{path}: text.
     \code{job}: text.
     \code{again}: text.
+    \code{model}: text.
     \code{sheet}: text.
     \code{decimal}: "point", "comma".
     \code{dateFormat}: text.
@@ -237,7 +242,7 @@ error of the class that is named here.
     \code{answers}: named list.
     \code{schema}: named list.
     Roles: admin.
-    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{train.not_found}, \code{data.unreadable}, \code{data.bad_mapping}, \code{data.bad_description}.}
+    Errors: \code{job.not_found}, \code{job.decided}, \code{job.takes_no_file}, \code{train.not_found}, \code{data.unreadable}, \code{data.bad_mapping}, \code{data.bad_description}, \code{model.not_found}, \code{evaluation.unsupported_model}.}
 }}
 \section{file}{
 \describe{
@@ -451,7 +456,7 @@ error of the class that is named here.
     \code{maximumRecordsPerSite}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{model.not_found}, \code{model.clustered}, \code{model.several_fits}, \code{evaluation.not_for_fits}, \code{data.not_found}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{evaluation.other_records}, \code{evaluation.bad_groups}, \code{query.unknown_column}, \code{evaluation.not_released}, \code{job.invalid}, \code{federation.none}.}
-  \item{\code{node$model$proposeValidation(job = NULL, analysis = NULL, coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, dataset = NULL, exact = NULL, epsilon = NULL, delta = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sites = NULL)}}{Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
+  \item{\code{node$model$proposeValidation(job = NULL, analysis = NULL, coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, dataset = NULL, file = NULL, exact = NULL, epsilon = NULL, delta = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, sites = NULL)}}{Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
     \code{job}: text.
     \code{analysis}: whole number or text.
     \code{coefficients}: named list.
@@ -459,6 +464,7 @@ error of the class that is named here.
     \code{outcome}: text.
     \code{scoreType}: "probability", "points", "number".
     \code{dataset}: text.
+    \code{file}: named list.
     \code{exact}: TRUE or FALSE.
     \code{epsilon}: number.
     \code{delta}: number.
@@ -470,7 +476,7 @@ error of the class that is named here.
     \code{thresholds}: several: number.
     \code{sites}: TRUE or FALSE.
     Roles: admin, data_scientist.
-    Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
+    Errors: \code{model.not_found}, \code{model.removed}, \code{model.clustered}, \code{model.several_fits}, \code{model.cannot_predict}, \code{model.bad_horizon}, \code{data.not_found}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unknown_label}, \code{data.mapping_needed}, \code{evaluation.not_for_fits}, \code{evaluation.not_released}, \code{evaluation.other_records}, \code{evaluation.unsupported_model}, \code{job.invalid}, \code{federation.none}.}
   \item{\code{node$model$validateExternal(coefficients = NULL, scoreColumn = NULL, outcome = NULL, scoreType = NULL, path = NULL, dataset = NULL, by = NULL, where = NULL, horizons = NULL, thresholds = NULL, weights = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL)}}{Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
     \code{coefficients}: named list.
     \code{scoreColumn}: text.

@@ -160,11 +160,24 @@ class PeerViewUpgrade(TypedDict):
     to: str
 
 
+class PeerViewFailureObstacle(TypedDict):
+    code: Literal["no_address", "dns_unknown", "dns_unanswered", "port_refused", "port_dropped", "port_unreachable", "proxy_dns", "proxy_unreachable", "proxy_login", "proxy_refused", "proxy_upstream", "proxy_failed", "certificate_untrusted", "certificate_expired", "certificate_not_yet_valid", "certificate_name", "tls", "websocket", "clock", "relay", "other_node", "handshake", "hello", "not_admitted", "version", "not_listening", "loopback_only", "nat", "unanswered"]
+    host: NotRequired[str]
+    port: NotRequired[int]
+    proxy: NotRequired[str]
+    status: NotRequired[int]
+    issuer: NotRequired[str]
+    validFrom: NotRequired[str]
+    validTo: NotRequired[str]
+    skewSeconds: NotRequired[float]
+
+
 class PeerViewFailure(TypedDict):
-    step: Literal["address", "dns", "tcp", "proxy", "tls", "websocket", "relay", "handshake", "version"]
-    address: str
+    obstacle: PeerViewFailureObstacle
     reason: str
     advice: str
+    step: Literal["address", "dns", "tcp", "proxy", "tls", "websocket", "relay", "handshake", "version"]
+    address: str
 
 
 class PeerView(TypedDict):
@@ -189,6 +202,58 @@ class PeerView(TypedDict):
 
 class PeerListResult(TypedDict):
     peers: List[PeerView]
+
+
+class PeerTestResultMembers(TypedDict):
+    peer: str
+    organization: NotRequired[str]
+    connected: bool
+    hasRoute: bool
+    outbound: Literal["direct", "proxy", "relay", "failed", "unknown"]
+    failure: NotRequired[PeerViewFailure]
+    inbound: Literal["direct", "relay", "failed", "unknown"]
+    untested: NotRequired[Literal["not_member", "not_connected", "older_release", "no_answer", "not_asked"]]
+    clockAheadSeconds: NotRequired[float]
+
+
+class PeerTestResultRelays(TypedDict):
+    address: str
+    failure: NotRequired[PeerViewFailure]
+
+
+class PeerTestResultInboundFailure(TypedDict):
+    obstacle: PeerViewFailureObstacle
+    reason: str
+    advice: str
+
+
+class PeerTestResultInbound(TypedDict):
+    needed: bool
+    seenAs: NotRequired[str]
+    failure: NotRequired[PeerTestResultInboundFailure]
+
+
+class PeerTestResultRules(TypedDict):
+    kind: Literal["outbound", "inbound", "dns", "proxy_allow", "proxy_login", "tls_inspection"]
+    direction: Literal["outbound", "inbound"]
+    source: List[str]
+    destination: str
+    port: int
+    protocol: Literal["tcp"]
+    proxy: NotRequired[str]
+    forwardFrom: NotRequired[str]
+    purpose: str
+    observed: str
+
+
+class PeerTestResult(TypedDict):
+    connected: bool
+    members: List[PeerTestResultMembers]
+    relays: List[PeerTestResultRelays]
+    inbound: PeerTestResultInbound
+    clock: NotRequired[PeerViewFailureObstacle]
+    rules: List[PeerTestResultRules]
+    firewallRequest: NotRequired[str]
 
 
 class DiskShowResultKinds(TypedDict):
@@ -2164,6 +2229,48 @@ class ModelProposeValidationCoefficients(TypedDict):
     center: NotRequired[float]
 
 
+class ModelProposeValidationFile(TypedDict):
+    path: str
+    sheet: NotRequired[str]
+    decimal: NotRequired[Literal["point", "comma"]]
+    dateFormat: NotRequired[str]
+    missingValues: NotRequired[List[Any] | Any]
+    formats: NotRequired[dict[str, DataAddFormatsValue]]
+    encoding: NotRequired[str]
+    layout: NotRequired[List[Literal["row-names", "trailing-separator", "literal-quotes"]]]
+    stream: NotRequired[bool]
+    statement: NotRequired[DataAddStatement]
+    mapping: NotRequired[dict[str, Any]]
+    acceptMapping: NotRequired[bool]
+    answers: NotRequired[dict[str, str]]
+    strict: NotRequired[bool]
+
+
+class ModelProposeValidationResult(TypedDict):
+    id: str
+    name: str
+    technique: str
+    techniqueTitle: NotRequired[str]
+    tracked: NotRequired[Literal[True]]
+    singleOrganization: NotRequired[Literal[True]]
+    measuresColumns: NotRequired[Literal[True]]
+    partOf: NotRequired[str]
+    dataset: NotRequired[str]
+    state: Literal["proposed", "queued", "running", "waiting", "completed", "failed", "aborted", "rejected", "expired", "missed"]
+    decision: Literal["pending", "accepted", "rejected"]
+    proposer: str
+    createdAt: str
+    expiresAt: NotRequired[str]
+    awaited: NotRequired[List[str]]
+    without: NotRequired[List[str]]
+    round: int
+    rounds: int
+    finishesEarly: NotRequired[Literal[True]]
+    progress: NotRequired[SubmittedJobProgress]
+    reason: NotRequired[str]
+    warnings: NotRequired[List[str]]
+
+
 class ModelValidateExternalResult(TypedDict):
     model: str
     task: Literal["classification", "regression", "survival"]
@@ -3778,6 +3885,14 @@ class PeerMethods(Group):
         """
         return self._call("peer.list", {})
 
+    def test(self, *, ticket: str | None = None) -> PeerTestResult:
+        """Test the connections to and from each member, name each obstacle, and write the firewall request.
+
+        Roles: admin.
+        Errors: federation.bad_ticket.
+        """
+        return self._call("peer.test", {"ticket": ticket})
+
 
 class DiskMethods(Group):
     def show(self, *, jobs: int | None = None) -> DiskShowResult:
@@ -4031,13 +4146,13 @@ class DataMethods(Group):
         """
         return self._call("data.offers", {"name": name})
 
-    def match(self, *, path: str, job: str | None = None, again: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None, schema: dict[str, Any] | None = None) -> DataMatchResult:
-        """List all mismatches between a file and a job's, a dataset's or a given schema, and suggest a mapping; nothing is registered or sent.
+    def match(self, *, path: str, job: str | None = None, again: str | None = None, model: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None, schema: dict[str, Any] | None = None) -> DataMatchResult:
+        """List all mismatches between a file and a job's, a dataset's, a model's or a given schema, and suggest a mapping; nothing is registered or sent.
 
         Roles: admin.
-        Errors: job.not_found, job.decided, job.takes_no_file, train.not_found, data.unreadable, data.bad_mapping, data.bad_description.
+        Errors: job.not_found, job.decided, job.takes_no_file, train.not_found, data.unreadable, data.bad_mapping, data.bad_description, model.not_found, evaluation.unsupported_model.
         """
-        return self._call("data.match", {"path": path, "job": job, "again": again, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "answers": answers, "schema": schema})
+        return self._call("data.match", {"path": path, "job": job, "again": again, "model": model, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "answers": answers, "schema": schema})
 
 
 class FileMethods(Group):
@@ -4283,13 +4398,13 @@ class ModelMethods(Group):
         """
         return self._call("model.proposeEvaluation", {"job": job, "epsilon": epsilon, "delta": delta, "dataset": dataset, "by": by, "where": where, "against": against, "unit": unit, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "sites": sites, "maximumRecordsPerSite": maximumRecordsPerSite})
 
-    def proposeValidation(self, *, job: str | None = None, analysis: int | str | None = None, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, dataset: str | None = None, exact: bool | None = None, epsilon: float | None = None, delta: float | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, sites: bool | None = None) -> JobSummary:
+    def proposeValidation(self, *, job: str | None = None, analysis: int | str | None = None, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, dataset: str | None = None, file: ModelProposeValidationFile | None = None, exact: bool | None = None, epsilon: float | None = None, delta: float | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, sites: bool | None = None) -> ModelProposeValidationResult:
         """Propose a study that measures a model, published coefficients or a column of scores at every member that agrees, with or without noise; job.show returns the result as its first analysis.
 
         Roles: admin, data_scientist.
-        Errors: model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.bad_horizon, data.not_found, evaluation.not_for_fits, evaluation.not_released, evaluation.other_records, evaluation.unsupported_model, job.invalid, federation.none.
+        Errors: model.not_found, model.removed, model.clustered, model.several_fits, model.cannot_predict, model.bad_horizon, data.not_found, data.unreadable, data.wrong_columns, data.unknown_label, data.mapping_needed, evaluation.not_for_fits, evaluation.not_released, evaluation.other_records, evaluation.unsupported_model, job.invalid, federation.none.
         """
-        return self._call("model.proposeValidation", {"job": job, "analysis": analysis, "coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "dataset": dataset, "exact": exact, "epsilon": epsilon, "delta": delta, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sites": sites})
+        return self._call("model.proposeValidation", {"job": job, "analysis": analysis, "coefficients": coefficients, "scoreColumn": scoreColumn, "outcome": outcome, "scoreType": scoreType, "dataset": dataset, "file": file, "exact": exact, "epsilon": epsilon, "delta": delta, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "by": by, "where": where, "horizons": horizons, "thresholds": thresholds, "sites": sites})
 
     def validateExternal(self, *, coefficients: ModelProposeValidationCoefficients | None = None, scoreColumn: str | None = None, outcome: str | None = None, scoreType: Literal["probability", "points", "number"] | None = None, path: str | None = None, dataset: str | None = None, by: str | ModelEvaluateBy21 | ModelEvaluateBy22 | None = None, where: str | None = None, horizons: List[float] | None = None, thresholds: List[float] | None = None, weights: Literal["persons", "rows"] | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None) -> ModelValidateExternalResult:
         """Measure published coefficients or a column of scores on every row of a file or a dataset, as model.validate measures a job's model; the metrics are exact, and nothing is registered or charged.
