@@ -190,8 +190,10 @@ it("trains again on the validated files, which keep what they have spent", TEST,
 	const [validated] = (await answer(2, "budget", "show", dataset!)).budgets;
 	expect(validated.epsilonSpent).toBeGreaterThan(3);
 
+	// The members' policy accepts a repeated training at once, so they deliver their files first.
+	for (const at of [1, 2]) await answer(at, "data", "extend", trainedOn, locate("later", at));
 	const again = ["train", "--again", trainedOn, locate("later", 0), "--output", join(fleet.base, "second")];
-	await propose(again, (at, id) => approveWith("later", at, id));
+	await propose(again, (at, id) => fleet.node(at).call("job.approve", { job: id }));
 	for (const at of [0, 1, 2]) {
 		const { deliveries } = await fleet.node(at).call("data.show", { name: trainedOn });
 		expect(deliveries).toMatchObject([

@@ -154,9 +154,11 @@ describe("on a clinic's table", () => {
 		const trained = { family: "boosted_splines", spec, state } as const;
 		await expectAsPooled(trained, "later", 3);
 
-		const noised = await validateTogether(trained, "later", { epsilon: 100 });
+		const noised = await validateTogether(trained, "later", { epsilon: 8 });
 		const { measures } = await validatePooled(trained, "later");
-		expect(Math.abs(noised.measures.auc!.value - measures.auc!.value)).toBeLessThan(0.03);
+		const { value, interval } = noised.measures.auc!;
+		expect(Math.abs(value - measures.auc!.value)).toBeLessThan(interval![1] - interval![0]);
+		expect(noised.classes).toHaveLength(3);
 	});
 });
 
