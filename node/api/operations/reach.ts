@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { count, peerId, time } from "../common.ts";
 
-/** What was observed to prevent a connection. docs/how-to/firewalls.md explains the codes. */
+/** What was observed to prevent a connection. docs/reference/connections.md explains the codes. */
 const obstacle = z.object({
 	code: z.enum([
 		"no_address",
