@@ -55,6 +55,9 @@ export const UNTRUSTED: readonly UntrustedClass[] = [
 	{
 		name: "Operation",
 		reason: "They describe the API, call it, or show the node's state to its operator.",
-		paths: under("node/", "api/ cli/ disk/ inbox/ logging/ monitoring/ relay/ schedules/ build version"),
+		paths: under(
+			"node/",
+			"api/ cli/ disk/ inbox/ logging/ monitoring/ relay/ schedules/ build installation version",
+		),
 	},
 ];

@@ -227,7 +227,7 @@ describe.runIf(isLinux)("the launcher", () => {
 		);
 		symlinkSync(join(directory, "bin/althing"), join(elsewhere, "first"));
 		symlinkSync("first", join(elsewhere, "second"));
-		const { stdout, status } = spawnSync("./second", args, {
+		const { stdout, status } = spawnSync(join(elsewhere, "second"), args, {
 			cwd: elsewhere,
 			env: { PATH: "", ...env },
 			encoding: "utf8",
