@@ -833,4 +833,15 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Repeat the comparison.",
 		unchecked: "The node keeps no comparisons.",
 	},
+	{
+		id: "ALT-140",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["84b534ed"],
+		subject:
+			"a dataset from an SPSS, Stata or SAS file in Windows-1255 (Hebrew) or Windows-1258 (Vietnamese)",
+		fault: "the last letter of a text could be lost, or moved to the start of the next one",
+		remedy: "Draft the schema again, register the dataset again, and repeat its jobs.",
+		unchecked: "The node does not record the encoding that such a file names.",
+	},
 ];
