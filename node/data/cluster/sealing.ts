@@ -39,7 +39,7 @@ export async function readClusterKey(path: string): Promise<Uint8Array> {
 	if (!/^[0-9a-f]{64}$/i.test(text.trim()))
 		throw new AlthingError(
 			"cluster.bad_key_file",
-			`The cluster's key file ${path} cannot be read, or does not hold 64 hexadecimal digits. Create it with \`openssl rand -hex 32\`.`,
+			`The cluster's key file ${path} cannot be read, or does not hold 64 hexadecimal digits. Create it with \`head -c 32 /dev/urandom | od -An -v -tx1 | tr -dc 0-9a-f\`.`,
 			{ path },
 		);
 	await refuseOpenToOthers(path);

@@ -42,7 +42,7 @@ async function readKeys(directory: string, file: string): Promise<Buffer[]> {
 			if (encoded !== undefined) return Buffer.from(encoded, "base64");
 			throw badFile(
 				file,
-				"does not contain a signing secret. Generate one with: echo whsec_$(openssl rand -base64 32)",
+				"does not contain a signing secret. Generate one with: echo whsec_$(head -c 32 /dev/urandom | base64)",
 			);
 		});
 }
