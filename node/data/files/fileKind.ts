@@ -9,7 +9,7 @@ import { bytesIfSmall } from "./fileCalls.ts";
 import { MAX_LINE_BYTES } from "./limits.ts";
 import { GZIPPED_BINARY, OPEN_DOCUMENT, otherFormatOf, UNKNOWN_BINARY, wrongFormat } from "./otherFormats.ts";
 
-/** The formats of SPSS, Stata and SAS, by the names of pyreadstat's readers. */
+/** The formats of SPSS, Stata and SAS, by the names of ReadStat's parsers. */
 export const STATISTICS_FORMATS = ["sav", "dta", "sas7bdat", "xport"] as const;
 export type StatisticsFormat = (typeof STATISTICS_FORMATS)[number];
 

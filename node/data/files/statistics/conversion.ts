@@ -1,6 +1,5 @@
 /** What converter.ts asks of conversionWorker.ts, and how that process reports a failure. */
 import type { StatisticsFormat } from "../fileKind.ts";
-import type { StatisticsTable } from "./statisticsTable.ts";
 
 export const PROGRAMS = { sav: "SPSS", dta: "Stata", sas7bdat: "SAS", xport: "SAS" } as const;
 
@@ -12,7 +11,8 @@ export interface Conversion {
 	readonly catalog?: string | undefined;
 	readonly encoding?: string | null | undefined;
 	readonly labelled?: readonly number[];
-	readonly respelled?: StatisticsTable["respelled"];
+	/** By column, the codes that get another text, and that text. */
+	readonly respelled?: readonly (readonly [number, readonly (readonly [string, string])[]])[] | undefined;
 	/** The size that `exceeds` compares with. */
 	readonly limitBytes?: number;
 }
