@@ -52,6 +52,9 @@ export function measureSpread(
 	};
 	const degrees = effects.length - 1;
 	const interval = buildInterval(Math.max(1, random.q / degrees) / random.total, degrees);
+	// A site's false figures can overflow the weights or the squares.
+	if (![...interval, random.q, tauSquared, iSquared].every(Number.isFinite)) return range;
+
 	const pooled = {
 		...range,
 		mean: { value: toMeasure(random.mean), interval },

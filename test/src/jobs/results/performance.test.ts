@@ -87,6 +87,14 @@ it("gives only the range if a site's AUC is perfect, and no prediction interval 
 	expect(measureSpread("auc", perfect.slice(0, 1))).toBeUndefined();
 });
 
+it.each([
+	{ value: 1e300, standardError: 1 },
+	{ value: 1, standardError: 1e-160 },
+])("gives only the range if a site sends the false figures %o", (sent) => {
+	const spread = measureSpread("calibrationSlope", [estimate(0.8), estimate(1), sent]);
+	expect(spread).toEqual({ sites: 3, lowest: 0.8, highest: sent.value });
+});
+
 it("tabulates sites with their spread, and says what is withheld and that accuracy misleads", () => {
 	const tables = printPerformance(CLASSIFIER, { isBrief: true });
 	expect(listTitles(tables)).toEqual(["Performance", "Sites", "Spread between sites"]);
