@@ -1,6 +1,8 @@
 /** A sample of the replay audit (test/replay): cases of every technique, with one neighbor each. */
 import { beforeAll, describe, expect, it } from "vitest";
 import { ALL_TECHNIQUES, techniqueOf } from "../../src/catalog/techniques.ts";
+import { KINDS } from "../../src/techniques/study/job/kinds.ts";
+import type { StudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import { ALL_CASES } from "../replay/cases/allCases.ts";
 import type { CaseReport } from "../replay/harness/audit.ts";
 import { replayAudit } from "../replay/harness/command.ts";
@@ -17,9 +19,11 @@ const SAMPLED = new RegExp(
 		"psi/count",
 		"mpc/variance",
 		"study/counts",
+		"validation/(coefficients and scores|stored classifier|exact)",
+		"althing train/names of categories",
 		"homomorphic/sum",
 		"evaluation",
-		"person/(network, single site|evaluation|query, contingencyTable|two sites, study|psi, count)",
+		"person/(network, single site|evaluation|query, contingencyTable|two sites, study|psi, count|validation, coefficients and scores)",
 	].join("|")})$`,
 );
 
@@ -43,6 +47,25 @@ it.each(ALL_CASES.filter(({ name }) => SAMPLED.test(name)).map(({ name }) => nam
 it("compares the inputs of full and of fast sessions", () => {
 	expect(new Set(reports.flatMap(({ sessions }) => sessions))).toEqual(new Set(["full", "fast"]));
 });
+
+it("measures most of a validation's charge as privacy loss", () => {
+	const charged = ALL_CASES.filter(({ name, checksCharge }) => checksCharge && SAMPLED.test(name));
+	const ratios = charged.map(({ name }) => reports.find((report) => report.name === name)!.chargeRatio);
+	expect(Math.max(...ratios)).toBeGreaterThan(0.8);
+});
+
+describe.each(Object.keys(KINDS).filter((kind) => KINDS[kind as keyof typeof KINDS].private))(
+	"the private analysis %s",
+	(kind) => {
+		it.each(["record", "person"])("has a case per %s", (wanted) => {
+			const kinds = ALL_CASES.flatMap(({ file }) => (file?.([]) ?? []) as StudyJob)
+				.filter(({ technique }) => technique === "study")
+				.filter(({ privacy }) => privacy.mechanism !== "none" && (privacy.unit ?? "record") === wanted)
+				.flatMap(({ analyses }) => analyses.map((analysis) => analysis.kind));
+			expect(kinds).toContain(kind);
+		});
+	},
+);
 
 it("pads the work on a cohort", () => {
 	const onCohorts = reports.filter(({ name }) => name.startsWith("cohort/"));

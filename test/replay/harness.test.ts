@@ -1,9 +1,10 @@
 import { globSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { Mechanism } from "../../src/privacy/mechanisms/recording.ts";
+import { compareCharges } from "./harness/charges.ts";
 import { compareTapes } from "./harness/distances.ts";
 import { distinguishing, Facts } from "./harness/facts.ts";
-import { compareLoss } from "./harness/privacyLoss.ts";
+import { compareLoss, measureMu } from "./harness/privacyLoss.ts";
 import { Tape } from "./harness/tape.ts";
 
 const SUM: Mechanism = { name: "sum", sensitivity: 5, norm: "l2", parameter: 10 };
@@ -122,6 +123,20 @@ describe("the privacy loss of a person at two nodes", () => {
 		const share = { ...SUM, isShare: true, parameter: 3.7306 };
 		expect(lossOf(share).largestRatio).toBeCloseTo(2, 1);
 	});
+});
+
+it("compares the last job's privacy loss with the partition that was charged less", () => {
+	// The earlier call does not count, and the last one moves by half of its noise.
+	const mu = measureMu(tapeOf(SUM, [0], [0, 0]), tapeOf(SUM, [5], [3, 4]), new Map([[0, 1]]));
+	expect(mu).toBeCloseTo(0.5, 12);
+
+	const charge = (partition: string, noiseMultiplier: number) =>
+		({ partition, event: { kind: "gaussian", noiseMultiplier } }) as const;
+	const paid = [charge("train", 2), charge("heldOut", 2)];
+	expect(compareCharges(mu, paid).violations).toEqual([]);
+	expect(compareCharges(mu, paid.with(1, charge("heldOut", 2.01))).violations).toHaveLength(1);
+	expect(compareCharges(mu, paid.slice(0, 1)).violations).toHaveLength(1);
+	expect(compareCharges(0, paid).violations).toEqual(["no input of the last job moves"]);
 });
 
 it("counts a difference only if it separates all runs of the two datasets", () => {

@@ -36,8 +36,9 @@ const isInShard = (_: unknown, index: number) => index % shards === shard - 1;
 const isChosenNeighbour = (name: string) => new RegExp(options.neighbour).test(name);
 const secondsSince = (startedMs: number) => ((performance.now() - startedMs) / 1000).toFixed(1);
 
-function figuresOf({ neighbours, mechanisms, largestRatio }: CaseReport): string {
-	return `${neighbours} neighbours, ${mechanisms} mechanisms, distance ${largestRatio.toFixed(3)}`;
+function figuresOf({ neighbours, mechanisms, largestRatio, chargeRatio }: CaseReport): string {
+	const loss = chargeRatio === 0 ? "" : `, loss ${chargeRatio.toFixed(3)} of the charge`;
+	return `${neighbours} neighbours, ${mechanisms} mechanisms, distance ${largestRatio.toFixed(3)}${loss}`;
 }
 
 function printFindings({ findings }: CaseReport): void {

@@ -1,4 +1,5 @@
 import type { Case } from "./case.ts";
+import { categoryNamesCase } from "./categoryNames.ts";
 import { cohortCases } from "./cohorts.ts";
 import { modeCases } from "./modes.ts";
 import { personKeyedCases } from "./persons/keyed.ts";
@@ -7,6 +8,7 @@ import { personTrainingCases } from "./persons/training.ts";
 import { shippedJobCases } from "./shippedJobs.ts";
 import { studyCases } from "./studies.ts";
 import { trainCases } from "./train.ts";
+import { validationCases } from "./validations.ts";
 
 export const ALL_CASES: readonly Case[] = [
 	...shippedJobCases,
@@ -16,5 +18,7 @@ export const ALL_CASES: readonly Case[] = [
 	...personStatisticsCases,
 	...personKeyedCases,
 	...studyCases,
+	...validationCases,
 	...trainCases,
+	categoryNamesCase,
 ];

@@ -14,6 +14,11 @@ export interface Case extends Membership {
 	/** Each neighbor must move the input of a mechanism. Otherwise the job may have ignored what was added. */
 	readonly mustMove: boolean;
 	/**
+	 * The privacy loss of the last job is measured from its inputs and its noise, and compared with its charges. That job
+	 * must add only Gaussian noise, and must not sample.
+	 */
+	readonly checksCharge: boolean;
+	/**
 	 * The job may be refused, fail, stall or ignore what was added. If it does so on both datasets, the neighbor is
 	 * reported as skipped instead of as a finding.
 	 */
@@ -48,6 +53,7 @@ const USUAL = {
 	changed: 0,
 	sites: 1,
 	mustMove: false,
+	checksCharge: false,
 	mayFail: false,
 	isJoined: false,
 	steps: 1,

@@ -13,7 +13,7 @@ import { type Case, caseOf } from "./case.ts";
 import { clinic, type Tables, withPersons } from "./tables.ts";
 
 /** The command's own output is for the operator, who has the file. @returns why it was refused, if it was */
-async function train(run: Run, flags: readonly string[]): Promise<string | undefined> {
+export async function train(run: Run, flags: readonly string[]): Promise<string | undefined> {
 	const { directory } = run.nodes[0]!;
 	const output = join(directory, "model");
 	const silent = new PassThrough().resume();

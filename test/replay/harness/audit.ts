@@ -4,7 +4,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { ALL_TECHNIQUES, disclosureOf, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import type { Case } from "../cases/case.ts";
 import type { Table, Tables } from "../cases/tables.ts";
-import { undercharges } from "./charges.ts";
+import { compareCharges, undercharges } from "./charges.ts";
 import { compareTapes, type Distances } from "./distances.ts";
 import { exemptions } from "./exemptions.ts";
 import { distinguishing } from "./facts.ts";
@@ -12,7 +12,7 @@ import type { MlflowListener } from "./mlflow.ts";
 import { addOrRemove, keepingIntersection, type Pair, type Split } from "./neighbours.ts";
 import { type Nodes, register } from "./nodes.ts";
 import { addedAtTwoNodes, addedPerson, keyedPerson, personSite } from "./personNeighbours.ts";
-import { compareLoss } from "./privacyLoss.ts";
+import { compareLoss, measureMu } from "./privacyLoss.ts";
 import { Run } from "./run.ts";
 
 export interface CaseReport {
@@ -22,6 +22,8 @@ export interface CaseReport {
 	readonly mechanisms: number;
 	/** Largest distance between inputs over the declared sensitivity; at two nodes, privacy loss over the promise. */
 	readonly largestRatio: number;
+	/** The largest privacy loss over the charge, in a case that `checksCharge`. */
+	readonly chargeRatio: number;
 	readonly runs: number;
 	/** Whether a node rehearsed its work on blank records, in order to pad it. */
 	readonly isPadded: boolean;
@@ -62,6 +64,7 @@ export class Audit {
 				neighbours: 0,
 				mechanisms: 0,
 				largestRatio: 0,
+				chargeRatio: 0,
 				runs: 0,
 				isPadded: false,
 				sessions: [],
@@ -80,7 +83,7 @@ export class Audit {
 		const recordings = new Map<Table, [Run, ...Run[]]>();
 		const findings: CaseReport["findings"][number][] = [];
 		const skipped: CaseReport["skipped"][number][] = [];
-		let [largestRatio, mechanisms, runs] = [0, 0, 0];
+		let [largestRatio, chargeRatio, mechanisms, runs] = [0, 0, 0, 0];
 		const run = (pair: Pair, recorded?: Run) => {
 			runs++;
 			const tables = [pair, pair.atNextNode].flatMap((at) => at?.[recorded ? "neighbour" : "dataset"] ?? []);
@@ -92,6 +95,8 @@ export class Audit {
 			const [recorded] = ours;
 			const theirs = [await run(pair, recorded)];
 			const distances = distancesOf(audited, pair, recorded, theirs[0]!);
+			const isMeasured = audited.checksCharge && distances.violations.length === 0;
+			const paid = isMeasured ? checkLastCharge(recorded, theirs[0]!) : undefined;
 			const exempt = exemptions(pair, recorded.specs.map(disclosureOf));
 			const factsOf = (some: readonly Run[]) => some.map(({ facts }) => facts);
 			const differences = () =>
@@ -110,6 +115,7 @@ export class Audit {
 				...refusals,
 				...(isIdle ? ["no input moves"] : []),
 				...distances.violations,
+				...(paid?.violations ?? []),
 				...recorded.tape.unmatched,
 				...(audited.steps === 2 ? undercharges(recorded.tape, audited.changed, recorded.charges, 2) : []),
 				...differences(),
@@ -118,6 +124,7 @@ export class Audit {
 			else if (audited.mayFail && !movesLastJob(recorded, theirs[0]!))
 				skipped.push({ neighbour: pair.name, why: recorded.refusals[0] ?? "no input moves" });
 			largestRatio = Math.max(largestRatio, distances.largestRatio);
+			chargeRatio = Math.max(chargeRatio, paid?.largestRatio ?? 0);
 			mechanisms = Math.max(mechanisms, recorded.tape.calls.get(audited.changed)?.length ?? 0);
 		}
 
@@ -137,6 +144,7 @@ export class Audit {
 			neighbours: pairs.length,
 			mechanisms,
 			largestRatio,
+			chargeRatio,
 			runs,
 			isPadded: padded !== undefined,
 			sessions: [...new Set([...recordings.values()].flatMap(([recorded]) => [...recorded.sessions]))],
@@ -216,6 +224,11 @@ function movesLastJob(recorded: Run, replayed: Run): boolean {
 	return [...recorded.tape.calls.keys()].some(
 		(node) => !isDeepStrictEqual(inputsAt(recorded, node), inputsAt(replayed, node)),
 	);
+}
+
+function checkLastCharge({ tape, earlierCalls, charges, lastJob }: Run, replayed: Run): Distances {
+	const own = charges.filter(({ job }) => job === lastJob);
+	return compareCharges(measureMu(tape, replayed.tape, earlierCalls), own);
 }
 
 function distancesOf({ changed, sites, steps }: Case, pair: Pair, recorded: Run, replayed: Run): Distances {

@@ -39,6 +39,9 @@ const EXACT_RESULT = [
 	/^audit model\.\w+\.facts\.(hash|sha256|sizeBytes) /,
 ];
 
+/** An exact study states that the last digits of its totals depend on how they are split. Its printed tables are rounded. */
+const LAST_DIGITS = [/ job \d+\.(answer|presentation\.result)\.[^=]* = -?\d+\.\d{7,}(e-\d+)?$/];
+
 /** @param disclosures of the jobs that ran */
 export function exemptions(pair: Pair, disclosures: readonly Disclosure[]): RegExp[] {
 	const claimsPrivacy = disclosures.some(({ items }) =>
@@ -48,9 +51,10 @@ export function exemptions(pair: Pair, disclosures: readonly Disclosure[]): RegE
 	const namesSize = disclosures.every(({ items }) =>
 		items.some(({ protection }) => protection.kind === "public_size"),
 	);
+	const ofResult = pair.keepsTotals ? LAST_DIGITS : EXACT_RESULT;
 	return [
 		...TIMING,
 		...(pair.changesPublicSize && namesSize ? PUBLIC_SIZE : []),
-		...(isExact ? EXACT_RESULT : []),
+		...(isExact ? ofResult : []),
 	];
 }

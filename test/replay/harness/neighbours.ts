@@ -12,6 +12,8 @@ export interface Pair {
 	readonly steps: 1 | 2;
 	/** The rounded number of records differs, which a job may disclose as its public size. */
 	readonly changesPublicSize?: true;
+	/** The nodes together hold the same records, so the totals of an exact study are the same. */
+	readonly keepsTotals?: true;
 }
 
 /** The exact numbers of records or persons in a table's two parts. */
@@ -117,6 +119,22 @@ export async function keepingIntersection(table: Table, split: Split): Promise<P
 		return { name, dataset, neighbour: { ...dataset, rows: dataset.rows.with(row, odd) }, steps: 2 };
 	});
 	return [...replaced, ...kept];
+}
+
+/**
+ * Returns the pair in which the first record or person moves to the next node. Both tables must declare a capacity, which
+ * keeps their public sizes.
+ */
+export function moveToNextNode(table: Table, next: Table): Pair {
+	const moved = firstUnits(table, 1).rows;
+	return {
+		name: "first unit moved to the next node",
+		dataset: table,
+		neighbour: { ...table, rows: table.rows.filter((row) => !moved.includes(row)) },
+		atNextNode: { dataset: next, neighbour: { ...next, rows: [...moved, ...next.rows] } },
+		steps: 1,
+		keepsTotals: true,
+	};
 }
 
 /** A row whose features are odd; undefined where the table has no column for that. @param variant makes rows differ */

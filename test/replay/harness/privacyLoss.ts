@@ -26,27 +26,41 @@ export function compareLoss(
 	replayed: Tape,
 	promises: readonly Pick<PrivacyGuarantee, "epsilon" | "delta">[],
 ): Distances {
-	const measured = releasesOf(recorded, replayed).map(({ moved, variances }) => {
-		// A participant can subtract its own share from a sum.
-		const unknown = variances.length > 1 ? variances.slice(1) : variances;
-		return Math.sqrt(total(moved.map((gap) => gap * gap)) / total(unknown));
-	});
 	const promised = promises.map(
 		({ epsilon, delta }) =>
 			1 / calibrateNoiseMultiplier({ epsilon, delta, samplingProbability: 1, steps: 1 }),
 	);
-	const ratio = Math.hypot(...measured) / Math.hypot(...promised);
+	const ratio = measureMu(recorded, replayed) / Math.hypot(...promised);
 	return {
 		largestRatio: ratio,
 		violations: ratio <= 1 ? [] : [`the person's privacy loss is ${ratio.toFixed(3)} times the promised one`],
 	};
 }
 
-function releasesOf(recorded: Tape, replayed: Tape): Release[] {
+/**
+ * Returns the mu with which a participant can tell the two runs apart.
+ * @param skipped by node, the number of first calls that do not count
+ */
+export function measureMu(
+	recorded: Tape,
+	replayed: Tape,
+	skipped: ReadonlyMap<number, number> = new Map(),
+): number {
+	const measured = listReleases(recorded, replayed, skipped).map(({ moved, variances }) => {
+		// A participant can subtract its own share from a sum.
+		const unknown = variances.length > 1 ? variances.slice(1) : variances;
+		return Math.sqrt(total(moved.map((gap) => gap * gap)) / total(unknown));
+	});
+	return Math.hypot(...measured);
+}
+
+function listReleases(recorded: Tape, replayed: Tape, skipped: ReadonlyMap<number, number>): Release[] {
 	const releases = new Map<string, Release>();
 	for (const [node, calls] of recorded.calls)
 		for (const [index, { mechanism, input }] of calls.entries()) {
-			const key = `${mechanism.isShare ? "all" : node}/${index}`;
+			const place = index - (skipped.get(node) ?? 0);
+			if (place < 0) continue;
+			const key = `${mechanism.isShare ? "all" : node}/${place}`;
 			const release = releases.get(key) ?? { moved: new Float64Array(input.length), variances: [] };
 			releases.set(key, release);
 			release.variances.push(mechanism.parameter ** 2);

@@ -41,6 +41,7 @@ export class Run {
 	readonly charges: Charge[] = [];
 	/** By node, the number of mechanisms that ran before the last job. */
 	earlierCalls: ReadonlyMap<number, number> = new Map();
+	lastJob: string | undefined;
 	nodes: readonly Node[] = [];
 	/** A data scientist at each node. */
 	readonly #scientists: RpcClient[] = [];
@@ -126,6 +127,11 @@ export class Run {
 		await this.#proposed((scientist) => scientist.call("model.proposeEvaluation", params));
 	}
 
+	/** Proposes the study that validates a model, and observes it. */
+	async validation(params: ParamsOf<"model.proposeValidation">): Promise<void> {
+		await this.#proposed((scientist) => scientist.call("model.proposeValidation", params));
+	}
+
 	async #proposed(propose: (scientist: RpcClient) => Promise<{ id: string }>): Promise<string | undefined> {
 		this.earlierCalls = new Map([...this.tape.calls].map(([node, { length }]) => [node, length]));
 		let job: string;
@@ -142,12 +148,13 @@ export class Run {
 	}
 
 	/** Waits for the end of a job, and observes it and its model. */
-	async observeJob(job: string): Promise<void> {
+	async observeJob(job: string, expected: JobDetail["state"] = "completed"): Promise<void> {
 		const label = `job ${this.specs.length}`;
+		this.lastJob = job;
 		const details = await Promise.all(this.nodes.map((node) => untilEnded(node, job, this.#mayStall)));
 		for (const [index, detail] of details.entries()) {
 			if (index === 0) this.specs.push(detail.spec as never);
-			if (detail.state !== "completed") this.refusals.push(`${detail.state}: ${detail.reason}`);
+			if (detail.state !== expected) this.refusals.push(`${detail.state}: ${detail.reason}`);
 			this.refusals.push(...refusedAnalyses(detail));
 		}
 		for (const index of this.nodes.keys()) await this.ask("job.show", { job }, index, label);
@@ -179,7 +186,8 @@ export class Run {
 			// Position and salt follow from the order in which concurrent entries were written.
 			for (const { index: _index, salt: _salt, ...entry } of entries) {
 				this.facts.add(`audit ${entry.type}`, entry);
-				if (entry.type === "budget.charged") this.charges.push(chargeSchema.parse(entry.facts));
+				if (entry.type === "budget.charged")
+					this.charges.push({ ...chargeSchema.parse(entry.facts), job: entry.job });
 			}
 			if (entries.length < 1000) break;
 			from += entries.length;
