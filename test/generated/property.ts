@@ -2,9 +2,8 @@
 import { appendFileSync, mkdirSync } from "node:fs";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import * as techniques from "../../src/catalog/allTechniques.ts";
-import type { Technique } from "../../src/jobs/technique.ts";
-import { type Choices, type GeneratedJob, jobsOf } from "./generator/jobs.ts";
+import type { Choices, GeneratedJob } from "./generator/jobs.ts";
+import { type Variants, WHOLE_TECHNIQUES } from "./generator/variants.ts";
 import type { Outcome } from "./runners/outcome.ts";
 
 const REPORTS = new URL("../../reports/", import.meta.url);
@@ -17,7 +16,9 @@ export interface Sample extends Choices {
 	readonly jobs: number;
 	/** Is added to the seed, so that samples do not repeat each other. */
 	readonly offset: number;
-	/** Techniques by their names in the catalog. By default, all. */
+	/** By default, each technique under its name in the catalog. */
+	readonly variants?: Variants;
+	/** Some of their names. By default, all. */
 	readonly only?: readonly string[];
 	/** The techniques that the runner can only plan. */
 	readonly onlyPlanned?: readonly string[];
@@ -27,12 +28,12 @@ export interface Sample extends Choices {
 export function testGeneratedJobs(sample: Sample, run: (job: GeneratedJob) => Promise<Outcome>): void {
 	const jobs = Number(process.env.GENERATED_JOBS ?? sample.jobs);
 	const timeout = (jobs + SPARE_JOBS) * TIMEOUT_MS_PER_JOB;
-	const chosen = Object.entries<Technique>(techniques).filter(
+	const chosen = Object.entries(sample.variants ?? WHOLE_TECHNIQUES).filter(
 		([name]) => sample.only?.includes(name) ?? true,
 	);
 
-	test.for(chosen)("%s", { timeout }, async ([name, technique]) => {
-		const arbitrary = jobsOf(technique, sample);
+	test.for(chosen)("%s", { timeout }, async ([name, generate]) => {
+		const arbitrary = generate(sample);
 		const wanted = sample.onlyPlanned?.includes(name) ? "planned" : "completed";
 		const ends: Outcome["end"][] = [];
 

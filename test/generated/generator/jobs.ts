@@ -20,6 +20,17 @@ export interface GeneratedJob {
 	readonly members: number;
 	/** The paths of the keys that were drawn from their whole range. */
 	readonly stretched: readonly string[];
+	/** For a study of a stored model. The runner makes the model, and writes the key `predictions`. */
+	readonly storedModel?: StoredModelChoice;
+}
+
+export interface StoredModelChoice {
+	/** Otherwise the model predicts the table's label. */
+	readonly isSurvival: boolean;
+	/** The number of members that trained it on this table, and so read only their test sets. */
+	readonly trainers: number;
+	/** The change in its scores from the lowest age to the highest. */
+	readonly effect: number;
 }
 
 export interface Choices {

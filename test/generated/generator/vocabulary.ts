@@ -24,12 +24,12 @@ export interface Place {
 export const MODEL = { job: "a1".repeat(32), hash: "b2".repeat(32) };
 export const COUNTRIES = ["de", "fr"];
 
-/** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported or stored model, coefficients that match a formula, or an attached trainer. */
+/** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported or stored model, or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|partOf|predictions|analyses\.coefficients|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|partOf|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
-	/^(analyses\.(score|outcome)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
+	/^(analyses\.(score|outcome|coefficients|horizons)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
 /** Set more often than other optional keys. */
 export const OFTEN = /^data\.(where|derive)$/;
 
@@ -134,6 +134,45 @@ function drawWeights({ dice, job }: Place): unknown {
 	return propensity?.name ?? dice.pick(["age", "cost", "change"]);
 }
 
+const SURVIVAL = "Surv(days, died)";
+
+/** The terms of a formula, with the names of their coefficients. */
+const TERMS: Readonly<Record<string, readonly string[]>> = {
+	age: ["age"],
+	arm: ["armlow", "armhigh"],
+	smoker: ["smoker"],
+	"log(cost)": ["log(cost)"],
+	"I(age^2)": ["I(age^2)"],
+};
+
+function drawOutcome(place: Place): string | undefined {
+	if (place.parent.score === undefined) return undefined;
+	return place.dice.pick([column("yes-no")(place), column("number")(place), SURVIVAL]);
+}
+
+function drawCoefficients({ dice, parent }: Place): Mapping | undefined {
+	if (parent.score !== undefined) return undefined;
+	const [family, response] = dice.pick([
+		["linear", "change"],
+		["logistic", "died"],
+		["cox", SURVIVAL],
+	]);
+	const drawWeight = () => dice.pick([0.001, 0.01, 0.01, -0.02, 0.3, 0, 50, -1e300]);
+	const terms = dice.some(Object.keys(TERMS), 0.3);
+	const baseline = dice.chance(0.7) && { baselineSurvival: { 365: 0.95, 1825: 0.7 }, center: drawWeight() };
+	return {
+		family,
+		formula: `${response} ~ ${terms.join(" + ")}`,
+		terms: Object.fromEntries(terms.flatMap((term) => TERMS[term]!).map((name) => [name, drawWeight()])),
+		...(family === "cox" ? baseline : { intercept: drawWeight() }),
+	};
+}
+
+function drawHorizons({ dice, parent }: Place): number[] | undefined {
+	const isSurvival = parent.outcome === SURVIVAL || (parent.coefficients as Mapping)?.family === "cox";
+	return isSurvival ? dice.pick([undefined, [365], [1825], [1e6]]) : undefined;
+}
+
 /** The first entry that matches draws the value. For a path that ends in `*`, it draws the name. */
 export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])[] = [
 	[/^name$/, oneOf("generated", "trial-2.b")],
@@ -194,8 +233,10 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.offset$/, oneOf("log(days)", "change", "cost")],
 	[/^analyses\.reference$/, oneOf({ arm: "low" }, { smoker: true }, { ward: "<5" })],
 	[/^analyses\.event$/, column("yes-no")],
-	[/^analyses\.score$/, column("number")],
-	[/^analyses\.outcome$/, column("yes-no", "number")],
+	[/^analyses\.score$/, (place) => (place.dice.chance(0.5) ? column("number", "yes-no")(place) : undefined)],
+	[/^analyses\.outcome$/, drawOutcome],
+	[/^analyses\.coefficients$/, drawCoefficients],
+	[/^analyses\.horizons$/, drawHorizons],
 	[/^analyses\.thresholds$/, ({ length }) => spaced([0.05, 0.9], length)],
 	[/^analyses\.censored$/, oneOf("no", "yes")],
 	[/^analyses\.by$/, (place) => (place.dice.chance(0.2) ? "site()" : column("category", "yes-no")(place))],

@@ -7,12 +7,14 @@ import { paddedSizes } from "../../../node/data/publicSize.ts";
 import { runMapTask } from "../../../node/data/streaming/mapTasks.ts";
 import { JobReports } from "../../../node/jobs/reporting/jobReports.ts";
 import { ownSchema } from "../../../src/catalog/ownSchema.ts";
-import { presentJob, traitsOf } from "../../../src/catalog/techniques.ts";
+import { presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { gather } from "../../../src/data/dataset.ts";
 import { isEffective } from "../../../src/data/schema.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";
 import type { StreamedPart } from "../../../src/jobs/passes.ts";
 import { isQueryPasses } from "../../../src/techniques/queries/passes.ts";
+import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { isStudyPasses } from "../../../src/techniques/study/passes/question.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { isRoundPasses } from "../../../src/techniques/training/plan/opaque.ts";
 import { isHistogramPasses } from "../../../src/techniques/trees/job/opaque.ts";
@@ -23,7 +25,8 @@ import { endWith, type Outcome, requireReadable } from "./outcome.ts";
 import { organizationOf, type Planned, planJob, statementOf } from "./plans.ts";
 import { runProgram } from "./programs.ts";
 import { NEVER_ABORTED, readParts, readWhole, readWithSides, type Site, type Sites } from "./sites.ts";
-import { type LocalPart, runSumRounds } from "./sumRounds.ts";
+import { attachStoredModel, buildModelPasses } from "./storedModel.ts";
+import { type Cheating, type LocalPart, runSumRounds } from "./sumRounds.ts";
 
 /** The techniques whose jobs all need daemons. */
 export const ONLY_PLANNED = ["evaluations", "setIntersection"];
@@ -32,7 +35,12 @@ const MAX_ROUNDS = 60;
 const JOB_ID = "0f".repeat(32);
 
 /** @throws a finding */
-export async function runInProcess(job: GeneratedJob, registry: Sites): Promise<Outcome> {
+export async function runInProcess(
+	generated: GeneratedJob,
+	registry: Sites,
+	cheating?: Cheating,
+): Promise<Outcome> {
+	const { job, packed } = await attachStoredModel(generated);
 	const sites = await registry.register(job.table, job.members);
 	let planned: Planned;
 	try {
@@ -51,17 +59,24 @@ export async function runInProcess(job: GeneratedJob, registry: Sites): Promise<
 	let answer: object | undefined;
 	try {
 		const parts = [];
-		for (const site of sites) parts.push(await readPart(planned, site, job.table.units));
+		for (const site of sites) parts.push(await readPart(planned, site, job.table.units, packed));
 		const isProgram = traitsOf(planned.spec).run === "mpc";
 		answer = await (isProgram
 			? runProgram(planned, parts, sites[0]!.own.columns)
-			: runSumRounds(planned, parts));
+			: runSumRounds(planned, parts, cheating));
 	} catch (error) {
 		return endWith("failed", error);
 	}
 
 	await showAndReport(planned, answer);
-	return { end: "completed" };
+	return isStudyPasses(planned.plan.passes) ? judgeStudy(answer as StudyAnswer) : { end: "completed" };
+}
+
+function judgeStudy({ analyses }: StudyAnswer): Outcome {
+	const refusals = analyses.flatMap((analysis) => ("refused" in analysis ? [analysis.refused.code] : []));
+	return refusals.length < analyses.length
+		? { end: "completed" }
+		: { end: "unanswered", reason: refusals.join(", ") };
 }
 
 function needsDaemons({ spec }: Planned, { members }: GeneratedJob): boolean {
@@ -74,11 +89,15 @@ function needsDaemons({ spec }: Planned, { members }: GeneratedJob): boolean {
 	return run === "mpc" ? members > 5 : run !== "training" && run !== "alone";
 }
 
-/** @param commonUnits the number of keys that all sites have */
+/**
+ * @param commonUnits the number of keys that all sites have
+ * @param packed the model of a study's key `predictions`
+ */
 async function readPart(
 	{ spec, plan }: Planned,
 	{ own, set: registered }: Site,
 	commonUnits: number,
+	packed: Uint8Array | undefined,
 ): Promise<LocalPart> {
 	const description = ownSchema(spec, own);
 	const set = { ...registered, description };
@@ -100,8 +119,10 @@ async function readPart(
 	const { passes } = plan;
 	if (isQueryPasses(passes)) {
 		const sums = await runMapTask({ kind: "sums", set, query: passes.query }, NEVER_ABORTED);
-		return { job, streamed: sums as StreamedPart };
+		return { job, stream: async () => sums as StreamedPart };
 	}
+	if (isStudyPasses(passes) && packed !== undefined)
+		return { job, stream: buildModelPasses(passes, set, own.peer!, packed) };
 	if (isRoundPasses(passes) || isHistogramPasses(passes))
 		return { job: { ...job, records: await readParts(set, isHistogramPasses(passes)) } };
 
@@ -115,7 +136,8 @@ async function readPart(
 	};
 }
 
-async function showAndReport({ spec, who, plan }: Planned, answer: object | undefined): Promise<void> {
+async function showAndReport({ spec, who, plan }: Planned, stored: object | undefined): Promise<void> {
+	const answer = (stored && techniqueOf(spec).showAnswer?.(spec, stored)) ?? stored;
 	// The RPC server checks a result against this schema.
 	const detail = jobDetail.parse({
 		...JSON.parse(JSON.stringify({ spec, answer })),

@@ -2,8 +2,11 @@
 import { AlthingError } from "../../../crypto/error.ts";
 
 export interface Outcome {
-	/** `planned` is a job that was admitted and planned, but that is too costly or that this runner cannot run. */
-	readonly end: "refused" | "planned" | "completed" | "failed";
+	/**
+	 * `planned` is a job that was admitted and planned, but that is too costly or that this runner cannot run. `unanswered` is
+	 * a study that ran in this process, and refused all of its analyses.
+	 */
+	readonly end: "refused" | "planned" | "completed" | "unanswered" | "failed";
 	readonly reason?: string;
 }
 

@@ -21,7 +21,21 @@ const BEACON = new Uint8Array(32);
 
 export interface LocalPart {
 	readonly job: LocalJob;
-	readonly streamed?: StreamedPart;
+	/** Reads a streamed dataset for the round that starts from a state. */
+	stream?(state: Uint8Array): Promise<StreamedPart>;
+}
+
+export interface RoundStart {
+	readonly round: number;
+	readonly state: Uint8Array;
+}
+
+/** How a participant that sends false values takes part. */
+export interface Cheating {
+	/** A round of an earlier run, from which all participants continue as after a restart. */
+	readonly from?: RoundStart;
+	/** Changes a round's sum in place. @param own the cheater's honest words */
+	alter(start: RoundStart, sum: Uint32Array, own: Uint32Array): void;
 }
 
 interface Participant extends LocalPart {
@@ -35,6 +49,7 @@ interface Participant extends LocalPart {
 export async function runSumRounds(
 	{ spec, who, plan }: Planned,
 	parts: readonly LocalPart[],
+	cheating?: Cheating,
 ): Promise<object | undefined> {
 	const participants: Participant[] = [];
 	for (const part of parts.slice(0, who.participants)) {
@@ -43,7 +58,7 @@ export async function runSumRounds(
 	}
 
 	try {
-		return await runRounds({ plan: plan as SumPlan, who }, participants);
+		return await runRounds({ plan: plan as SumPlan, who }, participants, cheating);
 	} finally {
 		for (const { cache, job } of participants) await cache.forget(job.jobId);
 	}
@@ -54,14 +69,16 @@ type Rounds = Pick<Planned, "who"> & { readonly plan: SumPlan };
 async function runRounds(
 	{ plan, who }: Rounds,
 	participants: readonly Participant[],
+	cheating: Cheating | undefined,
 ): Promise<object | undefined> {
 	const first = participants[0]!;
 	const { answerFrom, personalizes, rounds } = traitsOf(first.job.spec);
 	let state = plan.initialState(first.job.jobId, BEACON);
 	const allowedBytes = maximumStateBytes(state.length, plan);
 	const history = [];
+	state = cheating?.from?.state ?? state;
 
-	for (let round = 0; round < plan.rounds; round++) {
+	for (let round = cheating?.from?.round ?? 0; round < plan.rounds; round++) {
 		const contributions = [];
 		for (const participant of participants)
 			contributions.push(await contribute(participant, { plan, who }, round, state));
@@ -69,7 +86,9 @@ async function runRounds(
 		const usual = { ...plan, length: plan.lengthFrom?.(state) ?? plan.length };
 		if (usual.length > plan.length) throw new Error("A vector is longer than the plan allows");
 		const ring = (round === plan.rounds - 1 && plan.evaluationRing) || usual;
-		const { result } = await first.tasks.apply(first.job, { round, state, ...add(contributions, ring) });
+		const added = add(contributions, ring);
+		cheating?.alter({ round, state }, added.sum, contributions.at(-1)!.vector);
+		const { result } = await first.tasks.apply(first.job, { round, state, ...added });
 		state = result.state;
 		if (state.length > allowedBytes) throw new Error("A state is too large for another node to fetch");
 		// The metrics are part of the round's signed result.
@@ -88,7 +107,8 @@ async function contribute(
 	round: number,
 	state: Uint8Array,
 ): Promise<RoundOutput> {
-	const { job, tasks, streamed, kept } = participant;
+	const { job, tasks, kept } = participant;
+	const streamed = await participant.stream?.(state);
 	const { result } = await tasks.contribute(job, { ...kept, ...(streamed && { streamed }), round, state });
 	const { output: prepared, level = 0, participations = [], ...left } = result;
 	participant.kept = { ...kept, ...left };
