@@ -1,6 +1,8 @@
 /** The agreement on a job's start: with the federation's key, a late member, another charter version, and an abort. */
+import { isDeepStrictEqual } from "node:util";
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import { type AcceptanceFacts, pickFacts } from "../../../protocols/agreement/acceptanceFacts.ts";
 import {
 	type AgreementMessage,
 	agreementMessageSchema,
@@ -31,6 +33,14 @@ const OTHER = 5;
 const ODD = 2;
 const LATE_MS = 4000;
 
+/** The sweep changes only the fields that a scenario sends, so the type requires every fact. */
+const FACTS: Required<AcceptanceFacts> = {
+	budgetLimits: { epsilonLimit: 8, deltaLimit: 1e-5, weights: "broad" },
+	omitsDeliveries: true,
+	absentColumns: [2],
+	namedCategories: [{ column: 1, values: ["south", "west"] }],
+};
+
 type Script = "refusal" | "late-member" | "awaited-member" | "closed" | "abort" | "other-charter";
 
 /** The messages with which the same members started the same job under another version of the charter. */
@@ -52,7 +62,7 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 		seed: SEED,
 		answers: Array.from({ length: MEMBERS }, (_, index) => answerOf(index)),
 		joinable: script !== "closed",
-		...(script === "awaited-member" && { waitFor: "all", hasFactFields: true }),
+		...(script === "awaited-member" && { waitFor: "all", hasFactFields: true, facts: FACTS }),
 		isLarge,
 		beaconKey: () => KEY,
 	});
@@ -141,7 +151,14 @@ function start(script: Script, cheaters: readonly number[], isLarge = false): Ru
 				equalBytes(charterHash, proposal.charterHash) &&
 				participants.every(({ response }) => response.jobId === job.agreement(SUBMITTER).jobId);
 			if (script === "awaited-member" && !honest.every((index) => indices.includes(index))) return false;
-			return hasKey && isThisJob && new Set(indices).size >= QUORUM && indices.every(hasAccepted);
+			const keepsFacts = participants.every(
+				({ response }, at) =>
+					cheaters.includes(indices[at]!) ||
+					isDeepStrictEqual(pickFacts(response), pickFacts(job.agreement(indices[at]!)?.ownResponse ?? {})),
+			);
+			return (
+				keepsFacts && hasKey && isThisJob && new Set(indices).size >= QUORUM && indices.every(hasAccepted)
+			);
 		},
 	};
 }

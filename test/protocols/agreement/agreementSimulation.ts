@@ -1,6 +1,8 @@
 /** A federation agreeing on one job, in the simulator. */
+
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import type { SigningKey } from "../../../crypto/primitives/identity.ts";
+import type { AcceptanceFacts } from "../../../protocols/agreement/acceptanceFacts.ts";
 import {
 	type AgreementMessage,
 	type AgreementOutput,
@@ -33,6 +35,7 @@ export class AgreementSimulation {
 	readonly answers: Answer[];
 	readonly #options: Omit<JobAgreementOptions, "self" | "writeAheads">;
 	readonly #beaconKey: (index: number) => Uint8Array | undefined;
+	readonly #facts: AcceptanceFacts | undefined;
 	readonly #expiresMs: (index: number) => number;
 	readonly #random: (length: number) => Uint8Array;
 
@@ -55,6 +58,8 @@ export class AgreementSimulation {
 			readonly isLarge?: boolean;
 			readonly needsAll?: boolean;
 			readonly hasFactFields?: boolean;
+			/** What the members state when they accept by policy. */
+			readonly facts?: AcceptanceFacts;
 			/** The member whose build cannot read the job. */
 			readonly outdated?: number;
 			/** The federation's key, as each member knows it. */
@@ -65,6 +70,7 @@ export class AgreementSimulation {
 		const { members = 5, waitFor } = settings;
 		this.#expiresMs = settings.expiresMs ?? (() => Number.POSITIVE_INFINITY);
 		this.#beaconKey = settings.beaconKey ?? (() => undefined);
+		this.#facts = settings.facts;
 		this.keys = keysForTests(members);
 		this.peers = this.keys.map(({ peer }) => peer);
 		this.answers = this.peers.map((_, index) => settings.answers?.[index] ?? "accept");
@@ -202,6 +208,7 @@ export class AgreementSimulation {
 				`by policy: ${answer}`,
 				this.simulation.nowMs,
 				1000,
+				this.#facts,
 			);
 			this.simulation.perform(peer, effects);
 		});
