@@ -37,7 +37,8 @@ function applyLie(lie: Lie, sum: Uint32Array, own: Uint32Array, isWide: boolean)
 	for (const [index, total] of totals.entries()) {
 		if (BigInt(total) === 0n) continue;
 		const told = lie(BigInt(total), BigInt(parts[index]!), index);
-		totals[index] = isWide ? told : Number(BigInt.asIntN(32, told));
+		if (totals instanceof BigInt64Array) totals[index] = told;
+		else totals[index] = Number(BigInt.asIntN(32, told));
 	}
 }
 
