@@ -186,9 +186,9 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "network",
-		minutes: 4,
+		minutes: 6,
 		tests: ["daemon/firewall/*", "node/{network,outbound,relay}/**"],
-		sources: ["node/{network,outbound,relay}"],
+		sources: ["node/{federation/dialBack.ts,monitoring/reach,network,outbound,relay}"],
 		needs: ["namespaces"],
 	},
 	{
@@ -241,7 +241,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "audits",
-		minutes: 8,
+		minutes: 9.5,
 		tests: ["{adversary,conformance,replay}/**", "daemon/replay{Audit,Generated}"],
 		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated,replay}"],
 		script: "mistakes",
@@ -259,7 +259,7 @@ export const SHARDS: readonly Shard[] = [
 		],
 		needs: ["spin"],
 	},
-	{ name: "generated", minutes: 3, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
+	{ name: "generated", minutes: 4, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{
 		name: "robustness",
 		minutes: 4,
