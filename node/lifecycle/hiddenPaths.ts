@@ -46,5 +46,5 @@ export function explainHiddenPath(
 		`sudo chown -R althing: ${copy}`,
 		`sudo chmod -R go= ${copy}`,
 	];
-	return `The node's systemd unit hides ${folder} from it. Make a copy that the node can read, and use ${copy} instead: ${commands.join(" && ")}`;
+	return `The node's systemd unit hides ${folder} from it. Make a copy that the node can read with \`${commands.join(" && ")}\`, and use ${copy} instead.`;
 }
