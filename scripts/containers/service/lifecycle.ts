@@ -79,7 +79,8 @@ export async function removePackage(server: Server, format: Format): Promise<voi
 	const secrets = await listKept("/etc/althing", "/var/lib/althing/keystore");
 
 	const [block] = readCommands("install.md", "Remove");
-	await server.run(block!.split("\n").find((line) => line.includes(format === "deb" ? "apt" : "rpm"))!);
+	const removal = block!.split("\n").find((line) => line.includes(format === "deb" ? "apt" : "rpm"));
+	assert.match(await server.run(`exec 2>&1\n${removal}`), /althing-copies was kept too/);
 	assert.equal(await server.show("ActiveState"), "inactive");
 	await server.run(`for file in ${INSTALLED_FILES.join(" ")}; do test ! -e $file; done`);
 	assert.equal(await server.run("find /etc/systemd -type l -name 'althing*'"), "");
@@ -103,7 +104,8 @@ END`);
 
 /** Installs the package where an earlier one has left its data, which must open. */
 export async function reinstall(server: Server, format: Format, version: string): Promise<void> {
-	await server.run(findInstallCommand(format, version));
+	const output = await server.run(`exec 2>&1\n${findInstallCommand(format, version)}`);
+	assert.match(output, /run: sudo systemctl enable --now althing$/m);
 	await assertInstalledButStopped(server);
 	await server.run("sudo systemctl enable --now althing");
 	assert.equal((await readState(server)).models.length, 1);

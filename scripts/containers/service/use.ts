@@ -65,7 +65,8 @@ export async function followHiddenFileAdvice(server: Server): Promise<void> {
 		await server.run(`(echo age; seq ${30 + index} 60) | sudo install -m 0644 /dev/stdin ${path}`);
 
 		const refusal = await server.runFailing(add(path));
-		const [, hidden, remedy, copy] = /unit hides (\S+) from it.*`(.*)`, and use (.*) instead/.exec(refusal) ?? [];
+		const [, hidden, remedy, copy] =
+			/unit hides (\S+) from it.*`(.*)`, and use (.*) instead/.exec(refusal) ?? [];
 		assert.equal(hidden, folder, refusal);
 		await server.run(`${remedy}\n${add(copy!)}`);
 	}

@@ -76,7 +76,7 @@ list_running_units() {
 }
 
 stop_for_upgrade() {
-	report "Stopping $1 for the upgrade."
+	report "Stopping $1 for the upgrade. If the upgrade fails, repeat it, and the node will be started again."
 	echo "$1" >>"$STOPPED_UNITS"
 	systemctl stop "$1"
 }
@@ -112,6 +112,8 @@ report_next_step() {
 		report "The althing command works here, but its service needs systemd $MIN_SYSTEMD or newer, and this is $version. See $MANUAL."
 	elif [ ! -e /var/lib/althing/keystore ]; then
 		report "Althing is installed. To create and start a node, run: sudo althing setup"
+	elif [ "$(systemctl is-enabled althing.service 2>/dev/null)" = disabled ]; then
+		report "/var/lib/althing has a node, but its service is disabled. To enable and start it, run: sudo systemctl enable --now althing"
 	fi
 }
 
@@ -160,4 +162,7 @@ before_removal() {
 after_removal() {
 	reload_units
 	report "Althing's keys and data (/var/lib/althing), passphrase (/etc/althing) and user were kept."
+	if grep -rqs . /var/lib/althing-copies; then
+		report "/var/lib/althing-copies was kept too. It has unencrypted copies of data files."
+	fi
 }
