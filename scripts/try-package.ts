@@ -1,6 +1,6 @@
 /**
  * Packs the package, installs it outside the checkout, checks its size, SBOM and notices, and trains a model
- * on three of its nodes. On Linux, it does the same with the `.tar.gz` for this machine's processor.
+ * on three of its nodes. On Linux, it does the same with the `.tar.gz` for this machine's processor, and tries its wheel.
  *
  * If the container image can be built (as root, with the programs below), this also tests the container and the
  * chart's pod, unless `--no-image` is given. With ALTHING_TEST_ALL=1, a missing program is a failure. The image
@@ -29,8 +29,10 @@ import { tryService } from "./containers/service/trial.ts";
 import { step } from "./containers/step.ts";
 import { tryContainer, tryPod } from "./containers/trials.ts";
 import { buildForms } from "./distribution/buildForms.ts";
-import { ARCHITECTURES } from "./distribution/form.ts";
+import { ARCHITECTURES, type Architecture } from "./distribution/form.ts";
+import { tryWheel } from "./distribution/python/trial.ts";
 import { tryArchive } from "./distribution/trial.ts";
+import { formatWheelName } from "./distribution/wheel.ts";
 import { checkCluster, checkSdks, checkVersion, install, pack, train } from "./package/installation.ts";
 import { reviewInstallation } from "./package/review.ts";
 import { useInstalledPrograms } from "./suite/programs.ts";
@@ -59,10 +61,13 @@ async function tryInFolder(folder: string, packed: Promise<string>): Promise<voi
 	await step("three nodes", () => train(folder));
 }
 
-/** @returns the path of the `.tar.gz`, which is alone in its folder */
+/**
+ * Builds the `.tar.gz` and the wheel in the folder `forms`.
+ * @returns the path of a link to the `.tar.gz`, which is alone in its folder
+ */
 async function buildArchive(folder: string, packed: Promise<string>): Promise<string> {
 	const architectures = ARCHITECTURES.filter((arch) => arch === process.arch);
-	const selection = { forms: ["tar"], architectures, fast: true, tarball: await packed };
+	const selection = { forms: ["tar", "wheel"], architectures, fast: true, tarball: await packed };
 	await step("archive", () => buildForms(join(folder, "forms"), selection, () => undefined));
 
 	const built = join(folder, `forms/althing-${VERSION}-linux-${process.arch}.tar.gz`);
@@ -145,8 +150,10 @@ try {
 	if (given === undefined && process.platform === "linux") {
 		const archive = buildArchive(folder, packed);
 		const unpacked = join(folder, `${AWKWARD_FOLDER} 2`);
+		const wheel = join(folder, "forms", formatWheelName(VERSION, process.arch as Architecture));
 		trials.push(
 			archive.then((path) => step("three nodes from the archive", () => tryArchive(path, unpacked))),
+			archive.then(() => step("wheel", () => tryWheel(wheel, join(folder, "wheel é")))),
 		);
 		if (withImage)
 			trials.push(

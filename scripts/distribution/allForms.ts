@@ -2,3 +2,4 @@
 export { deb } from "./deb.ts";
 export { rpm } from "./rpm.ts";
 export { tar } from "./tar.ts";
+export { wheel } from "./wheel.ts";

@@ -59,8 +59,6 @@ problem <- function(response) {
 
 unreachable <- function(where, error) {
   said <- conditionMessage(if (is.null(error$parent)) error else error$parent)
-  refusal(
-    sprintf("Cannot reach a node at %s (%s). If it is not running, start it with `althing start`.", where, said),
-    "node.unreachable"
-  )
+  remedy <- suggest_service(dirname(where)) %||% "If it is not running, start it with `althing start`."
+  refusal(sprintf("Cannot reach a node at %s (%s). %s", where, said, remedy), "node.unreachable")
 }

@@ -16,7 +16,7 @@ CALL_SECONDS <- 150
 #' Connect to an Althing node
 #'
 #' Without arguments, it uses the command line's defaults: `ALTHING_URL` or `ALTHING_SOCKET`, `ALTHING_TOKEN_FILE`,
-#' and `ALTHING_DATA_DIR` or `~/.althing`.
+#' and `ALTHING_DATA_DIR` or `~/.althing`. Root without `~/.althing` gets the system service.
 #'
 #' @param directory The node's data directory.
 #' @param url `https://HOST:PORT`, as configured in the node's `rpc.http`. Only loopback addresses may use `http://`.
@@ -56,11 +56,6 @@ print.althing_node <- function(x, ...) {
 
 `%||%` <- function(value, fallback) if (is.null(value)) fallback else value
 
-data_directory <- function(directory) {
-  from <- Sys.getenv("ALTHING_DATA_DIR")
-  path.expand(directory %||% if (nzchar(from)) from else "~/.althing")
-}
-
 # The name that the node records with the data directory's token, as the command line chooses it. NULL if there is none.
 user_header <- function() {
   names <- c(Sys.getenv(c("ALTHING_USER", "SUDO_USER")), setdiff(Sys.info()[["effective_user"]], "unknown"))
@@ -71,14 +66,12 @@ user_header <- function() {
 }
 
 read_token <- function(path) {
-  if (file.access(path, 4) == 0) return(trimws(readLines(path, 1, warn = FALSE)))
-  stop(refusal(
-    paste0(
-      "Cannot read a token at ", path, ". Pass the node's data directory, which you must own, ",
-      "or a `token` from `althing token create NAME --role ROLE`."
-    ),
-    "node.no_token"
-  ))
+  if (file.access(path, 4) == 0) return(read_token_file(path))
+  remedy <- suggest_service(dirname(path)) %||% paste(
+    "Pass the node's data directory, which you must own, or a `token` from `althing token create NAME --role ROLE`.",
+    "If you have no node yet, run `althing setup`."
+  )
+  stop(refusal(paste0("Cannot read a token at ", path, ". ", remedy), "node.no_token"))
 }
 
 # An eavesdropper could steal a token that is sent unencrypted.

@@ -16,7 +16,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' @param person The column that identifies persons with several rows.
 #' @param ignore Columns to leave out.
 #' @param schema The file of a public schema. Without it, one is inferred for rehearsal only.
-#' @param command The shell command that starts the command line.
+#' @param command The shell command that starts the command line. Defaults to `ALTHING_COMMAND`, or the installed `althing`.
 #' @param mapping The file that relates the frames' names, codes and units to the schema.
 #' @param clusters Columns of groups within sites, such as hospitals. A random split keeps each group whole.
 #' @return The first site's node, as from [althing_connect()]. Its attribute `directories` has each site's data directory.
@@ -27,8 +27,7 @@ MISSING_WORDS <- c("na", "n/a", "#n/a", "#nv", "nan", "null", "none", "nil", "(n
 #' }
 #' @export
 althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL, name = NULL, person = NULL,
-                            ignore = NULL, schema = NULL, command = Sys.getenv("ALTHING_COMMAND", "althing"),
-                            mapping = NULL, clusters = NULL) {
+                            ignore = NULL, schema = NULL, command = NULL, mapping = NULL, clusters = NULL) {
   # The nodes have their own copies by the time that this folder is removed.
   folder <- tempfile("althing-frames-")
   dir.create(folder, mode = "0700")
@@ -44,6 +43,7 @@ althing_testnet <- function(data, site_column = NULL, label = NULL, nodes = NULL
 
   output <- tempfile("althing-output-")
   file.create(output)
+  command <- command %||% find_command()
   started <- paste(command, "testnet --keep --no-job --json --stop-with-input", paste(shQuote(flags), collapse = " "))
   script <- sprintf("exec >%s 2>&1; %s; echo \"ended $?\"", shQuote(output), started)
   # The testnet stops when this pipe closes, also if R is killed. In its own session, Ctrl-C does not reach it.
@@ -165,7 +165,7 @@ wait_for_nodes <- function(process) {
   for (one in named("testnet.kept")) return(stats::setNames(one$nodes$dataDirectory, one$nodes$organization))
   text <- paste(setdiff(lines[!is_event(lines)], ended), collapse = "\n")
   if (ended[[1]] == "ended 127") {
-    stop(refusal(paste0(text, ". Install the npm package, or pass its path as `command`."), "testnet.not_installed"))
+    stop(refusal(paste0(text, ". ", HOW_TO_INSTALL), "testnet.not_installed"))
   }
   stop(refusal(
     if (nzchar(text)) with_arguments(text) else "The testnet ended before its nodes were ready.",

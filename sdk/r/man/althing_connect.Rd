@@ -31,7 +31,7 @@ If the node refuses a call, the error's class is its error code, as documented f
 }
 \description{
 Without arguments, it uses the command line's defaults: \code{ALTHING_URL} or \code{ALTHING_SOCKET}, \code{ALTHING_TOKEN_FILE},
-and \code{ALTHING_DATA_DIR} or \verb{~/.althing}.
+and \code{ALTHING_DATA_DIR} or \verb{~/.althing}. Root without \verb{~/.althing} gets the system service.
 }
 \examples{
 \dontrun{

@@ -13,7 +13,7 @@ althing_testnet(
   person = NULL,
   ignore = NULL,
   schema = NULL,
-  command = Sys.getenv("ALTHING_COMMAND", "althing"),
+  command = NULL,
   mapping = NULL,
   clusters = NULL
 )
@@ -36,7 +36,7 @@ become numbers in the schema's unit, or else in days.}
 
 \item{schema}{The file of a public schema. Without it, one is inferred for rehearsal only.}
 
-\item{command}{The shell command that starts the command line.}
+\item{command}{The shell command that starts the command line. Defaults to \code{ALTHING_COMMAND}, or the installed \code{althing}.}
 
 \item{mapping}{The file that relates the frames' names, codes and units to the schema.}
 

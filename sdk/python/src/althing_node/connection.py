@@ -18,6 +18,7 @@ from .errors import AlthingError as AlthingError
 from .errors import AnswerWarning as AnswerWarning
 from .errors import warn_about
 from .events import Event, read_events
+from .installation import find_data_directory, read_token_file, suggest_service
 from .methods import Methods
 from .study.calls import StudyCalls
 
@@ -138,7 +139,8 @@ class Node(Methods, StudyCalls):
             response = connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             connection.close()
-            message = f"Cannot reach a node at {self._where} ({error}). If it is not running, start it with `althing start`."
+            remedy = suggest_service(Path(self._where).parent) or "If it is not running, start it with `althing start`."
+            message = f"Cannot reach a node at {self._where} ({error}). {remedy}"
             raise AlthingError(message, code="node.unreachable") from error
         if response.status >= 400:
             with response:
@@ -176,7 +178,7 @@ def connect(
     """Connects to a local node by its data directory, or to a remote node by `url` and `token`.
 
     Without arguments, it uses the same defaults as the command line: `ALTHING_URL` or `ALTHING_SOCKET`,
-    `ALTHING_TOKEN_FILE`, and `ALTHING_DATA_DIR` or `~/.althing`.
+    `ALTHING_TOKEN_FILE`, and `ALTHING_DATA_DIR` or `~/.althing`. Root without `~/.althing` gets the system service.
 
     Args:
         directory: the node's data directory.
@@ -188,7 +190,7 @@ def connect(
         AlthingError: `node.no_token` if no token can be read, or `node.bad_address`.
     """
     given = os.environ if directory is None else {}
-    folder = Path(directory or given.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
+    folder = find_data_directory(directory)
     url = url or given.get("ALTHING_URL")
     where = given.get("ALTHING_SOCKET") or str(folder / "rpc.sock") if url is None else _checked(url)
     if token is None:
@@ -207,13 +209,13 @@ def _current_user() -> str | None:
 
 def _read_token(path: Path) -> str:
     try:
-        return path.read_text().strip()
+        return read_token_file(path)
     except OSError as error:
-        message = (
-            f"Cannot read a token at {path}. Pass the node's data directory, which you must own, "
-            "or a `token` from `althing token create NAME --role ROLE`."
+        remedy = suggest_service(path.parent) or (
+            "Pass the node's data directory, which you must own, or a `token` from `althing token create NAME --role ROLE`. "
+            "If you have no node yet, run `althing setup`."
         )
-        raise AlthingError(message, code="node.no_token") from error
+        raise AlthingError(f"Cannot read a token at {path} ({error.strerror}). {remedy}", code="node.no_token") from error
 
 
 def _checked(url: str) -> str:

@@ -15,5 +15,5 @@ def require(extra: str, *names: str) -> None:
     for name in names:
         if find_spec(name) is None:
             package = PACKAGES.get(name, name)
-            message = f"This needs {package}, which is not installed: `pip install {package}`, or althing-node with its extra `{extra}`."
+            message = f"This needs {package}, which is not installed: `pip install {package}`. The extra `{extra}` includes it."
             raise ModuleNotFoundError(message, name=name)

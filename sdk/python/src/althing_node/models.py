@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-import numpy
+from .extras import require
 
 if TYPE_CHECKING:
+    import numpy
+
     from .connection import Node
 
-TYPES = {"F32": numpy.dtype("<f4"), "U32": numpy.dtype("<u4")}
+TYPES = {"F32": "<f4", "U32": "<u4"}
 
 
 def read_safetensors(file: bytes) -> tuple[dict[str, str], dict[str, numpy.ndarray]]:
@@ -30,6 +32,9 @@ def read_safetensors(file: bytes) -> tuple[dict[str, str], dict[str, numpy.ndarr
 
 
 def _tensor(data: memoryview, dtype: str, shape: list[int], data_offsets: list[int]) -> numpy.ndarray:
+    # The package must be importable without NumPy, which the wheel does not install.
+    import numpy
+
     return numpy.frombuffer(data[slice(*data_offsets)], TYPES[dtype]).reshape(shape)
 
 
@@ -39,6 +44,7 @@ def fetch_weights(node: Node, job: str, personal: bool = False) -> tuple[dict[st
     Raises:
         AlthingError: `model.not_found`, `model.no_personal`, or `model.wrong_format` for a tree model.
     """
+    require("notebook", "numpy")
     exported = node.model.export(job=job, format="safetensors", personal=personal or None)
     path = next(file["path"] for file in exported["files"] if file["name"].endswith(".safetensors"))
     metadata, tensors = read_safetensors(node.fetch(path))

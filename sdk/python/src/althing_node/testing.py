@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterable, Mapping, Sequence
 
 from .connection import AlthingError, Node, connect
+from .installation import HOW_TO_INSTALL, find_command
 from .step_seeds import claim_thread
 
 # For a node to start, and for all to be connected, on a busy machine.
@@ -164,13 +165,12 @@ def _settle(result: Future[Any], work: Callable[..., Any], *arguments: Any) -> N
 
 
 def _program() -> list[str]:
-    if shutil.which("althing"):
-        return ["althing"]
+    if command := find_command():
+        return command
     if shutil.which("npx"):
         # Never another package of this name from the registry.
         return ["npx", "--no", "althing"]
-    message = "Althing is not installed. Install Node.js, then run `npm install --global` in a clone of the repository."
-    raise AlthingError(message, code="node.not_installed")
+    raise AlthingError(f"The command `althing` was not found. {HOW_TO_INSTALL}", code="node.not_installed")
 
 
 def _run_all(commands: Iterable[Sequence[str]]) -> None:

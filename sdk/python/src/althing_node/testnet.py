@@ -19,6 +19,7 @@ from .cells import MISSING_WORDS
 from .connection import Node, connect
 from .errors import AlthingError, printable
 from .frame_files import write_frame
+from .installation import HOW_TO_INSTALL, find_command
 
 _NUMBER = re.compile(r"[-+]?\d*\.?\d+")
 
@@ -85,7 +86,7 @@ def start_testnet(
         ignore: columns to leave out.
         schema: the file of a public schema. Without it, one is inferred for rehearsal only.
         mapping: the file that relates the frames' names, codes and units to the schema.
-        command: starts the command line. Defaults to `ALTHING_COMMAND`, or `althing`.
+        command: starts the command line. Defaults to `ALTHING_COMMAND`, or the installed `althing`.
 
     Raises:
         AlthingError: the testnet's own error, `testnet.not_installed`, or `testnet.failed`.
@@ -102,7 +103,7 @@ def start_testnet(
     flags = [f"--{flag}={value}" for flag, value in given.items() if value is not None]
     flags += [f"--ignore={column}" for column in ([ignore] if isinstance(ignore, str) else ignore)]
     flags += [f"--cluster={column}" for column in ([clusters] if isinstance(clusters, str) else clusters)]
-    program = command or os.environ.get("ALTHING_COMMAND") or "althing"
+    program = command or find_command() or "althing"
     words = shlex.split(program) if isinstance(program, str) else list(program)
 
     # Only this user can open the folder. The nodes have their own copies by the time it is removed.
@@ -160,7 +161,7 @@ class _Process:
                 words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors, start_new_session=True
             )
         except OSError as error:
-            message = f"Cannot run {words[0]} ({error.strerror}). Install the npm package, or pass `command`."
+            message = f"Cannot run {words[0]} ({error.strerror}). {HOW_TO_INSTALL}"
             raise AlthingError(message, code="testnet.not_installed") from error
         self.stop = weakref.finalize(self, _stop, self._child, os.getpid())
 

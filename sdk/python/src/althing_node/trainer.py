@@ -22,6 +22,7 @@ import numpy
 
 from .answers import Answers, Arrays, Facts
 from .connection import AlthingError, SocketConnection, refusal
+from .installation import find_data_directory, read_token_file
 from .interruption import Interrupted, Interruption
 from .models import read_safetensors
 from .packed_digests import words_of
@@ -179,7 +180,7 @@ def _answer_until(interruption: Interruption, answers: Answers, facts: Facts, ar
 
 def local_node(directory: str | os.PathLike[str] | None) -> str | None:
     """Identifies the node, if it runs on this machine. A shared file system shows its socket on other machines too."""
-    path = _data_directory(directory) / _SOCKET
+    path = find_data_directory(directory) / _SOCKET
     with contextlib.closing(SocketConnection(str(path), WAIT_SECONDS)) as connection:
         try:
             connection.connect()
@@ -192,13 +193,9 @@ def local_node(directory: str | os.PathLike[str] | None) -> str | None:
 def read_approved_folder(name: str, directory: str | os.PathLike[str] | None) -> Path | None:
     """Returns the folder that `althing trainer add` has approved. Nodes of release 0.4.0 and earlier do not record it here."""
     try:
-        return Path((_data_directory(directory) / "trainers" / f"{name}.folder").read_text("utf-8"))
+        return Path((find_data_directory(directory) / "trainers" / f"{name}.folder").read_text("utf-8"))
     except OSError:
         return None
-
-
-def _data_directory(directory: str | os.PathLike[str] | None) -> Path:
-    return Path(directory or os.environ.get("ALTHING_DATA_DIR") or "~/.althing").expanduser()
 
 
 def _until_back(attach: Callable[[], tuple[_Node, Question | None]]) -> tuple[_Node, Question | None]:
@@ -223,12 +220,12 @@ class _Node:
     """The socket where trainers attach."""
 
     def __init__(self, name: str, directory: str | os.PathLike[str] | None):
-        folder = _data_directory(directory)
+        folder = find_data_directory(directory)
         self._socket = str(folder / _SOCKET)
         self._path = f"/trainers/{name}/"
         self._session = ""
         try:
-            self._token = (folder / "trainers" / f"{name}.token").read_text().strip()
+            self._token = read_token_file(folder / "trainers" / f"{name}.token")
         except OSError as error:
             message = f"There is no trainer {name} at the node in {folder}. Add it: `althing trainer add {name} FOLDER`."
             raise AlthingError(message, code="trainer.not_found") from error

@@ -1,0 +1,102 @@
+/**
+ * The Python wheel (https://packaging.python.org/specifications/binary-distribution-format/). It installs the directory
+ * as the package `althing_runtime`, and a .pth file that makes the SDK in that directory importable.
+ *
+ * It shares neither a name nor a file with the SDK's own distribution, `althing-node`. Either can therefore be installed
+ * or removed without breaking the other, and the wheel need not require a package of ours from an index.
+ */
+import { execFileSync } from "node:child_process";
+import { hash } from "node:crypto";
+import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { isInstalled } from "../containers/programs.ts";
+import { NOTICES_FILE } from "../package/notices.ts";
+import { SBOM_FILE } from "../package/sbom.ts";
+import { toPythonVersion } from "../releases/versions.ts";
+import { normalizeFiles } from "./directory.ts";
+import type { Architecture, Form, FormInput } from "./form.ts";
+import { formatMetadata } from "./python/metadata.ts";
+
+const PACKAGE = "althing_runtime";
+const LICENSE_FILES = ["LICENSE", "NOTICE", NOTICES_FILE];
+/** nativeFiles.ts allows no more than these platforms guarantee (PEP 600). */
+const TAGS: Readonly<Record<Architecture, string>> = {
+	x64: "py3-none-manylinux_2_28_x86_64",
+	arm64: "py3-none-manylinux_2_28_aarch64",
+};
+/** PyPI's default limit for one file. Its help says 100 MB, and its code (warehouse/constants.py) counts 100 MiB. */
+const MAX_BYTES = 100 * 2 ** 20;
+
+export function formatWheelName(version: string, arch: Architecture): string {
+	return `althing-${toPythonVersion(version)}-${TAGS[arch]}.whl`;
+}
+
+export const wheel: Form = {
+	findMissingTools: () =>
+		isInstalled("zip") ? [] : ["The wheel needs zip. Install the package of that name."],
+
+	async build(input) {
+		const { version, arch, modifiedAt, fast, output, scratch } = input;
+		const paths = stageFiles(input);
+		normalizeFiles(scratch, modifiedAt);
+
+		const file = join(output, formatWheelName(version, arch));
+		// ZIP files hold local times. -X leaves out owners and access times, and keeps the modes.
+		execFileSync("zip", ["-q", "-X", "-nw", fast ? "-1" : "-6", file, "-@"], {
+			cwd: scratch,
+			input: paths.join("\n"),
+			env: { PATH: process.env.PATH, TZ: "UTC", LC_ALL: "C.UTF-8" },
+		});
+		// A fast build is larger, and is not for release.
+		if (!fast) requireSizeForPypi(basename(file), statSync(file).size);
+	},
+};
+
+export function requireSizeForPypi(name: string, sizeBytes: number): void {
+	if (sizeBytes >= MAX_BYTES)
+		throw new Error(`${name} has ${sizeBytes} bytes, and must stay below PyPI's limit of ${MAX_BYTES}.`);
+}
+
+/** Writes the wheel's files into `scratch`. @returns their paths, with the metadata last */
+function stageFiles({ directory, version, arch, scratch }: FormInput): string[] {
+	const read = (path: string) => readFileSync(join(directory, path), "utf8");
+	const write = (path: string, text: string) => {
+		mkdirSync(dirname(join(scratch, path)), { recursive: true });
+		writeFileSync(join(scratch, path), text);
+	};
+
+	cpSync(directory, join(scratch, PACKAGE), { recursive: true });
+	write(`${PACKAGE}/__init__.py`, '"""The installation of Althing. Its Python SDK is `althing_node`."""\n');
+	write(`${PACKAGE}/__main__.py`, readFileSync(join(import.meta.dirname, "python/launcher.py"), "utf8"));
+	write("althing.pth", `${PACKAGE}/sdk/python/src\n`);
+	const paths = readdirSync(scratch, { recursive: true, encoding: "utf8" })
+		.filter((path) => statSync(join(scratch, path)).isFile())
+		.sort();
+
+	const pythonVersion = toPythonVersion(version);
+	const folder = `althing-${pythonVersion}.dist-info`;
+	const licenseNames = LICENSE_FILES.map((path) => basename(path));
+	const metadata = {
+		METADATA: formatMetadata(read("sdk/python/pyproject.toml"), pythonVersion, licenseNames),
+		WHEEL: `Wheel-Version: 1.0\nGenerator: althing\nRoot-Is-Purelib: false\nTag: ${TAGS[arch]}\n`,
+		"entry_points.txt": `[console_scripts]\nalthing = ${PACKAGE}.__main__:main\n`,
+		...Object.fromEntries(LICENSE_FILES.map((path) => [`licenses/${basename(path)}`, read(path)])),
+		// PEP 770 tells scanners to look here.
+		[`sboms/${basename(SBOM_FILE)}`]: read(SBOM_FILE),
+	};
+	for (const [name, text] of Object.entries(metadata)) {
+		write(`${folder}/${name}`, text);
+		paths.push(`${folder}/${name}`);
+	}
+
+	const record = `${folder}/RECORD`;
+	write(record, [...paths.map((path) => formatRecordRow(scratch, path)), `${record},,\n`].join(""));
+	return [...paths, record];
+}
+
+function formatRecordRow(root: string, path: string): string {
+	if (!/^[ -~]+$/.test(path) || /[,"]/.test(path))
+		throw new Error(`The wheel's paths must be ASCII without commas or quotes. Rename ${path}.`);
+	const bytes = readFileSync(join(root, path));
+	return `${path},sha256=${hash("sha256", bytes, "base64url")},${bytes.length}\n`;
+}
