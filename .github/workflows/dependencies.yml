@@ -4,7 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
-    paths: ["package*.json", "scripts/package/**", ".github/workflows/dependencies.yml"]
+    paths: ["package*.json", "scripts/package/**", "scripts/scan.ts", ".github/workflows/dependencies.yml"]
   schedule:
     - cron: "17 5 * * 1"
   workflow_dispatch:
@@ -25,13 +25,12 @@ jobs:
           node-version: 24
       - run: npm install --no-save --ignore-scripts
       - run: npm run build
+      - uses: anchore/scan-action/download-grype@v7.4.0
+        id: grype
       - name: Scan the SBOM, which also lists the libraries inside npm's packages
-        uses: anchore/scan-action@v7.4.0
-        with:
-          sbom: dist/sbom.cdx.json
-          severity-cutoff: medium
-          fail-build: true
-          output-format: table
+        env:
+          GRYPE: ${{ steps.grype.outputs.cmd }}
+        run: PATH="$(dirname "$GRYPE"):$PATH" npm run scan
       - name: Scan the lock file, with the development dependencies that the package bundles
         if: ${{ !cancelled() }}
         run: npm audit --include=dev --audit-level=moderate

@@ -9,6 +9,8 @@ import { commitText, runningCommit } from "../../node/build.ts";
 import { VERSION } from "../../node/version.ts";
 import { isInstalled, run } from "../containers/programs.ts";
 import { reviewDirectory } from "../package/review.ts";
+import { SBOM_FILE } from "../package/sbom.ts";
+import { tryScan } from "../package/scanTrial.ts";
 import { RUNTIME } from "./dependencies.ts";
 import { COMMAND } from "./directory.ts";
 import type { Architecture } from "./form.ts";
@@ -55,6 +57,17 @@ async function useNativeParts(directory: string, arch: Architecture, emulator: s
 	assert.equal((await execute(program!, args, { cwd: directory, env })).stdout, `${arch} 42 value cpu\n`);
 }
 
+/** With ALTHING_TEST_ALL=1, a missing scanner is a failure. */
+async function scanDirectory(directory: string, scratch: string): Promise<void> {
+	if (!isInstalled("grype")) {
+		const message = "Scanning the SBOM requires grype. Run .ci/install grype.";
+		if (process.env.ALTHING_TEST_ALL === "1") throw new Error(message);
+		return console.log(message);
+	}
+	const { components, unmatchable } = await tryScan(join(directory, SBOM_FILE), scratch);
+	console.log(`scan: read ${components} components, and matched ${components - unmatchable.length}`);
+}
+
 /**
  * Tries the archive for this machine's processor, through a symbolic link and with an empty PATH.
  * @param folder a new folder. As root, the command also runs as another user, who must be able to reach it.
@@ -63,6 +76,7 @@ async function useNativeParts(directory: string, arch: Architecture, emulator: s
 export async function tryArchive(archive: string, folder: string): Promise<string> {
 	const directory = await unpack(archive, folder);
 	reviewDirectory(directory);
+	await scanDirectory(directory, join(folder, "scan"));
 	const before = listChangeTimes(directory);
 	const link = join(folder, "althing");
 	symlinkSync(join(basename(directory), COMMAND), link);

@@ -36,3 +36,11 @@ export interface Component {
 export function npmPurl(name: string, version: string): string {
 	return `pkg:npm/${name.replace("@", "%40")}@${encodeURIComponent(version)}`;
 }
+
+/**
+ * Returns a CPE 2.3 name.
+ * @param product the vendor and product. The default matches a product of the library's name from any vendor.
+ */
+export function formatCpe(name: string, version: string, product = `*:${name}`): string {
+	return `cpe:2.3:a:${product}:${version}:*:*:*:*:*:*:*`;
+}

@@ -4,13 +4,13 @@
  */
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import type { Component } from "./component.ts";
+import { type Component, formatCpe } from "./component.ts";
 import { allowedLicense, licenseTexts, readText, standardText, storedText } from "./licenses.ts";
 
 type Library = Pick<Component, "name" | "version" | "license" | "texts"> & {
 	/** The package URL's type and namespace, such as `github/google`. */
 	readonly origin: string;
-	/** The CPE's vendor and product. */
+	/** The CPE's vendor and product, if they are known. */
 	readonly product?: string;
 };
 
@@ -83,6 +83,9 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			{
 				origin: "github/mozilla",
 				name: "mozjpeg",
+				// The package's encoder names this version.
+				version: "3.3.1",
+				product: "mozilla:mozjpeg",
 				license: "IJG AND BSD-3-Clause AND Zlib",
 				texts: [IJG_CREDIT, readText(join(folder, "codec/LICENSE.codec.md"))],
 			},
@@ -95,6 +98,9 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			{
 				origin: "github/webmproject",
 				name: "libwebp",
+				// The decoder's version() returns this. The package's README names an earlier one.
+				version: "1.1.0",
+				product: "webmproject:libwebp",
 				license: "BSD-3-Clause",
 				texts: [readText(join(folder, "codec/LICENSE.codec.md"))],
 			},
@@ -142,6 +148,8 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			{
 				origin: "github/google",
 				name: "snappy",
+				version: "1.1.4",
+				product: "google:snappy",
 				license: "BSD-3-Clause",
 				texts: [readText(join(folder, "deps/snappy/snappy/COPYING"))],
 			},
@@ -252,6 +260,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				origin: "github/microsoft",
 				name: "onnxruntime",
 				version,
+				product: "microsoft:onnxruntime",
 				license: "MIT",
 				texts: [storedText("onnxruntime"), storedText("onnxruntime-third-party")],
 			},
@@ -294,7 +303,8 @@ export function embeddedIn(name: string, version: string, folder: string): Compo
 	return host.libraries(folder, version).map(({ origin, product, ...library }) => ({
 		...library,
 		purl: `pkg:${origin}/${library.name.replace("@", "%40")}${library.version === undefined ? "" : `@${library.version}`}`,
-		...(product === undefined ? {} : { cpe: `cpe:2.3:a:${product}:${library.version}:*:*:*:*:*:*:*` }),
+		...(origin !== "npm" &&
+			library.version !== undefined && { cpe: formatCpe(library.name, library.version, product) }),
 		license: allowedLicense(library.name, library.license),
 		delivery: "embedded",
 		dependsOn: [],

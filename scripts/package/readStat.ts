@@ -1,5 +1,5 @@
 /** The libraries in the reader of SPSS, Stata and SAS files, which scripts/readstat compiles and npm does not know. */
-import type { Component, CopiedFile } from "./component.ts";
+import { type Component, type CopiedFile, formatCpe } from "./component.ts";
 import { storedText } from "./licenses.ts";
 
 export const READSTAT_FOLDER = "node/data/files/statistics/readstat";
@@ -20,6 +20,7 @@ export function listReadStatComponents(files: readonly CopiedFile[]): Component[
 			purl: "pkg:github/ziglang/zig@0.15.2",
 			name: "zig",
 			version: "0.15.2",
+			cpe: formatCpe("zig", "0.15.2"),
 			license: "MIT",
 			texts: [storedText("zig")],
 			delivery: "embedded",
