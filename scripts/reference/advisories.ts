@@ -9,10 +9,11 @@ function advisoryTable(kind: (typeof ADVISORIES)[number]["kind"], head: readonly
 	const rows = ADVISORIES.filter((advisory) => advisory.kind === kind)
 		.sort((a, b) => RELEASES.indexOf(b.fixed) - RELEASES.indexOf(a.fixed))
 		.map((advisory) => {
-			const { id, fixed, subject, fault, remedy } = advisory;
+			const { id, severity, fixed, subject, fault, remedy } = advisory;
 			const [first = "no release", ...later] = affectedReleases(advisory);
 			return [
 				id,
+				severity,
 				[first, ...later.slice(-1)].join(" to "),
 				fixed,
 				subject,
@@ -20,7 +21,7 @@ function advisoryTable(kind: (typeof ADVISORIES)[number]["kind"], head: readonly
 				remedy,
 			];
 		});
-	return table(["ID", "Affected", "Fixed in", ...head, "What to do"], rows);
+	return table(["ID", "Severity", "Affected", "Fixed in", ...head, "What to do"], rows);
 }
 
 function uncheckedTable(): string {

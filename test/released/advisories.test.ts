@@ -1,6 +1,7 @@
 /** `althing doctor` names the results of each released store that the advisories concern. */
 import { expect, it, onTestFinished } from "vitest";
 import type { AdvisoryView } from "../../node/api/operations/advisories.ts";
+import { summaryLines } from "../../node/cli/operations/advisories.ts";
 import { affectedReleases } from "../../node/monitoring/advisories/list/advisory.ts";
 import { ADVISORIES } from "../../node/monitoring/advisories/list/index.ts";
 import type { ReleasedCommit } from "./commits.ts";
@@ -37,8 +38,15 @@ it("finds the results of 0.1.0, which kept no log", LONG, async () => {
 });
 
 it("finds the results of 0.2.0, and none for what it had fixed", LONG, async () => {
-	const found = await examine(await open("39eec549"));
+	const organizations = await open("39eec549");
+	const found = await examine(organizations);
+	const { advisories } = (await organizations.answer(NORTH, "doctor --all-advisories")) as {
+		advisories: AdvisoryView[];
+	};
 
+	expect(advisories).toHaveLength(ADVISORIES.length);
+	expect(advisories.find(({ id }) => id === "ALT-109")).toHaveProperty("canApply", false);
+	expect(summaryLines(advisories).join("\n")).not.toMatch(/Parquet|\bR\b/);
 	expect(found["ALT-034"]).toContain("may job spambase-boosted-trees: version");
 	expect(found["ALT-058"]).toEqual([
 		"may job breast-cancer-vertical-trees: version",

@@ -13,11 +13,17 @@ const concernedResult = z.object({
 	cause: z
 		.enum(["version", "mixed", "peer", "dataset", "model", "settings", "unreadable"])
 		.describe("Why it is listed. The manual's page of advisories explains each cause."),
+	unknown: z
+		.enum(["source", "contents", "language", "tuning"])
+		.optional()
+		.describe("Present if it is listed only because the store does not show this fact about it."),
 });
 
 const advisoryView = z.object({
 	id: z.string(),
 	kind: z.enum(["wrong", "leak", "attack"]),
+	severity: z.enum(["high", "medium", "low"]),
+	canApply: z.boolean().describe("False if the node's versions, jobs and datasets rule it out."),
 	affected: z.array(z.string()).describe("The released versions that have the fault."),
 	fixed: z.string(),
 	subject: z.string(),
@@ -37,6 +43,8 @@ export const advisoryReport = z.object({
 export type ConcernedResult = z.infer<typeof concernedResult>;
 export type ResultKind = ConcernedResult["kind"];
 export type AdvisoryView = z.infer<typeof advisoryView>;
+export type Severity = AdvisoryView["severity"];
+export type Unknown = NonNullable<ConcernedResult["unknown"]>;
 export type AdvisoryReport = z.infer<typeof advisoryReport>;
 
 export interface AdvisoryService {

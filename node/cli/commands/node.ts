@@ -113,18 +113,36 @@ export function registerNode(program: Command, bind: Bind): void {
 			.description("diagnose this machine and, if it is running, the node")
 			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns")
 			.addOption(
+				new Option(
+					"--all-advisories",
+					"only list every advisory, and whether it can apply to this node",
+				).conflicts(["advisory", "ticketFile"]),
+			)
+			.addOption(
 				new Option("--ticket-file <file>", "only test the addresses in this invitation or ticket").conflicts(
 					"advisory",
 				),
 			),
-		async (session, _, { advisory, ticketFile }: { advisory?: string; ticketFile?: string }) => {
+		async (session, _, options: { advisory?: string; allAdvisories?: true; ticketFile?: string }) => {
+			const { advisory, allAdvisories, ticketFile } = options;
 			const { checkLines, diagnoseTicket, requestLines } = await import("../operations/reach.ts");
 			if (ticketFile !== undefined) {
 				const { readInvitation } = await import("../federation/invitation.ts");
 				return diagnoseTicket(session, (await readInvitation(ticketFile)).ticket);
 			}
 
-			const { detailLines, findAdvisory, summaryLines } = await import("../operations/advisories.ts");
+			const { detailLines, findAdvisory, indexLines, listAdvisories, summaryLines } = await import(
+				"../operations/advisories.ts"
+			);
+			if (allAdvisories) {
+				const advisories = await listAdvisories(session);
+				session.out.result({ advisories }, () =>
+					indexLines(advisories)
+						.map((line) => printable(line))
+						.join("\n"),
+				);
+				return exitCodes.ok;
+			}
 			if (advisory !== undefined) {
 				const found = await findAdvisory(session, advisory);
 				session.out.result(found, () =>

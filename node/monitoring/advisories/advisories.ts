@@ -13,7 +13,7 @@ import type { Store } from "../../store/index.ts";
 import { applyAdvisory } from "./findings.ts";
 import { addEntry, emptyHistory, HISTORY_TYPES, type History } from "./history.ts";
 import { ADVISORIES } from "./list/index.ts";
-import { listResults, type Stored } from "./results.ts";
+import { describeNode, listResults, type Stored } from "./results.ts";
 import { type JobProfile, profileJob, tagDataset } from "./tags.ts";
 
 /** How long one call reads before it reports that it is unfinished. */
@@ -52,9 +52,10 @@ export class Advisories implements AdvisoryService {
 		if (stored === undefined) return { complete: false, advisories: [] };
 
 		const results = listResults(stored);
+		const node = describeNode(stored);
 		const advisories = [];
 		for (const advisory of ADVISORIES) {
-			advisories.push(applyAdvisory(advisory, results));
+			advisories.push(applyAdvisory(advisory, results, node));
 			await yieldToEvents();
 		}
 		return { complete: true, advisories };

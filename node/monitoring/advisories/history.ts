@@ -62,6 +62,8 @@ export interface History {
 	size: number;
 	predatesLog: boolean;
 	wasRestored: boolean;
+	/** Whether any dataset has had a later delivery. */
+	wasExtended: boolean;
 	self?: string;
 	/** The software of each run of this node. */
 	readonly software: string[];
@@ -79,6 +81,7 @@ export function emptyHistory(): History {
 		size: 0,
 		predatesLog: false,
 		wasRestored: false,
+		wasExtended: false,
 		software: ["althing 0.1.0"],
 		peerSoftware: new Map(),
 		datasets: new Map(),
@@ -127,6 +130,7 @@ export function addEntry(history: History, entry: HistoryEntry): void {
 			break;
 		}
 		case "data.extended":
+			history.wasExtended = true;
 			history.datasets.get(dataset)?.runs.add(run);
 			break;
 		case "data.used": {

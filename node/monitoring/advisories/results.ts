@@ -2,7 +2,7 @@
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { ResultKind } from "../../api/operations/advisories.ts";
 import { BEFORE_LOG, emptyJobTrace, type History, type JobTrace, type Registration } from "./history.ts";
-import { DATA_TAGS, JOB_TAGS, SOURCE_TAGS, type Tag } from "./list/advisory.ts";
+import { JOB_TAGS, SOURCE_TAGS, type Tag } from "./list/advisory.ts";
 import { LINKING, RELEASES, type Release, releasesNamed } from "./list/releases.ts";
 import type { JobProfile } from "./tags.ts";
 
@@ -36,14 +36,24 @@ export interface StoredResult extends Origin {
 
 const COMPUTED: readonly ResultKind[] = ["query", "tuning", "evaluation"];
 
+/** Returns the releases that this node has run, and the tags of the events in its history. */
+export function describeNode(stored: Stored): Origin {
+	const { predatesLog, wasRestored, wasExtended } = stored.history;
+	const tags = new Set<Tag>();
+	if (wasRestored) tags.add("restored");
+	if (wasExtended) tags.add("extended");
+	const ofRuns = releasesByRun(stored).slice(predatesLog ? 0 : 1);
+	return { tags, own: distinct(ofRuns.flat()) };
+}
+
 export function listResults(stored: Stored): StoredResult[] {
 	const { history, datasets } = stored;
 	const ofRuns = releasesByRun(stored);
 	const during = (runs: Iterable<number>) => distinct([...runs].flatMap((run) => ofRuns[run] ?? []));
-	const everRun = distinct(ofRuns.slice(history.predatesLog ? 0 : 1).flat());
+	const everRun = describeNode(stored).own;
 	const originOf = (one: Registration): Origin => ({
 		// Nothing is kept of a dataset that was removed or replaced.
-		tags: new Set((history.datasets.get(one.name) === one && datasets.get(one.name)) || DATA_TAGS),
+		tags: new Set<Tag>((history.datasets.get(one.name) === one && datasets.get(one.name)) || ["unknownData"]),
 		own: during(one.runs),
 	});
 
@@ -123,7 +133,7 @@ function tagJob(
 	trace: JobTrace,
 	read: readonly Origin[],
 ): Tag[] {
-	const tags: Tag[] = [...(profile?.tags ?? [...JOB_TAGS, ...DATA_TAGS])];
+	const tags: Tag[] = profile ? [...profile.tags] : [...JOB_TAGS, "table", "unknownData"];
 	const hasRun = trace.hasStarted || trace.wasMissed || summary.round > 0 || summary.state === "completed";
 	// A proposal has no result, but its code has reached the members.
 	if (!hasRun) return tags.filter((tag) => tag === "code");
@@ -132,8 +142,9 @@ function tagJob(
 	if (!tags.includes("table")) return tags;
 
 	// Other members may hold their records in any kind of source.
-	const isKnown = !tags.includes("federated") && read.length > 0;
-	return [...tags, ...SOURCE_TAGS.filter((tag) => !isKnown || read.some((one) => one.tags.has(tag)))];
+	if (tags.includes("federated") || read.length === 0 || read.some((one) => one.tags.has("unknownData")))
+		tags.push("unknownSource");
+	return [...tags, ...SOURCE_TAGS.filter((tag) => read.some((one) => one.tags.has(tag)))];
 }
 
 function peerReleases(

@@ -7,7 +7,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
 import { findBehaviors, type RevisedJob } from "../../../src/techniques/study/contract/revisions.ts";
 import { locationOf, type RegisteredDataset } from "../../data/registered.ts";
-import { SOURCE_TAGS, type Tag } from "./list/advisory.ts";
+import type { Tag } from "./list/advisory.ts";
 import { type Release, releasesWith } from "./list/releases.ts";
 
 /** A sample is oversized with a chance below 1e-19. A hundredth of this delta has room for ten million of them. */
@@ -40,6 +40,8 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 	const alone = is("technique", "differential_privacy");
 	const trees = is("model.kind", "boosted_trees", "explainable_boosting");
 	const trainer = is("model.kind", "trainer");
+	// The job does not state its trainer's language, but the R package's fits use this optimizer.
+	const isLikeR = is("training.optimizer", "append");
 	const sums = !alone && traits.sums !== "none";
 	const regressions = ["linear_regression", "logistic_regression"];
 	const norms = ["clipping", "activation", "error", "gradient"].flatMap((of) =>
@@ -61,6 +63,8 @@ export function profileJob(spec: ResolvedSpecification): JobProfile {
 		network: (alone || is("technique", "federated_learning")) && !trees,
 		trees,
 		trainer,
+		likeR: trainer && isLikeR,
+		likePython: trainer && !isLikeR,
 		code: has("model.bundle"),
 		tokens: is("model.layers.kind", "embedding"),
 		flare: is("model.loop", "flare"),
@@ -118,16 +122,19 @@ export function tagDataset(dataset: RegisteredDataset): Tag[] {
 	if (!ofSchema.includes("table")) return ofSchema;
 
 	const location = locationOf(dataset);
-	// Release 0.1 stored no location for a file that it held in memory.
-	if (location === undefined) return [...ofSchema, ...SOURCE_TAGS.filter((tag) => tag !== "remote")];
+	// Release 0.1 stored no location for a file that it held in memory, and it held only CSV and IDX files there.
+	if (location === undefined) return [...ofSchema, "text"];
 
 	const files = location.kind === "folder" ? location.files : [location];
 	const kinds = valuesAt(files, "kind");
+	const sheets = valuesAt(files, "format.sheet");
+	const statistics = valuesAt(sheets, "statistics");
 	const ofSource = tagsWhere({
 		text: kinds.includes("csv"),
 		parquet: kinds.includes("parquet") || kinds.includes("remote"),
 		json: kinds.includes("json"),
-		workbook: valuesAt(files, "format.sheet").length > 0,
+		workbook: sheets.length > statistics.length,
+		statistics: statistics.length > 0,
 		folder: location.kind === "folder",
 		remote: valuesAt(files, "credentialsFile").length > 0,
 	});

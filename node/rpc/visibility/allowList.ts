@@ -105,8 +105,8 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	"node.resources": `disk{ state freeBytes sizeBytes } clock{ state now aheadMs members{ peer aheadMs } hasJumped }
 		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum }`,
 	"node.expiries": "expiries{ rule name detail remedy endsAt }",
-	"advisory.list": `complete advisories{ id kind affected fixed subject fault remedy unchecked
-		results{ kind id name verdict cause } }`,
+	"advisory.list": `complete advisories{ id kind severity canApply affected fixed subject fault remedy unchecked
+		results{ kind id name verdict cause unknown } }`,
 	"alert.list": `alerts{ id rule severity state summary remedy subject *labels entry resolvable firedAt resolvedAt }
 		routes{ name kind destination waiting undeliverable lastDeliveredAt lastError }`,
 	"token.list": "tokens{ id name role createdAt expiresAt revokedAt }",

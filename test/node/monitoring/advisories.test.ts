@@ -3,14 +3,20 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { AlthingError } from "../../../crypto/error.ts";
-import { checkAdvisories, findAdvisory, summaryLines } from "../../../node/cli/operations/advisories.ts";
+import {
+	checkAdvisories,
+	detailLines,
+	findAdvisory,
+	indexLines,
+	summaryLines,
+} from "../../../node/cli/operations/advisories.ts";
 import { Advisories } from "../../../node/monitoring/advisories/advisories.ts";
 import { applyAdvisory } from "../../../node/monitoring/advisories/findings.ts";
 import { addEntry, emptyHistory } from "../../../node/monitoring/advisories/history.ts";
-import { affectedReleases } from "../../../node/monitoring/advisories/list/advisory.ts";
+import { affectedReleases, type Tag } from "../../../node/monitoring/advisories/list/advisory.ts";
 import { ADVISORIES } from "../../../node/monitoring/advisories/list/index.ts";
 import { RELEASES, releasesFrom, releasesNamed } from "../../../node/monitoring/advisories/list/releases.ts";
-import { listResults } from "../../../node/monitoring/advisories/results.ts";
+import { describeNode, listResults, type Stored } from "../../../node/monitoring/advisories/results.ts";
 import { type JobProfile, profileJob, tagDataset } from "../../../node/monitoring/advisories/tags.ts";
 import { openStore } from "../../../node/store/index.ts";
 import { VERSION } from "../../../node/version.ts";
@@ -43,19 +49,24 @@ const PROFILE: JobProfile = {
 };
 
 /** The jobs are a, b and so on, and each has a model whose hash is its name. */
-function listStored(entries: readonly object[], profiles: readonly (JobProfile | undefined)[] = [PROFILE]) {
+function makeStored(
+	entries: readonly object[],
+	profiles: readonly (JobProfile | undefined)[] = [PROFILE],
+	source: Tag = "text",
+): Stored {
 	const history = emptyHistory();
 	for (const [index, entry] of entries.entries()) addEntry(history, { index, ...entry } as never);
 	const jobs = profiles.map((profile, at) => {
 		const id = (10 + at).toString(36);
 		return { summary: { id, name: id, state: "completed" as const, round: 1 }, profile, modelHash: id };
 	});
-	return listResults({ history, jobs, datasets: new Map([["visits", ["table", "text"]]]) });
+	return { history, jobs, datasets: new Map([["visits", ["table", source]]]) };
 }
 
-function advise(...given: Parameters<typeof listStored>) {
-	const results = listStored(...given);
-	return ADVISORIES.map((advisory) => applyAdvisory(advisory, results));
+function advise(...given: Parameters<typeof makeStored>) {
+	const stored = makeStored(...given);
+	const results = listResults(stored);
+	return ADVISORIES.map((advisory) => applyAdvisory(advisory, results, describeNode(stored)));
 }
 
 function causes(id: string, ...given: Parameters<typeof advise>): string {
@@ -78,7 +89,7 @@ describe("the list", () => {
 	it("checks each fault of a release, or says why it cannot", () => {
 		for (const advisory of ADVISORIES.filter(({ since }) => since)) {
 			expect(affectedReleases(advisory)[0], advisory.id).toBe(advisory.since);
-			expect(advisory.concerns ?? advisory.unchecked, advisory.id).toBeDefined();
+			expect(advisory.concerns ?? advisory.suspects ?? advisory.unchecked, advisory.id).toBeDefined();
 		}
 	});
 });
@@ -129,9 +140,11 @@ describe("a job", () => {
 		["this build made all of it", [NEW, start(VERSION)], ["job", "federated"], ""],
 	] as const)("is checked for a fault of 0.4.0 if %s", (_, entries, tags, expected) => {
 		const fault = { since: "0.4.0", fixed: "0.5.0", concerns: [["job"]], keptBy: "beforeEdition5" } as const;
+		const stored = makeStored(entries, [{ ...PROFILE, tags }]);
 		const { results } = applyAdvisory(
 			{ ...ADVISORIES[0]!, ...fault },
-			listStored(entries, [{ ...PROFILE, tags }]),
+			listResults(stored),
+			describeNode(stored),
 		);
 		expect(results.map(({ verdict, cause }) => `${verdict} ${cause}`).join()).toBe(expected);
 	});
@@ -184,6 +197,91 @@ it("lists no new query because its dataset was replaced", () => {
 	expect(found.flatMap(({ results }) => results)).toEqual([]);
 });
 
+describe("what can apply", () => {
+	const FIRST = boot("0.2.0");
+	const JOB = [ADDED, start(), USED, ENDED];
+	const standing = (id: string, ...given: Parameters<typeof advise>) =>
+		/found|undecided|ruled out/.exec(indexLines(advise(...given)).find((line) => line.startsWith(id))!)![0];
+	const withTags = (...tags: Tag[]): JobProfile[] => [{ ...PROFILE, tags: ["job", "table", ...tags] }];
+
+	it("is nothing on a new node, whatever it runs", () => {
+		const entries = [NEW, about("backup.restored"), ADDED, start(VERSION), USED, round(0), ENDED];
+		const advisories = advise(entries, withTags("federated", "private", "trainer", "likeR"), "parquet");
+		expect(advisories.filter(({ canApply }) => canApply)).toEqual([]);
+		expect(summaryLines(advisories)).toEqual([]);
+	});
+
+	it("names neither Parquet nor R for a federation that this node joined with a CSV file", () => {
+		const text = summaryLines(advise([FIRST, ...JOB, NEW])).join("\n");
+		expect(text).not.toMatch(/Parquet|\bR\b|workbook/);
+		expect(text).toMatch(/^ {2}only if a text file .*ALT-009 \[high\], ALT-010 \[high\]/m);
+	});
+
+	it.each([
+		["ALT-051", "text", "ruled out"],
+		["ALT-051", "parquet", "found"],
+		["ALT-009", "text", "undecided"],
+		["ALT-009", "parquet", "found"],
+		["ALT-009", "json", "ruled out"],
+		["ALT-010", "parquet", "ruled out"],
+	] as const)("decides %s for a dataset of %s", (id, source, expected) =>
+		expect(standing(id, [FIRST, ...JOB], withTags("alone"), source)).toBe(expected),
+	);
+
+	it.each([
+		[undefined, ["text"]],
+		[{ kind: "parquet" }, ["parquet"]],
+		[{ kind: "csv", format: { sheet: { name: "Visits" } } }, ["text", "workbook"]],
+		[{ kind: "csv", format: { sheet: { statistics: "sav" } } }, ["text", "statistics"]],
+	])("takes the format of a dataset from its location %j", (inMemory, tags) =>
+		expect(tagDataset({ description: { features: { columns: [] } }, inMemory } as never)).toEqual([
+			"table",
+			...tags,
+		]),
+	);
+
+	it("does not rule out the formats of other members or of a replaced dataset", () => {
+		expect(standing("ALT-035", [OLD, ...JOB], withTags("alone"))).toBe("ruled out");
+		expect(standing("ALT-035", [OLD, ...JOB], withTags("federated"))).toBe("undecided");
+		expect(standing("ALT-035", [OLD, ...JOB, NEW, ADDED], withTags("alone"))).toBe("undecided");
+
+		const advisory = advise([OLD, ...JOB]).find(({ id }) => id === "ALT-035")!;
+		expect(advisory.results).toMatchObject([{ id: "a", verdict: "may", unknown: "source" }]);
+		expect(detailLines(advisory).at(-1)).toContain("but only if another member");
+	});
+
+	it.each([
+		["ALT-049", ["likeR", "trainer"], "found"],
+		["ALT-049", ["likePython", "trainer"], "undecided"],
+		["ALT-049", [], "ruled out"],
+		["ALT-047", ["likeR", "trainer"], "undecided"],
+		["ALT-047", ["likePython", "trainer"], "found"],
+	] as const)("decides %s for a job that is %j", (id, tags, expected) =>
+		expect(standing(id, [FIRST, ...JOB], withTags("private", ...tags))).toBe(expected),
+	);
+
+	it("keeps an earlier Python package in view for a trainer that ran after the upgrade", () =>
+		expect(standing("ALT-047", [FIRST, NEW, ...JOB], withTags("private", "trainer"))).toBe("undecided"));
+
+	it.each([
+		["ALT-130", "backup.restored"],
+		["ALT-137", "data.extended"],
+	])("needs an affected version and an event for %s, which names no result", (id, event) => {
+		expect(standing(id, [boot("0.4.0"), about(event), NEW], [])).toBe("undecided");
+		expect(standing(id, [boot("0.4.0"), NEW], [])).toBe("ruled out");
+		expect(standing(id, [NEW, about(event)], [])).toBe("ruled out");
+	});
+
+	it("prints each advisory that can apply once, and the serious ones first", () => {
+		const advisories = advise([FIRST, ...JOB, NEW]);
+		const text = summaryLines(advisories).join("\n");
+		expect(text.match(/ALT-\d+/g)!.sort()).toEqual(
+			advisories.flatMap(({ id, canApply }) => (canApply ? id : [])),
+		);
+		expect(text.match(/(?<=^ALT-\d+ {2}\[)\w+/gm)!.join(" ")).toMatch(/^(high )+(medium )+(low ?)+$/);
+	});
+});
+
 describe("doctor", () => {
 	const answering = (call: () => Promise<unknown>) => ({ client: async () => ({ call }) as never });
 
@@ -196,9 +294,21 @@ describe("doctor", () => {
 	it.each([
 		["results", async () => ({ complete: true, advisories: advise([OLD]) })],
 		["an unfinished check", async () => ({ complete: false, advisories: [] })],
+		[
+			"a daemon without severities",
+			async () => ({ complete: true, advisories: [{ id: "ALT-001", results: [] }] }),
+		],
 		["an older daemon", () => Promise.reject(new AlthingError("rpc.unknown_method", "unknown"))],
 	])("only warns of %s", async (_, call) => {
 		expect((await checkAdvisories(answering(call))).check.state).toBe("warning");
+	});
+
+	it("counts the undecided advisories without a warning", async () => {
+		const advisories = advise([boot("0.4.0"), NEW, ADDED], []);
+		expect(await checkAdvisories(answering(async () => ({ complete: true, advisories })))).toMatchObject({
+			check: { state: "ok", detail: expect.stringMatching(/^none of \d+ .*; \d+ more cannot be ruled out$/) },
+			advisories: expect.arrayContaining([expect.objectContaining({ id: "ALT-129" })]),
+		});
 	});
 
 	it("refuses an unknown ID", async () => {

@@ -1,4 +1,5 @@
 /** An advisory: a fixed fault that earlier results keep, and the tags of the results that it concerns. */
+import type { Severity, Unknown } from "../../../api/operations/advisories.ts";
 import { type Release, releasesFrom } from "./releases.ts";
 
 /** What a job's specification and summary can show. ../tags.ts defines each. */
@@ -18,6 +19,8 @@ export const JOB_TAGS = [
 	"network",
 	"trees",
 	"trainer",
+	"likeR",
+	"likePython",
 	"code",
 	"tokens",
 	"flare",
@@ -60,7 +63,7 @@ export const JOB_TAGS = [
 	"transfer",
 ] as const;
 const SCHEMA_TAGS = ["table", "embedded", "images", "words", "unreadable"] as const;
-export const SOURCE_TAGS = ["text", "parquet", "json", "workbook", "folder", "remote"] as const;
+export const SOURCE_TAGS = ["text", "parquet", "json", "workbook", "statistics", "folder", "remote"] as const;
 export const DATA_TAGS: readonly Tag[] = [...SCHEMA_TAGS, ...SOURCE_TAGS];
 
 export type Tag =
@@ -68,6 +71,12 @@ export type Tag =
 	// Columns with the first rules of embedding. Unlike the tags above, an unknown schema is not assumed to have them.
 	| "unrevisedImages"
 	| "unrevisedWords"
+	// The records may have any of the source tags, or any of the data tags.
+	| "unknownSource"
+	| "unknownData"
+	// Events in the node's history: a restore from a backup, and a later delivery to a dataset.
+	| "restored"
+	| "extended"
 	| "dataset"
 	| "tuning"
 	| "evaluation"
@@ -77,10 +86,15 @@ export type Tag =
 	| "blame"
 	| "report";
 
+/** It holds for a result that has all tags of any one list. */
+export type Condition = readonly (readonly Tag[])[];
+
 /** Its texts are Markdown, with links relative to docs/reference. */
 export interface Advisory {
 	/** Never changed or reused. A new advisory takes the next number, whatever its kind. */
 	readonly id: `ALT-${string}`;
+	/** How bad the fault is where it occurs. docs/reference/advisories.md defines the levels. */
+	readonly severity: Severity;
 	/** The first release that has the code concerned. Absent if the fault came and went between two releases. */
 	readonly since?: Release;
 	/** The first release that has all of the commits in `fixes`. */
@@ -89,8 +103,12 @@ export interface Advisory {
 	readonly subject: string;
 	readonly fault?: string;
 	readonly remedy: string;
-	/** It concerns a result that has all tags of any one list. */
-	readonly concerns?: readonly (readonly Tag[])[];
+	/** The results that it concerns. */
+	readonly concerns?: Condition;
+	/** Further results that it concerns only in a case that the store does not show. */
+	readonly suspects?: { readonly tags: Condition; readonly unknown: Unknown };
+	/** For an advisory that names no result: what the node must hold or have done for it to apply. */
+	readonly requires?: Condition;
 	/** Whether every such result has the fault, whatever the records held and the members did. */
 	readonly isCertain?: true;
 	/** Whether only this node's version matters. */

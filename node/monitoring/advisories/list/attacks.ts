@@ -4,6 +4,7 @@ import type { Advisory } from "./advisory.ts";
 export const ATTACKS: readonly Advisory[] = [
 	{
 		id: "ALT-082",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["698587fc"],
@@ -14,6 +15,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-083",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["a16cd936"],
@@ -24,6 +26,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-084",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["5149f560"],
@@ -35,6 +38,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-085",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["f292869f"],
@@ -45,6 +49,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-086",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["e4440f81"],
@@ -54,6 +59,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-087",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["fc036652", "4dc2ec4d"],
@@ -63,6 +69,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-088",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["69ea402c"],
@@ -73,6 +80,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-089",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["69ea402c", "340088bc"],
@@ -83,6 +91,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-090",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["54196e18", "f489a9f0"],
@@ -93,6 +102,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-091",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["64da9f91", "d8ebee99"],
@@ -103,6 +113,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-092",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["4b4cf71e"],
@@ -113,6 +124,7 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-093",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["ba336c2f"],
@@ -122,11 +134,13 @@ export const ATTACKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-094",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["ba336c2f", "47109dc3"],
 		subject: "predict the next round's leaders by omitting the beacon key, or stall a job by late complaints",
 		remedy: "Nothing.",
+		requires: [["federated"]],
 		unchecked: "The store holds no trace of it.",
 	},
 ];

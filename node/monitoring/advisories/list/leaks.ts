@@ -4,6 +4,7 @@ import type { Advisory } from "./advisory.ts";
 export const LEAKS: readonly Advisory[] = [
 	{
 		id: "ALT-046",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.4.0",
 		fixes: ["81eb0941", "afc60620"],
@@ -15,6 +16,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-047",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["e41815b1", "f591183b"],
@@ -22,11 +24,13 @@ export const LEAKS: readonly Advisory[] = [
 			"a private Python trainer with dropout or augmentation, and a fixed seed or Hugging Face's `Trainer`",
 		fault: "more than its epsilon: one record moved a clipped sum by up to 14 norms",
 		remedy: "Treat its epsilon as unproven. Upgrade the Python package, and train again.",
-		concerns: [["trainer", "private"]],
+		concerns: [["likePython", "private"]],
+		suspects: { tags: [["trainer", "private"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-048",
+		severity: "low",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["7c1e105c"],
@@ -38,17 +42,20 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-049",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["d097a432"],
 		subject: "a private R model with terms that are random or follow the order of rows",
 		fault: "more than its epsilon, because one record could change others",
 		remedy: "Remove those terms, and refit.",
-		concerns: [["trainer", "private"]],
+		concerns: [["likeR", "private"]],
+		suspects: { tags: [["trainer", "private"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-050",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["954145fb"],
@@ -62,6 +69,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-051",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["bb5cb860"],
@@ -72,6 +80,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-052",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["d7cf1c66"],
@@ -82,16 +91,18 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-053",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["be04c298", "2182fb74"],
 		subject: "`althing train` or `data describe` on a file of only texts, without a header",
 		fault: "its first record, as the public column names",
 		remedy: "Check the names. Add a header, and register the file again.",
-		concerns: [["dataset", "text"]],
+		suspects: { tags: [["dataset", "text"]], unknown: "contents" },
 	},
 	{
 		id: "ALT-054",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["38ef97cb"],
@@ -104,6 +115,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-055",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["9fd70720"],
@@ -114,6 +126,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-056",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["736b3f9e"],
@@ -125,6 +138,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-057",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["35f24211"],
@@ -136,6 +150,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-058",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["365045cb", "32749914"],
@@ -148,6 +163,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-059",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["9159593b"],
@@ -159,6 +175,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-060",
+		severity: "low",
 		fixed: "0.3.0+store8",
 		fixes: ["7001e942", "8c29f4c9"],
 		subject: "an exact study or an exact final evaluation",
@@ -168,6 +185,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-061",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["96e505af"],
@@ -178,6 +196,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-062",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["e1141c7f"],
@@ -189,6 +208,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-063",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["e1141c7f", "04fe4067"],
@@ -200,6 +220,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-064",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["aa10215a"],
@@ -212,6 +233,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-065",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["9534c0c2"],
@@ -222,6 +244,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-066",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["43bbfbb5"],
@@ -234,6 +257,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-067",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["f8b0b5f7", "05a22a1c"],
@@ -246,6 +270,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-068",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["d4db7790"],
@@ -261,6 +286,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-069",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["5b4f14d3"],
@@ -271,6 +297,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-070",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["8d76c015"],
@@ -282,6 +309,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-071",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["34a48fda"],
@@ -292,6 +320,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-072",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["0e487f45"],
@@ -299,10 +328,12 @@ export const LEAKS: readonly Advisory[] = [
 			"training or tuning with a `clippingNorm` below 1e-9, or vertical learning with a norm below 1e-100",
 		fault: "more than its epsilon: at 8e-46, one record moved the sum by 2.9 sensitivities",
 		remedy: "Treat its epsilon as understated. Such norms are refused.",
-		concerns: [["tinyNorm"], ["tuning"]],
+		concerns: [["tinyNorm"]],
+		suspects: { tags: [["tuning"]], unknown: "tuning" },
 	},
 	{
 		id: "ALT-073",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["76a2e19d"],
@@ -317,6 +348,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-074",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["5e380880"],
@@ -331,6 +363,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-075",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["c2aea39b"],
@@ -342,6 +375,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-076",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["28d80d31"],
@@ -353,6 +387,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-077",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["f9846622"],
@@ -364,6 +399,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-078",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["574aeddd"],
@@ -377,6 +413,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-079",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["445f4f60"],
@@ -392,6 +429,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-080",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["4dc2ec4d"],
@@ -407,6 +445,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-081",
+		severity: "low",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["d09ecec8"],
@@ -418,6 +457,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-105",
+		severity: "medium",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["dd3c30ee"],
@@ -429,6 +469,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-106",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["d26e44d3", "2fb611fc"],
@@ -436,10 +477,12 @@ export const LEAKS: readonly Advisory[] = [
 		fault:
 			"more than its stated delta: the chance of an oversized sample, at most 1.3e-14 for each, was charged to the budget but not always held to the job's delta",
 		remedy: "Quote the delta that `althing budget show` has charged. Such a job is now refused.",
-		concerns: [["model", "tinyDelta"], ["tuning"]],
+		concerns: [["model", "tinyDelta"]],
+		suspects: { tags: [["tuning"]], unknown: "tuning" },
 	},
 	{
 		id: "ALT-107",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["4943ab80"],
@@ -453,16 +496,19 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-108",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["508b42f3"],
 		subject: "a job on a streamed dataset that ended with an unexpected error",
 		fault: "part of a record, in the reason that data scientists read",
 		remedy: "Read the reasons of failed jobs in `althing job show`.",
+		requires: [["job", "partial"]],
 		unchecked: "Only a person can tell whether a reason quotes a record.",
 	},
 	{
 		id: "ALT-109",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["95061d0f"],
@@ -474,6 +520,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-110",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["262942d2"],
@@ -484,6 +531,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-111",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["3061b381"],
@@ -495,6 +543,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-112",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["43e9369e"],
@@ -505,6 +554,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-113",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["1a980e6b"],
@@ -515,6 +565,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-114",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["52fe5de9"],
@@ -525,6 +576,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-116",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["c4ab0243"],
@@ -538,6 +590,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-130",
+		severity: "high",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["e11abab5"],
@@ -546,11 +599,13 @@ export const LEAKS: readonly Advisory[] = [
 		fault: "more than the records' limit, because the missed spending was charged to no existing budget",
 		remedy:
 			"Run `althing budget missed`, [attribute the spending](../how-to/attribute-missed-spending.md), and check `althing budget audit`.",
+		requires: [["restored"]],
 		unchecked:
 			"Only a person can tell whose records a missed dataset held. `althing doctor` lists unattributed spending separately.",
 	},
 	{
 		id: "ALT-131",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["7d9f96dd"],
@@ -563,6 +618,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-132",
+		severity: "low",
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["ef91cfa3"],
@@ -575,6 +631,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-133",
+		severity: "high",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["a5633d9d"],
@@ -587,6 +644,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-134",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.5.0",
 		fixes: ["a57f33dc"],
@@ -598,6 +656,7 @@ export const LEAKS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-136",
+		severity: "medium",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["ba70ce6d"],

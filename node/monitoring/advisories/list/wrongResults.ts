@@ -4,6 +4,7 @@ import type { Advisory } from "./advisory.ts";
 export const WRONG_RESULTS: readonly Advisory[] = [
 	{
 		id: "ALT-001",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["89204089"],
@@ -17,6 +18,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-002",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["88103493", "75eda300"],
@@ -29,6 +31,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-003",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["bb9aef24"],
@@ -39,6 +42,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-004",
+		severity: "medium",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["fe68fd7d"],
@@ -50,6 +54,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-005",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["be5c2076"],
@@ -61,6 +66,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-006",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["bb9aef24", "b98c9f63"],
@@ -71,6 +77,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-007",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["1c64b9ed", "2182fb74"],
@@ -83,6 +90,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-008",
+		severity: "high",
 		fixed: "0.4.0",
 		fixes: ["eedb5bbb"],
 		subject:
@@ -92,6 +100,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-009",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["1c64b9ed", "bb5cb860", "c17b0113"],
@@ -99,11 +108,13 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault: "sites could use different units: a slope of 6.4 for 499",
 		remedy:
 			"Give the column a `unit` and bounds in it, register it again at every site, and run the job again.",
-		concerns: [["parquet"], ["text"]],
+		concerns: [["parquet"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-010",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["198cf71d", "8128efdb"],
@@ -111,22 +122,25 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"a text file from R with unquoted row numbers and an empty last column, or one with trailing and stray separators",
 		fault: "its columns could be shifted",
 		remedy: "Register it again with `--layout`, and run its jobs again.",
-		concerns: [["text"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-011",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["b0575629", "477fa5dd"],
 		subject: "an exported PyTorch model with batch or spectral normalization",
 		fault: "it lacks the buffers with which it was evaluated: 52% accuracy where the job reported 100%",
 		remedy: "Upgrade the nodes and the Python package, and train again.",
-		concerns: [["trainer"]],
+		concerns: [["likePython"]],
+		suspects: { tags: [["trainer"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-012",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["e41815b1"],
@@ -138,6 +152,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-013",
+		severity: "medium",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["3eb844b2"],
@@ -149,6 +164,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-014",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["bf9d2e43"],
@@ -159,6 +175,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-015",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["29ff49c5"],
@@ -169,6 +186,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-016",
+		severity: "high",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["f67459ee"],
@@ -181,6 +199,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-017",
+		severity: "low",
 		since: "0.3.0+store8",
 		fixed: "0.4.0",
 		fixes: ["1f5b2585"],
@@ -191,6 +210,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-018",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["246e714a"],
@@ -201,6 +221,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-019",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["6cac8ae6"],
@@ -212,6 +233,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-020",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["2ae4312c"],
@@ -222,6 +244,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-021",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["9c572c47"],
@@ -233,6 +256,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-022",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["9c572c47"],
@@ -244,6 +268,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-023",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["daa27bac"],
@@ -254,6 +279,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-024",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["1c4c3248"],
@@ -262,11 +288,13 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"exact fits left out a fifth of the records and estimated empty levels; private fits could diverge",
 		remedy:
 			"Upgrade the R package everywhere, between jobs, and refit. Read the fit with `glm_result()`; the export holds only its sums.",
-		concerns: [["trainer"]],
+		concerns: [["likeR"]],
+		suspects: { tags: [["trainer"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-025",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["14e55ef0", "af90d299"],
@@ -280,6 +308,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-026",
+		severity: "low",
 		fixed: "0.3.0+store9",
 		fixes: ["af646147"],
 		subject: "an interval of a final model's AUC or log loss",
@@ -289,6 +318,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-027",
+		severity: "low",
 		fixed: "0.3.0+store9",
 		fixes: ["2461ece5"],
 		subject: "an additive model with a number that is mostly one value",
@@ -298,6 +328,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-028",
+		severity: "low",
 		fixed: "0.3.0+store8",
 		fixes: ["0dcb646e"],
 		subject: "a final evaluation on more than 537 million test records in total",
@@ -307,6 +338,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-029",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["59d94399", "d6b95225"],
@@ -317,6 +349,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-030",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["0d4171bf"],
@@ -327,6 +360,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-031",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["a021831c"],
@@ -338,6 +372,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-032",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.3.0+store9",
 		fixes: ["90528480", "69344e47"],
@@ -348,6 +383,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-033",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["b07823b0", "04fe4067"],
@@ -363,6 +399,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-034",
+		severity: "low",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["f738dd6b"],
@@ -373,6 +410,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-035",
+		severity: "high",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["9597946c", "b060cf3f"],
@@ -385,6 +423,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-036",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["9f7756d5"],
@@ -392,11 +431,12 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault: "its columns could be shifted by one",
 		remedy:
 			"Check its counts in `althing data show`. Add it again with [`--layout`](data-formats.md#sources).",
-		concerns: [["text"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-037",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["19c428de", "7b5e30be"],
@@ -405,32 +445,36 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault: "it could get a budget of its own although its records were known",
 		remedy:
 			"Check its account in `althing data show`. If it should share one, add the epsilon that both have spent. Freeze its account, and add it under a new name with `--budget-of`.",
-		concerns: [["dataset", "text"]],
+		suspects: { tags: [["dataset", "text"]], unknown: "contents" },
 	},
 	{
 		id: "ALT-038",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["19c428de"],
 		subject: "a schema drafted or estimated from a file whose lines end with a separator",
 		fault: "a record with a surplus cell could become the header, and its cells the column names",
 		remedy: "Read the names in `althing data show`. Correct the line, and add the file again.",
-		concerns: [["text"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-039",
+		severity: "high",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["27087616", "599aaba5", "aa0f4eb7"],
 		subject: "a dataset with decimal commas, stray quotes, zoned Parquet dates or a damaged Parquet file",
 		fault: "values could be 1,000 times too large, records missing, or dates a day off",
 		remedy: "Remove it and add it again. It keeps its budget.",
-		concerns: [["text"], ["parquet"]],
+		concerns: [["parquet"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-040",
+		severity: "low",
 		since: "0.3.0+store8",
 		fixed: "0.3.0+store9",
 		fixes: ["4a84e6a6"],
@@ -446,6 +490,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-041",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["27087616"],
@@ -461,6 +506,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-042",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["8f771565"],
@@ -471,6 +517,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-043",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["06578791"],
@@ -482,6 +529,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-044",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["52993d77"],
@@ -492,28 +540,32 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-045",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.3.0+store8",
 		fixes: ["9cc0c038"],
 		subject: "a PyTorch model with a random buffer that has `persistent=False`",
 		fault: "the organizations trained different models",
 		remedy: "Seed the buffer, and train again.",
-		concerns: [["trainer"]],
+		concerns: [["likePython"]],
+		suspects: { tags: [["trainer"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-095",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["56a098b9"],
 		subject: "a text file in a code page other than Windows-1252, such as the Polish one",
 		fault: "it was read as Windows-1252, so its categories did not match: a count of 0 for 30",
 		remedy: "Add it again with `--encoding`, and run its jobs again.",
-		concerns: [["text"]],
+		suspects: { tags: [["text"]], unknown: "contents" },
 		staysInDataset: true,
 	},
 	{
 		id: "ALT-096",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["dd3c30ee"],
@@ -526,6 +578,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-097",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["dd3c30ee"],
@@ -538,6 +591,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-098",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["56a098b9"],
@@ -548,6 +602,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-099",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.4.0",
 		fixes: ["b225afe4", "09f183df"],
@@ -560,16 +615,19 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-100",
+		severity: "low",
 		since: "0.3.0+store8",
 		fixed: "0.4.0",
 		fixes: ["63e78bf0"],
 		subject: "a job report that was written after an upgrade",
 		fault: "its disclosure statement was computed anew, and could list items that nobody had approved",
 		remedy: "Write the report again. The audit log has kept the approved statement.",
+		requires: [["job"]],
 		unchecked: "The node does not keep the reports that it writes.",
 	},
 	{
 		id: "ALT-101",
+		severity: "low",
 		since: "0.2.0",
 		fixed: "0.3.0+store9",
 		fixes: ["4a5a4bd1", "2a21ffd5"],
@@ -580,6 +638,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-102",
+		severity: "low",
 		since: "0.1.0",
 		fixed: "0.3.0+store8",
 		fixes: ["d7965511"],
@@ -590,6 +649,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-103",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["343615e8"],
@@ -600,6 +660,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-104",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.2.0",
 		fixes: ["d29d67eb"],
@@ -610,6 +671,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-115",
+		severity: "medium",
 		since: "0.1.0",
 		fixed: "0.4.0",
 		fixes: ["c4ab0243"],
@@ -621,6 +683,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-117",
+		severity: "medium",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["081a6758", "7c0ce6ae", "47c9375c"],
@@ -632,6 +695,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-118",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["47c9375c"],
@@ -643,6 +707,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-119",
+		severity: "low",
 		since: "0.3.0+store9",
 		fixed: "0.4.0",
 		fixes: ["a10387c2"],
@@ -654,6 +719,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-120",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["89cc1eb8"],
@@ -670,6 +736,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-121",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.5.0",
 		fixes: ["323e9d6c"],
@@ -685,6 +752,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-122",
+		severity: "medium",
 		since: "0.3.0+store9",
 		fixed: "0.5.0",
 		fixes: ["323e9d6c"],
@@ -699,6 +767,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-123",
+		severity: "medium",
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["e29e72f6", "c7892929"],
@@ -713,6 +782,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-124",
+		severity: "high",
 		since: "0.2.0",
 		fixed: "0.5.0",
 		fixes: ["4eb3d970", "c7892929"],
@@ -720,11 +790,13 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault: "it trained on the test set too",
 		remedy:
 			"Upgrade the Python package, pass your sampler as [`sampler=`](../how-to/own-loop.md), and train again.",
-		concerns: [["trainer"]],
+		concerns: [["likePython"]],
+		suspects: { tags: [["trainer"]], unknown: "language" },
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
 	{
 		id: "ALT-125",
+		severity: "low",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["07f75c9a"],
@@ -737,6 +809,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-126",
+		severity: "low",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["4717dd68", "2bd209f0"],
@@ -751,6 +824,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-127",
+		severity: "medium",
 		since: "0.3.0+store8",
 		fixed: "0.5.0",
 		fixes: ["59db4dca"],
@@ -763,6 +837,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-128",
+		severity: "high",
 		since: "0.3.0+store8",
 		fixed: "0.5.0",
 		fixes: ["859113c7"],
@@ -775,6 +850,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-129",
+		severity: "medium",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["71c42ad3"],
@@ -783,10 +859,12 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		fault:
 			"codes that you named as missing became categories, and a label could be split into an invented category",
 		remedy: "Draft the schema again, register the dataset again, and repeat its jobs.",
+		requires: [["table"]],
 		unchecked: "The node cannot tell which codes you meant as missing.",
 	},
 	{
 		id: "ALT-135",
+		severity: "high",
 		since: "0.3.0+store8",
 		fixed: "0.5.0",
 		fixes: ["b5059099"],
@@ -798,6 +876,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-137",
+		severity: "high",
 		since: "0.3.0+store9",
 		fixed: "0.5.0",
 		fixes: ["f6100929"],
@@ -807,10 +886,12 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"the file was read through the first delivery's mapping, and so possibly in the wrong units or codes",
 		remedy:
 			"If you predicted a file that uses the units or codes of a later delivery, run `althing model predict` on it again, and discard the earlier predictions. The file is now read through the latest delivery's mapping; to choose another, pass `--mapping`.",
+		requires: [["extended"]],
 		unchecked: "The node keeps no predictions.",
 	},
 	{
 		id: "ALT-138",
+		severity: "medium",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["07c75756"],
@@ -824,6 +905,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-139",
+		severity: "low",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["873f2105"],
@@ -835,6 +917,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 	},
 	{
 		id: "ALT-140",
+		severity: "medium",
 		since: "0.4.0",
 		fixed: "0.5.0",
 		fixes: ["84b534ed"],
@@ -842,6 +925,7 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"a dataset from an SPSS, Stata or SAS file in Windows-1255 (Hebrew) or Windows-1258 (Vietnamese)",
 		fault: "the last letter of a text could be lost, or moved to the start of the next one",
 		remedy: "Draft the schema again, register the dataset again, and repeat its jobs.",
+		requires: [["statistics"]],
 		unchecked: "The node does not record the encoding that such a file names.",
 	},
 ];

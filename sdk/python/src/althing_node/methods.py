@@ -136,11 +136,14 @@ class AdvisoryListResultAdvisoriesResults(TypedDict):
     name: str
     verdict: Literal["affected", "may"]
     cause: Literal["version", "mixed", "peer", "dataset", "model", "settings", "unreadable"]
+    unknown: NotRequired[Literal["source", "contents", "language", "tuning"]]
 
 
 class AdvisoryListResultAdvisories(TypedDict):
     id: str
     kind: Literal["wrong", "leak", "attack"]
+    severity: Literal["high", "medium", "low"]
+    canApply: bool
     affected: List[str]
     fixed: str
     subject: str
