@@ -226,8 +226,9 @@ describe.runIf(isLinux)("the launcher", () => {
 			0o755,
 		);
 		symlinkSync(join(directory, "bin/althing"), join(elsewhere, "first"));
-		symlinkSync("first", join(elsewhere, "second"));
-		const { stdout, status } = spawnSync(join(elsewhere, "second"), args, {
+		const link = join(elsewhere, "second");
+		symlinkSync("first", link);
+		const { stdout, status } = spawnSync(link, args, {
 			cwd: elsewhere,
 			env: { PATH: "", ...env },
 			encoding: "utf8",
