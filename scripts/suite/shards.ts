@@ -19,6 +19,7 @@ export const INSTALL_MINUTES = {
 	rclone: 0.3,
 	containers: 1.2,
 	nfpm: 2.5,
+	grype: 0.3,
 	actionlint: 0.4,
 } as const;
 
@@ -162,7 +163,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "package",
-		minutes: 5,
+		minutes: 8,
 		tests: ["daemon/{integrations/helm,sampleTechnique}", "scripts/**"],
 		sources: [
 			".ci",
@@ -173,8 +174,9 @@ export const SHARDS: readonly Shard[] = [
 			"node/cli/setup",
 			"scripts/{build.ts,bundle.ts,containers,distribution,package}",
 			"package*.json",
+			"sdk/python/pyproject.toml",
 		],
-		needs: ["containers", "nfpm", "actionlint"],
+		needs: ["containers", "nfpm", "grype", "actionlint"],
 		script: "try:package",
 	},
 	{
