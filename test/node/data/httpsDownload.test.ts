@@ -92,5 +92,6 @@ it("finds the address of a public object on S3", () => {
 	expect(locatePublicObject("s3://lake/a%20b.parquet").href).toBe(
 		"https://lake.s3.amazonaws.com/a%20b.parquet",
 	);
+	expect(locatePublicObject("s3://lake/T00+01.parquet").pathname).toBe("/T00%2B01.parquet");
 	expect(locatePublicObject("s3://a.lake/b.parquet").href).toBe("https://s3.amazonaws.com/a.lake/b.parquet");
 });

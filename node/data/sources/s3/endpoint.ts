@@ -38,7 +38,8 @@ export function bucketUrl(bucket: string, place: Place, file: string): URL {
 
 /** Returns the https:// address of an object that needs no credentials. @param url with its key escaped */
 export function locatePublicObject(url: string): URL {
-	const { bucket, key } = bucketAndKey(url);
+	// S3 reads a plus sign in a path as a space.
+	const { bucket, key } = bucketAndKey(url.replaceAll("+", "%2B"));
 	// Amazon's global name serves a bucket of any region, but its certificate does not cover a name with dots.
 	if (/^[a-z\d-]+$/.test(bucket)) return new URL(`https://${bucket}.s3.amazonaws.com/${key}`);
 	return new URL(`https://s3.amazonaws.com/${bucket}/${key}`);
