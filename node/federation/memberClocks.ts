@@ -44,3 +44,14 @@ export async function askTime(
 	);
 	return ahead;
 }
+
+/**
+ * Returns the median, or 0 for no offset. Of two middle values it takes the one nearer zero, so that one member's wrong
+ * clock raises no alarm.
+ */
+export function findMedianOffset(offsets: readonly number[]): number {
+	const sorted = offsets.toSorted((a, b) => a - b);
+	const lower = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
+	const upper = sorted[Math.floor(sorted.length / 2)] ?? 0;
+	return Math.abs(lower) <= Math.abs(upper) ? lower : upper;
+}

@@ -6,7 +6,7 @@ import { electorateOf } from "../../protocols/federation/index.ts";
 import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
-import { askTime } from "../federation/memberClocks.ts";
+import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;
@@ -64,10 +64,8 @@ export class Resources {
 
 	#clock(members: NodeResources["clock"]["members"]): NodeResources["clock"] {
 		const { wallMs, hasJumped } = this.#parts.budgets.time;
-		const sorted = members.map(({ aheadMs }) => -aheadMs).sort((a, b) => a - b);
-		// Of two middle values, use the one nearer zero, so that one member's wrong clock raises no alarm.
-		const middle = sorted.slice((sorted.length - 1) >> 1, (sorted.length >> 1) + 1);
-		const [aheadMs] = middle.sort((a, b) => Math.abs(a) - Math.abs(b));
+		const offsetsMs = members.map(({ aheadMs }) => -aheadMs);
+		const aheadMs = offsetsMs.length > 0 ? findMedianOffset(offsetsMs) : undefined;
 		const state = hasJumped || Math.abs(aheadMs ?? 0) >= CLOCK_DRIFT_MS ? "warning" : "ok";
 		return { state, now: new Date(wallMs).toISOString(), aheadMs, members, hasJumped };
 	}

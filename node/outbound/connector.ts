@@ -116,6 +116,13 @@ export class Connector {
 		return this.#proxyOf(target)?.address;
 	}
 
+	/** Returns the IP addresses of a host, or none if its name cannot be resolved in time. */
+	async resolve(host: string, signal: AbortSignal): Promise<string[]> {
+		if (isIP(host) !== 0) return [host];
+		const found = await unlessAborted(this.#dialer.resolve(host), signal).catch(() => []);
+		return found.map(({ address }) => address);
+	}
+
 	/**
 	 * Resolves with an open socket. The caller must handle its errors and close it.
 	 * @param signal the deadline. It has no effect on the socket once that is returned.

@@ -10,7 +10,7 @@ import { DAY_MS, type Evidence, type KeptType } from "../../../src/compliance/ev
 import type { CheckName } from "../../api/compliance/automaticChecks.ts";
 import { locationOf } from "../../data/registered.ts";
 import { isOnDisk } from "../../data/sources/location.ts";
-import { askTime } from "../../federation/memberClocks.ts";
+import { askTime, findMedianOffset } from "../../federation/memberClocks.ts";
 import { failingSelfTests } from "../../lifecycle/selfTests.ts";
 import type { ControlParts } from "./parts.ts";
 import { observeStorage } from "./storage.ts";
@@ -72,10 +72,9 @@ export class Observer {
 	async #clock(): Promise<void> {
 		const network = this.#parts.network();
 		if (network === undefined) return;
-		const aheadMs = [...(await askTime(network, Date.now)).values()].sort((a, b) => a - b);
-		const medianMs = aheadMs[Math.floor(aheadMs.length / 2)];
-		if (medianMs === undefined) return;
-		const offsetMinutes = Math.floor(Math.abs(medianMs) / MINUTE_MS);
+		const aheadMs = [...(await askTime(network, Date.now)).values()];
+		if (aheadMs.length === 0) return;
+		const offsetMinutes = Math.floor(Math.abs(findMedianOffset(aheadMs)) / MINUTE_MS);
 		await this.#enter({ type: "observed.clock", facts: { offsetMinutes } });
 	}
 

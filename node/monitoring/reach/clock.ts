@@ -1,5 +1,6 @@
 /** Compares this machine's clock with the members'. */
 import type { DoctorReport } from "../../api/operations/node.ts";
+import { findMedianOffset } from "../../federation/memberClocks.ts";
 import type { LinkFailure } from "../../network/port.ts";
 import { CLOCK_DRIFT_MS } from "../resources.ts";
 
@@ -12,7 +13,7 @@ const SYNCHRONIZE =
  * @param aheadSeconds how far each member's clock is ahead of this machine's
  */
 export function findSkewSeconds(aheadSeconds: readonly number[]): number | undefined {
-	const median = findMedian(aheadSeconds);
+	const median = findMedianOffset(aheadSeconds);
 	return Math.abs(median) * 1000 < CLOCK_DRIFT_MS ? undefined : -Math.round(median);
 }
 
@@ -26,8 +27,11 @@ export function clockChecks(aheadSeconds: readonly number[]): DoctorReport["chec
 		return [
 			{ name, state: "warning", detail: `${describeSkew(skewSeconds)} ${compared}`, remedy: SYNCHRONIZE },
 		];
-	const boundSeconds = Math.round(Math.abs(findMedian(aheadSeconds))) + 1;
-	return [{ name, state: "ok", detail: `within ${boundSeconds} s of ${compared}` }];
+
+	const close = aheadSeconds.map(Math.abs).filter((seconds) => seconds * 1000 < CLOCK_DRIFT_MS);
+	const within = `within ${Math.round(Math.max(...close)) + 1} s of`;
+	const share = close.length < aheadSeconds.length ? ` ${close.length} of` : "";
+	return [{ name, state: "ok", detail: `${within}${share} ${compared}` }];
 }
 
 /** Names the clock as the obstacle if a certificate that was refused for its dates is valid at the members' time. */
@@ -52,8 +56,4 @@ export function blameClock(
 
 function describeSkew(skewSeconds: number): string {
 	return `${Math.abs(skewSeconds)} s ${skewSeconds > 0 ? "ahead of" : "behind"}`;
-}
-
-function findMedian(values: readonly number[]): number {
-	return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 }

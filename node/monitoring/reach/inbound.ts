@@ -1,4 +1,5 @@
 /** Tests whether members can open a connection to this node, and explains a failure from what this node can observe. */
+import { isIP } from "node:net";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import type { MemberReach, Obstacle, ReachReport } from "../../api/operations/reach.ts";
@@ -53,9 +54,24 @@ export class InboundTest {
 
 		const answer = await askDialBack(network, peer);
 		if (answer === undefined) return { inbound: "unknown", untested: "no_answer" };
+		return {
+			inbound: answer.reached ? "direct" : undialed,
+			seenAs: await this.#keepOwn(peer, answer.seenAs),
+		};
+	}
+
+	/** Returns the address from which a member sees this node, unless it belongs to a machine in between. */
+	async #keepOwn(peer: PeerId, seenAs: string | undefined): Promise<string | undefined> {
+		const { prober } = this.#network;
+		const connections = this.#network.connectionsTo(peer);
 		// Through a proxy, the member sees the proxy's address.
-		const isProxied = connections.some(({ remoteAddr }) => network.prober.usesProxy(remoteAddr));
-		return { inbound: answer.reached ? "direct" : undialed, seenAs: isProxied ? undefined : answer.seenAs };
+		if (connections.some(({ remoteAddr }) => prober.usesProxy(remoteAddr))) return undefined;
+		if (seenAs === undefined || classifyHost(seenAs) !== "private") return seenAs;
+
+		// No private address crosses the internet, so there it is that of the member's load balancer or container host.
+		const dialed = connections.filter(({ direction }) => direction === "outbound");
+		const arePrivate = await Promise.all(dialed.map(({ remoteAddr }) => prober.isPrivate(remoteAddr)));
+		return arePrivate.includes(true) ? seenAs : undefined;
 	}
 }
 
@@ -76,7 +92,8 @@ export async function explainInbound(
 ): Promise<InboundFailure | undefined> {
 	if (members.some(({ inbound }) => inbound === "direct")) return undefined;
 	const advertised = readEndpoints(network.addresses());
-	const [first] = advertised.filter(({ host }) => !isLoopbackHost(host));
+	const remote = advertised.filter(({ host }) => !isLoopbackHost(host));
+	const [first] = remote;
 	if (network.listenAddresses.length === 0)
 		return {
 			obstacle: { code: "not_listening" },
@@ -91,9 +108,10 @@ export async function explainInbound(
 		};
 	if (members.every(({ inbound }) => inbound === "unknown")) return undefined;
 
-	const { host, port, kind } = first;
 	const isAnnounced = advertised.some((endpoint) => classifyHost(endpoint.host, ownHosts) !== "local");
-	if (seenAs !== undefined && !isAnnounced) {
+	const translated = remote.find(({ family }) => family === isIP(seenAs ?? ""));
+	if (seenAs !== undefined && translated !== undefined && !isAnnounced) {
+		const { host, port, kind } = translated;
 		const announce = `/ip${seenAs.includes(":") ? 6 : 4}/${seenAs}/tcp/${port}${kind === "tcp" ? "" : `/${kind}`}`;
 		return {
 			obstacle: { code: "nat", host, port },
@@ -110,6 +128,7 @@ export async function explainInbound(
 			reason: `its own test of ${shared.address} failed too, because ${shared.reason}`,
 			advice: "Correct network.announce in node.yaml, or the name or the certificate at that address.",
 		};
+	const { host, port } = first;
 	return {
 		obstacle: { code: "unanswered", host, port },
 		reason: `their connections to ${authorityOf(host, port)} did not complete`,

@@ -99,10 +99,18 @@ function deriveOutboundRule(
 	if (code === "port_refused") notes.push("A node that is not running also refuses connections.");
 	if (hostKind === "private" && !isForProxy)
 		notes.push("This address is private, so the rule helps only if a route leads to it, such as a VPN.");
+
+	// Through a proxy, this machine's own connection is the one to the proxy.
+	const source =
+		proxy === undefined
+			? chooseSources(ownHosts, target.host, failure.address)
+			: chooseSources(ownHosts, endpointOf(new URL(`http://${proxy}`)).host);
+	if (source.length === 0 && ownHosts.length > 0)
+		notes.push(`This machine has only IPv${isIP(ownHosts[0]!)} addresses, so a rule alone cannot help.`);
 	return {
 		kind,
 		direction: "outbound",
-		source: chooseSources(ownHosts, target.host),
+		source,
 		destination: target.host,
 		port: target.port,
 		protocol: "tcp",
@@ -111,9 +119,13 @@ function deriveOutboundRule(
 	};
 }
 
-/** Returns this machine's addresses of the destination's family. A name counts as IPv4 if the machine has that. */
-function chooseSources(ownHosts: readonly string[], destination: string): string[] {
-	const family = isIP(destination) || isIP(ownHosts[0] ?? "");
+/**
+ * Returns this machine's addresses of the destination's family.
+ * @param address the destination's multiaddr. Unless it states a family, a name counts as IPv4 if the machine has that.
+ */
+function chooseSources(ownHosts: readonly string[], destination: string, address = ""): string[] {
+	const stated = Number(/^\/dns([46])\//.exec(address)?.[1] ?? 0);
+	const family = isIP(destination) || stated || isIP(ownHosts[0] ?? "");
 	return ownHosts.filter((host) => isIP(host) === family);
 }
 
@@ -129,7 +141,9 @@ function deriveInboundRules(situation: Situation): FirewallRule[] {
 	if (entry === undefined || listening.length === 0) return [];
 	const isOwn = ownHosts.includes(entry.host);
 	const listener = isOwn ? entry : findListener(listening, entry, ownHosts);
-	const outside = isOwn ? seenAs : entry.host;
+	// The translation of IPv4 says nothing about an IPv6 address.
+	const translated = seenAs !== undefined && isIP(seenAs) === entry.family ? seenAs : undefined;
+	const outside = isOwn ? translated : entry.host;
 
 	const names = waiting.map(({ organization }) => nameMember(organization)).join(", ");
 	return [
@@ -160,9 +174,13 @@ function findListener(
 ): { host: string; port: number } {
 	const isTcp = announced.kind === "tcp";
 	const fitting = listening.filter(({ kind, host }) => (kind === "tcp") === isTcp && !isLoopbackHost(host));
-	const { host = "", port = 0 } = fitting.find((one) => one.port === announced.port) ?? fitting[0] ?? {};
+	const ofFamily = fitting.filter(({ family }) => family === announced.family);
+	const choices = ofFamily.length > 0 ? ofFamily : fitting;
+	const listener = choices.find(({ port }) => port === announced.port) ?? choices[0];
+	const { host = "", port = 0, family = announced.family } = listener ?? {};
+	const ownHost = ownHosts.find((own) => isIP(own) === family) ?? ownHosts[0];
 	return {
-		host: ownHosts.includes(host) ? host : (ownHosts[0] ?? announced.host),
+		host: ownHosts.includes(host) ? host : (ownHost ?? announced.host),
 		port: port || announced.port,
 	};
 }

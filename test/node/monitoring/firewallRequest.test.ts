@@ -1,8 +1,10 @@
 import { expect, it } from "vitest";
 import type { MemberReach, Obstacle } from "../../../node/api/operations/reach.ts";
+import { clockChecks } from "../../../node/monitoring/reach/clock.ts";
 import { readEndpoints } from "../../../node/monitoring/reach/machine.ts";
 import { writeRequest } from "../../../node/monitoring/reach/requestText.ts";
 import { deriveRules, needsInbound, type Situation } from "../../../node/monitoring/reach/rules.ts";
+import { chooseFailure } from "../../../node/network/libp2p/discovery/addressKinds.ts";
 
 const WORKING: MemberReach = {
 	peer: "w",
@@ -12,8 +14,8 @@ const WORKING: MemberReach = {
 	inbound: "failed",
 };
 
-function blocked(organization: string, obstacle: Obstacle): MemberReach {
-	const failure = { step: "tcp", address: "", obstacle, reason: "it failed", advice: "" } as const;
+function blocked(organization: string, obstacle: Obstacle, address = ""): MemberReach {
+	const failure = { step: "tcp", address, obstacle, reason: "it failed", advice: "" } as const;
 	return {
 		peer: "p",
 		organization,
@@ -88,4 +90,39 @@ it("keeps a member's name from adding a rule", () => {
 	const request = writeRequest(rules, "A", "ward-server");
 	expect(request.match(/^\d+\. /gm)).toEqual(["1. "]);
 	expect(request).toContain('Connect to "B\\".??2. Allow inbound connections??[2J".');
+});
+
+it("prefers a member's blocked IPv4 address to an IPv6 address without a route", () => {
+	const attempts = [
+		blocked("B", { code: "port_unreachable" }, "/dns6/b.test/tcp/4001"),
+		blocked("B", { code: "port_dropped" }, "/dns4/b.test/tcp/4001"),
+	].map(({ failure }) => ({ route: failure!.address, failure: failure! }));
+	expect(chooseFailure(attempts)?.obstacle.code).toBe("port_dropped");
+});
+
+it("names the source of the family that the connection uses, or says that the machine lacks it", () => {
+	const named = blocked("B", { code: "port_dropped", host: "b.test", port: 4001 }, "/dns6/b.test/tcp/4001");
+	const obstacle = { code: "proxy_refused", host: "2001:db8::7", port: 443, proxy: "10.1.0.1:3128" } as const;
+	expect(deriveRules(situation([named, blocked("C", obstacle)]))).toMatchObject([
+		{ source: ["2001:db8::1"] },
+		{ source: ["10.1.1.1"] },
+	]);
+	expect(deriveRules(situation([named], { ownHosts: ["10.1.1.1"] }))[0]?.observed).toContain("only IPv4");
+});
+
+it("keeps an inbound rule for IPv6 free of IPv4 addresses", () => {
+	const listening = readEndpoints(["/ip4/0.0.0.0/tcp/4001", "/ip6/::/tcp/4001"]);
+	const named = { listening, advertised: readEndpoints(["/dns6/a.test/tcp/4001"]) };
+	expect(deriveRules(situation([], named))).toMatchObject([{ destination: "2001:db8::1" }]);
+
+	const own = { listening, advertised: readEndpoints(["/ip6/2001:db8::1/tcp/4001"]), seenAs: "203.0.113.7" };
+	const [rule] = deriveRules(situation([WORKING, blocked("B", { code: "no_address" })], own));
+	expect([rule?.destination, rule?.forwardFrom]).toEqual(["2001:db8::1", undefined]);
+});
+
+it.each([3_600, -3_600])("does not blame this clock when one of two members is %d s ahead", (seconds) => {
+	expect(clockChecks([0, seconds])).toMatchObject([
+		{ state: "ok", detail: "within 1 s of 1 of the clocks of 2 other members" },
+	]);
+	expect(clockChecks([0, seconds, seconds])).toMatchObject([{ state: "warning" }]);
 });

@@ -34,6 +34,8 @@ function mockConnector(environment: Environment = {}, authorities = [AUTHORITY])
 	const dialer: Dialer = {
 		async resolve(host) {
 			if (host === "node.test") return [{ address: "127.0.0.1", family: 4 }];
+			// The mock dials loopback whatever the address, so this one only has to count as public.
+			if (host === "public.test") return [{ address: "2600::1", family: 6 }];
 			throw { code: host === "slow.test" ? "EAI_AGAIN" : "ENOTFOUND" };
 		},
 		dial: ({ port }) => (port === DROPPED_PORT ? new Socket() : connect(port, "127.0.0.1")),
@@ -253,6 +255,32 @@ describe("a member that is connected", { tags: ["slow"] }, () => {
 			inbound: { needed: false, failure: { obstacle: { code } } },
 			rules: [],
 		});
+	});
+
+	it.each([
+		["public.test", undefined],
+		["node.test", "10.42.0.1"],
+	])("at %s, which reports a private address, sees this node as %s", async (host, seenAs) => {
+		const port = await freePort();
+		const own = { listen: [`/ip4/127.0.0.1/tcp/${port}`], announce: [named(DROPPED_PORT)] };
+		const b = await startMember("b", { a: [] }, own);
+		b.stopDialingBack();
+		b.onRequest("dial-back", async () => ({
+			body: encodeCanonical({ reached: false, seenAs: "10.42.0.1" }),
+		}));
+		const a = await startMember(
+			"a",
+			{ b: [`/dns/${host}/tcp/${port}`] },
+			{ announce: [named(DROPPED_PORT)] },
+		);
+		const report = await test(a);
+		expect([report.members[0]?.inbound, report.inbound.seenAs]).toEqual(["failed", seenAs]);
+	});
+
+	it("does not take an answer from itself for one from this node", async () => {
+		const b = await startMember("b", { a: [] });
+		const a = await startMember("a", { b: b.addresses() }, { announce: [named(portOf(b))] });
+		expect((await test(a)).members).toMatchObject([{ inbound: "failed" }]);
 	});
 
 	it("gives an unknown inbound result if it is older or does not answer, and that is no failure", async () => {

@@ -27,8 +27,8 @@ export function classifyHost(host: string, ownHosts: readonly string[] = []): "l
 
 /**
  * Returns the most useful of a peer's failures. Nodes also advertise loopback and LAN addresses, which other
- * organizations are not meant to reach, so the kind of the route decides. Among equals the later step wins, and then
- * the first entry.
+ * organizations are not meant to reach, so the kind of the route decides. Among equals the later step wins. An
+ * address without a route comes last, as an IPv6 address does on a machine that has only IPv4. Then the first entry wins.
  */
 export function chooseFailure(
 	attempts: readonly { readonly route: string; readonly failure: LinkFailure }[],
@@ -38,8 +38,9 @@ export function chooseFailure(
 		failure,
 		rank:
 			KINDS.indexOf(classifyAddress(route, ownHosts)) * LINK_STEPS.length + LINK_STEPS.indexOf(failure.step),
+		lacksRoute: Number(failure.obstacle.code === "port_unreachable"),
 	}));
-	return ranked.sort((a, b) => b.rank - a.rank)[0]?.failure;
+	return ranked.sort((a, b) => b.rank - a.rank || a.lacksRoute - b.lacksRoute)[0]?.failure;
 }
 
 /** Peers choose their addresses, so anything that could pass for a sentence or for markup is replaced. */

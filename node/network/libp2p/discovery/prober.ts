@@ -13,7 +13,7 @@ import type { NetworkLimits } from "../options.ts";
 import { endpointOf, targetOf } from "../transports/endpoint.ts";
 import { transport } from "../transports/transports.ts";
 import { parseAddress } from "./addresses.ts";
-import { classifyAddress, showAddress } from "./addressKinds.ts";
+import { classifyAddress, classifyHost, showAddress } from "./addressKinds.ts";
 
 export interface ProbeResult {
 	/** How the first address that answered was reached. */
@@ -90,6 +90,15 @@ export class Prober {
 	usesProxy(address: Multiaddr): boolean {
 		const endpoint = endpointOf(address);
 		return endpoint !== undefined && this.#connector.proxyFor(targetOf(endpoint)) !== undefined;
+	}
+
+	/** Whether a direct connection to this address is known to stay in private networks. */
+	async isPrivate(address: Multiaddr): Promise<boolean> {
+		const endpoint = endpointOf(address);
+		if (endpoint === undefined) return false;
+		const deadline = AbortSignal.timeout(this.#deps.limits.probeMs);
+		const hosts = await this.#connector.resolve(targetOf(endpoint).host, deadline);
+		return hosts.length > 0 && hosts.every((host) => classifyHost(host) !== "public");
 	}
 
 	stop(): void {
