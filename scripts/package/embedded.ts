@@ -36,6 +36,8 @@ const copied = (name: string, license: string, version?: string): Library => ({
 
 const IJG_CREDIT = "This software is based in part on the work of the Independent JPEG Group.";
 
+const nodeAddonApi = () =>
+	`Its binding for Node.js contains node-addon-api.\n\n${storedText("node-addon-api")}`;
 const tslib = () => copied("tslib", "0BSD");
 const emscripten = () => stored("github/emscripten-core", "emscripten", "MIT");
 
@@ -73,7 +75,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				version: "1.5.6",
 				product: "duckdb:duckdb",
 				license: "MIT",
-				texts: [readText(join(folder, "LICENSE"))],
+				texts: [readText(join(folder, "LICENSE")), storedText("duckdb-third-party"), nodeAddonApi()],
 			},
 		],
 	},
@@ -262,7 +264,7 @@ const HOSTS: Readonly<Record<string, Host>> = {
 				version,
 				product: "microsoft:onnxruntime",
 				license: "MIT",
-				texts: [storedText("onnxruntime"), storedText("onnxruntime-third-party")],
+				texts: [storedText("onnxruntime"), storedText("onnxruntime-third-party"), nodeAddonApi()],
 			},
 		],
 	},

@@ -208,3 +208,12 @@ it("on an old Node.js, the command explains a bundled one that cannot run", () =
 	const { status, stderr } = spawnSync(process.execPath, command, { encoding: "utf8" });
 	expect([status, stderr]).toEqual([1, expect.stringMatching(/^althing cannot start .*EACCES.*\n$/)]);
 });
+
+it("the notices have the texts of the libraries that are compiled into DuckDB", () => {
+	const folder = join(checkout, "node_modules/@duckdb/node-bindings");
+	const { version } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+	const texts = embeddedIn("@duckdb/node-bindings", version, folder).flatMap(({ texts }) => texts);
+	for (const holder of ["Mbed TLS", "Unicode, Inc.", "RE2 Authors", "PostgreSQL Global", "Node.js API"])
+		expect(texts.join()).toContain(holder);
+	expect(texts.join()).toContain(`source of DuckDB ${version.split("-")[0]}.`);
+});
