@@ -97,19 +97,21 @@ export function listensOnPrivilegedPort(config: NodeConfig): boolean {
 /** @throws AlthingError `usage.contradicts_node` if an answer differs from the existing node's configuration */
 export function requireSameSettings(
 	{ organization, network }: NodeConfig,
-	answers: Pick<NetworkFlags, "relay" | "loopback"> & { organization?: string | undefined },
+	answers: Pick<NetworkFlags, "listen" | "relay" | "loopback"> & { organization?: string | undefined },
 	section: NetworkSection,
 	configFile: string,
 ): void {
 	const isOnLoopback = network.listen.every((address) => address.startsWith("/ip4/127."));
 	// With a certificate, an additional listener for plain TCP contradicts no answer.
 	const plain = section.webSocket === undefined ? section.listen : undefined;
+	// A renewed certificate keeps the port that the node already serves.
+	const keepsPort = answers.listen === undefined && network.webSocket.listen.length > 0;
 	const settings: [string, unknown, unknown][] = [
 		["organization.name", organization.name, answers.organization],
 		["network.listen", network.listen, answers.loopback && !isOnLoopback ? "a loopback address" : plain],
 		["network.announce", network.announce, section.announce],
 		["network.relay.use", network.relay.use, answers.relay],
-		["network.webSocket.listen", network.webSocket.listen, section.webSocket?.listen],
+		["network.webSocket.listen", network.webSocket.listen, keepsPort ? undefined : section.webSocket?.listen],
 		["network.webSocket.tls", network.webSocket.tls ?? null, section.webSocket?.tls],
 	];
 	for (const [key, found, wanted] of settings) {

@@ -1,5 +1,5 @@
 /** `althing setup`: checks the answers, creates and starts the node, asks to join, and tests the network. */
-import { accessSync, constants } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { AlthingError } from "../../../crypto/error.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
@@ -56,7 +56,13 @@ function chooseNode(session: Session, options: GlobalOptions): Session {
 	}
 
 	const service = locateService().dataDirectory;
-	if (controlsService(service)) return createSession({ ...options, dataDir: service }, out);
+	if (controlsService(service)) {
+		if (dataDirectory !== service && existsSync(dataDirectory))
+			out.alwaysNote(
+				`warning: Root has a node of its own in ${dataDirectory}. The service is another node, and does not know what that one has spent of its privacy budgets. Root's other commands keep using ${dataDirectory} unless you add --data-dir ${service}.`,
+			);
+		return createSession({ ...options, dataDir: service }, out);
+	}
 	if (hasServiceUnit() && !isRoot())
 		out.note(
 			`This sets up your own node in ${dataDirectory}. For the system service, run \`sudo althing setup\`.`,

@@ -3,8 +3,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findDefaultDataDirectory, suggestService } from "../../../node/cli/common/service.ts";
-import { buildNetworkSection } from "../../../node/cli/setup/network.ts";
+import { buildNetworkSection, requireSameSettings } from "../../../node/cli/setup/network.ts";
 import { checkProxyExceptions, checkProxyUrl } from "../../../node/cli/setup/serviceFiles.ts";
+import { parseConfig } from "../../../node/config/loadConfig.ts";
 
 describe("the addresses of althing setup", () => {
 	it.each([
@@ -40,6 +41,17 @@ describe("the addresses of althing setup", () => {
 		expect(() => buildNetworkSection(flags, false)).toThrow(
 			expect.objectContaining({ code: "usage.invalid" }),
 		);
+	});
+
+	it("takes a renewed certificate without the port, but not with another one", () => {
+		const files = { certificate: "/a.pem", key: "/b.pem" };
+		const network = buildNetworkSection({ ...files, listen: "8443" }, false);
+		const config = parseConfig(JSON.stringify({ organization: { name: "Clinic" }, network }), "node.yaml");
+		const repeat = (listen?: string) => () =>
+			requireSameSettings(config, { listen }, buildNetworkSection({ ...files, listen }, false), "node.yaml");
+
+		expect(repeat()).not.toThrow();
+		expect(repeat("443")).toThrow("network.webSocket.listen");
 	});
 
 	it("lets no proxy setting add a line to the environment file", () => {
