@@ -1,5 +1,6 @@
 /** Offers the mapping that the node suggests for a file: by questions on a terminal, and otherwise by a flag or a file. */
 import { readFile, writeFile } from "node:fs/promises";
+import { basename } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
@@ -201,7 +202,7 @@ export function describeNextCommand(
 /** Never overwrites a file, which the operator may have edited. Returns undefined if no file can be written. */
 async function writeDraft(name: string, text: string): Promise<string | undefined> {
 	for (let number = 1; number <= MAX_DRAFTS; number++) {
-		const path = `${name}.mapping${number === 1 ? "" : `-${number}`}.yaml`;
+		const path = `${basename(name)}.mapping${number === 1 ? "" : `-${number}`}.yaml`;
 		try {
 			await writeFile(path, text, { flag: "wx", mode: 0o600 });
 			return path;

@@ -17,7 +17,8 @@ export async function exportCharter(
 		version: request.version,
 	});
 	const files = [
-		{ name: charterFileName(version), bytes: fromHex(charter) },
+		// Under sudo, the node's answer must not be able to name a file in another folder.
+		{ name: charterFileName(Number(version)), bytes: fromHex(charter) },
 		...(signature === undefined ? [] : signatureFiles(signature)),
 	].map(({ name, bytes }) => ({ path: join(request.directory, name), bytes }));
 	for (const { path } of files) {
