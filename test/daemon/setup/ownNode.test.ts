@@ -44,6 +44,10 @@ describe("althing setup for a user", { timeout: 120_000 }, () => {
 
 		await founder.run(["federation", "create", "cardio", "--invite", "Hospital B"]);
 		await founder.run(["stop"]);
+		// The joiner is on the same machine, and may take the usual health port while the founder is stopped.
+		const config = await founder.read("home/.althing/node.yaml");
+		if (!/^health:/m.test(config))
+			await founder.write("home/.althing/node.yaml", config.replace(/^network:/m, "health:\n  port: 0\n$&"));
 		const ticket = founder.at("home/hospital-b.ticket");
 
 		const declined = await joiner.converse(
@@ -67,7 +71,8 @@ describe("althing setup for a user", { timeout: 120_000 }, () => {
 		});
 
 		// The stored passphrase starts the node without a prompt.
-		expect(await founder.run(["start", "--detach"])).toMatchObject({ code: 0 });
+		const restarted = await founder.run(["start", "--detach"]);
+		expect(restarted, restarted.stderr).toMatchObject({ code: 0 });
 		expect(await joiner.json(...join)).toMatchObject({ exitCode: 0, standing: "candidate" });
 		expect(await joiner.json(...join, "--wait-for-admission", "0.1")).toMatchObject({
 			exitCode: 7,
