@@ -125,7 +125,11 @@ export async function main(args: readonly string[], testnet?: LaunchTestnet): Pr
 	const program = buildProgram((command, handler) => {
 		command.action(async () => {
 			const session = createSession(command.optsWithGlobals<GlobalOptions>(), out);
-			outcome = (await handler(session, command.args, command.opts())) ?? exitCodes.ok;
+			try {
+				outcome = (await handler(session, command.args, command.opts())) ?? exitCodes.ok;
+			} finally {
+				await session.finish();
+			}
 		});
 	}, testnet);
 	for (const command of everyCommand(program)) {

@@ -596,6 +596,17 @@ export class Datasets implements DataService {
 			.map(viewOf);
 	}
 
+	async paths(): ReturnType<DataService["paths"]> {
+		const unread = [...this.#reading.values()].filter(({ error }) => error === null);
+		const datasets = [...this.#all(), ...unread.map((one) => beingRead(one.unread))].map(
+			({ name, path, deliveries }) => ({
+				name,
+				paths: deliveries?.map(({ location }) => location.path) ?? [path],
+			}),
+		);
+		return { datasets: datasets.sort((a, b) => (a.name < b.name ? -1 : 1)) };
+	}
+
 	async show({ name }: { name: string }, context?: CallContext): Promise<DatasetDetail> {
 		const reading = this.#reading.get(name);
 		const summary = context?.caller.role === "admin" ? this.#summaries.get(name) : undefined;

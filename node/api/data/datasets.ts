@@ -122,6 +122,8 @@ export interface DataService {
 	/** Adds a delivery to a dataset, or replaces the files of deliveries. */
 	extend(params: Extension, context: CallContext): Promise<Extended>;
 	list(context: CallContext): Promise<Dataset[]>;
+	/** Lists the paths and addresses that each dataset reads, including a dataset that is still being registered. */
+	paths(): Promise<{ datasets: { name: string; paths: string[] }[] }>;
 	/** Throws `data.not_found`, as `remove` does. */
 	show(params: { name: string }, context: CallContext): Promise<DatasetDetail>;
 	/** Unregisters the dataset. The file and the record of its spent budget are kept. */

@@ -19,6 +19,8 @@ export function locateService() {
 		dataDirectory: resolveSystemPath("var/lib/althing"),
 		/** Copies of the files that root has named and that the service cannot read. */
 		copies: resolveSystemPath("var/lib/althing-copies"),
+		/** For each running command, a file that is named after its process id and lists the copies that it needs. */
+		heldCopies: resolveSystemPath("run/althing-copies"),
 		passphrase: resolveSystemPath("etc/althing/passphrase"),
 		environment: resolveSystemPath("etc/althing/environment"),
 		certificate: resolveSystemPath("etc/althing/tls/fullchain.pem"),

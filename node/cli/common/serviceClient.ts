@@ -2,78 +2,156 @@
  * Root's client of the system service. The unit hides /home, /root and /tmp from the node, and its user cannot read
  * private files, so a file that root names there is copied to a folder that only root and the service can read.
  */
-import { createHash } from "node:crypto";
-import {
-	closeSync,
-	constants,
-	createReadStream,
-	existsSync,
-	openSync,
-	readFileSync,
-	realpathSync,
-	rmSync,
-	statSync,
-} from "node:fs";
-import { chmod, chown, mkdir, readdir, stat } from "node:fs/promises";
-import { basename, dirname, isAbsolute, join, resolve } from "node:path";
+import { closeSync, constants, existsSync, openSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { isAbsolute, join, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import type { TrainChoices } from "../../api/jobs/trainings.ts";
 import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { IMAGE_TABLE } from "./imageTable.ts";
 import type { Output } from "./output.ts";
-import { writeWhole } from "./outputFiles.ts";
 import { withCleanup } from "./scratchFolder.ts";
-import { locateService, SERVICE_USER } from "./service.ts";
+import { isRoot, locateService } from "./service.ts";
+import {
+	checkOriginal,
+	deleteCopies,
+	listCopies,
+	listHeldCopies,
+	listWithCatalogs,
+	locateCopy,
+	locateOriginal,
+	updateCopies,
+} from "./serviceCopies.ts";
 import { printable } from "./text.ts";
-
-const MAX_COPY_BYTES = 1024 ** 3;
 
 /** The parameters that name something for the node to read. `file` may hold them too. */
 const PATH_KEYS = ["path", "folder", "standIn"];
-/** These methods register the file as a dataset, so its copy must stay. */
-const REGISTERING_METHODS = new Set(["data.add", "data.extend", "train.start", "job.file"]);
+/** These methods may register the file as a dataset, so its copy must outlast the call. */
+const REGISTERING_METHODS = new Set([
+	"data.add",
+	"data.extend",
+	"job.file",
+	"model.proposeValidation",
+	"train.propose",
+	"train.start",
+]);
 
 type Params = Readonly<Record<string, unknown>>;
 
-export function withServiceAccess(client: RpcClient, out: Pick<Output, "alwaysNote">): RpcClient {
-	const { copies } = locateService();
-	const announced = new Set<string>();
+/** The copies that one command makes, updates and deletes. */
+export class ServiceAccess {
+	readonly #out: Pick<Output, "alwaysNote">;
+	readonly #announced = new Set<string>();
+	/** A path that the node has chosen is never copied, because the node could name any of root's files. */
+	readonly #namedByNode = new Set<string>();
+	/** The copies of a dataset that this command has removed. */
+	#released: readonly string[] = [];
+	#client: RpcClient | undefined;
 
-	async function callWithCopy<Result>(
-		method: string,
-		path: string,
-		call: (copy: string) => Promise<Result>,
-	): Promise<Result> {
-		const files = await listFilesToCopy(path);
-		const isKept = REGISTERING_METHODS.has(method);
-		const temporary = isKept ? [] : files.filter((file) => !existsSync(join(copies, file)));
-		const remove = () => {
-			for (const file of temporary) rmSync(join(copies, file), { force: true });
-		};
-		return withCleanup(remove, async () => {
-			for (const file of files) await copyForService(file, join(copies, file));
-			if (isKept && !announced.has(path))
-				out.alwaysNote(
-					printable(
-						`The service cannot read ${path}, so it uses a copy, ${join(copies, path)}. Delete that too when you delete the records.`,
-					),
-				);
-			if (isKept) announced.add(path);
-			return call(join(copies, path));
-		});
+	constructor(out: Pick<Output, "alwaysNote">) {
+		this.#out = out;
 	}
 
-	return {
-		...client,
-		async call(method, params, options) {
-			const send = (sent: unknown) =>
-				client.call(method, sent as typeof params, options).catch(explainStoppedService);
-			const named = findNamedPath(params as Params);
-			if (named === undefined || !isHiddenFromService(named.path)) return send(params);
-			return callWithCopy(method, named.path, (copy) => send(named.replace(copy)));
-		},
-	};
+	/** Returns a client that copies the files that the node cannot read. The first call warns of outdated copies. */
+	async wrap(client: RpcClient): Promise<RpcClient> {
+		const isFirst = this.#client === undefined;
+		this.#client = client;
+		if (isFirst) await this.#warnOfOutdatedCopies();
+
+		const call = async (...[method, given, options]: Parameters<RpcClient["call"]>): Promise<unknown> => {
+			const params = given as Params;
+			const send = (sent: Params) => client.call(method, sent as never, options).catch(explainStoppedService);
+			if (method === "train.choices")
+				return this.#prepareRetraining(() => send(params) as Promise<TrainChoices>);
+			if (method === "data.remove")
+				this.#released = (await this.#listUsedCopies())?.get(String(params.name)) ?? [];
+
+			const named = findNamedPath(params);
+			if (named === undefined || this.#namedByNode.has(named.path) || !isHiddenFromService(named.path))
+				return send(params);
+			return this.#callWithCopy(method, named.path, (copy) => send(named.replace(copy)));
+		};
+		return { ...client, call: call as RpcClient["call"] };
+	}
+
+	/** Deletes each copy that no dataset uses, also if an earlier command, the dashboard or the node has left it. */
+	async deleteUnusedCopies(): Promise<void> {
+		// A command that runs the node itself has given up root's rights.
+		const copies = isRoot() ? listCopies() : [];
+		if (copies.length === 0) return;
+		// Another command may register its copy and end while the node's answer is on its way.
+		const held = listHeldCopies();
+		const used = await this.#listUsedCopies();
+		if (used === undefined) return;
+
+		const kept = new Set([...held, ...[...used.values()].flat()]);
+		for (const copy of deleteCopies(copies.filter((one) => !kept.has(one))))
+			this.#note(`Deleted the service's copy of ${locateOriginal(copy)}, which no dataset uses.`);
+		for (const [dataset, paths] of used)
+			for (const copy of paths.filter((one) => this.#released.includes(one)))
+				this.#note(`The copy ${copy} stays, because dataset ${dataset} uses it.`);
+	}
+
+	/** Returns the copies by dataset, or undefined if the node is stopped or does not tell this caller. */
+	async #listUsedCopies(): Promise<Map<string, string[]> | undefined> {
+		const answer = await this.#client?.call("data.paths", {}).catch(() => undefined);
+		const copies = listCopies();
+		// An operator may also have registered a folder of copies.
+		const findCopies = (path: string) =>
+			copies.filter((copy) => copy === path || copy.startsWith(join(path, "/"))).flatMap(listWithCatalogs);
+		return answer && new Map(answer.datasets.map(({ name, paths }) => [name, paths.flatMap(findCopies)]));
+	}
+
+	async #warnOfOutdatedCopies(): Promise<void> {
+		for (const copy of listCopies()) {
+			const [state, original] = [await checkOriginal(copy), locateOriginal(copy)];
+			if (state === "changed")
+				this.#note(
+					`warning: ${original} has changed. The service keeps a copy of the earlier records until you name the file again, train again, or remove its dataset.`,
+				);
+			if (state === "missing" && !copy.endsWith(".part"))
+				this.#note(
+					`warning: ${original} is gone, but the service has a copy, ${copy}. Removing its dataset deletes the copy.`,
+				);
+		}
+	}
+
+	/** `althing train --again` takes a dataset's new records from its files, so their copies must be current. */
+	async #prepareRetraining(askChoices: () => Promise<TrainChoices>): Promise<TrainChoices> {
+		let answer = await askChoices();
+		const changed: string[] = [];
+		for (const copy of (await this.#listUsedCopies())?.get(answer.choices.data) ?? [])
+			if ((await checkOriginal(copy)) === "changed") changed.push(locateOriginal(copy));
+		for (const original of changed) {
+			await updateCopies(original);
+			this.#note(`Updated the service's copy of ${original}.`);
+		}
+		if (changed.length > 0) answer = await askChoices();
+		if (answer.grownFile !== undefined) this.#namedByNode.add(resolve(answer.grownFile));
+		return answer;
+	}
+
+	#callWithCopy(method: string, path: string, call: (copy: string) => Promise<unknown>): Promise<unknown> {
+		const isKept = REGISTERING_METHODS.has(method);
+		const isNew = (copy: string) => !existsSync(copy);
+		const temporary = isKept ? [] : listWithCatalogs(path).map(locateCopy).filter(isNew);
+		return withCleanup(
+			() => deleteCopies(temporary),
+			async () => {
+				await updateCopies(path);
+				if (isKept && !this.#announced.has(path))
+					this.#note(
+						`The service cannot read ${path}, so it uses a copy, ${locateCopy(path)}. Removing the dataset with \`sudo althing data rm\` deletes the copy.`,
+					);
+				if (isKept) this.#announced.add(path);
+				return call(locateCopy(path));
+			},
+		);
+	}
+
+	#note(text: string): void {
+		this.#out.alwaysNote(printable(text));
+	}
 }
 
 function explainStoppedService(error: unknown): never {
@@ -131,45 +209,4 @@ function openServiceRoot(dataDirectory: string): number | undefined {
 		// A container's root may not inspect other users' processes. File permissions can still be checked.
 		return (error as NodeJS.ErrnoException).code === "EACCES" ? openSync("/", flags) : undefined;
 	}
-}
-
-/**
- * Returns the file, and for a SAS table the catalogs beside it, which hold its labels.
- * @throws AlthingError `usage.hidden_from_service` for anything but a single file of at most {@link MAX_COPY_BYTES}
- */
-async function listFilesToCopy(path: string): Promise<string[]> {
-	const named = basename(path) === IMAGE_TABLE ? dirname(path) : path;
-	const found = await stat(named);
-	if (!found.isFile() || found.size > MAX_COPY_BYTES)
-		throw new AlthingError(
-			"usage.hidden_from_service",
-			`The service cannot read ${named}, and only a single file of up to 1 GiB is copied for it. Move it to a folder such as /srv/althing, outside /home, /root and /tmp, and let the user ${SERVICE_USER} read it.`,
-			{ path: named },
-		);
-	if (!/\.sas7bdat(?:\.\w+)?$/i.test(path)) return [path];
-	const catalogs = (await readdir(dirname(path))).filter((name) => /\.sas7bcat$/i.test(name));
-	return [path, ...catalogs.map((name) => join(dirname(path), name))];
-}
-
-/** Leaves an identical copy untouched, because a job may be reading it. */
-async function copyForService(source: string, copy: string): Promise<void> {
-	const { dataDirectory, copies } = locateService();
-	const { gid } = await stat(dataDirectory);
-	const grant = async (path: string, mode: number) => {
-		await chown(path, 0, gid);
-		await chmod(path, mode);
-	};
-
-	await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
-	for (let folder = dirname(copy); folder !== dirname(copies); folder = dirname(folder))
-		await grant(folder, 0o750);
-	const isCurrent = existsSync(copy) && (await hashFile(copy)) === (await hashFile(source));
-	if (!isCurrent) await writeWhole(copy, createReadStream(source), 0o600);
-	await grant(copy, 0o640);
-}
-
-async function hashFile(path: string): Promise<string> {
-	const hash = createHash("sha256");
-	for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer);
-	return hash.digest("hex");
 }

@@ -17,6 +17,7 @@ import {
 	locateService,
 	suggestService,
 } from "./service.ts";
+import type { ServiceAccess } from "./serviceClient.ts";
 import { printable } from "./text.ts";
 
 export interface GlobalOptions {
@@ -45,8 +46,8 @@ export interface Session {
 // biome-ignore lint/suspicious/noConfusingVoidType: a handler that just ends means success
 export type Outcome = number | void;
 
-/** Creates a session. Each option defaults to its environment variable. */
-export function createSession(options: GlobalOptions, out: Output): Session {
+/** Creates a session, whose `finish` follows the command. Each option defaults to its environment variable. */
+export function createSession(options: GlobalOptions, out: Output): Session & { finish(): Promise<void> } {
 	const environment = process.env;
 	const dataDirectory = resolve(
 		options.dataDir ?? environment.ALTHING_DATA_DIR ?? findDefaultDataDirectory(),
@@ -55,6 +56,7 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 	const url = options.url ?? environment.ALTHING_URL;
 	const isLocal = named.every((where) => where === undefined);
 	let hasWarned = false;
+	let service: ServiceAccess | undefined;
 	return {
 		out,
 		url,
@@ -76,8 +78,15 @@ export function createSession(options: GlobalOptions, out: Output): Session {
 				},
 			});
 			if (!isLocal || !controlsService(dataDirectory)) return withLoadingNotes(client, out);
-			const { withServiceAccess } = await import("./serviceClient.ts");
-			return withLoadingNotes(withServiceAccess(client, out), out);
+			const serviceClient = await import("./serviceClient.ts");
+			service ??= new serviceClient.ServiceAccess(out);
+			return withLoadingNotes(await service.wrap(client), out);
+		},
+		async finish() {
+			// The command has printed its result, which this must not replace.
+			await service?.deleteUnusedCopies().catch(({ message }: Error) => {
+				out.alwaysNote(printable(`warning: The service's unused copies were not deleted: ${message}`));
+			});
 		},
 	};
 }

@@ -181,6 +181,14 @@ export const dataMethods = [
 		}),
 	}),
 	defineMethod({
+		name: "data.paths",
+		summary: "List the files, folders and addresses that each dataset and its deliveries are read from",
+		roles: [],
+		params: z.strictObject({}),
+		result: z.object({ datasets: z.array(z.object({ name: shortName, paths: z.array(z.string()) })) }),
+		service: "data",
+	}),
+	defineMethod({
 		name: "data.show",
 		summary: "Show a dataset's columns, its size and the jobs that use it",
 		roles: ["data_scientist", "privacy_officer", "auditor"],

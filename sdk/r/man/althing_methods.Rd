@@ -203,6 +203,8 @@ error of the class that is named here.
     Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
     Roles: admin, data_scientist, privacy_officer, auditor.}
+  \item{\code{node$data$paths()}}{List the files, folders and addresses that each dataset and its deliveries are read from.
+    Roles: admin.}
   \item{\code{node$data$show(name)}}{Show a dataset's columns, its size and the jobs that use it.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.

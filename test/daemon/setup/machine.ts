@@ -11,6 +11,18 @@ import { runCli } from "../../node/cli/cli.ts";
 
 export const SERVICE_UID = 10001;
 
+export const SETUP = ["setup", "--organization", "Clinic", "--generate-passphrase", "--loopback"];
+
+/** Returns the text of a CSV file. A row depends only on its index, which starts at `first`. */
+export function writeTable(count = 2000, first = 0): string {
+	const rows = Array.from({ length: count }, (_, offset) => {
+		const index = first + offset;
+		const [age, weight] = [20 + ((index * 37) % 60), 50 + ((index * 53) % 997) / 20];
+		return `${age},${weight},${age > 50 ? "yes" : "no"}\n`;
+	});
+	return `age,weight,ill\n${rows.join("")}`;
+}
+
 const ALTHING = [process.execPath, builtProgram("althing.mjs")].map(quoteForShell).join(" ");
 
 /** It logs its verbs in `calls`, and starts nothing while the file `broken` exists. */

@@ -3,17 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat, truncate } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import { identity } from "../../node/outbound/fixtures.ts";
-import { createMachine, SERVICE_UID } from "./machine.ts";
-
-const SETUP = ["setup", "--organization", "Clinic", "--generate-passphrase", "--loopback"];
-
-function writeTable(): string {
-	const rows = Array.from({ length: 2000 }, (_, index) => {
-		const [age, weight] = [20 + ((index * 37) % 60), 50 + ((index * 53) % 997) / 20];
-		return `${age},${weight},${age > 50 ? "yes" : "no"}\n`;
-	});
-	return `age,weight,ill\n${rows.join("")}`;
-}
+import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 
 describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { timeout: 120_000 }, () => {
 	it("finishes after a failed start, and then changes only what is asked", async () => {
@@ -97,6 +87,7 @@ describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { ti
 		// Root's own node keeps its precedence.
 		await mkdir(machine.at("home/.althing"));
 		expect((await machine.run(["status"])).stderr).toContain(machine.at("home/.althing"));
+		expect((await machine.json("setup")).stderr).toContain("Root has a node of its own");
 		await rm(machine.at("home/.althing"), { recursive: true });
 	});
 

@@ -24,7 +24,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	// Membership, keys, tokens, limits and declarations. None of these reads a record.
 	{
 		methods: `node.stop federation.create federation.invite federation.join federation.amend federation.leave
-			federation.expel keys.reshare data.remove trainer.add trainer.remove model.import mlflow.test token.create
+			federation.expel keys.reshare data.paths data.remove trainer.add trainer.remove model.import mlflow.test token.create
 			token.rotate token.revoke session.revoke train.check train.charge peer.test`,
 		reveals: { admin: "public" },
 	},

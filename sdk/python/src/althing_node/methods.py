@@ -711,6 +711,15 @@ class DataListResult(TypedDict):
     datasets: List[Dataset]
 
 
+class DataPathsResultDatasets(TypedDict):
+    name: str
+    paths: List[str]
+
+
+class DataPathsResult(TypedDict):
+    datasets: List[DataPathsResultDatasets]
+
+
 class DataRemoveResult(TypedDict):
     pass
 
@@ -4101,6 +4110,13 @@ class DataMethods(Group):
         Roles: admin, data_scientist, privacy_officer, auditor.
         """
         return self._call("data.list", {})
+
+    def paths(self) -> DataPathsResult:
+        """List the files, folders and addresses that each dataset and its deliveries are read from.
+
+        Roles: admin.
+        """
+        return self._call("data.paths", {})
 
     def show(self, *, name: str) -> DatasetDetail:
         """Show a dataset's columns, its size and the jobs that use it.

@@ -1,0 +1,97 @@
+/** Root's client of the system service, against a scripted node. */
+import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, dirname, join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { ServiceAccess } from "../../../node/cli/common/serviceClient.ts";
+import { listCopies, locateCopy } from "../../../node/cli/common/serviceCopies.ts";
+import { exportCharter } from "../../../node/cli/operations/charterExport.ts";
+import type { RpcClient } from "../../../node/rpc/client.ts";
+
+const SERVICE_UID = 10001;
+
+function createService() {
+	const root = mkdtempSync(join(tmpdir(), "althing-copies-"));
+	vi.stubEnv("ALTHING_SYSTEM_ROOT", root);
+	onTestFinished(() => {
+		vi.unstubAllEnvs();
+		rmSync(root, { recursive: true });
+	});
+	const write = (path: string, text = "records") => {
+		mkdirSync(dirname(join(root, path)), { recursive: true });
+		writeFileSync(join(root, path), text);
+		return join(root, path);
+	};
+	// The temporary folder is closed to the service's user, so every file in it is copied.
+	const lock = write("var/lib/althing/daemon.lock", JSON.stringify({ pid: process.pid }));
+	for (const path of [lock, dirname(lock)]) chownSync(path, SERVICE_UID, SERVICE_UID);
+
+	const answers: Record<string, unknown> = {};
+	const register = (...originals: string[]) => {
+		answers["data.paths"] = { datasets: [{ name: "ward", paths: originals.map(locateCopy) }] };
+	};
+	register();
+	const node = { call: async (method: string) => answers[method] ?? {} } as unknown as RpcClient;
+	/** Makes the calls of one command, and returns the names of the copies after it. */
+	async function runCommand(...calls: [method: string, params: object][]): Promise<string[]> {
+		const access = new ServiceAccess({ alwaysNote() {} });
+		const client = await access.wrap(node);
+		for (const [method, params] of calls) await client.call(method as never, params as never);
+		await access.deleteUnusedCopies();
+		return listCopies()
+			.map((copy) => basename(copy))
+			.sort();
+	}
+	return { root, node, answers, write, register, runCommand };
+}
+
+describe.skipIf(process.geteuid?.() !== 0)("root's client of the service", () => {
+	it("keeps a SAS table's own catalogs with it, and no others", async () => {
+		const { write, register, runCommand } = createService();
+		const path = write("home/ward.sas7bdat");
+		const own = write("home/ward.sas7bcat");
+		for (const name of ["FORMATS.sas7bcat", "other.sas7bcat"]) write(`home/${name}`);
+		register(path);
+		expect(await runCommand(["data.add", { path }])).toEqual([
+			"FORMATS.sas7bcat",
+			"ward.sas7bcat",
+			"ward.sas7bdat",
+		]);
+
+		rmSync(own);
+		expect(await runCommand(["data.add", { path }])).toEqual(["FORMATS.sas7bcat", "ward.sas7bdat"]);
+		register();
+		expect(await runCommand()).toEqual([]);
+	});
+
+	it("keeps the file of a federated validation until the node has removed its dataset", async () => {
+		const { write, register, runCommand } = createService();
+		const path = write("home/new.csv");
+		register(path);
+		expect(await runCommand(["model.proposeValidation", { file: { path } }])).toEqual(["new.csv"]);
+		register();
+		expect(await runCommand()).toEqual([]);
+	});
+
+	it("keeps a copy that another command is about to register", async () => {
+		const { write, runCommand } = createService();
+		const path = write("home/new.csv");
+		const list = write(`run/althing-copies/${process.ppid}`, `${locateCopy(path)}\0`);
+		expect(await runCommand(["data.add", { path }])).toEqual(["new.csv"]);
+		rmSync(list);
+		expect(await runCommand()).toEqual([]);
+	});
+
+	it("neither copies nor writes a file that the node's answer names", async () => {
+		const { root, node, answers, write, register, runCommand } = createService();
+		const path = write("etc/secret");
+		answers["train.choices"] = { choices: { data: "ward" }, grownFile: path };
+		register(path);
+		expect(await runCommand(["train.choices", {}], ["train.start", { file: { path } }])).toEqual([]);
+
+		answers["federation.charter"] = { version: "/../../etc/planted", charter: "00" };
+		const directory = join(root, "exported");
+		const { paths } = await exportCharter(node, { version: undefined, directory, replace: false });
+		expect(paths.map(dirname)).toEqual([directory]);
+	});
+});
