@@ -332,10 +332,18 @@ export class Budgets {
 		if (rollback !== undefined) throw rollback;
 	}
 
-	/** Throws the errors that {@link charge} would throw, without charging anything. */
-	async check(requests: readonly ChargeRequest[]): Promise<void> {
-		await this.#priceAndDecide(requests, (stamp, latest) =>
-			this.ledger.checkCharges(requests, stamp, latest),
+	/**
+	 * Throws the errors that {@link charge} would throw, without charging anything.
+	 * @param opens set if the requests name the next delivery account of their dataset, which would compose in this way
+	 */
+	async check(requests: readonly ChargeRequest[], opens?: ChildrenRule): Promise<void> {
+		const [first] = requests;
+		const suppose = <T>(ask: () => T) =>
+			opens && first ? this.ledger.supposingDelivery(first.dataset, opens, ask) : ask();
+		await this.#priceAndDecide(
+			requests,
+			(stamp, latest) => suppose(() => this.ledger.checkCharges(requests, stamp, latest)),
+			() => suppose(() => this.ledger.tightQueries(requests)),
 		);
 	}
 
@@ -366,10 +374,11 @@ export class Budgets {
 	async #priceAndDecide<T>(
 		requests: readonly ChargeRequest[],
 		decide: (stamp: Stamp, latest: string) => T,
+		listQueries = () => this.ledger.tightQueries(requests),
 	): Promise<T> {
 		for (const dataset of new Set(requests.map((request) => request.dataset))) await this.renewDue(dataset);
 		for (;;) {
-			const [query] = this.ledger.tightQueries(requests);
+			const [query] = listQueries();
 			if (query === undefined) break;
 			this.ledger.tight.learn(query, await this.#tight(query, requests[0]?.jobId ?? NODE));
 		}

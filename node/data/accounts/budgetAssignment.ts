@@ -29,7 +29,7 @@ export interface AssignmentContext {
 /**
  * Must run in the index's turn, together with storing the dataset.
  * @throws AlthingError `data.several_budgets`, `data.bad_budget_choice`, before anything is written; and as
- *   {@link UnusedAccounts.close}
+ *   {@link UnusedAccounts.requireClosable}
  */
 export async function assignBudget(
 	read: ReadDataset,
@@ -58,7 +58,9 @@ export async function assignBudget(
 	const sameAs = chooseBudget(name, { matches, twin }, override, lookup);
 	if (dropped.size > 0) {
 		const remaining = matches[0]?.account ?? accountOf(before!);
-		await unused.close(dropped, { account: remaining, deliveries: deliveriesOf(remaining) });
+		const destination = { account: remaining, deliveries: deliveriesOf(remaining) };
+		await unused.requireClosable(dropped, read.dataset, destination);
+		await unused.close(dropped, destination);
 	}
 	const dealing = splitIdOf(read.dataset);
 	const account = await openAccount(name, {

@@ -3,12 +3,15 @@
  * another account without getting a second budget, provided that their spending moves with them, and that the node then
  * forgets the datasets that had them. Otherwise adding one of these again would bring the old account back.
  */
-import { isMoved, markJob } from "../../../src/privacy/budget/attribution.ts";
+import { AlthingError } from "../../../crypto/error.ts";
+import { normalText } from "../../../src/data/features/text.ts";
+import { ATTRIBUTED_SPLIT, isMoved, markJob, splitMark } from "../../../src/privacy/budget/attribution.ts";
+import type { ChildrenRule } from "../../../src/privacy/budget/records.ts";
 import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import { accountsAbove } from "../../budget/accountPath.ts";
 import type { Budgets } from "../../budget/budgets.ts";
-import { type Destination, moveSpending } from "../../budget/movedSpending.ts";
-import { accountOf, type RegisteredDataset } from "../registered.ts";
+import { type Destination, moveSpending, requireMovable } from "../../budget/movedSpending.ts";
+import { accountOf, personColumnOf, type RegisteredDataset } from "../registered.ts";
 import type { RecordIndex } from "./recordIndex.ts";
 
 /** A job that has measured a model on a dataset, and can read it no more. */
@@ -18,7 +21,7 @@ export interface EndedValidation {
 	readonly isExact: boolean;
 }
 
-/** Returns a dataset's jobs, or undefined unless all of them are ended validations. */
+/** Returns the jobs that may have read a dataset, or undefined unless all of them are ended validations. */
 export type FindValidations = (dataset: string) => Promise<EndedValidation[] | undefined>;
 
 interface Parts {
@@ -63,10 +66,38 @@ export class UnusedAccounts {
 	}
 
 	/**
-	 * Forgets the datasets of accounts that {@link select} returned, and moves their spending. Call it before their records
-	 * are stored under the destination.
+	 * Checks that the destination can take the accounts that {@link select} returned, and changes nothing.
+	 * @param added the new records
+	 * @param opens set if the destination's delivery account is not open yet
+	 * @throws AlthingError `budget.unit`, and as {@link requireMovable}
+	 */
+	async requireClosable(
+		accounts: Unused,
+		added: RegisteredDataset,
+		destination: Destination,
+		opens?: ChildrenRule,
+	): Promise<void> {
+		const sources = [...accounts].flatMap(([account, { isValidated }]) => (isValidated ? account : []));
+		if (sources.length === 0) return;
+		const budgets = this.#parts.budgets!;
+
+		// A validation's submitter names the person column, and must not get charges per visit counted as charges per patient.
+		const person = normalText(personColumnOf(added) ?? "");
+		for (const account of sources.filter((one) => budgets.ledger.totals.isCharged(one)))
+			for (const column of this.#listDatasets(account).map(personColumnOf))
+				if (column !== undefined && normalText(column) !== person)
+					throw new AlthingError(
+						"budget.unit",
+						`These records were validated under budget ${account}, which protects the persons in column "${column}". The new files are not read with that person column, so the charges cannot move with them. Nothing was added. Add them to a dataset that takes its persons from "${column}", or register them alone.`,
+						{ account, column },
+					);
+		await requireMovable(budgets, sources, destination, opens);
+	}
+
+	/**
+	 * Forgets the datasets of accounts that have passed {@link requireClosable}, and moves their spending. Call it before
+	 * their records are stored under the destination.
 	 * @returns a sentence about each dataset
-	 * @throws AlthingError as {@link moveSpending}
 	 */
 	async close(accounts: Unused, destination: Destination): Promise<string[]> {
 		const { budgets, index, deleteRemoved } = this.#parts;
@@ -95,7 +126,7 @@ export class UnusedAccounts {
 
 	/** Returns undefined if the account's records must stay in it. */
 	async #findUse(account: string): Promise<Use | undefined> {
-		const { budgets, index } = this.#parts;
+		const { budgets, index, findValidations } = this.#parts;
 		if (budgets === undefined || budgets.rollback !== undefined) return undefined;
 		const { ledger } = budgets;
 		// A restored node freezes its budgets until it knows what it has spent.
@@ -113,14 +144,22 @@ export class UnusedAccounts {
 		)
 			return undefined;
 
+		const found = new Map<string, EndedValidation[] | undefined>();
+		// After a restore, a person may have said that missed jobs read these records under another name.
+		for (const mark of ledger.datasetsOf(account)) {
+			if (ledger.registration(mark)?.dealing !== ATTRIBUTED_SPLIT) continue;
+			const { dataset } = splitMark(mark);
+			found.set(dataset, await findValidations(dataset));
+		}
+		for (const dataset of datasets) found.set(dataset.name, await this.#findOnlyValidations(dataset));
+
 		const jobs = new Set<string>();
 		const exactJobs: string[] = [];
-		for (const dataset of datasets) {
-			const validations = await this.#findOnlyValidations(dataset);
+		for (const [name, validations] of found) {
 			if (validations === undefined) return undefined;
 			for (const { id, isExact } of validations) {
 				jobs.add(id);
-				if (isExact) exactJobs.push(markJob(dataset.name, id));
+				if (isExact) exactJobs.push(markJob(name, id));
 			}
 		}
 		const charges = ledger.history(account).filter(({ state }) => state !== "refunded");

@@ -72,10 +72,7 @@ interface Draft extends Omit<ReadDelivery, "records"> {
 	readonly replaced: readonly Delivery[];
 }
 
-/**
- * @throws AlthingError `data.*`, `budget.delegated`, all before anything is written; and as {@link UnusedAccounts.close},
- *   which leaves at most an unused delivery account
- */
+/** @throws AlthingError `data.*`, `budget.delegated`, and as {@link UnusedAccounts.requireClosable}, all before anything is written */
 export async function extend(extension: GuardedExtension, context: ExtensionContext): Promise<Extended> {
 	const draft = await draftDelivery(extension, context);
 	const counted = await withPersons(draft, context);
@@ -223,6 +220,14 @@ async function commitDelivery(
 	const hasNewAccount = inherited.length === 0;
 	const composes = read.isDisjoint ? "disjoint" : "sequential";
 	const modifiedMs = filesOf(read).reduce((oldest, file) => Math.min(oldest, file.modifiedMs), Infinity);
+	// A refusal must open no account, because the newest one shows how much budget is left.
+	const next = deliveriesOf(budgets.ledger.account(account) ?? {}).length + 1;
+	await context.unused.requireClosable(
+		unused,
+		joined(dataset, [read]),
+		{ account, deliveries: hasNewAccount ? [next] : inherited },
+		hasNewAccount ? composes : undefined,
+	);
 	const accounts = hasNewAccount ? [await budgets.openDelivery(account, composes, modifiedMs)] : inherited;
 	const closed = await context.unused.close(unused, { account, deliveries: accounts });
 	if (known?.mayChangeSides || !keepsSides(draft, dataset)) {

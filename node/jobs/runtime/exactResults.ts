@@ -1,7 +1,7 @@
 /** Finds a dataset's jobs with exact results, across all names that its records have had. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { markJob } from "../../../src/privacy/budget/attribution.ts";
+import { markJob, markMovedJob } from "../../../src/privacy/budget/attribution.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
 import { answersExactly } from "../admission/policyChecks.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
@@ -46,7 +46,8 @@ export function otherExactJobs(
 	const mayBeOwn = (dataset: string, jobId: string) =>
 		accountOf(dataset) === own ||
 		isUnattributed?.(dataset, jobId) ||
-		accountOf(markJob(dataset, jobId)) === own;
+		accountOf(markJob(dataset, jobId)) === own ||
+		accountOf(markMovedJob(markJob(dataset, jobId), own)) === own;
 	const since = Date.now() - YEAR_MS;
 	const isRecent = (jobId: string) => !(Date.parse(knownSince(jobId) ?? "") < since);
 

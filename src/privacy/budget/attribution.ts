@@ -11,7 +11,7 @@ export const UNKNOWN_SPLIT = "missed";
 /** The train/test split of such a name once a person has named its account, and until its records are added. */
 export const ATTRIBUTED_SPLIT = "attributed";
 
-/** The train/test split of a job's mark, if the job has exact results and its records have moved to the mark's account. */
+/** The train/test split of a {@link markMovedJob} mark. */
 export const MOVED_SPLIT = "moved";
 
 /** Stands for the token of a missed job that this organization submitted. It is not a valid token name. */
@@ -35,6 +35,15 @@ export interface Unattributed {
 /** Returns the mark of one job that may have read other records than its dataset's name has here. */
 export function markJob(dataset: string, jobId: string): string {
 	return `${dataset}/${jobId}`;
+}
+
+/**
+ * Returns the mark of a job with exact results whose records have moved to an account. A job can have several, because
+ * its dataset's name may be used again.
+ * @param mark the job's {@link markJob}
+ */
+export function markMovedJob(mark: string, account: string): string {
+	return `${mark}/${account}`;
 }
 
 /** Returns the dataset and the job of a mark. A dataset's name has no slash, and is its own mark. */
@@ -70,6 +79,11 @@ export function isMissed({
 /** Returns the {@link nameCopy} destination of a charge whose records have moved to another account. */
 export function nameMove(destination: string): string {
 	return `${MOVED_SPLIT}/${destination}`;
+}
+
+/** Returns the ID that a charge had before its records first moved. */
+export function stripMoves(chargeId: string): string {
+	return chargeId.split(`/${nameMove("")}`)[0]!;
 }
 
 /** Whether a charge is a copy that followed its records from another account. Only the original pays for a round. */

@@ -25,7 +25,14 @@ import {
 import { JobTotals } from "./jobTotals.ts";
 import { outstanding } from "./outstanding.ts";
 import { Plans } from "./plans.ts";
-import { type ChargeRecord, entryOf, type LedgerEntry, parseEntry, type Stamp } from "./records.ts";
+import {
+	type ChargeRecord,
+	type ChildrenRule,
+	entryOf,
+	type LedgerEntry,
+	parseEntry,
+	type Stamp,
+} from "./records.ts";
 import { PriceList } from "./spending.ts";
 import type { TightQuery } from "./statement.ts";
 import { Totals } from "./totals.ts";
@@ -187,6 +194,18 @@ export class BudgetLedger {
 		const undo: (() => void)[] = [];
 		this.#prepareAll(requests, stamp, latest, undo);
 		for (const step of undo.reverse()) step();
+	}
+
+	/** Runs the synchronous `ask` as if a dataset's account had one more delivery account. It must charge nothing. */
+	supposingDelivery<T>(id: string, composes: ChildrenRule, ask: () => T): T {
+		const account = this.#tree.require(id);
+		const { deliveries } = account;
+		account.deliveries = [...(deliveries ?? []), composes];
+		try {
+			return ask();
+		} finally {
+			account.deliveries = deliveries;
+		}
 	}
 
 	#requireChargeable(requests: readonly ChargeRequest[], latest: string): void {
