@@ -108,7 +108,7 @@ export class JointTrainings implements JointTrainingService {
 	}
 
 	async matchValidated(file: ValidatedFile, expected: Proposal): Promise<FileFit> {
-		const { matchValidatedFile } = await import("./member/validatedFile.ts");
+		const { matchValidatedFile } = await import("./agree/validatedFile.ts");
 		const { mismatches, mapping } = await matchValidatedFile(this.parts, file, expected);
 		return { mismatches, mapping: mapping as JsonObject };
 	}
@@ -119,7 +119,7 @@ export class JointTrainings implements JointTrainingService {
 		submit: () => Promise<JobSummary>,
 		context: CallContext,
 	) {
-		const { submitWithFile } = await import("./member/validatedFile.ts");
+		const { submitWithFile } = await import("./measure/validationRun.ts");
 		return this.inTurn(() => submitWithFile(this.parts, file, expected, submit, context));
 	}
 
@@ -223,7 +223,8 @@ export class JointTrainings implements JointTrainingService {
 
 /** Loads the steps when they are first needed, because a daemon starts without the file readers. */
 async function resume(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
-	if (run.isValidation) return (await import("./member/validatedFile.ts")).removeIfEnded(parts, run, context);
+	if (run.isValidation)
+		return (await import("./measure/validationRun.ts")).removeIfEnded(parts, run, context);
 	const { resumeTraining } = await import("./pipeline.ts");
 	await resumeTraining(parts, run, context);
 }

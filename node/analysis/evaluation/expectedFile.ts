@@ -13,14 +13,16 @@ import { explainUnfitSchema } from "../../../src/techniques/study/performance/va
 /**
  * Returns the model's schema under a new name, which is very likely free at every member.
  * @param data the model's dataset and schema
+ * @param isPrivate whether the validation has noise
  * @throws AlthingError `evaluation.unsupported_model`
  */
 export function describeExpectedFile(
 	model: StoredModel,
 	data: { readonly set: string; readonly description: DatasetSchema },
+	isPrivate = false,
 ): Proposal {
 	const schema = { ...registeredSchemaOf(data.description), name: `validation-${toHex(randomBytes(4))}` };
-	const unfit = explainUnfitSchema(schema);
+	const unfit = explainUnfitSchema(schema, isPrivate);
 	if (unfit !== undefined)
 		throw new AlthingError(
 			"evaluation.unsupported_model",

@@ -192,10 +192,10 @@ export class FederatedValidations implements FederatedValidationService {
 	/** Stores the model where the other members can fetch it. */
 	async #share(
 		found: FoundModel,
-		{ dataset, file, horizons }: FederatedValidationRequest,
+		{ dataset, file, horizons, epsilon }: FederatedValidationRequest,
 	): Promise<Validated> {
 		const { id, jobId, model, data } = found;
-		const expected = file && describeExpectedFile(model, data);
+		const expected = file && describeExpectedFile(model, data, epsilon !== undefined);
 		const set = expected?.schema.name ?? dataset ?? data.set;
 		const trained = registeredSchemaOf(data.description);
 		const description = expected?.schema ?? this.#parts.datasets.get(set)?.description ?? trained;

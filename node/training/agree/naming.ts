@@ -25,10 +25,10 @@ import { describeUnresolved, judgeMatch, matchGivenFile, summarizeUnresolved } f
 import { labelBuckets } from "../member/ownComparison.ts";
 import { findEarlierMapping, type GivenFile, prepareRegistration, registerFile } from "../member/ownFile.ts";
 import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
-import { inheritReading, matchValidatedFile } from "../member/validatedFile.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller, VALIDATION_RUN } from "../runs/runs.ts";
 import { isOpen } from "./openSchema.ts";
+import { explainFixedSchema, inheritReading, matchValidatedFile } from "./validatedFile.ts";
 
 type Purpose =
 	| { readonly kind: "proposal"; readonly expected: Proposal; readonly job: JobRuntime }
@@ -96,7 +96,7 @@ export async function nameFile(
 		parts,
 		{ ...checked, registration: { ...checked.registration, ...sources } },
 		context,
-	);
+	).catch((error: unknown) => explainFixedSchema(error, expected));
 	if (purpose.kind === "correction") await labelBuckets(parts, dataset);
 	return {
 		dataset,

@@ -35,7 +35,9 @@ export function addFileNotices(spec: Specification, statement: Disclosure): Disc
 
 function describeNotices(spec: Specification): string {
 	if (isMeasuring(spec)) return `${FIT}. ${FORMAT}`;
-	return readProposal(spec)!.trainedOn === undefined ? FIT : `${FIT}. ${STRICT_SCHEMA}`;
+	if (readProposal(spec)!.trainedOn === undefined) return FIT;
+	const { privacy } = spec as { readonly privacy?: { readonly mechanism?: string } };
+	return `${FIT}. ${privacy?.mechanism === "none" ? STRICT_SCHEMA : FORMAT}`;
 }
 
 /** Returns the indices of the proposal's columns that a member's file lacks, if there are any and the job may reveal them. */

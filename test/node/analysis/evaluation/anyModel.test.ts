@@ -11,6 +11,7 @@ import {
 } from "../../../../node/api/jobs/federatedValidation.ts";
 import { readWithModel } from "../../../../node/data/streaming/modelColumns.ts";
 import { refusalByOwnModel, refusalByOwnTraining } from "../../../../node/jobs/admission/validatedModel.ts";
+import { explainFixedSchema } from "../../../../node/training/agree/validatedFile.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../../../src/catalog/techniques.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
@@ -261,6 +262,12 @@ describe("a stored model", () => {
 		});
 		expect(JSON.stringify(disclosureOf(study))).toContain("one cell that this schema does not allow");
 
+		const path = await site.write("gap.csv", `${visits(numbers(5000))}p1,,3,no\n`);
+		const added = site.add("gap", { path, description: study.data.description });
+		await expect(added.catch((error) => explainFixedSchema(error, readProposal(study)!))).rejects.toThrow(
+			/cells are missing.*Correct these cells or remove their rows/s,
+		);
+
 		const withSchema = (changes: object) => ({
 			data: { ...study.data, description: { ...study.data.description, ...changes } },
 		});
@@ -273,6 +280,49 @@ describe("a stored model", () => {
 			[{ takesFile: { targets: ["ssn"] } }, "targets that the schema names"],
 		] as const)
 			expect(() => resolveSpecification(checkAnyJob({ ...study, ...forged }))).toThrow(lack);
+	});
+
+	it("asks for files with noise only if no cell can keep a member from registering its own", async () => {
+		const request = { file: { path: "/data/later.csv" }, exact: undefined, epsilon: 2 };
+		await expect(propose(request)).rejects.toThrow("althing data add NAME FILE");
+
+		const lenient = { kind: "number", bounds: [0, 1000], missing: 500, unreadable: "missing" };
+		const ward = { kind: "category", values: ["east", "west"] };
+		const ill = { kind: "category", values: ["no", "yes"] };
+		const withColumns = (columns: object) => ({ features: { scale: "unit", columns: { ward, ...columns } } });
+		const open = datasetSchemaShape.parse({ name: "visits", ...withColumns({ x: lenient, ill }) });
+		const trained = digitsJob({
+			data: { set: "visits", description: open, label: "ill" },
+			model: { kind: "logistic_regression" },
+		});
+		const portable = async () => ({
+			spec: trained,
+			parameters: new Float32Array(parameterCount(modelOf(trained))),
+		});
+		const model = { record, spec: trained, model: { isCommon: true, portable } };
+		const { study, predictions, packed } = await propose(request, model);
+		expect(JSON.stringify(disclosureOf(study))).not.toContain("one cell that this schema does not allow");
+
+		const messy = ["north,5,yes", ",1e9,no", "east,,yes", "west,unknown,no", "east,7,", "east,8,maybe"];
+		const rows = [...messy, ...numbers(10).map((x) => `west,${x},no`)];
+		const path = await site.write("messy.csv", ["ward,x,ill", ...rows].join("\n"));
+		await site.add("messy", { path, description: open });
+		const scored = await readRows("messy", { predictions, packed, readsTestSet: false });
+		// The last two messy rows have no known outcome.
+		const labeled = scored.toSpliced(messy.length - 2, 2);
+		expect(labeled.map(([, predicted]) => predicted)).toEqual(Array(rows.length - 2).fill(0.5));
+
+		// With the first of these, a member's file would fit unless it has the value 47.
+		for (const changes of [
+			withColumns({ x: { kind: "number", bounds: [0, 1000], missingValues: ["47"] }, ill }),
+			withColumns({ x: { kind: "number", bounds: [0, 1000], missing: 500 }, ill }),
+			{ ...withColumns({ x: lenient }), label: { ...VISITS.label, otherwise: "no" } },
+			{ clusters: ["hospital"] },
+		]) {
+			const description = { ...open, ...changes, name: study.data.set };
+			const forged = { ...study, data: { ...study.data, description } };
+			expect(() => resolveSpecification(checkAnyJob(forged))).toThrow("takesFile needs another schema");
+		}
 	});
 
 	it("is refused where the job would test a final model on the test set that it was fitted to", async () => {
