@@ -2,6 +2,12 @@
 import type { Surface } from "../../scripts/surface.ts";
 import { type Schema, schemaLosses } from "./schemaLosses.ts";
 
+/**
+ * Variables that a program may still set, although nothing reads them any longer. ALTHING_PYTHON chose the interpreter
+ * of a reader that is now built in. statisticsFiles.test.ts checks that any value of it is harmless.
+ */
+const NEEDLESS_VARIABLES = ["ALTHING_PYTHON"];
+
 /** One line for each thing of `before` that is gone, or narrower, in `now`. */
 export function losses(before: Surface, now: Surface): string[] {
 	return [
@@ -23,7 +29,7 @@ export function losses(before: Surface, now: Surface): string[] {
 			each(old, current, sameCode, `${name} exit `),
 		),
 		...each(before.errors, now.errors, sameCode, "error "),
-		...findGone(before.names, now.names),
+		...findGone(before.names, [...now.names, ...NEEDLESS_VARIABLES]),
 		...new Set([
 			...findGone(before.sdkNames, now.sdkNames),
 			...findGone(before.sdkSignatures, now.sdkSignatures),

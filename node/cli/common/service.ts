@@ -56,7 +56,7 @@ export function findDefaultDataDirectory(): string {
 }
 
 export const HOW_TO_USE_SERVICE =
-	"This machine's node is a system service. Run the command with sudo, or ask an administrator for a token (`althing token create`).";
+	"This machine's node is a system service. Run the command with sudo, or ask an administrator to set `rpc.http` in node.yaml and to create a token for you. Then pass --url and --token-file.";
 
 /** Returns advice for a user who has no node in this directory, if the machine has the service. */
 export function suggestService(dataDirectory: string): string | undefined {
