@@ -94,7 +94,7 @@ export async function describeBackends(): Promise<BackendDescription[]> {
 			await trainer.clippedGradientSum(new Float32Array(2), batch, { mode: "flat", norm: 1 });
 			await trainer.dispose();
 			const missing = backend === "tfjs" ? await missingNativeTfjs() : undefined;
-			const note = missing === undefined ? {} : { note: `@tensorflow/tfjs-node is not in use: ${missing}` };
+			const note = missing === undefined ? {} : { note: describeMissingTfjs(missing) };
 			return { backend, runtime: trainer.backend, available: true, ...note };
 		} catch (error) {
 			const note = error instanceof Error ? error.message : String(error);
@@ -102,6 +102,11 @@ export async function describeBackends(): Promise<BackendDescription[]> {
 		}
 	};
 	return [await describe("onnx"), await describe("tfjs")];
+}
+
+function describeMissingTfjs(reason: string): string {
+	const isAbsent = reason.startsWith("Cannot find module '@tensorflow/tfjs-node'");
+	return `the optional accelerator @tensorflow/tfjs-node ${isAbsent ? "is not installed" : `is not in use: ${reason}`}`;
 }
 
 async function missingNativeTfjs(): Promise<string | undefined> {

@@ -43,14 +43,14 @@ export function table(
 
 /**
  * Formats aligned `name: value` lines and wraps long values between words.
- * @param columns the terminal's width, or undefined without a terminal
+ * @param columns the terminal's width. It is undefined without a terminal, and 0 if the terminal has no size
  */
 export function fields(
 	entries: readonly (readonly [string, Cell])[],
 	columns: number | undefined = process.stdout.columns,
 ): string {
 	const indent = Math.max(...entries.map(([name]) => name.length)) + 2;
-	const room = columns === undefined ? Number.POSITIVE_INFINITY : Math.max(20, columns - indent);
+	const room = columns ? Math.max(20, columns - indent) : Number.POSITIVE_INFINITY;
 	return entries
 		.map(([name, value]) => {
 			const lines = linesOf(cellText(value), room);

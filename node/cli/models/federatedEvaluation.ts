@@ -1,6 +1,8 @@
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { quotePath } from "../../../src/shell.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import type { JsonObject } from "../../api/common.ts";
 import type { FederatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { RpcClient } from "../../rpc/client.ts";
@@ -27,6 +29,9 @@ import { describeFile } from "./validation.ts";
 
 /** The errors with which the evaluation job of version 0.4.0 refuses a model that a study can validate. */
 const NEEDS_STUDY = ["evaluation.not_for_fits", "evaluation.not_released", "job.model_mismatch"];
+
+const USE_EPSILON =
+	"For noisy metrics, which are charged to the privacy budget, replace --exact with --epsilon 2.";
 
 const FILE_KEYS = [...FORMAT_KEYS, "sheet", "mapping", "acceptMapping", "answer"] as const;
 
@@ -83,6 +88,9 @@ export async function inStudy(
 		"works across the federation only with --epsilon and --delta, and without a file, --horizons, --thresholds and --all-records",
 	);
 
+	// A file takes long to read, and the node checks the charter only afterward.
+	if (exact && isFile) await requireExactResults(client);
+
 	const by = await parseGroups(options.by, () =>
 		job === undefined ? registeredSchema(client, data!) : modelSchema(client, job),
 	);
@@ -98,15 +106,32 @@ export async function inStudy(
 		sites,
 	};
 	const request = { ...question, ...privacy };
-	const id =
+	const proposed =
 		isFile && job !== undefined
-			? await proposeOnFile(session, { ...request, job }, options)
-			: (await client.call("model.proposeValidation", request, { timeoutMs: 120_000 })).id;
+			? proposeOnFile(session, { ...request, job }, options)
+			: client.call("model.proposeValidation", request, { timeoutMs: 120_000 }).then(({ id }) => id);
+	const id = await proposed.catch((error: unknown) => {
+		if (!exact || !hasCode(error, "job.below_privacy_floor")) throw error;
+		throw new AlthingError(error.code, `${error.message} ${USE_EPSILON}`, error.facts, { cause: error });
+	});
 	if (epsilon !== undefined && job !== undefined && !isFile)
 		session.out.note(
 			"This is the full validation. For the one-round evaluation of a classifier's or a regression's test sets, pass --epsilon and --delta without --full-validation, --thresholds or --all-records.",
 		);
 	return await printValidation(session, id, options.timeout);
+}
+
+/** @throws AlthingError `job.below_privacy_floor` if the charter requires differential privacy, `federation.none` */
+async function requireExactResults(client: RpcClient): Promise<void> {
+	const { rules } = await client.call("federation.show", {});
+	const floor = rules.privacyFloor as JsonObject | undefined;
+	if (floor?.requireDifferentialPrivacy !== true) return;
+	const rule = "privacyFloor.allowExactResults";
+	throw new AlthingError(
+		"job.below_privacy_floor",
+		`The federation's charter does not allow exact results. ${USE_EPSILON} ${howToAmend(rule)}`,
+		{ rule },
+	);
 }
 
 /** Waits for a validation, and prints its result. @throws AlthingError `evaluation.refused`, and as `answeredJob` */

@@ -69,9 +69,12 @@ export async function checkAdvisories(
 	const serious = found.filter(({ severity }) => severity === "high").length;
 	const undecided = advisories.length - found.length;
 	const detail = [
-		`${found.length || "none"} of ${report.advisories.length} may concern stored results`,
+		`${report.advisories.length} known faults of earlier versions were checked`,
+		found.length === 0
+			? "no affected result was found on this node"
+			: `${found.length} may affect results on this node`,
 		...(serious > 0 ? [`${serious} of high severity`] : []),
-		...(undecided > 0 ? [`${undecided} more cannot be ruled out`] : []),
+		...(undecided > 0 ? [`${undecided} ${found.length > 0 ? "more " : ""}cannot be ruled out`] : []),
 	].join("; ");
 	if (found.length === 0) return { check: { name: "advisories", state: "ok", detail }, advisories };
 	return {

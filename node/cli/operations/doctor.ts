@@ -19,6 +19,7 @@ import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import type { Session } from "../common/session.ts";
 import { checkAdvisories } from "./advisories.ts";
+import { checkHttpPorts } from "./listenerChecks.ts";
 import { testReach } from "./reach.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -130,6 +131,7 @@ async function startable(dataDirectory: string): Promise<Check[]> {
 		const { requireListenable } = await import("../../network/libp2p/discovery/addresses.ts");
 		await requireListenable(listen);
 	});
+	checks.push(...(await checkHttpPorts(config)));
 	if (config.bundles !== undefined)
 		checks.push({
 			name: "sent code",

@@ -12,6 +12,7 @@ import { hasRunBefore, prepareDataDirectory } from "../../lifecycle/dataDirector
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
 import { freePort } from "../../network/freePort.ts";
+import { isBesideService, isSecondNode } from "./usualPorts.ts";
 
 /** The name of a node that `althing train` creates outside any federation. `althing setup` replaces it. */
 export const PLACEHOLDER_ORGANIZATION = "This organization";
@@ -27,6 +28,8 @@ interface ConfigurationOptions {
 	/** Further keys of the `network` section. */
 	network?: object;
 	usesFreeHealthPort?: boolean;
+	/** Applies only if no other option sets an address. */
+	usesFreePeerPort?: boolean;
 }
 
 export interface Initialized {
@@ -52,7 +55,12 @@ export async function initialize(
 	},
 ): Promise<Initialized> {
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
-	const { organization, text } = await composeConfiguration(options);
+	const { organization, text } = await composeConfiguration({
+		usesFreeHealthPort: isSecondNode(options.directory),
+		// `althing setup` recognizes the placeholder by its text. It listens for peers only once it has a federation.
+		usesFreePeerPort: isBesideService(options.directory) && options.organization !== PLACEHOLDER_ORGANIZATION,
+		...options,
+	});
 	const passphrase =
 		options.passphrase ?? (await readPassphrase({ file: options.passphraseFile, confirm: true }));
 	const { directory, cost = PASSPHRASE_COST } = options;
@@ -65,13 +73,15 @@ export async function initialize(
 export async function composeConfiguration(
 	options: ConfigurationOptions,
 ): Promise<{ organization: string; text: string }> {
-	const { loopback, usesFreeHealthPort } = options;
+	const { loopback, usesFreeHealthPort, usesFreePeerPort } = options;
 	const network = {
 		...options.network,
 		...(await networkSection(options)),
 		// The port is fixed, because members that all restart know only one another's last addresses.
 		...(loopback && { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] }),
 	};
+	if (usesFreePeerPort && !("listen" in network) && !("announce" in network))
+		Object.assign(network, { listen: [`/ip4/0.0.0.0/tcp/${await freePort()}`] });
 	const sections = {
 		...(Object.keys(network).length > 0 && { network }),
 		...((loopback || usesFreeHealthPort) && { health: { port: 0 } }),

@@ -9,6 +9,8 @@ import { printable } from "../common/text.ts";
 
 type Colors = Session["out"]["colors"];
 
+const MAX_REPEATED_REMEDY_LENGTH = 80;
+
 /**
  * Asks the running node to test both directions, so that the test has the service's proxy and restrictions.
  * @param ticket tests this ticket's addresses, unless the node has already joined its federation
@@ -35,10 +37,14 @@ export function reachText(report: ReachReport, colors: Colors): string {
 
 export function checkLines(checks: DoctorReport["checks"], colors: Colors): string[] {
 	const color = { ok: colors.green, warning: colors.yellow, failed: colors.red };
-	return checks.flatMap(({ state, name, detail, remedy }) => [
-		`${color[state](state.padEnd(8))} ${printable(name)}: ${printable(detail)}`,
-		...(remedy === undefined ? [] : [`         ${colors.dim(printable(remedy))}`]),
-	]);
+	return checks.flatMap(({ state, name, detail, remedy }, index) => {
+		const line = `${color[state](state.padEnd(8))} ${printable(name)}: ${printable(detail)}`;
+		if (remedy === undefined) return [line];
+		const earlier = checks.slice(0, index).find((check) => check.remedy === remedy);
+		const isRepeated = earlier !== undefined && remedy.length > MAX_REPEATED_REMEDY_LENGTH;
+		const advice = isRepeated ? `See the advice under "${earlier.name}".` : remedy;
+		return [line, `         ${colors.dim(printable(advice))}`];
+	});
 }
 
 /** Returns the firewall request under a line that says what to do with it, or nothing if no rule is needed. */

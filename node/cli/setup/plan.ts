@@ -31,6 +31,7 @@ import {
 	PLACEHOLDER_ORGANIZATION,
 } from "../operations/initialize.ts";
 import { readUnitState } from "../operations/systemd.ts";
+import { isBesideService, isSecondNode } from "../operations/usualPorts.ts";
 import { createInvalidError, type NetworkFlags, type SetupFlags } from "./flags.ts";
 import { findMembership, requireSameFederation } from "./membership.ts";
 import { buildNetworkSection, listListenAddresses, requireSameSettings } from "./network.ts";
@@ -78,7 +79,7 @@ export async function planSetup(session: Session, flags: SetupFlags): Promise<Pl
 	const organization = named ?? ticket?.organization ?? (isAsking ? await askOrganization() : undefined);
 	if (invitation !== undefined && existing === undefined) await reviewInvitation(session, invitation, flags);
 
-	const network = isAsking ? await askNetwork(flags) : flags;
+	const network = isAsking ? await askNetwork(flags, isBesideService(dataDirectory)) : flags;
 	const { config, configText } = await planConfiguration(session, existing, { ...network, organization });
 	const certificateFiles = await checkCertificate(config, network);
 	const proxy = isAsking && isService && !("HTTPS_PROXY" in environment) ? await askProxy() : undefined;
@@ -123,11 +124,15 @@ async function inspectNode(session: Session, invitation: Invitation | undefined)
 
 /** Whether node.yaml is exactly what `althing train` writes, which holds no choice of the operator. */
 async function hasPlaceholderConfiguration(dataDirectory: string): Promise<boolean> {
-	const { text } = await composeConfiguration({ organization: PLACEHOLDER_ORGANIZATION });
+	const placeholders = await Promise.all(
+		[false, true].map((usesFreeHealthPort) =>
+			composeConfiguration({ organization: PLACEHOLDER_ORGANIZATION, usesFreeHealthPort }),
+		),
+	);
 	const found = await asOwnerOf(dataDirectory, (own) =>
 		readFile(join(own, CONFIG_FILE), "utf8").catch(() => ""),
 	);
-	return found === text;
+	return placeholders.some(({ text }) => text === found);
 }
 
 async function planConfiguration(
@@ -158,10 +163,11 @@ async function planConfiguration(
 			loopback,
 			network,
 			usesFreeHealthPort,
+			usesFreePeerPort: isBesideService(dataDirectory),
 		});
 		return { config: parseConfig(text, configFile), configText: text };
 	};
-	const usual = await compose(false);
+	const usual = await compose(isSecondNode(dataDirectory));
 	await requireListenable(listListenAddresses(usual.config));
 
 	const { host, port } = usual.config.health;

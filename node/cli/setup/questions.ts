@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
+import { freePort } from "../../network/freePort.ts";
 import { requireListenable } from "../../network/libp2p/discovery/addresses.ts";
 import { askingOnTerminal } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
@@ -57,11 +58,14 @@ export function askOrganization(): Promise<string> {
 	return askUntilValid("This organization's name, as shown to the federation", checkOrganizationName);
 }
 
-/** Asks for the addresses that the flags leave open. */
-export async function askNetwork(flags: NetworkFlags): Promise<NetworkFlags> {
+/**
+ * Asks for the addresses that the flags leave open.
+ * @param isBesideService whether the default port belongs to the system service
+ */
+export async function askNetwork(flags: NetworkFlags, isBesideService: boolean): Promise<NetworkFlags> {
 	if (flags.loopback) return flags;
 	const usualPort = flags.certificate === undefined ? DEFAULT_PORT : HTTPS_PORT;
-	const listen = flags.listen ?? (await askListenAddress(usualPort));
+	const listen = flags.listen ?? (await askListenAddress(isBesideService ? await freePort() : usualPort));
 	if (listen === false) return { ...flags, listen };
 
 	const { port } = parseListenAddress(listen, usualPort);

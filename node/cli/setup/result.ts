@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import type { ReachReport } from "../../api/operations/reach.ts";
 import { LOG_FILE } from "../../api/paths.ts";
+import { outageChecks } from "../../monitoring/reach/checks.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { controlsService, findDefaultDataDirectory } from "../common/service.ts";
@@ -78,6 +79,15 @@ export function listNextSteps(
 	return [step("To open the dashboard", "dashboard"), trainAlone];
 }
 
+/** The test of the connections is printed first, and already explains an obstacle. */
+function describeFailure({ standing, reach }: SetupResult, message: string): string {
+	const isExplained =
+		standing === "undelivered" && outageChecks(reach).some(({ detail }) => message.includes(detail));
+	return isExplained
+		? "no member has this node's request to join, for the reason above. The node keeps trying."
+		: message;
+}
+
 /** @param unconfirmed the warning of a member that has yet to confirm its charter */
 export function formatSetup(result: SetupResult, unconfirmed: string | undefined, out: Output): string {
 	const { mode, dataDirectory, standing, federation, failure } = result;
@@ -92,7 +102,7 @@ export function formatSetup(result: SetupResult, unconfirmed: string | undefined
 	return [
 		`${printable(result.organization)} is running ${where}.${result.changed ? "" : " Nothing was changed."}\n${about}`,
 		reachText(result.reach, out.colors),
-		failure && printable(`Not joined: ${failure.message}`),
+		failure && printable(`Not joined: ${describeFailure(result, failure.message)}`),
 		unconfirmed && printable(unconfirmed),
 		mode === "background" && restart,
 		result.next.map(({ purpose, command }) => `${purpose}:\n  ${command}`).join("\n"),

@@ -69,7 +69,7 @@ class Installation(unittest.TestCase):
         (self.root / "home/.althing").mkdir(parents=True)
         self.assertIn("pass its data directory", self.read_refusal())
         self.create("home/.althing/node.yaml")
-        self.assertIn("`althing start`", self.read_refusal("token"))
+        self.assertIn("`althing start --detach`", self.read_refusal("token"))
 
     def test_follows_no_link_that_the_service_has_placed(self) -> None:
         self.create("var/lib/althing/node.yaml")

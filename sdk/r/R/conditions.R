@@ -59,6 +59,6 @@ problem <- function(response) {
 
 unreachable <- function(where, error) {
   said <- conditionMessage(if (is.null(error$parent)) error else error$parent)
-  remedy <- suggest_service(dirname(where)) %||% "If it is not running, start it with `althing start`."
+  remedy <- suggest_service(dirname(where)) %||% "If it is not running, start it with `althing start --detach`."
   refusal(sprintf("Cannot reach a node at %s (%s). %s", where, said, remedy), "node.unreachable")
 }

@@ -88,11 +88,26 @@ describe("doctor", () => {
 		expect(run.stdout).toContain(`failed   peer-to-peer port: Port ${port} is already in use`);
 	});
 
+	it("fails where another program has the health port or the admin port", { tags: "slow" }, async () => {
+		const server = createServer();
+		await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+		const { port } = server.address() as { port: number };
+		await writeFile(
+			join(directory, "node.yaml"),
+			`organization: {name: A}\nnetwork: {listen: []}\nhealth: {port: ${port}}\nrpc: {http: {port: ${port}}}\n`,
+			{ mode: 0o600 },
+		);
+		const { stdout } = await runCli(["doctor", "--data-dir", directory]);
+		server.close();
+		expect(stdout).toMatch(/failed {3}health port: Port \d+ on 127.0.0.1 is in use.*\n.*set health\.port/);
+		expect(stdout).toMatch(/failed {3}admin port: .*\n.*set rpc\.http\.port/);
+	});
+
 	it("finds nothing wrong with a fresh directory, and what is wrong with a broken one", {
 		tags: "slow",
 	}, async () => {
 		const data = join(directory, "node");
-		await runCli(["init", "--organization", "A", "--data-dir", data], { env });
+		await runCli(["init", "--organization", "A", "--data-dir", data, "--loopback"], { env });
 		const healthy = await runCli(["doctor", "--data-dir", data, "--json"]);
 		expect(healthy.code).toBe(exitCodes.ok);
 		expect(JSON.parse(healthy.stdout)).toMatchObject({ healthy: true });

@@ -306,7 +306,12 @@ describe("doctor", () => {
 	it("counts the undecided advisories without a warning", async () => {
 		const advisories = advise([boot("0.4.0"), NEW, ADDED], []);
 		expect(await checkAdvisories(answering(async () => ({ complete: true, advisories })))).toMatchObject({
-			check: { state: "ok", detail: expect.stringMatching(/^none of \d+ .*; \d+ more cannot be ruled out$/) },
+			check: {
+				state: "ok",
+				detail: expect.stringMatching(
+					/^\d+ known faults .*; no affected result .*; \d+ cannot be ruled out$/,
+				),
+			},
 			advisories: expect.arrayContaining([expect.objectContaining({ id: "ALT-129" })]),
 		});
 	});

@@ -42,16 +42,16 @@ const CHANGES: Readonly<Record<keyof StatisticsTable["changes"], string>> = {
 	withoutLabel: "Codes that have no label are read as they are",
 	merged: "Different codes have the same label, and become one value",
 	codes:
-		"Labelled values are read as their codes. If one means missing, name it with --missing-values. Cells",
+		"Labelled values are read as their codes. If one means missing, name it with --missing-values. Columns",
 	withoutCatalog:
-		"Values whose format is in no catalog are read as they are. For their labels, put formats.sas7bcat beside the file. Cells",
+		"Values whose format is in no catalog are read as they are. For their labels, put formats.sas7bcat beside the file. Columns",
 	dates: "Dates and times are converted",
 	seconds: "Times of day and durations are read as seconds",
 };
 
 const STATA_CHANGES: typeof CHANGES = {
 	...CHANGES,
-	withoutCatalog: "Values whose labels the file lacks are read as they are. It may be cut short. Cells",
+	withoutCatalog: "Values whose labels the file lacks are read as they are. It may be cut short. Columns",
 };
 
 /**
@@ -62,7 +62,7 @@ export function conversionNotices(table: StatisticsTable, records: number): stri
 	const { statistics, changes, encoding } = table;
 	const ofCells = Object.entries(statistics === "dta" ? STATA_CHANGES : CHANGES).flatMap(([change, text]) => {
 		const counts = (changes[change as keyof typeof CHANGES] ?? []).map(
-			([name, cells]) => `"${name}" ${cells}`,
+			([name, cells]) => `"${name}" (${cells} ${cells === 1 ? "row" : "rows"})`,
 		);
 		return counts.length === 0 ? [] : `${text}: ${counts.join(", ")}.`;
 	});

@@ -139,7 +139,8 @@ class Node(Methods, StudyCalls):
             response = connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             connection.close()
-            remedy = suggest_service(Path(self._where).parent) or "If it is not running, start it with `althing start`."
+            usual = "If it is not running, start it with `althing start --detach`."
+            remedy = suggest_service(Path(self._where).parent) or usual
             message = f"Cannot reach a node at {self._where} ({error}). {remedy}"
             raise AlthingError(message, code="node.unreachable") from error
         if response.status >= 400:

@@ -273,7 +273,8 @@ class _Node:
             response = connection.getresponse()
             return response, response.read()
         except (OSError, http.client.HTTPException) as error:
-            message = f"Cannot reach a node at {self._socket} ({error}). If it is not running, start it with `althing start`."
+            remedy = "If it is not running, start it with `althing start --detach`."
+            message = f"Cannot reach a node at {self._socket} ({error}). {remedy}"
             raise AlthingError(message, code="node.unreachable") from error
         finally:
             connection.close()

@@ -51,7 +51,7 @@ test_that("the system service is used if it is open, and explained if it is not"
     create_file(root, file.path(name, "node.yaml"))
     expect_identical(data_directory(NULL), file.path(root, name))
   }
-  expect_error(althing_connect(token = "token")$job$list(), "`althing start`")
+  expect_error(althing_connect(token = "token")$job$list(), "`althing start --detach`")
 })
 
 test_that("a link that the service has placed is not followed", {

@@ -106,7 +106,9 @@ describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
 		const file = { path: join(folder, "smoker.dta"), ...flag("-9", "-2") };
 		const { cells, warnings } = await lookInto(file);
 		expect(Object.fromEntries(cells.get("x")!)).toEqual({ Yes: 1, No: 1, "": 2 });
-		expect(warnings).toContainEqual(expect.stringMatching(/missing-value codes are missing: "x" 2\.$/));
+		expect(warnings).toContainEqual(
+			expect.stringMatching(/missing-value codes are missing: "x" \(2 rows\)\.$/),
+		);
 
 		const labelsFor = { schema: sketchDeclaredSchema({ categories: ["x=1,2"] }) };
 		expect([...(await lookInto({ ...file, labelsFor })).cells.get("x")!.keys()]).toEqual(["1", "2", ""]);

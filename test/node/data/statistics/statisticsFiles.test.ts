@@ -42,11 +42,11 @@ describe("a file", () => {
 				["surgery", "10", "0.1", "female", "", "1960-01-01 23:59:59", "0"],
 			],
 			warnings: [
-				'SPSS file: Cells with a missing-value code are missing: "ward" 1, "weight" 2, "sex" 1, "born" 1.',
-				'SPSS file: Codes are replaced by their labels: "ward" 3, "sex" 3.',
-				expect.stringMatching(/read as their codes.*: "pain" 2\.$/),
-				'SPSS file: Dates and times are converted: "born" 3, "seen" 4.',
-				'SPSS file: Times of day and durations are read as seconds: "stay" 3.',
+				'SPSS file: Cells with a missing-value code are missing: "ward" (1 row), "weight" (2 rows), "sex" (1 row), "born" (1 row).',
+				'SPSS file: Codes are replaced by their labels: "ward" (3 rows), "sex" (3 rows).',
+				expect.stringMatching(/read as their codes.*: "pain" \(2 rows\)\.$/),
+				'SPSS file: Dates and times are converted: "born" (3 rows), "seen" (4 rows).',
+				'SPSS file: Times of day and durations are read as seconds: "stay" (3 rows).',
 			],
 		});
 	});
@@ -59,7 +59,7 @@ describe("a file", () => {
 			["", "50", "2024-01-31", "1959-12-01", "2024-01-31 23:59:59"],
 			["surgery", "12.5", "1960-01-01", "", "1960-01-01 23:59:59"],
 		]);
-		expect(warnings[0]).toMatch(/missing: "ward" 1\.$/);
+		expect(warnings[0]).toMatch(/missing: "ward" \(1 row\)\.$/);
 	});
 
 	it.each(["visits-114.dta", "visits.xpt"])("reads the numbers of %s", async (name) => {
@@ -89,7 +89,7 @@ describe("a file", () => {
 	it("says when SAS's labels are not at hand", async () => {
 		const { rows, warnings } = await tableIn(join(copied({ a: "ward.sas7bdat" }), "a"));
 		expect(rows.map(([ward]) => ward)).toEqual(["1", "2", "", "1"]);
-		expect(warnings).toContainEqual(expect.stringMatching(/formats\.sas7bcat.*: "ward" 3\.$/));
+		expect(warnings).toContainEqual(expect.stringMatching(/formats\.sas7bcat.*: "ward" \(3 rows\)\.$/));
 	});
 
 	it("reads a folder of SAS files with their catalog", async () => {
@@ -97,7 +97,7 @@ describe("a file", () => {
 		const path = copied({ "a.sas7bdat": table, "b.sas7bdat": table, "formats.sas7bcat": "ward.sas7bcat" });
 		expect(await undescribed({ path }, UNDESCRIBED_READING)).toMatchObject({
 			records: 8,
-			warnings: expect.arrayContaining([expect.stringMatching(/b\.sas7bdat.*labels: "ward" 3/)]),
+			warnings: expect.arrayContaining([expect.stringMatching(/b\.sas7bdat.*labels: "ward" \(3 rows\)/)]),
 		});
 	});
 
@@ -113,9 +113,9 @@ pyreadstat.write_sav(table, sys.argv[1], row_compress=True, variable_value_label
 			const { rows, warnings } = await tableIn(path);
 			expect(rows.map(([id]) => id).join()).toBe(Array.from({ length: 60_000 }, (_, id) => id).join());
 			expect(warnings).toEqual([
-				expect.stringMatching(/their labels: "ward" 59998\.$/),
-				expect.stringMatching(/no label.*: "ward" 2\.$/),
-				expect.stringMatching(/one value: "ward" 39998\.$/),
+				expect.stringMatching(/their labels: "ward" \(59998 rows\)\.$/),
+				expect.stringMatching(/no label.*: "ward" \(2 rows\)\.$/),
+				expect.stringMatching(/one value: "ward" \(39998 rows\)\.$/),
 				expect.stringMatching(/left out: 1\.$/),
 			]);
 		},
@@ -162,7 +162,7 @@ pyreadstat.write_dta(table, sys.argv[2], version=12, variable_value_labels={"a":
 				"damaged or cut short",
 			);
 			expect((await tableIn(saved(readFileSync(stata).subarray(0, -10)))).warnings).toContainEqual(
-				expect.stringMatching(/cut short.*"a" 20\.$/),
+				expect.stringMatching(/cut short.*"a" \(20 rows\)\.$/),
 			);
 		},
 	);
