@@ -18,8 +18,6 @@ cp $here/glue.c $here/zlib.h "$work/src"
 
 (
 	cd "$work/src"
-	# size_t has 32 bits in WebAssembly, and a file may be larger than 4 GiB.
-	sed -i -E 's/size_t( +file_size)/int64_t\1/' stata/readstat_dta{.h,_read.c} spss/readstat_sav{.h,_read.c}
 	rm readstat_io_unistd.c readstat_writer.c ./*/*_write.c spss/readstat_por{,_parse,_read}.c spss/readstat_zsav_compress.c
 	"$work/zig/ziglang/zig" cc -target wasm32-wasi -mexec-model=reactor -O2 -s -fno-strict-aliasing -DHAVE_ZLIB=1 -I. \
 		-Wl,--import-memory -Wl,-z,stack-size=8388608 ./*.c ./*/*.c -o "$root/$results/readstat.wasm"

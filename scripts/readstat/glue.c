@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <iconv.h>
+#include <stdint.h>
 #include <stdlib.h>
 
 #include "readstat.h"
@@ -68,8 +69,23 @@ static int on_value(int record, readstat_variable_t *variable, readstat_value_t 
 static int on_open(const char *path, void *context) { return 0; }
 static int on_close(void *context) { return 0; }
 static ssize_t on_read(void *buffer, size_t length, void *context) { return host_read(buffer, length); }
-static readstat_off_t on_seek(readstat_off_t offset, readstat_io_flags_t whence, void *context) { return host_seek(offset, whence); }
 static readstat_error_t on_update(long size, readstat_progress_handler progress, void *user, void *context) { return READSTAT_OK; }
+
+/* The parser that is running. */
+static readstat_error_t (*running)(readstat_parser_t *, const char *, void *);
+
+/*
+ * For .sav and .dta files, ReadStat keeps the size in a size_t, which has 32 bits here, and uses it only to reject
+ * implausible lengths. A larger file reports the largest size that fits. A position far into a .dta file serves only to
+ * check that a strL, which has less than 2 GiB, fits in the rest, so it is reported as 2 GiB.
+ */
+static readstat_off_t on_seek(readstat_off_t offset, readstat_io_flags_t whence, void *context) {
+    readstat_off_t position = host_seek(offset, whence);
+    readstat_off_t largest = INT64_MAX;
+    if (whence == READSTAT_SEEK_END && (running == readstat_parse_sav || running == readstat_parse_dta)) largest = SIZE_MAX - 1;
+    if (whence == READSTAT_SEEK_CUR && running == readstat_parse_dta) largest = INT32_MAX;
+    return position < largest ? position : largest;
+}
 
 /* Replaces readstat_io_unistd.c. */
 readstat_error_t unistd_io_init(readstat_parser_t *parser) {
@@ -116,7 +132,8 @@ EXPORT(parse) int parse(int format, const char *encoding, int with_records) {
     if (encoding) readstat_set_file_character_encoding(parser, encoding);
 
     errno = 0;
-    switch (PARSERS[format](parser, "", NULL)) {
+    running = PARSERS[format];
+    switch (running(parser, "", NULL)) {
         case READSTAT_OK:
             return PARSED;
         case READSTAT_ERROR_UNSUPPORTED_CHARSET:
