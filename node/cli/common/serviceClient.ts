@@ -10,7 +10,6 @@ import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
-import { withCleanup } from "./scratchFolder.ts";
 import { isRoot, locateService } from "./service.ts";
 import {
 	checkOriginal,
@@ -26,7 +25,7 @@ import { printable } from "./text.ts";
 
 /** The parameters that name something for the node to read. `file` may hold them too. */
 const PATH_KEYS = ["path", "folder", "standIn"];
-/** These methods may register the file as a dataset, so its copy must outlast the call. */
+/** These methods may register the file as a dataset, so the user is told of its copy. */
 const REGISTERING_METHODS = new Set([
 	"data.add",
 	"data.extend",
@@ -42,6 +41,8 @@ type Params = Readonly<Record<string, unknown>>;
 export class ServiceAccess {
 	readonly #out: Pick<Output, "alwaysNote">;
 	readonly #announced = new Set<string>();
+	/** The copies that this command has made only for the node to read. Their deletion needs no note. */
+	readonly #temporary = new Set<string>();
 	/** A path that the node has chosen is never copied, because the node could name any of root's files. */
 	readonly #namedByNode = new Set<string>();
 	/** The copies of a dataset that this command has removed. */
@@ -86,7 +87,8 @@ export class ServiceAccess {
 
 		const kept = new Set([...held, ...[...used.values()].flat()]);
 		for (const copy of deleteCopies(copies.filter((one) => !kept.has(one))))
-			this.#note(`Deleted the service's copy of ${locateOriginal(copy)}, which no dataset uses.`);
+			if (!this.#temporary.has(copy))
+				this.#note(`Deleted the service's copy of ${locateOriginal(copy)}, which no dataset uses.`);
 		for (const [dataset, paths] of used)
 			for (const copy of paths.filter((one) => this.#released.includes(one)))
 				this.#note(`The copy ${copy} stays, because dataset ${dataset} uses it.`);
@@ -131,22 +133,24 @@ export class ServiceAccess {
 		return answer;
 	}
 
-	#callWithCopy(method: string, path: string, call: (copy: string) => Promise<unknown>): Promise<unknown> {
+	/** Leaves the copy to {@link deleteUnusedCopies}, because another command may register it during the call. */
+	async #callWithCopy(
+		method: string,
+		path: string,
+		call: (copy: string) => Promise<unknown>,
+	): Promise<unknown> {
 		const isKept = REGISTERING_METHODS.has(method);
-		const isNew = (copy: string) => !existsSync(copy);
-		const temporary = isKept ? [] : listWithCatalogs(path).map(locateCopy).filter(isNew);
-		return withCleanup(
-			() => deleteCopies(temporary),
-			async () => {
-				await updateCopies(path);
-				if (isKept && !this.#announced.has(path))
-					this.#note(
-						`The service cannot read ${path}, so it uses a copy, ${locateCopy(path)}. Removing the dataset with \`sudo althing data rm\` deletes the copy.`,
-					);
-				if (isKept) this.#announced.add(path);
-				return call(locateCopy(path));
-			},
-		);
+		for (const copy of listWithCatalogs(path).map(locateCopy))
+			if (isKept) this.#temporary.delete(copy);
+			else if (!existsSync(copy)) this.#temporary.add(copy);
+
+		await updateCopies(path);
+		if (isKept && !this.#announced.has(path))
+			this.#note(
+				`The service cannot read ${path}, so it uses a copy, ${locateCopy(path)}. Removing the dataset with \`sudo althing data rm\` deletes the copy.`,
+			);
+		if (isKept) this.#announced.add(path);
+		return call(locateCopy(path));
 	}
 
 	#note(text: string): void {

@@ -82,6 +82,23 @@ describe.skipIf(process.geteuid?.() !== 0)("root's client of the service", () =>
 		expect(await runCommand()).toEqual([]);
 	});
 
+	it("keeps the copy of an evaluation if another command has registered it meanwhile", async () => {
+		const { write, register, runCommand } = createService();
+		const path = write("home/new.csv");
+		register(path);
+		expect(await runCommand(["data.match", { path }])).toEqual(["new.csv"]);
+	});
+
+	it("keeps a copy that another command is reading", async () => {
+		const { write, runCommand } = createService();
+		const path = write("home/new.csv");
+		const list = write(`run/althing-copies/${process.ppid}`, `${locateCopy(path)}\0`);
+		expect(await runCommand(["data.match", { path }])).toEqual(["new.csv"]);
+		expect(await runCommand(["node.status", {}])).toEqual(["new.csv"]);
+		rmSync(list);
+		expect(await runCommand(["data.match", { path }])).toEqual([]);
+	});
+
 	it("neither copies nor writes a file that the node's answer names", async () => {
 		const { root, node, answers, write, register, runCommand } = createService();
 		const path = write("etc/secret");
