@@ -2,7 +2,6 @@
  * Implements `althing analyze` and `althing tune target`: runs a hyperparameter sweep, writes its files and
  * prints the result.
  */
-import { mkdirSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
@@ -31,7 +30,7 @@ import { TrialLog } from "../../analysis/sweeps/trialLog.ts";
 import { createTrialPool } from "../../analysis/sweeps/trialPool.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
-import { writeWhole } from "../common/outputFiles.ts";
+import { makeOutputFolder, writeInPlace, writeWhole } from "../common/outputFiles.ts";
 import type { Outcome } from "../common/session.ts";
 import { csvText, printable, table } from "../common/text.ts";
 import type {
@@ -125,9 +124,11 @@ async function sweeping<Found>(
 	const { files, records, groupColumn, conditions } = study;
 	const { trainingRecords, score } = conditions;
 	const folder = folderOf(study, options);
-	const log = await writing(folder, () => {
-		mkdirSync(folder, { recursive: true });
-		return new TrialLog(join(folder, "trials.jsonl"));
+	const log = await writing(folder, async () => {
+		const path = join(folder, "trials.jsonl");
+		await makeOutputFolder(folder);
+		await writeInPlace(path, "", { flag: "a" });
+		return new TrialLog(path);
 	});
 	const pool = createTrialPool(records, log, options.threads ?? availableParallelism());
 	const sweeps = files.map(({ job }, i): Sweep => {

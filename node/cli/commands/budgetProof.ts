@@ -2,7 +2,6 @@
  * `althing budget prove` and `althing budget verify`: zero-knowledge proofs that spending is within a budget.
  */
 
-import { writeFile } from "node:fs/promises";
 import type { Command } from "commander";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
@@ -13,6 +12,7 @@ import { parseInteger, parsePositive } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readObjectFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
+import { writeInPlace } from "../common/outputFiles.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
 
@@ -48,14 +48,14 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 			const unproven = budgetProofSchema.parse({ kind: "althing-budget-proof/1", ...stated, proofs: [] });
 			const proof = { ...unproven, proofs: proveWithinLimit(unproven.statement, openings) };
 			const output = options.output ?? `${account.replaceAll("/", "-")}.proof.json`;
-			await writeFile(output, `${JSON.stringify(proof, null, "\t")}\n`, { flag: force ? "w" : "wx" }).catch(
-				(cause: NodeJS.ErrnoException) => {
-					const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
-					throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, {
-						path: output,
-					});
-				},
-			);
+			await writeInPlace(output, `${JSON.stringify(proof, null, "\t")}\n`, {
+				flag: force ? "w" : "wx",
+			}).catch((cause: NodeJS.ErrnoException) => {
+				const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
+				throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, {
+					path: output,
+				});
+			});
 			out.result({ file: output, statement: stated.statement }, () =>
 				printable(
 					`Wrote the proof to ${output}. Verify it with \`althing budget verify ${quotePath(output)}\`, which needs no node.`,

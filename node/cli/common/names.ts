@@ -5,7 +5,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { formatCommand } from "./commandLine.ts";
+import { formatCorrectedCommand } from "./commandLine.ts";
 import type { Output } from "./output.ts";
 import type { Bind, Session } from "./session.ts";
 import { shortId, timeText } from "./text.ts";
@@ -99,7 +99,7 @@ function refuseReplacement({ id, name }: Named, named: readonly Named[]): Althin
 	const args = process.argv.slice(2);
 	const verb = args.findIndex((arg) => USES[arg] === "decide");
 	const place = args.findIndex((arg, index) => index > verb && arg === name);
-	const command = formatCommand(args.map((arg, index) => (index === place ? shortId(id) : arg)));
+	const command = formatCorrectedCommand(args.map((arg, index) => (index === place ? shortId(id) : arg)));
 	return new AlthingError(
 		"usage.ambiguous_name",
 		`Another job named "${name}" ended before this organization decided on it, so the open one may not be the one that you reviewed. Name it by its ID:\n\n  ${command}\n\nTo read its request first, run \`althing inbox ${shortId(id)}\`.`,

@@ -20,7 +20,7 @@ import { chmod, chown, mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, parse, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { IMAGE_TABLE } from "./imageTable.ts";
-import { writeWhole } from "./outputFiles.ts";
+import { writePrivate } from "./outputFiles.ts";
 import { locateService, SERVICE_USER } from "./service.ts";
 
 const MAX_COPY_BYTES = 1024 ** 3;
@@ -106,7 +106,7 @@ async function copyForService(original: string): Promise<void> {
 	for (let folder = dirname(copy); folder !== dirname(copies); folder = dirname(folder))
 		await grant(folder, 0o750);
 	const isCurrent = existsSync(copy) && (await haveSameBytes(copy, original));
-	if (!isCurrent) await writeWhole(copy, createReadStream(original), 0o600);
+	if (!isCurrent) await writePrivate(copy, createReadStream(original));
 	await grant(copy, 0o640);
 }
 

@@ -18,6 +18,7 @@ import {
 	suggestService,
 } from "./service.ts";
 import type { ServiceAccess } from "./serviceClient.ts";
+import { recordSudoUser } from "./sudoUser.ts";
 import { printable } from "./text.ts";
 
 export interface GlobalOptions {
@@ -55,6 +56,7 @@ export function createSession(options: GlobalOptions, out: Output): Session & { 
 	const named = [options.url, options.socket, environment.ALTHING_URL, environment.ALTHING_SOCKET];
 	const url = options.url ?? environment.ALTHING_URL;
 	const isLocal = named.every((where) => where === undefined);
+	recordSudoUser(isLocal && controlsService(dataDirectory));
 	let hasWarned = false;
 	let service: ServiceAccess | undefined;
 	return {
@@ -151,6 +153,8 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 		const remedy =
 			suggestService(dataDirectory) ??
 			"Run `althing setup` or `althing start`, or select another node with --data-dir or --token-file.";
+		if (isOwn && remedy === HOW_TO_USE_SERVICE)
+			throw new AlthingError("rpc.not_running", remedy, { path }, { cause });
 		const message = isOwn
 			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. ${remedy}`
 			: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;

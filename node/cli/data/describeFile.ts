@@ -1,7 +1,6 @@
 /** `althing data describe`: inspects a file, prompts on a terminal and writes a draft schema. */
 
 import { existsSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { quoteForShell } from "../../../src/shell.ts";
@@ -15,6 +14,7 @@ import {
 	renderDraft,
 } from "../../training/draft/draftSchema.ts";
 import type { Output } from "../common/output.ts";
+import { writeInPlace } from "../common/outputFiles.ts";
 import { askingOnTerminal, isInteractive } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
 import { askSchema } from "./describeWizard.ts";
@@ -84,7 +84,7 @@ export async function describeFile(
 /** Writes a draft to `output`, if that is given. @throws AlthingError `usage.file_exists` */
 export async function writeDraft(text: string, { output, force }: DescribeOptions): Promise<void> {
 	if (output === undefined) return;
-	await writeFile(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
+	await writeInPlace(output, text, { flag: force ? "w" : "wx" }).catch((cause: NodeJS.ErrnoException) => {
 		const why = cause.code === "EEXIST" ? "it exists. Pass --force to overwrite it" : cause.code;
 		throw new AlthingError("usage.file_exists", `${output} cannot be written: ${why}.`, { path: output });
 	});

@@ -2,11 +2,12 @@
  * Presents a folder with a subfolder of images for each class as a table. The table is a file among the records, so the
  * names of the classes are cells like any other, and get the same protection.
  */
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { shortList } from "../../../src/data/shortList.ts";
 import { IMAGE_FAULTS } from "../../encoders/imageFaults.ts";
 import type { Output } from "../common/output.ts";
+import { writeInPlace } from "../common/outputFiles.ts";
 import { badFolder, IMAGE_TABLE, imagesIn, type ListedImage } from "./imageListing.ts";
 
 export const IMAGE_COLUMN = "image";
@@ -48,7 +49,7 @@ export async function writeImageTable(
 	const lines = rows.map(({ name, label, dicom }) => lineOf([name, label, dicom?.patient ?? ""].map(quoted)));
 	const text = lineOf([IMAGE_COLUMN, CLASS_COLUMN, PERSON_COLUMN]) + lines.join("");
 	if ((await readFile(path, "utf8").catch(() => undefined)) !== text)
-		await writeFile(path, text).catch((cause: NodeJS.ErrnoException) => {
+		await writeInPlace(path, text).catch((cause: NodeJS.ErrnoException) => {
 			const problem = `cannot take the list of its images, ${IMAGE_TABLE} (${cause.code}). Allow writing it, or put a table with their names and labels in a folder above.`;
 			throw badFolder(folder, problem, cause);
 		});

@@ -1,13 +1,14 @@
 /** Offers the mapping that the node suggests for a file: by questions on a terminal, and otherwise by a flag or a file. */
-import { readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { listLikelyAnswers } from "../../training/match/likelyAnswers.ts";
-import { formatCommand } from "../common/commandLine.ts";
+import { formatCorrectedCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
+import { writeInPlace } from "../common/outputFiles.ts";
 import { type Ask, askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
 import { formatFit, formatMappingFile } from "./fitText.ts";
@@ -196,7 +197,7 @@ export function describeNextCommand(
 	if (likely.size > 0) lead = "If these answers and the suggested readings are right, run:";
 	if (likely.size < open.length)
 		lead = `Replace each ${PLACEHOLDER} with your answer, or with nothing to decline all choices. Check the rest, and run:`;
-	return [lead, "", `  ${formatCommand(kept, ["--accept-mapping", ...flags])}`, ""];
+	return [lead, "", `  ${formatCorrectedCommand(kept, ["--accept-mapping", ...flags])}`, ""];
 }
 
 /** Never overwrites a file, which the operator may have edited. Returns undefined if no file can be written. */
@@ -204,7 +205,7 @@ async function writeDraft(name: string, text: string): Promise<string | undefine
 	for (let number = 1; number <= MAX_DRAFTS; number++) {
 		const path = `${basename(name)}.mapping${number === 1 ? "" : `-${number}`}.yaml`;
 		try {
-			await writeFile(path, text, { flag: "wx", mode: 0o600 });
+			await writeInPlace(path, text, { flag: "wx", mode: 0o600 });
 			return path;
 		} catch (error) {
 			if ((error as NodeJS.ErrnoException).code !== "EEXIST") return undefined;

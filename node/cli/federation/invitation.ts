@@ -2,7 +2,7 @@
  * Invitation files: a ticket with the rules in force, for a newcomer to read before it joins. The rules are the
  * inviter's word until the node has the charter. They stay outside the ticket, which every release must be able to read.
  */
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { z } from "zod";
@@ -11,6 +11,7 @@ import { type Rules, rulesSchema } from "../../../protocols/federation/charter/r
 import { readYaml } from "../../../src/yaml/read.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { readInput } from "../common/inputFile.ts";
+import { makeOutputFolder, writeInPlace } from "../common/outputFiles.ts";
 
 export interface Invitation {
 	readonly ticket: string;
@@ -53,7 +54,7 @@ export async function writeInvitations(
 ): Promise<WrittenInvitation[]> {
 	const files = invitationFiles(organizations, output);
 	const { rules } = await node.call("federation.show", {});
-	await mkdir(output, { recursive: true });
+	await makeOutputFolder(output);
 
 	const written: WrittenInvitation[] = [];
 	for (const [file, organization] of files) {
@@ -62,7 +63,7 @@ export async function writeInvitations(
 			"# An invitation. Keep it private, and read it with: althing federation join --dry-run --ticket-file FILE";
 		// A file that exists would keep its mode.
 		await rm(file, { force: true });
-		await writeFile(file, `${hint}\n${stringify({ ticket, rules }, { lineWidth: 0 })}`, {
+		await writeInPlace(file, `${hint}\n${stringify({ ticket, rules }, { lineWidth: 0 })}`, {
 			mode: 0o600,
 			flag: "wx",
 		});

@@ -3,7 +3,7 @@
  * supplies keys.
  */
 import { createReadStream } from "node:fs";
-import { type FileHandle, mkdir, open, stat } from "node:fs/promises";
+import { type FileHandle, open, stat } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
@@ -19,7 +19,7 @@ import {
 	type SealedHeading,
 	sealFiles,
 } from "../../threshold/encryptedFile.ts";
-import { writeTogether, writeWhole } from "../common/outputFiles.ts";
+import { makeOutputFolder, writeTogether, writeWhole } from "../common/outputFiles.ts";
 import { defaultFormatOf, refuseExisting, type WrittenFile } from "./modelExport.ts";
 
 /** One of the files to encrypt. */
@@ -97,7 +97,7 @@ export async function openSealed(
 	const targets = heading.description.files.map(({ name }) => join(directory, name));
 	for (const target of targets) refuseExisting(target, replace);
 	const key = await keyOf(client, heading, request);
-	await mkdir(directory, { recursive: true });
+	await makeOutputFolder(directory);
 	const decrypt = async (files: readonly FileHandle[]) => {
 		const chunks = createReadStream(path, { start: heading.lengthBytes });
 		for await (const { file, bytes } of openFiles(heading.description, key, chunks))

@@ -1,12 +1,11 @@
 /** Downloads a model's files, verifies their hashes and writes all of them or none. */
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ModelFormat } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { writeTogether } from "../common/outputFiles.ts";
+import { makeOutputFolder, writeTogether } from "../common/outputFiles.ts";
 
 export interface WrittenFile {
 	readonly path: string;
@@ -41,7 +40,7 @@ export async function exportModel(
 	const paths = targets.map(({ target }) => target);
 	for (const path of paths) refuseExisting(path, replace);
 
-	await mkdir(directory, { recursive: true });
+	await makeOutputFolder(directory);
 	await writeTogether(paths, async (opened) => {
 		for (const [i, { path, sha256, name }] of targets.entries()) {
 			const bytes = await client.download(path);

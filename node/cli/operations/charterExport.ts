@@ -1,12 +1,12 @@
 /** Exports a charter version together with the federation's signature. */
 import { existsSync } from "node:fs";
-import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fromHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { charterFileName } from "../../threshold/requests/released/statements.ts";
 import { signatureFiles } from "../../threshold/signatureFiles.ts";
+import { makeOutputFolder, writeInPlace } from "../common/outputFiles.ts";
 
 /** @throws AlthingError `federation.file_exists` unless `replace` is set, and the node's errors */
 export async function exportCharter(
@@ -26,7 +26,7 @@ export async function exportCharter(
 		const message = `${path} exists. Choose another --output, or pass --force.`;
 		throw new AlthingError("federation.file_exists", message, { path });
 	}
-	await mkdir(request.directory, { recursive: true });
-	for (const { path, bytes } of files) await writeFile(path, bytes);
+	await makeOutputFolder(request.directory);
+	for (const { path, bytes } of files) await writeInPlace(path, bytes);
 	return { paths: files.map(({ path }) => path), signed: signature !== undefined };
 }

@@ -6,7 +6,7 @@ import { dirname } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { syncDirectory } from "../../store/directorySync.ts";
-import { writeWhole } from "../common/outputFiles.ts";
+import { writePrivate } from "../common/outputFiles.ts";
 import { controlsService, locateService } from "../common/service.ts";
 
 const GENERATED_BYTES = 24;
@@ -75,7 +75,7 @@ export async function storePassphrase(dataDirectory: string, passphrase: string)
 	try {
 		await mkdir(dirname(file), { recursive: true });
 		// Reading strips one line ending, which must not take a final carriage return of the passphrase with it.
-		await writeWhole(file, `${passphrase}${passphrase.endsWith("\r") ? "\r" : ""}\n`, 0o600);
+		await writePrivate(file, `${passphrase}${passphrase.endsWith("\r") ? "\r" : ""}\n`);
 		await syncDirectory(dirname(file));
 		return file;
 	} catch (cause) {

@@ -7,7 +7,7 @@ import { locateShipped } from "../../installation.ts";
 import { LOST_AND_FOUND } from "../../lifecycle/dataDirectory.ts";
 import { parseNoProxy } from "../../outbound/noProxy.ts";
 import { WebProxy } from "../../outbound/proxy.ts";
-import { writeWhole } from "../common/outputFiles.ts";
+import { writePrivate } from "../common/outputFiles.ts";
 import { locateService, SERVICE_USER } from "../common/service.ts";
 import { runSystemCommand } from "../operations/systemd.ts";
 import { createInvalidError } from "./flags.ts";
@@ -92,7 +92,7 @@ async function installFile(path: string, content: Buffer, mode: number, gid = 0)
 	const isCurrent = existsSync(path) && content.equals(await readFile(path));
 	if (!isCurrent) {
 		await mkdir(dirname(path), { recursive: true });
-		await writeWhole(path, content, 0o600);
+		await writePrivate(path, content);
 	}
 	const found = await stat(path);
 	if (found.gid === gid && (found.mode & 0o777) === mode) return !isCurrent;

@@ -1,6 +1,6 @@
 /** Gets the declarations that a file needs: prompts on a terminal, and otherwise writes a schema template. */
 
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
@@ -8,7 +8,8 @@ import { formatOption } from "../../../src/shell.ts";
 import { FILL } from "../../data/describing/proposal.ts";
 import { parseBounds, parseCategories } from "../../training/declarations.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";
-import { formatCommand } from "../common/commandLine.ts";
+import { formatCorrectedCommand } from "../common/commandLine.ts";
+import { makeOutputFolder, writeInPlace } from "../common/outputFiles.ts";
 import { printable } from "../common/text.ts";
 
 /** Answers in the form of the flags that declare columns. */
@@ -114,8 +115,8 @@ async function writeOnce(stem: string, text: string): Promise<string> {
 	for (let number = 1; ; number++) {
 		const path = `${stem}${number === 1 ? "" : `-${number}`}.schema.yaml`;
 		try {
-			await mkdir(dirname(path), { recursive: true });
-			await writeFile(path, text, { flag: "wx" });
+			await makeOutputFolder(dirname(path));
+			await writeInPlace(path, text, { flag: "wx" });
 			return path;
 		} catch (cause) {
 			const { code } = cause as NodeJS.ErrnoException;
@@ -135,5 +136,5 @@ export function commandWith(args: readonly string[], schemaFile: string): string
 	const isFlag = (arg: string | undefined): boolean =>
 		/^--(?:bounds|categories|ignore|text|image|encoder|header-line)$/.test(arg ?? "");
 	const kept = args.filter((arg, i) => !isFlag(arg.split("=")[0]) && !isFlag(args[i - 1]));
-	return formatCommand(kept, ["--description", schemaFile]);
+	return formatCorrectedCommand(kept, ["--description", schemaFile]);
 }
