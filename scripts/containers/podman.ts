@@ -7,8 +7,10 @@ const LIMITS = ["--ulimit=nofile=8192:8192", "--ulimit=nproc=4096:4096"];
 
 export class Podman {
 	readonly #options: readonly string[];
+	readonly #layers: string;
 
 	constructor(folder: string) {
+		this.#layers = join(folder, "storage/overlay");
 		this.#options = [
 			`--root=${join(folder, "storage")}`,
 			`--runroot=${join(folder, "run")}`,
@@ -59,5 +61,7 @@ export class Podman {
 	/** Removes all containers, so that the folder can be deleted. */
 	async close(): Promise<void> {
 		await this.call("rm", "--all", "--force", "--time=0");
+		// Podman mounts this folder on itself, and may leave it mounted after a container that was still running.
+		await run("umount", ["--lazy", this.#layers]).catch(() => undefined);
 	}
 }
