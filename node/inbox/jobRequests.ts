@@ -89,7 +89,9 @@ export function jobItem(
 function nameTask(spec: ResolvedSpecification): string {
 	const proposal = readProposal(spec);
 	if (proposal === undefined) return `${words(spec.technique)} on ${spec.data.set}`;
-	return `${proposal.trainedOn === undefined ? "training" : "validation"} on a file that you name`;
+	return proposal.trainedOn === undefined
+		? "training on a file that you name"
+		: "validation on a file that you name";
 }
 
 /** The statement's own summary has only the job's part of a training's limit. */

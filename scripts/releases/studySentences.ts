@@ -16,7 +16,7 @@ const NOT_IN_STATES = [
 	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",
 	"mixed/clusterTerm.ts",
-	"performance/{disclosure,findings,shown}.ts",
+	"performance/{disclosure,findings,shown,validationStudy}.ts",
 	"performance/sources/**",
 	"terms/modelSums.ts",
 	"**/summedSets.ts",

@@ -14,6 +14,7 @@ const ALLOWED: Readonly<Record<string, number>> = {
 	"node/integrations/alerts/routes/smtp.ts": 1,
 	"node/jobs/runs/failures.ts": 1,
 	"node/store/levelFailure.ts": 1,
+	"src/learning/trainer.ts": 1,
 	"src/yaml/issues.ts": 1,
 
 	// These look for a code, a state, a command, a flag or a key, whose names never change.

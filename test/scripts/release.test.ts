@@ -208,7 +208,9 @@ describe("the trial of the images", () => {
 			env: { PATH: temporaryFolder(), ALTHING_TEST_ALL: "1" },
 			encoding: "utf8",
 		});
-		const missing = /^Error: Testing the image requires (.*)\.$/m.exec(stderr)?.[1]?.split(", ");
+		const missing = /^Error: Testing the image and the service requires (.*)\.$/m
+			.exec(stderr)?.[1]
+			?.split(", ");
 
 		expect(status).toBe(1);
 		expect(missing).toContain("podman");

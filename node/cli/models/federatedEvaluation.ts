@@ -168,7 +168,7 @@ async function proposeOnFile(
 	const { out } = session;
 	const node = await session.client();
 	const file = await describeFile(options.data!, options, () => modelSchema(node, request.job), out);
-	const offer = { node, out, request: { ...file, model: request.job }, name: "validation", flags: options };
+	const offer = { node, out, request: { ...file, model: request.job }, name: "evaluation", flags: options };
 	const { id, dataset } = await offerMapping(offer, async (choices) => {
 		const job = await node.call(
 			"model.proposeValidation",

@@ -59,7 +59,7 @@ describe("capped sums", () => {
 
 	it("say with noise that the loss is at its cap", () => {
 		const view = report(7, 0.01, 100, "none");
-		expect(metricsText(view)).toMatch(/^loss 7 \(.*\), capped$/);
+		expect(metricsText(view)).toMatch(/^loss 7\.00 \(.*\), capped$/);
 		expect(listMetricCaveats([view], true)).toEqual([expect.stringMatching(/^Warning.*Scale the labels/)]);
 		expect(report(1, 0.9, 100, "graded").lossAtCap).toBeUndefined();
 	});
