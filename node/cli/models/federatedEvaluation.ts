@@ -187,7 +187,7 @@ function refuseFederatedFile(file: string): AlthingError {
 	return new AlthingError(
 		"usage.invalid",
 		[
-			"Coefficients and scores have no schema, so --data must name a dataset that each member has registered under the same name.",
+			"To validate coefficients or a column of scores across the federation, --data must name a dataset instead of a file. Each member must first register its records under that name.",
 			`Here, run: althing data add NAME ${quotePath(file)} --schema SCHEMA`,
 			"Each other member does the same with its own file.",
 			"If one lacks the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",

@@ -23,7 +23,7 @@ export function writeRequest(rules: readonly FirewallRule[], organization: strin
 		`Firewall request for the Althing node of ${quoteName(organization)} on ${machine}`,
 		"",
 		"Althing trains models with other organizations. Its connections are encrypted and authenticated at both ends.",
-		"Each organization states its own address, so confirm an unexpected one with its operator.",
+		"These addresses were supplied by the other organizations. If one looks wrong, ask that organization before you allow it.",
 		...rules.flatMap((rule, index) => ["", `${index + 1}. ${TITLES[rule.kind]}`, ...describeRule(rule)]),
 	].join("\n");
 }
