@@ -2,7 +2,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { describeExactTraining } from "../../../node/training/agree/agreedTraining.ts";
 import { buildChoices } from "../../../node/training/agree/allowed.ts";
 import { buildOutline, toFileRequest } from "../../../node/training/agree/outline.ts";
@@ -14,8 +14,20 @@ import { codeOf } from "../../../src/data/features/cellCodes.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { datasetSchemaShape, registeredSchemaShape } from "../../../src/data/schema.ts";
 import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { rewindSeededBytes, seededBytes } from "../../adversary/harness/seededBytes.ts";
 import { buildTable, ODD_CELLS, writeRecord } from "./neighbors.ts";
 import { OPENED, ScriptedNode } from "./scriptedNode.ts";
+
+// Noise alone changes a proposal now and then, so neighboring files are compared under the same noise.
+vi.mock(import("node:crypto"), async (original) => ({
+	...(await original()),
+	randomFillSync: <Target>(target: Target) => {
+		const { buffer, byteOffset, byteLength } = target as Uint8Array;
+		new Uint8Array(buffer, byteOffset, byteLength).set(seededBytes(byteLength));
+		return target;
+	},
+}));
+beforeEach(rewindSeededBytes);
 
 const folder = await mkdtemp(join(tmpdir(), "althing-"));
 afterAll(() => rm(folder, { recursive: true }));
@@ -35,6 +47,7 @@ async function buildRequest(
 }
 
 async function publish(text: string, flags: object): Promise<Publication> {
+	rewindSeededBytes();
 	const node = new ScriptedNode();
 	await node.start(await buildRequest(text, flags));
 	return node.published[0]!;
@@ -56,6 +69,7 @@ describe("with noise", { timeout: 60_000 }, () => {
 			"ill: one of 0, 1",
 		]);
 		expect(registeredSchemaShape.parse(usual.schema)).toEqual(usual.schema);
+		expect((await publish(TABLE, PRIVATE)).ranges, "the noise is seeded").toEqual(usual.ranges);
 
 		for (const cells of [...ODD_CELLS, { ill: "unknown" }, { ill: "" }]) {
 			const { schema, sources, measurements, ranges } = await publish(TABLE + writeRecord(cells), PRIVATE);
