@@ -10,6 +10,7 @@ import { metricsText } from "../../src/techniques/training/evaluation/metricText
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import { JOB_EVALUATED_EVENT } from "../api/eventTypes.ts";
+import type { Hindrance } from "../api/jobs/jobCause.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobState, RoundView } from "../api/jobs/jobs.ts";
 import type { Budgets, JobSpending } from "../budget/budgets.ts";
@@ -264,7 +265,7 @@ export class JobProgress {
 	async #change(job: JobRuntime, state: JobState, given: string | undefined, cause: Cause): Promise<void> {
 		const { states, slots, keeping, entries, departures, withdrawals, onEnded } = this.#parts;
 		// Any other reason would promise that the job resumes.
-		const reason = (state === "waiting" ? this.shortfall(job) : undefined) ?? given;
+		const reason = (state === "waiting" ? this.shortfall(job)?.message : undefined) ?? given;
 		if (!states.allows(job.jobId, state)) return;
 
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
@@ -347,15 +348,17 @@ export class JobProgress {
 	}
 
 	/** Names the members that a job needs and lacks. What this organization can remedy itself comes before others' absences. */
-	shortfall(job: JobRuntime): string | undefined {
+	shortfall(job: JobRuntime): Hindrance | undefined {
 		const { departures, withdrawals } = this.#parts;
 		const hasOwnCause = withdrawals.has(job.jobId) || job.awaitsAgreement;
 		return departures.notice(job) ?? (hasOwnCause ? undefined : departures.absenceNotice(job));
 	}
 
 	/** Returns why this organization does not contribute to the job's round, such as a spent budget. */
-	ownHindrance({ jobId }: JobRuntime): string | undefined {
-		return this.#parts.withdrawals.reasonOf(jobId);
+	ownHindrance({ jobId, self }: JobRuntime): Hindrance | undefined {
+		const message = this.#parts.withdrawals.reasonOf(jobId);
+		if (message === undefined) return undefined;
+		return { cause: { code: "no_contribution", members: [self] }, message };
 	}
 
 	/** Lets a job continue without absent members, makes it wait for them, or fails it if they are gone for good. */
@@ -370,7 +373,7 @@ export class JobProgress {
 		if (failure !== undefined) return job.fail(failure);
 		if (!states.isRunning(jobId)) return;
 
-		const notice = this.shortfall(job);
+		const notice = this.shortfall(job)?.message;
 		const given = this.#lacking.get(jobId);
 		if (notice !== undefined) {
 			this.#lacking.set(jobId, notice);
@@ -385,7 +388,7 @@ export class JobProgress {
 	async noteReach(job: JobRuntime): Promise<void> {
 		const id = job.jobId;
 		const state = this.#parts.states.of(id);
-		const reason = job.outOfReach();
+		const reason = job.outOfReach()?.reason;
 		const given = this.#outOfReach.get(id);
 		const isOutdated = state === "waiting" && given !== reason && given === this.#parts.states.reasonOf(id);
 		if (reason !== undefined && (state === "running" || isOutdated)) {

@@ -221,12 +221,14 @@ export class JobReports {
 		if (now === undefined) return { ...summary, now };
 
 		const split = this.#parts.splits.find(job);
+		const loading = this.#parts.code.notice(job);
+		const cause = loading === undefined ? now.cause : { code: "trainer" as const, members: [self] };
 		const sentences = [
-			this.#parts.code.notice(job) ?? now.message,
+			loading ?? now.message,
 			...(split?.isOpen ? [split.notice] : []),
 			...this.#upgradeNotices(job),
 		];
-		return { ...summary, now: { ...now, message: sentences.join(" ") } };
+		return { ...summary, now: { ...now, cause, message: sentences.join(" ") } };
 	}
 
 	/** Names the members whose builds keep them out of the job. */

@@ -5,6 +5,7 @@ import { STEPS } from "../../../protocols/wait.ts";
 import { derivation } from "../../../src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
+import { jobCause } from "./jobCause.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
 import { trainingPlan } from "./trainingPlan.ts";
 
@@ -14,6 +15,7 @@ const jobNow = z.object({
 	step: z.enum(["approval", "start", "queue", "preparation", "quorum", ...STEPS]),
 	/** A description of who the job is waiting for, and why. */
 	message: z.string(),
+	cause: jobCause.describe("The same for programs."),
 	/** The round in progress, zero-based. */
 	round: count.optional(),
 	/** The time since that round began on this node. */

@@ -83,7 +83,7 @@ export interface Run {
 	/** Returns the step and the peers that the protocol is waiting for. */
 	wait?(): Wait | undefined;
 	/** Returns why the run cannot continue with the current connections, if it cannot. */
-	outOfReach?(): string | undefined;
+	outOfReach?(): OutOfReach | undefined;
 	/** Replaces {@link RunKind.lacks} if the answer depends on the run's state, unless it returns undefined. */
 	lacks?(gone: readonly PeerId[]): readonly PeerId[] | undefined;
 	/** Stops waiting for former members. Only for a protocol that does not pass over absent participants. */
@@ -110,6 +110,15 @@ export interface Run {
 	progress?(): ShownProgress | undefined;
 	/** Resolves when all write-ahead records are durable. */
 	stop(): Promise<void>;
+}
+
+/** Too few participants are connected for a run to continue. */
+export interface OutOfReach {
+	/** The participants that are not connected. */
+	readonly away: readonly PeerId[];
+	/** How many participants the run needs, including this node. */
+	readonly needed: number;
+	readonly reason: string;
 }
 
 export type RunView = Pick<
@@ -298,14 +307,24 @@ export async function storedFor(
 type Links = Pick<RunSurroundings, "network" | "self">;
 
 /** Returns the participants that are not connected to this node. */
-export function awayAmong(participants: readonly PeerId[], { network, self }: Links): PeerId[] {
+function awayAmong(participants: readonly PeerId[], { network, self }: Links): PeerId[] {
 	const linked = new Set(network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : [])));
 	return participants.filter((peer) => peer !== self.peer && !linked.has(peer));
 }
 
-/** Counts the connected participants, including this node. */
-export function connectedAmong(participants: readonly PeerId[], links: Links): number {
-	return participants.length - awayAmong(participants, links).length;
+/** Returns who is missing if fewer than `needed` of the participants are connected, counting this node. */
+export function checkReach(
+	participants: readonly PeerId[],
+	links: Links,
+	needed = participants.length,
+): OutOfReach | undefined {
+	const away = awayAmong(participants, links);
+	const connected = participants.length - away.length;
+	if (connected >= needed) return undefined;
+
+	const wanted = needed === participants.length ? "all" : needed;
+	const reason = `${connected} of ${participants.length} participants are connected, and ${wanted} are needed; the job resumes automatically`;
+	return { away, needed, reason };
 }
 
 /** Returns the network channel and journal record kind of a started job. */

@@ -7,6 +7,7 @@
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { memberOf } from "../../../protocols/federation/index.ts";
+import type { Hindrance } from "../../api/jobs/jobCause.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { Runs } from "../runs/runs.ts";
 import type { Absence, Absences } from "./absences.ts";
@@ -47,15 +48,21 @@ export class Departures {
 		this.#runs = runs;
 	}
 
-	/** Returns the status text of a job that lacks a member, until it fails, or that lacks its trainer here. */
-	notice(job: JobRuntime): string | undefined {
+	/** Explains a job that lacks a member, until it fails, or that lacks its trainer here. */
+	notice(job: JobRuntime): Hindrance | undefined {
 		const lacked = this.#lacked(job);
-		if (lacked.length === 0) return this.#ownDelay(job);
-		return `${this.#explain(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`;
+		if (lacked.length > 0)
+			return {
+				cause: { code: "members_gone", members: [...lacked] },
+				message: `${this.#explain(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`,
+			};
+
+		const message = this.#ownDelay(job);
+		return message === undefined ? undefined : { cause: { code: "trainer", members: [job.self] }, message };
 	}
 
-	/** Returns the status text of a job that needs members who have stopped, but can come back. */
-	absenceNotice(job: JobRuntime): string | undefined {
+	/** Explains a job that needs members who have stopped, but can come back. */
+	absenceNotice(job: JobRuntime): Hindrance | undefined {
 		const { participants = [], participation } = job;
 		if (this.#absences.of(job).size === 0) return undefined;
 
@@ -70,9 +77,14 @@ export class Departures {
 		if (lacked.length === 0) return undefined;
 
 		const errors = lacked.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
-		if (errors.length === lacked.length)
-			return `${this.#explain(job, lacked)} ${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`;
-		return `${this.#explain(job, lacked)} The other participants cannot continue alone. Ask for the reason, which \`althing job show\` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.`;
+		const advice =
+			errors.length === lacked.length
+				? `${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`
+				: "The other participants cannot continue alone. Ask for the reason, which `althing job show` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.";
+		return {
+			cause: { code: "members_stopped", members: [...lacked] },
+			message: `${this.#explain(job, lacked)} ${advice}`,
+		};
 	}
 
 	/** Returns the job's error once it has lacked a member for {@link GRACE_MS} without progress. */

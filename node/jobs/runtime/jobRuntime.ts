@@ -43,6 +43,7 @@ import { organizationOf } from "../runs/jobEvents.ts";
 import {
 	channelOf,
 	type Generation,
+	type OutOfReach,
 	type RoundModel,
 	type Run,
 	type RunEvent,
@@ -361,7 +362,7 @@ export class JobRuntime {
 	}
 
 	/** Returns why no round can complete with the current connections, if none can. */
-	outOfReach(): string | undefined {
+	outOfReach(): OutOfReach | undefined {
 		return this.#run?.outOfReach?.();
 	}
 

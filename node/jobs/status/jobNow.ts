@@ -5,6 +5,7 @@ import type { Activity, Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { minuteText } from "../../../src/compliance/sentences.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -22,18 +23,18 @@ interface Known {
 	/** Jobs that wait for a slot here, in order. */
 	readonly queue: readonly string[];
 	/** Set if the job needs an absent or former member (runtime/departures.ts), or this one cannot contribute. */
-	readonly shortfall?: string | undefined;
+	readonly shortfall?: Hindrance | undefined;
 	/** The run's current wait, if its protocol reports one. */
 	readonly wait: Wait | undefined;
 	/** The time on the protocol clock. */
 	readonly nowMs: number;
 }
 
-type Finding = Pick<JobNow, "step" | "message"> & Pick<Wait, "awaited">;
+type Finding = Pick<JobNow, "step" | "message" | "cause"> & Pick<Wait, "awaited">;
 
 /** Every role reads this, so it does not say why. */
 const HELD_HERE =
-	"This organization has yet to decide. Its privacy officer or admin finds the job under Requests in the dashboard, or with `althing inbox`.";
+	"Its privacy officer or admin finds the job under Requests in the dashboard, or with `althing inbox`.";
 
 const START_NOW =
 	"To start with those that have approved, abort the job and submit it with `waitFor: quorum`.";
@@ -91,14 +92,14 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 }
 
 function findingOf(job: JobRuntime, known: Known): Finding {
-	if (known.shortfall !== undefined) return { step: "quorum", awaited: [], message: known.shortfall };
+	if (known.shortfall !== undefined) return { step: "quorum", awaited: [], ...known.shortfall };
 	if (job.participates) return afterStart(job, known);
 
 	const found = beforeStart(job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
 	const advice = [
-		...describeMisfits(job),
 		...(isHeldHere ? [HELD_HERE] : []),
+		...describeMisfits(job),
 		...(found.step === "approval" ? waysOut(job, known) : []),
 	];
 	return { ...found, message: [found.message, ...advice].join(" ") };
@@ -141,56 +142,62 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	const { departed } = job;
 	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
 	if (job.participants !== undefined) {
-		return answers.has(self)
-			? { step: "start", awaited: [], message: "This organization is joining the job." }
-			: waiting("approval", [self], "decide whether to join the running job", job, known);
+		if (answers.has(self)) return working("start", [], "This organization is joining the job.");
+		const joining = waiting("approval", [self], "decide whether to join the running job", job, known);
+		return withCause(joining, "approval");
 	}
 	if (!answers.has(self) && !known.isLeftToPerson)
-		return {
-			step: "preparation",
-			awaited: [self],
-			message: "This node is checking the job against its policy.",
-		};
+		return working("preparation", [self], "This node is checking the job against its policy.");
+
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	const needed = job.agreement.acceptancesNeeded;
 	const awaited = awaitedDecisions(job, answers);
-	if (accepted.length < needed)
-		return waiting(
-			"approval",
-			awaited,
-			`decide: ${accepted.length} of ${needed} needed approvals`,
-			job,
-			known,
-		);
-	if (awaited.length > 0) return waiting("approval", awaited, `answer: ${whyAwaited(job)}`, job, known);
+	if (accepted.length < needed || awaited.length > 0) {
+		const owed =
+			accepted.length < needed
+				? `decide: ${accepted.length} of ${needed} needed approvals`
+				: `answer: ${whyAwaited(job)}`;
+		return withCause(waiting("approval", awaited, owed, job, known), "approval", needed);
+	}
+
 	const away = accepted.filter((peer) => !connected.has(peer));
-	return accepted.length - away.length < needed
-		? waiting("quorum", away, `reconnect: the job needs ${needed} approving members to start`, job, known)
-		: {
-				step: "start",
-				awaited: [],
-				message: "Enough members have approved. They are agreeing on the participants.",
-			};
+	if (accepted.length - away.length >= needed)
+		return working("start", [], "Enough members have approved. They are agreeing on the participants.");
+	const owed = `reconnect: the job needs ${needed} approving members to start`;
+	return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
 }
 
 function afterStart(job: JobRuntime, known: Known): Finding {
-	const { self, queue, connected, wait } = known;
+	const { self, queue, wait } = known;
 	const place = queue.indexOf(job.jobId) + 1;
-	if (place > 0)
-		return waiting("queue", [self], `finish another job: this is number ${place} in its queue`, job, known);
-	const away = job.participants?.filter((peer) => !connected.has(peer)) ?? [];
+	if (place > 0) {
+		const message = `This node must first finish another job: this is number ${place} in its queue.`;
+		return withCause(working("queue", [self], message), "queue");
+	}
 	if (job.run === undefined)
-		return waiting("preparation", [self], "plan the job, and start or resume it", job, known);
+		return working("preparation", [self], "This node is planning the job, to start or resume it.");
 	const outOfReach = job.outOfReach();
-	if (outOfReach !== undefined) return waiting("quorum", away, `reconnect: ${outOfReach}`, job, known);
-	if (wait === undefined)
-		return { step: "computation", awaited: [], message: "The computation is in progress." };
-	const { step, coordinator = self, awaited } = wait;
+	if (outOfReach !== undefined) {
+		const { away, needed, reason } = outOfReach;
+		return withCause(
+			waiting("quorum", away, `reconnect: ${reason}`, job, known),
+			"members_unreachable",
+			needed,
+		);
+	}
+
+	const found = inRound(wait, job, known);
+	return job.awaitsAgreement ? { ...found, cause: { code: "consent", members: [self] } } : found;
+}
+
+function inRound(wait: Wait | undefined, job: JobRuntime, known: Known): Finding {
+	if (wait === undefined) return working("computation", [], "The computation is in progress.");
+	const { step, coordinator = known.self, awaited } = wait;
 	if (step === "input" && awaited.length > 0) return waitingForInputs(wait, job, known);
 	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
 	const busy = job.participants?.filter((peer) => activityOf(peer, known) !== undefined) ?? [];
 	if (busy.length > 0) return waiting(step, busy, "finish", job, known);
-	if (coordinator === self) return waiting(step, [self], OWED[step], job, known);
+	if (coordinator === known.self) return waiting(step, [], OWED[step], job, known);
 	return waiting(step, [coordinator], "continue as coordinator", job, known);
 }
 
@@ -217,11 +224,29 @@ function waiting(
 	known: Known,
 ): Finding {
 	const awaited = owing.filter((peer) => !departed.includes(peer));
-	const names = awaited.map((peer) => {
-		const why = known.connected.has(peer) ? activityOf(peer, known) : "not connected";
-		return `${organizationOf(charter, peer)}${why === undefined ? "" : ` (${why})`}`;
-	});
-	return { step, awaited, message: `Waiting for ${awaitedText(names) || "the others"} to ${owed}.` };
+	const others = awaited.filter((peer) => peer !== known.self);
+	const names = others.map((peer) => `${organizationOf(charter, peer)}${remarkOn(peer, known)}`);
+	const forOthers = `Waiting for ${awaitedText(names) || "the others"} to ${owed}.`;
+	if (others.length === awaited.length) return working(step, awaited, forOthers);
+
+	// A node never says that it waits for itself.
+	const here = `${step === "approval" ? "This organization" : "This node"}${remarkOn(known.self, known)}`;
+	if (others.length === 0) return working(step, awaited, `${here} has yet to ${owed}.`);
+	const alsoOwed = step === "approval" ? "decide" : "do so too";
+	return working(step, awaited, `${forOthers} ${here} has yet to ${alsoOwed}.`);
+}
+
+function working(step: JobNow["step"], awaited: readonly PeerId[], message: string): Finding {
+	return { step, awaited, message, cause: { code: "working", members: [...awaited] } };
+}
+
+function withCause(found: Finding, code: JobCause["code"], needed?: number): Finding {
+	return { ...found, cause: { ...found.cause, code, ...(needed !== undefined && { needed }) } };
+}
+
+function remarkOn(peer: PeerId, known: Known): string {
+	const remark = known.connected.has(peer) ? activityOf(peer, known) : "not connected";
+	return remark === undefined ? "" : ` (${remark})`;
 }
 
 function activityOf(peer: PeerId, { wait, nowMs }: Known): string | undefined {

@@ -231,7 +231,8 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	// Both are made from what `job.show` gives the caller.
 	"job.figures": "figures{ title caption svg section }",
 	"job.report": "name mediaType base64 warning",
-	"job.status": `${JOB} ${HELD} now{ step message round seconds coordinator members{ ${MEMBER} connected awaited part } }`,
+	"job.status": `${JOB} ${HELD} now{ step message cause{ code members needed } round seconds coordinator
+		members{ ${MEMBER} connected awaited part } }`,
 	"job.rounds": `${ROUNDS} ownFigures`,
 	"job.abort": JOB,
 	"job.resume": JOB,

@@ -148,8 +148,10 @@ it("names who has not approved, is slow or is away, and the place in the queue",
 	const [slow, onlooker, other] = [(leader + 1) % 4, (leader + 2) % 4, (leader + 3) % 4] as const;
 	for (const place of [leader, onlooker, other]) nodes[place]!.finish();
 	for (const place of [leader, slow, onlooker]) {
-		const { message } = await untilWaiting(place, job, "input", [slow]);
-		expect(message).toBe(`Waiting for Site ${slow} to compute and send a contribution.`);
+		const { message, cause } = await untilWaiting(place, job, "input", [slow]);
+		const subject = place === slow ? "This node has yet" : `Waiting for Site ${slow}`;
+		expect(message).toBe(`${subject} to compute and send a contribution.`);
+		expect(cause).toEqual({ code: "working", members: [peers[slow]] });
 	}
 
 	const outsider = world.join(signingKeyFromSeed(generateIdentitySeed()).peer, { classify: () => "member" });
@@ -184,7 +186,7 @@ it("waits beyond a phase at default timeouts, and says why", { tags: "slow", tim
 	for (const { finish } of nodes) finish();
 	nodes[2]!.hold();
 	const job = await started({ ...SPEC, aggregation: {} });
-	const waiting = /^Waiting for Site 2 \(computing its contribution for (?:[7-9]|\d\d) s\) to /;
+	const waiting = /^(?:Waiting for Site 2|This node) \(computing its contribution for (?:[7-9]|\d\d) s\) /;
 	for (const { jobs } of nodes)
 		await vi.waitFor(
 			async () => expect((await jobs.status({ job })).now?.message).toMatch(waiting),

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { jobLine } from "../../../node/cli/jobs/jobText.ts";
 import { jobNow } from "../../../node/jobs/status/jobNow.ts";
+import { STEPS } from "../../../protocols/wait.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 
 const peers = ["a", "b", "c"];
@@ -26,8 +27,43 @@ function messageAtA(awaited: string[], activities: Record<string, string>) {
 
 test("a node that trains also names the others that do", () => {
 	expect(messageAtA(["a"], { a: "computing", b: "transferring", c: "computing" })).toBe(
-		"Waiting for A (computing its contribution for 9 s), C (computing its contribution for 9 s) to compute and send a contribution.",
+		"Waiting for C (computing its contribution for 9 s) to compute and send a contribution. This node (computing its contribution for 9 s) has yet to do so too.",
 	);
+});
+
+function nowAtA(known: object, changes: object = {}) {
+	const usual = { self: "a", connected: new Set(peers), answers: new Map(), queue: [], nowMs: 0 };
+	return jobNow({ ...job, ...changes } as never, { ...usual, ...known } as never);
+}
+
+test.each(STEPS)("a node never says that it waits for itself in the step %s", (step) => {
+	for (const awaited of [[], ["a"], ["a", "b"]])
+		for (const coordinator of ["a", "b", undefined])
+			expect(nowAtA({ wait: { step, awaited, coordinator } })?.message).not.toMatch(/\bA\b/);
+});
+
+test("each phase names its cause", () => {
+	const proposed = { participants: undefined, participates: false, run: undefined, proposal: {} };
+	const agreement = { isOpen: true, acceptancesNeeded: 2, awaited: [], responses: [], misfits: [] };
+	const answers = new Map(["a", "b"].map((peer) => [peer, { accept: true }]));
+	const alone = new Set(["a"]);
+	const outOfReach = () => ({ away: ["b", "c"], needed: 2, reason: "" });
+
+	expect(
+		[
+			nowAtA({ answers, connected: alone }, { ...proposed, agreement }),
+			nowAtA({ queue: ["other", "this"] }, { jobId: "this" }),
+			nowAtA({ connected: alone }, { outOfReach }),
+			nowAtA({ wait: { step: "consent", awaited: ["a"] } }, { awaitsAgreement: true }),
+			nowAtA({ wait: { step: "input", awaited: ["b"] } }),
+		].map((now) => now?.cause),
+	).toEqual([
+		{ code: "members_unreachable", members: ["b"], needed: 2 },
+		{ code: "queue", members: ["a"] },
+		{ code: "members_unreachable", members: ["b", "c"], needed: 2 },
+		{ code: "consent", members: ["a"] },
+		{ code: "working", members: ["b"] },
+	]);
 });
 
 test("a link is named only if all awaited transfers share it", () => {

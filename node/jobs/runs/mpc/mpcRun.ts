@@ -29,7 +29,8 @@ import { released, reportOutput, restored } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
 	channelOf,
-	connectedAmong,
+	checkReach,
+	type OutOfReach,
 	type RunKind,
 	type RunSurroundings,
 	type RunView,
@@ -138,12 +139,8 @@ class MpcRun extends ChannelRun {
 	}
 
 	/** Every participant is needed, because none holds another's shares. */
-	outOfReach(): string | undefined {
-		if (this.#machine.done) return undefined;
-		const { participants } = this.job;
-		const connected = connectedAmong(participants, this.node);
-		if (connected === participants.length) return undefined;
-		return `${connected} of ${participants.length} participants are connected, and all are needed; the job resumes automatically`;
+	outOfReach(): OutOfReach | undefined {
+		return this.#machine.done ? undefined : checkReach(this.job.participants, this.node);
 	}
 
 	wait(): Wait {

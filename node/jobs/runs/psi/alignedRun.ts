@@ -21,6 +21,7 @@ import { reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
 	type Generation,
+	type OutOfReach,
 	type Run,
 	type RunKind,
 	type RunSurroundings,
@@ -228,7 +229,7 @@ class AlignedRun implements Run {
 		this.#run?.catchUpToRound?.(from, round);
 	}
 
-	outOfReach(): string | undefined {
+	outOfReach(): OutOfReach | undefined {
 		return this.#run?.outOfReach?.();
 	}
 

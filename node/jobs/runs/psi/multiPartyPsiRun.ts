@@ -14,7 +14,8 @@ import { ChannelRun } from "../channelRun.ts";
 import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
-	connectedAmong,
+	checkReach,
+	type OutOfReach,
 	type Recovered,
 	type RunKind,
 	type RunSurroundings,
@@ -147,11 +148,8 @@ class PsiOfManyRun extends ChannelRun {
 	}
 
 	/** Every party is needed. */
-	outOfReach(): string | undefined {
-		const all = this.#parties.length;
-		const connected = connectedAmong(this.#parties, this.node);
-		if (this.#comparison.done || connected === all) return undefined;
-		return `${connected} of ${all} organizations are connected, and all are needed; the job resumes automatically`;
+	outOfReach(): OutOfReach | undefined {
+		return this.#comparison.done ? undefined : checkReach(this.#parties, this.node);
 	}
 
 	get awaitsAgreement(): boolean {

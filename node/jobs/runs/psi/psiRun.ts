@@ -33,8 +33,10 @@ import { ChannelRun, type RunChannel } from "../channelRun.ts";
 import { comparedBy, comparedEarlier, reportOutput } from "../computationEvents.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
+	checkReach,
 	channelOf as jobChannelOf,
 	type Lineup,
+	type OutOfReach,
 	type Recovered,
 	type Run,
 	type RunKind,
@@ -220,11 +222,9 @@ class PsiRun extends ChannelRun {
 		return this.#machine.done ? 1 : 0;
 	}
 
-	outOfReach(): string | undefined {
-		const { network } = this.node;
-		const isLinked = network.peers().some(({ peer, connected }) => peer === this.#setting.other && connected);
-		if (this.#machine.done || isLinked) return undefined;
-		return "the other organization is not connected; the job resumes automatically";
+	outOfReach(): OutOfReach | undefined {
+		const parties = [this.node.self.peer, this.#setting.other];
+		return this.#machine.done ? undefined : checkReach(parties, this.node);
 	}
 
 	get awaitsAgreement(): boolean {

@@ -6,8 +6,7 @@ import type { TrainingJob } from "../../../../protocols/training/index.ts";
 import { organizationOf } from "../jobEvents.ts";
 
 /** @param away the participants that are not connected */
-export function waitReason(charter: Charter, away: readonly PeerId[]): string | undefined {
-	if (away.length === 0) return undefined;
+export function waitReason(charter: Charter, away: readonly PeerId[]): string {
 	return `every sum needs all participants, and the job resumes automatically with ${namesOf(charter, away)}`;
 }
 

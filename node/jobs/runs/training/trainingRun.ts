@@ -38,10 +38,10 @@ import type { LocalWork } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
-	awayAmong,
 	channelOf,
-	connectedAmong,
+	checkReach,
 	type Generation,
+	type OutOfReach,
 	paymentOf,
 	type RoundModel,
 	type Run,
@@ -210,16 +210,14 @@ class TrainingRun implements Run {
 	}
 
 	/** Returns the reason if too few participants are connected for a round to finish. */
-	outOfReach(): string | undefined {
+	outOfReach(): OutOfReach | undefined {
 		if (this.#machine.done) return undefined;
 		const { charter } = this.#node;
 		const { participants, participation } = this.#plannedFor(this.generation);
-		if (traitsOf(this.#started.spec).fixedSet)
-			return waitReason(charter, awayAmong(participants, this.#node));
-		const connected = connectedAmong(participants, this.#node);
 		const needed = neededForRound(this.#started.spec, charter, participants, participation.minimumSurvivors);
-		if (connected >= needed) return undefined;
-		return `${connected} of ${participants.length} participants are connected, and ${needed} are needed; the job resumes automatically`;
+		const found = checkReach(participants, this.#node, needed);
+		if (found === undefined || !traitsOf(this.#started.spec).fixedSet) return found;
+		return { ...found, reason: waitReason(charter, found.away) };
 	}
 
 	lacks(gone: readonly PeerId[]): readonly PeerId[] | undefined {

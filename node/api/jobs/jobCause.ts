@@ -1,0 +1,40 @@
+/** Why a job is not advancing at this moment, as a code with facts. The status has the sentence and the remedy. */
+
+import { z } from "zod";
+import { peerId } from "../common.ts";
+
+/** What each code means, and whom `members` lists with it. */
+export const JOB_CAUSES = {
+	approval: "The members have yet to accept or reject the job.",
+	members_unreachable: "The job cannot continue without some of the members, which are not connected.",
+	members_stopped:
+		"The job cannot continue without some of the members, at which it is stopped or has no contribution.",
+	members_gone: "The members have left the federation or aborted the job, which therefore fails shortly.",
+	queue: "The job waits for a free slot at the members.",
+	no_contribution: "This node cannot contribute to the round, for example because its budget is spent.",
+	trainer: "This node's trainer is loading, or fails to load.",
+	consent: "The job continues only after `althing job continue` at this node.",
+	working: "Nothing is known to be wrong. The members, if any, have the next step to do.",
+} as const;
+
+export const jobCause = z.object({
+	code: z.enum(Object.keys(JOB_CAUSES) as (keyof typeof JOB_CAUSES)[]).describe(
+		Object.entries(JOB_CAUSES)
+			.map(([code, meaning]) => `\`${code}\`: ${meaning}`)
+			.join(" "),
+	),
+	members: z.array(peerId).describe("The members at which the cause lies. This node can be one of them."),
+	needed: z
+		.int()
+		.positive()
+		.optional()
+		.describe("How many members must approve the job, or take part in its round, including this node."),
+});
+
+export type JobCause = z.infer<typeof jobCause>;
+
+/** A cause with its sentences for people, which include the remedy. */
+export interface Hindrance {
+	readonly cause: JobCause;
+	readonly message: string;
+}
