@@ -76,13 +76,7 @@ export async function openWithPassphrase(
 	passphrase: string | Uint8Array,
 	sealed: Uint8Array,
 ): Promise<Uint8Array> {
-	if (sealed.length < HEADER_BYTES + TAG_BYTES + CHECKSUM_BYTES) throw corrupt("it is too short");
-	const header = sealed.slice(0, HEADER_BYTES);
-	const content = sealed.subarray(HEADER_BYTES, sealed.length - CHECKSUM_BYTES);
-	if (!equalBytes(header.subarray(0, MAGIC.length), MAGIC)) throw corrupt("it is not an encrypted keystore");
-	if (!equalBytes(sealed.subarray(sealed.length - CHECKSUM_BYTES), checksumOf(header, content))) {
-		throw corrupt("its checksum does not match");
-	}
+	const { header, content } = splitSealed(sealed);
 	const version = header[MAGIC.length];
 	if (version !== VERSION) throw corrupt(`its format version ${version} is not known to this release`);
 	const cost = costOf(header);
@@ -100,6 +94,21 @@ export async function openWithPassphrase(
 	} finally {
 		key.fill(0);
 	}
+}
+
+/**
+ * Splits the output of {@link sealWithPassphrase} and verifies its checksum, which needs no passphrase.
+ * @throws AlthingError `keystore.corrupt`
+ */
+export function splitSealed(sealed: Uint8Array): { header: Uint8Array; content: Uint8Array } {
+	if (sealed.length < HEADER_BYTES + TAG_BYTES + CHECKSUM_BYTES) throw corrupt("it is too short");
+	const header = sealed.slice(0, HEADER_BYTES);
+	const content = sealed.subarray(HEADER_BYTES, sealed.length - CHECKSUM_BYTES);
+	if (!equalBytes(header.subarray(0, MAGIC.length), MAGIC)) throw corrupt("it is not an encrypted keystore");
+	if (!equalBytes(sealed.subarray(sealed.length - CHECKSUM_BYTES), checksumOf(header, content))) {
+		throw corrupt("its checksum does not match");
+	}
+	return { header, content };
 }
 
 /**

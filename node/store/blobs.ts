@@ -83,6 +83,11 @@ export async function openBlobs(
 	return new FileBlobs(directory, key, onDamaged);
 }
 
+/** Opens existing blobs in order to verify them. Nothing is created, deleted or set aside. */
+export function inspectBlobs(directory: string, key: Uint8Array): Pick<FileBlobs, "sizes" | "inspect"> {
+	return new FileBlobs(directory, key, () => undefined);
+}
+
 class FileBlobs implements Blobs {
 	readonly #directory: string;
 	readonly #key: Uint8Array;
@@ -158,29 +163,45 @@ class FileBlobs implements Blobs {
 		return this.#read(hash, KEPT);
 	}
 
-	/** @param into allocates the target for the plaintext */
+	async inspect(hash: string): Promise<"intact" | "absent" | "damaged"> {
+		const found = await this.#decrypt(hash, NOTHING_KEPT);
+		return typeof found === "string" ? found : "intact";
+	}
+
 	async #read<Target extends Plaintext>(
 		hash: string,
 		into: (sizeBytes: number) => Target,
 	): Promise<Target | undefined> {
+		const found = await this.#decrypt(hash, into);
+		if (found === "absent") return undefined;
+		if (found !== "damaged") return found;
+
 		const path = this.#pathOf(hash);
+		await rename(path, `${path}${DAMAGED}`);
+		this.#onDamaged(hash);
+		return undefined;
+	}
+
+	/** @param into allocates the target for the plaintext */
+	async #decrypt<Target extends Plaintext>(
+		hash: string,
+		into: (sizeBytes: number) => Target,
+	): Promise<Target | "absent" | "damaged"> {
 		try {
-			const file = await openFile(path, "r");
+			const file = await openFile(this.#pathOf(hash), "r");
 			try {
 				return await this.#opened(hash, file, into);
 			} finally {
 				await file.close();
 			}
 		} catch (cause) {
-			if (isAbsent(cause)) return undefined;
+			if (isAbsent(cause)) return "absent";
 			// An unreadable sector also counts as damage. Other system errors do not.
 			const isDamage =
 				hasCode(cause, "crypto.not_authentic") || (cause as NodeJS.ErrnoException).code === "EIO";
 			if (!isDamage) throw cause;
+			return "damaged";
 		}
-		await rename(path, `${path}${DAMAGED}`);
-		this.#onDamaged(hash);
-		return undefined;
 	}
 
 	async #opened<Target extends Plaintext>(

@@ -70,6 +70,8 @@ export interface Journal<Kind extends string = string> {
 	/** Changes when the journal is rewritten. Archive positions are only valid for one id. */
 	readonly id: string;
 	readonly recovery: JournalRecovery;
+	/** The number of records that a summary covered when the journal was opened. Startup does not read them. */
+	readonly skippedRecords: number;
 	/** Resolves with `store.journal_failed` at the first write error, after which the process must exit. */
 	readonly failed: Promise<AlthingError>;
 	/** Sequence of the last acknowledged record, 0 when empty. */
@@ -168,6 +170,7 @@ class ArchivingJournal implements Journal {
 	readonly path: string;
 	readonly id: string;
 	readonly recovery: JournalRecovery;
+	readonly skippedRecords: number;
 	readonly failed: Promise<AlthingError>;
 	readonly #options: JournalOptions;
 	readonly #reportFailure: (failure: AlthingError) => void;
@@ -199,6 +202,7 @@ class ArchivingJournal implements Journal {
 		this.id = toHex(archive.id);
 		const isDamaged = summary === "damaged";
 		this.#found = isDamaged ? undefined : summary;
+		this.skippedRecords = this.#found?.position.sequence ?? 0;
 		this.recovery = {
 			records: file.lastSequence,
 			truncatedBytes,
@@ -514,11 +518,11 @@ export function linesOf(body: Uint8Array): Uint8Array[] {
 	return [...lines, body.subarray(from)];
 }
 
-function archivePath(journalPath: string): string {
+export function archivePath(journalPath: string): string {
 	return `${journalPath}.archive`;
 }
 
-function summaryPath(journalPath: string): string {
+export function summaryPath(journalPath: string): string {
 	return `${journalPath}.summary`;
 }
 
@@ -539,7 +543,7 @@ async function openArchive(
 	});
 }
 
-function olderCopy(path: string, { lastSequence }: JournalFile, expected: number): AlthingError {
+export function olderCopy(path: string, { lastSequence }: JournalFile, expected: number): AlthingError {
 	return corruptStore(
 		`${path} ends at record ${lastSequence}, but record ${expected} was already written. The file was truncated or replaced by an older copy.`,
 		{ file: path, sequence: lastSequence, expected },

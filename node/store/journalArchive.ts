@@ -88,10 +88,14 @@ export class JournalArchive {
 	 * @returns undefined if the archive is missing or holds only a damaged header
 	 * @throws AlthingError `store.corrupt`
 	 */
-	static async open(path: string, key: Uint8Array): Promise<JournalArchive | undefined> {
+	static async open(
+		path: string,
+		key: Uint8Array,
+		{ isReadOnly = false } = {},
+	): Promise<JournalArchive | undefined> {
 		let file: FileHandle;
 		try {
-			file = await open(path, constants.O_RDWR);
+			file = await open(path, isReadOnly ? constants.O_RDONLY : constants.O_RDWR);
 		} catch (cause) {
 			if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
 			throw cause;

@@ -1,5 +1,5 @@
 /** The active journal file, which receives appends until its records move to the archive. */
-import type { FileHandle } from "node:fs/promises";
+import { type FileHandle, open } from "node:fs/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";
 import { createFile, openDurable, readExactly, writeDurably } from "./fileBytes.ts";
@@ -44,16 +44,18 @@ export class JournalFile {
 
 	/**
 	 * Opens and verifies the whole file, truncating a torn last write.
+	 * @param isReadOnly leaves a torn write in place and ignores it, so that another process may be writing
 	 * @returns no file if it is missing or was torn during creation
 	 * @throws AlthingError `store.corrupt`, `store.wrong_key`
 	 */
 	static async open(
 		path: string,
 		key: Uint8Array,
+		{ isReadOnly = false } = {},
 	): Promise<{ readonly file?: JournalFile; readonly truncatedBytes: number }> {
 		let file: FileHandle;
 		try {
-			file = await openDurable(path);
+			file = await (isReadOnly ? open(path, "r") : openDurable(path));
 		} catch (cause) {
 			if ((cause as NodeJS.ErrnoException).code === "ENOENT") return { truncatedBytes: 0 };
 			throw cause;
@@ -76,10 +78,10 @@ export class JournalFile {
 			let step = await reader.next();
 			while (!step.done) step = await reader.next();
 			const end = step.value;
-			if (end.offset < size) await file.truncate(end.offset);
+			if (end.offset < size && !isReadOnly) await file.truncate(end.offset);
 			// The content may be only in the page cache, for example after a copy, and later writes sync only their
 			// own bytes.
-			await file.sync();
+			if (!isReadOnly) await file.sync();
 			return {
 				file: new JournalFile(path, file, keys, { start, end, before }),
 				truncatedBytes: size - end.offset,
@@ -116,6 +118,11 @@ export class JournalFile {
 
 	get lastSequence(): number {
 		return this.#end.sequence;
+	}
+
+	/** Returns the file as it is stored, up to the end of its last record. */
+	readBytes(): Promise<Uint8Array> {
+		return readExactly(this.#file, 0, this.#end.offset);
 	}
 
 	/** Writes records durably. After an error the file must not be written to again. */

@@ -223,7 +223,7 @@ async function openParts(directory: string, key: Uint8Array): Promise<OpenParts>
 	}
 }
 
-function journalIn(directory: string, key: Uint8Array): JournalLocation {
+export function journalIn(directory: string, key: Uint8Array): JournalLocation {
 	return {
 		path: join(directory, "journal"),
 		key: subkey(key, "journal"),
@@ -382,6 +382,6 @@ class JournaledStore implements Store {
 	}
 }
 
-function subkey(key: Uint8Array, purpose: string): Uint8Array {
+export function subkey(key: Uint8Array, purpose: string): Uint8Array {
 	return deriveKey(key, new Uint8Array(0), `althing/store/${purpose}/v1`, 32);
 }
