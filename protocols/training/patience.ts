@@ -24,10 +24,10 @@ const TRANSFER_LASTS_MS = 3000;
 /** A round's transfers may take as long as all vectors need to cross one link of 2 Mbit/s four times. */
 const SLOWEST = { bytesPerMs: 250, crossings: 4 };
 
-/** A minority may work this many times as long as the majority, or as the slowest did in an earlier round. */
+/** A minority may work this many times as long as the majority. */
 const SLOWER_BY = 16;
-const FIRST_LIMIT_MS = 3_600_000;
-const LEAST_LIMIT_MS = 300_000;
+/** Any participant may work this long in a round. One that exceeds it loses this allowance for the same time. */
+const ALLOWANCE_MS = 3_600_000;
 const MAX_LIMIT_MS = 86_400_000;
 
 /** A leader is `waiting` while its deadlines stand still, because a member may have told only it that it is busy. */
@@ -75,7 +75,6 @@ interface Spent {
 	/** The part during which most of the invited participants were busy. */
 	typicalMs: number;
 	transferMs: number;
-	isOverdue: boolean;
 }
 
 export class Patience {
@@ -85,11 +84,12 @@ export class Patience {
 	readonly #options: PatienceOptions;
 	readonly #self: PeerId;
 	readonly #busy = new Map<PeerId, Busy>();
-	/** The participants that were still busy at a round's limit, until one of their inputs is in a sum. */
-	readonly #late = new Set<PeerId>();
+	/**
+	 * When each participant that was still busy at its limit has its allowance again. This keeps a trainer that hangs from
+	 * costing an hour in every round. It does not restrain a liar, who can finish just within the limit.
+	 */
+	readonly #lateUntilMs = new Map<PeerId, number>();
 	#spent = nothingSpent(-1);
-	/** The longest that a round has waited without reaching its limit. */
-	#longestMs: number | undefined;
 	#tickMs: number | undefined;
 	/** When this node last had nothing to announce, or began its round. */
 	#idleMs = 0;
@@ -121,7 +121,7 @@ export class Patience {
 
 	/** Waits for these participants as for any other again, because they have contributed. */
 	forgive(survivors: readonly PeerId[]): void {
-		for (const peer of survivors) this.#late.delete(peer);
+		for (const peer of survivors) this.#lateUntilMs.delete(peer);
 	}
 
 	/** Call it about four times a second. */
@@ -141,6 +141,9 @@ export class Patience {
 		if (own !== undefined) this.note(this.#self, own, nowMs, 0);
 		for (const [peer, { untilMs }] of this.#busy)
 			if (untilMs < nowMs || !now.connected.has(peer)) this.#busy.delete(peer);
+		// A participant that returns may have been repaired. Its time in the current round stays spent.
+		for (const [peer, untilMs] of this.#lateUntilMs)
+			if (untilMs < nowMs || !now.connected.has(peer)) this.#lateUntilMs.delete(peer);
 
 		const awaited = now.mayWait ? this.#awaited(now, elapsedMs, nowMs) : [];
 		const excusedMs = awaited.length > 0 ? elapsedMs : 0;
@@ -157,8 +160,6 @@ export class Patience {
 	}
 
 	#begin(round: number, nowMs: number): void {
-		const { round: before, excusedMs, isOverdue } = this.#spent;
-		if (before >= 0 && !isOverdue) this.#longestMs = Math.max(this.#longestMs ?? 0, excusedMs);
 		this.#spent = nothingSpent(round);
 		this.#idleMs = nowMs;
 	}
@@ -192,30 +193,24 @@ export class Patience {
 		if (busy.length > Math.max(invited / 2, corruption)) spent.typicalMs += elapsedMs;
 
 		const usualMs = SLOWER_BY * spent.typicalMs;
-		const learnedMs = Math.max(LEAST_LIMIT_MS, SLOWER_BY * (this.#longestMs ?? Infinity));
-		const floorMs = Math.min(FIRST_LIMIT_MS, learnedMs);
+		const fullMs = Math.max(usualMs, ALLOWANCE_MS);
 		const hasTime = spent.excusedMs < MAX_LIMIT_MS * (iteration + 1) + spent.transferMs;
 		const awaited: Notice[] = [];
 		for (const [peer, { activity }] of busy) {
 			const busyMs = spent.busyMs.get(peer) ?? 0;
+			const isLate = this.#lateUntilMs.has(peer);
 			// A round that has failed without a late participant may need it.
-			const limitMs = iteration === 0 && this.#late.has(peer) ? usualMs : Math.max(usualMs, floorMs);
+			const limitMs = iteration === 0 && isLate ? usualMs : fullMs;
 			if (hasTime && busyMs < limitMs * 2 ** iteration + spent.transferMs) {
 				spent.busyMs.set(peer, busyMs + elapsedMs);
 				awaited.push(activity);
-			} else {
-				spent.isOverdue = true;
-				this.#late.add(peer);
-			}
+			} else if (!isLate) this.#lateUntilMs.set(peer, nowMs + ALLOWANCE_MS);
 		}
 		if (awaited.length > 0 || !hasTime || nowMs > this.#leaderWaitsUntilMs) return awaited;
 
-		// The leader may be waiting for each corrupt member in turn, and has its own record of earlier rounds.
+		// The leader may be waiting for each corrupt member in turn, and has its own record of who was late.
 		spent.leaderMs += elapsedMs;
-		const leaderLimitMs = Math.max(1, corruption) * Math.max(usualMs, FIRST_LIMIT_MS) * 2 ** iteration;
-		if (spent.leaderMs < leaderLimitMs) return ["waiting"];
-		spent.isOverdue = true;
-		return [];
+		return spent.leaderMs < Math.max(1, corruption) * fullMs * 2 ** iteration ? ["waiting"] : [];
 	}
 }
 
@@ -227,7 +222,6 @@ function nothingSpent(round: number): Spent {
 		leaderMs: 0,
 		typicalMs: 0,
 		transferMs: 0,
-		isOverdue: false,
 	};
 }
 

@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { SharedLinks } from "../../../bench/aggregation/sharedLinks.ts";
 import { DEFAULT_TIMING } from "../../../protocols/aggregation/index.ts";
 import type { TrainingJobOptions, TrainingMessage } from "../../../protocols/training/index.ts";
+import { Patience } from "../../../protocols/training/patience.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const MINUTE_MS = 60_000;
@@ -245,6 +246,86 @@ describe("a round waits", () => {
 	});
 });
 
+describe("a site that takes 20 times as long as the others is in the sums", () => {
+	const SETTINGS = { members: 4, corruption: 1, minimumSurvivors: 3, rounds: 3 };
+	const SLOW = (new PatientJob(SETTINGS).coordinator + 1) % 4;
+	const taskMs = training((index) => (index === SLOW ? 400_000 : 20_000));
+	const sizesOf = (job: PatientJob) => job.check().map(({ survivors }) => survivors.length);
+
+	// Spec: RND-11
+	test("after it has missed the first round", () => {
+		const job = new PatientJob({ ...SETTINGS, taskMs });
+		job.simulation.at(1, () => job.crash(SLOW));
+		job.simulation.at(30_000, () => job.restart(SLOW));
+		job.run(HOUR_MS);
+		expect(sizesOf(job)).toEqual([3, 3, 4]);
+	});
+
+	// Spec: RND-11
+	test("after it has joined late", () => {
+		const beginners = [0, 1, 2, 3].filter((index) => index !== SLOW);
+		const job = new PatientJob({ ...SETTINGS, corruption: 0, beginners, taskMs });
+		job.simulation.at(30_000, () => job.join([SLOW]));
+		job.run(HOUR_MS);
+		expect(sizesOf(job)).toEqual([3, 3, 4]);
+	});
+
+	// Spec: RND-11
+	test("after it was quick at first", () => {
+		const taskMs = training((index, round) => (index === SLOW && round === 2 ? 400_000 : 20_000));
+		const job = new PatientJob({ ...SETTINGS, taskMs });
+		job.run(HOUR_MS);
+		expect(sizesOf(job)).toEqual([4, 4, 4]);
+	});
+});
+
+describe("a participant that says in every round that it is busy", () => {
+	const ROUND_MS = 10_000;
+	const members = ["self", "other", "slow"];
+	const participants = { electorate: { members, corruption: 0 }, length: 1, modulusBits: 24 } as never;
+
+	/** Returns the minutes that each round waits for it. @param isAway whether it is disconnected at a time */
+	function minutesWaited(rounds: number, isAway = (_nowMs: number) => false): number[] {
+		const options = { awaitsTraining: true, isSpokenBy: () => true, linkBytes: () => new Map() };
+		const patience = new Patience("self", options);
+		const usual = {
+			iteration: 0,
+			participants,
+			invited: 3,
+			leads: true,
+			mayWait: true,
+			computing: undefined,
+		};
+		let nowMs = 0;
+		return Array.from({ length: rounds }, (_, round) => {
+			let waitedMs = 0;
+			for (let leftMs = ROUND_MS; leftMs > 0; nowMs += 1000) {
+				const connected = new Set(isAway(nowMs) ? ["self", "other"] : members);
+				patience.note("slow", "computing", nowMs);
+				const { excusedMs } = patience.tick({ ...usual, round, connected }, nowMs);
+				waitedMs += excusedMs;
+				leftMs -= 1000 - excusedMs;
+			}
+			return Math.round(waitedMs / MINUTE_MS);
+		});
+	}
+
+	// Spec: RND-11
+	test("has its hour again after the job has run for an hour without it", () => {
+		const waited = minutesWaited(HOUR_MS / ROUND_MS + 10);
+		const rounds = [...waited.keys()].filter((round) => waited[round]! > 0);
+		expect(rounds).toEqual([0, HOUR_MS / ROUND_MS]);
+		expect(rounds.map((round) => waited[round])).toEqual([60, 60]);
+	});
+
+	// Spec: RND-11
+	test("has it again after a restart, but never twice in one round", () => {
+		const restartsMs = [10, 20, 30, 70, 80].map((minutes) => minutes * MINUTE_MS);
+		const isAway = (nowMs: number) => [...restartsMs, HOUR_MS + 15_000].includes(nowMs);
+		expect(minutesWaited(3, isAway)).toEqual([60, 60, 0]);
+	});
+});
+
 describe("a round does not wait", () => {
 	// Spec: RND-10
 	test.each(["leader", "follower"])("for a %s that dies while all train", (role) => {
@@ -282,16 +363,6 @@ describe("a round does not wait", () => {
 		expect(job.outcomes).toEqual(["0: 3", "0: 3", "0: 3"]);
 		expect(job.certifiedMs[0]).toBeGreaterThan(HOUR_MS);
 		expect(job.certifiedMs[2]).toBeLessThan(HOUR_MS + MINUTE_MS);
-	});
-
-	// Spec: RND-11
-	test("longer than five minutes for it after a quick round", () => {
-		const job = new PatientJob({ rounds: 3 });
-		job.simulation.at(0, () => job.onSend("fast propose", () => job.stall(job.follower, 2), { round: 1 }));
-		job.run(HOUR_MS);
-		expect(job.outcomes.at(-1)).toBe("0: 4");
-		expect(job.certifiedMs[2]).toBeGreaterThan(5 * MINUTE_MS);
-		expect(job.certifiedMs[2]).toBeLessThan(6 * MINUTE_MS);
 	});
 
 	// Spec: RND-11
