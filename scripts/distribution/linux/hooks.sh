@@ -76,7 +76,7 @@ list_running_units() {
 }
 
 stop_for_upgrade() {
-	report "Stopping $1 for the upgrade. If the upgrade fails, repeat it, and the node will be started again."
+	report "Stopping $1 for the upgrade. It is started again afterward."
 	echo "$1" >>"$STOPPED_UNITS"
 	systemctl stop "$1"
 }
@@ -86,6 +86,7 @@ create_user() {
 	getent passwd althing >/dev/null || useradd --system --gid althing --home-dir /var/lib/althing --no-create-home \
 		--shell /usr/sbin/nologin --comment "Althing node" althing
 	[ -e /var/lib/althing ] || install -d -m 0700 -o althing -g althing /var/lib/althing
+	[ -e /var/lib/althing-copies ] || install -d -m 0750 -g althing /var/lib/althing-copies
 	[ -e /etc/althing ] || install -d -m 0755 /etc/althing
 }
 
@@ -128,6 +129,28 @@ before_install() {
 before_upgrade() {
 	refuse_nodes_without_unit
 	for unit in $(list_running_units); do stop_for_upgrade "$unit"; done
+}
+
+# After a failed upgrade, rpm runs no further script. A transient unit therefore waits for rpm, whose process id is $1,
+# and starts the stopped units if all files still belong to one version.
+watch_upgrade() {
+	[ -f "$STOPPED_UNITS" ] || return 0
+	cat >"$STOPPED_UNITS.sh" <<'END'
+while kill -0 "$1" 2>/dev/null; do sleep 1; done
+[ -f "$2" ] || exit 0
+if rpm --verify --nodeps --noscripts althing && systemctl start $(cat "$2"); then
+	rm "$2"
+	outcome="The earlier version is running again."
+else
+	outcome="The node is stopped. Repeat the upgrade, which starts it again."
+fi
+echo "The upgrade of Althing has failed. $outcome"
+echo "The upgrade of Althing has failed. $outcome" | wall || true
+END
+	# Debian's rpm keeps its database in the home folder.
+	systemd-run --quiet --collect --property=SyslogIdentifier=althing-upgrade --setenv="HOME=$HOME" \
+		/bin/sh "$STOPPED_UNITS.sh" "$1" "$STOPPED_UNITS" ||
+		report "If this upgrade fails, the node stays stopped until you repeat it."
 }
 
 configure() {
