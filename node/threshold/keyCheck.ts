@@ -21,7 +21,23 @@ export function keyChecks(status: KeyStatus | undefined): Check[] {
 				"its own signatures prove this; contact the organization, or expel it with `althing federation expel`",
 		}),
 	);
-	return [...(key === null ? unmade(making) : [standing(key)]), ...pending(status), ...guilty];
+	return [
+		...(key === null ? unmade(making) : [standing(key), ...checkEarlierThreshold(key)]),
+		...pending(status),
+		...guilty,
+	];
+}
+
+/** Resharing raises the threshold, but cannot prove that the earlier shares were erased. */
+export function checkEarlierThreshold({
+	earlierThreshold,
+	threshold,
+}: NonNullable<KeyStatus["key"]>): Check[] {
+	if (earlierThreshold === undefined) return [];
+	const detail = `the threshold is ${threshold}, but ${earlierThreshold} earlier holders who kept their old shares could still reconstruct the key`;
+	const remedy =
+		"once all members have joined, decrypt the files that you need, and run `althing keys reshare --new-key`";
+	return [{ name, state: "warning", detail, remedy }];
 }
 
 /** Returns the findings that need an operator: an overdue renewal, pending repairs, or a rejected epoch. */

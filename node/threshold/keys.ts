@@ -171,12 +171,12 @@ export class Keys implements KeyService {
 
 	#status(keyring: Keyring): KeyStatus {
 		const view = keyring.view();
-		const { latest, ready, making, convicted, waitingRepairs, conflict } = view;
+		const { latest, making, convicted, waitingRepairs, conflict } = view;
 		const chain = this.#joined?.chain;
 		const organizations = this.#federation()?.organizations() ?? new Map<PeerId, string>();
 		const nameOf = (peer: PeerId) => organizations.get(peer) ?? peer;
 		return {
-			key: latest === undefined ? null : this.#keyStatus(latest, ready, nameOf),
+			key: latest === undefined ? null : this.#keyStatus(latest, view, nameOf),
 			making:
 				making === undefined
 					? null
@@ -199,7 +199,7 @@ export class Keys implements KeyService {
 
 	#keyStatus(
 		{ keyset, generation, sinceMs }: NonNullable<KeyView["latest"]>,
-		ready: readonly PeerId[],
+		{ ready, lowestThreshold = keyset.threshold }: KeyView,
 		nameOf: (peer: PeerId) => string,
 	): NonNullable<KeyStatus["key"]> {
 		const { epoch, charterVersion, threshold, holders } = keyset;
@@ -209,6 +209,7 @@ export class Keys implements KeyService {
 			generation,
 			charterVersion,
 			threshold,
+			...(lowestThreshold < threshold && { earlierThreshold: lowestThreshold }),
 			holders: holders.map((peer) => ({
 				peer,
 				organization: nameOf(peer),

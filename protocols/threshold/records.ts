@@ -142,6 +142,17 @@ export class KeyRecords {
 		return this.#epochs.get(toHex(hash));
 	}
 
+	/** The lowest threshold that the latest key has had in the epochs that this member remembers. */
+	get lowestThreshold(): number | undefined {
+		const thresholds: number[] = [];
+		for (let epoch = this.latest; epoch !== undefined; ) {
+			const { threshold, passesOn, previous } = epoch.certified.record.plan;
+			thresholds.push(threshold);
+			epoch = passesOn && previous !== null ? this.epoch(previous) : undefined;
+		}
+		return thresholds.length === 0 ? undefined : Math.min(...thresholds);
+	}
+
 	/** Returns the number of epochs adopted after this Unix time in ms. */
 	epochsSince(unixMs: number): number {
 		return [...this.#epochs.values()].filter(({ sinceMs }) => sinceMs > unixMs).length;

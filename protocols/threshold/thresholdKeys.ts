@@ -45,6 +45,8 @@ export interface ThresholdKeysInit {
 /** The key's status, for display. */
 export interface KeyView {
 	readonly latest: KnownEpoch | undefined;
+	/** The lowest threshold that the latest key is known to have had. Shares of that time still determine it. */
+	readonly lowestThreshold: number | undefined;
 	/** Holders that are known to have their shares. */
 	readonly ready: readonly PeerId[];
 	/** The epoch in progress, or a new key that is waiting to hear from earlier members. */
@@ -124,9 +126,10 @@ export class ThresholdKeys implements Machine<KeyMessage, KeyTask, KeyTaskResult
 	}
 
 	get view(): KeyView {
-		const { latest, convicted, request } = this.#records;
+		const { latest, lowestThreshold, convicted, request } = this.#records;
 		return {
 			latest,
+			lowestThreshold,
 			ready: latest?.keyset.holders.filter((peer) => this.#isReady(peer)) ?? [],
 			making: this.#making?.plan ?? this.#dueNewKey(),
 			unapproved: this.#unapproved(this.#planned()),

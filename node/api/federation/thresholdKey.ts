@@ -18,6 +18,8 @@ export const keyView = z.object({
 			charterVersion: count,
 			/** The number of shareholders needed to use the key. */
 			threshold: count,
+			/** Set if this node remembers a lower threshold. That many holders of that time can still reconstruct the key. */
+			earlierThreshold: count.optional(),
 			holders: z.array(
 				z.object({
 					peer: peerId,

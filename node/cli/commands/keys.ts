@@ -1,6 +1,8 @@
 /** `althing keys`: shows, refreshes, reshares and repairs the federation's threshold key. */
+
 import type { Command } from "commander";
 import type { KeyStatus } from "../../api/federation/thresholdKey.ts";
+import { checkEarlierThreshold } from "../../threshold/keyCheck.ts";
 import { RENEWAL_REASONS } from "../../threshold/renewalText.ts";
 import { parseInteger } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
@@ -119,6 +121,7 @@ function keysText(
 				"No holders.",
 				out.colors.bold,
 			),
+			...checkEarlierThreshold(key).map(({ detail, remedy }) => `warning: ${detail}; ${remedy}.`),
 		);
 	}
 	if (repairs.length > 0)

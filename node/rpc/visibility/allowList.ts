@@ -177,7 +177,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"federation.rules": "charterVersion file",
 	"federation.preview": `${REVIEW} charterVersion approvalsNeeded`,
 	"keys.show": `key{ epoch generation charterVersion threshold holders{ ${MEMBER} self ready }
-			publicKeys{ signing sealing beacon } since refreshAt }
+			publicKeys{ signing sealing beacon } since refreshAt earlierThreshold }
 		making{ epoch newKey threshold } renewal{ reason since overdue } repairs{ ${MEMBER} since } keyless
 		conflict{ epoch reason } convicted{ ${MEMBER} what proof }`,
 	"opening.request": OPENING,

@@ -63,6 +63,12 @@ it.each([
 		/refuses epoch 4.*changes the public key/,
 	],
 	[
+		"its threshold has risen",
+		status([], { key: { ...status([true, true, true]).key!, threshold: 3, earlierThreshold: 2 } }),
+		["ok", "warning"],
+		/2 earlier holders/,
+	],
+	[
 		"somebody cheated",
 		status([true, true], {
 			convicted: [{ peer: "p1", organization: "Clinic 1", what: "dealt twice", proof: "" }],

@@ -94,3 +94,16 @@ test("a new key needs only the quorum", () => {
 	federation.run(2);
 	expect(publicKey(federation.common, "sealing")).not.toEqual(key);
 });
+
+test("a lower threshold is remembered until the key is replaced", () => {
+	const rules = { thresholdKey: { threshold: 2 }, assumedCorruptFraction: 0 };
+	const federation = withKey({ members: 3, rules });
+	federation.hasApproved = () => true;
+	amend(federation, { thresholdKey: { threshold: 3 } });
+	federation.run(2);
+	expect([federation.common.threshold, federation.machine(0).view.lowestThreshold]).toEqual([3, 2]);
+
+	amend(federation, { thresholdKey: { threshold: 3, generation: 2 } });
+	federation.run(3);
+	expect(federation.machine(0).view.lowestThreshold).toBe(3);
+});

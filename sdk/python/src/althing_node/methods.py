@@ -421,6 +421,7 @@ class KeyViewKey(TypedDict):
     generation: int
     charterVersion: int
     threshold: int
+    earlierThreshold: NotRequired[int]
     holders: List[KeyViewKeyHolders]
     publicKeys: KeyViewKeyPublicKeys
     since: str
