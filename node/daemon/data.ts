@@ -41,6 +41,7 @@ import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import { secretFilesOf } from "./secretFiles.ts";
+import { keepEmptyingCopies } from "./unusedCopies.ts";
 
 const COPIES_FOLDER = defineDataFile("copies", "discard");
 
@@ -113,6 +114,7 @@ export async function openData(
 	const stopRenewals = keepRenewing(budgets, node.report);
 	const stopClockWarnings = warnWhileRenewalIsPaused(() => budgets.time, node.log);
 	const datasets = await openDatasets(node, store, budgets);
+	const stopEmptyingCopies = await keepEmptyingCopies(node, datasets);
 	const { ray } = node.config.data;
 	const cluster = ray && new Cluster({ ...ray, keyFile: resolve(node.directory, ray.keyFile) });
 	datasets.streams.folders.useExecutor(cluster);
@@ -164,6 +166,7 @@ export async function openData(
 			await accountant.stop();
 			await forecastThread.stop();
 			stopClockWarnings();
+			stopEmptyingCopies();
 			await stopRenewals();
 			await stopBudgetClock();
 		},

@@ -21,7 +21,7 @@ const FEATURES_BY_VERSION: Readonly<Record<number, string>> = {
 		NoNewPrivileges=yes PrivateDevices=yes PrivateTmp=yes ProtectHome=yes Restart=on-failure RestartPreventExitStatus=
 		RestartSec= RestrictAddressFamilies= StartLimitBurst= StartLimitIntervalSec= SystemCallArchitectures=native
 		SystemCallErrorNumber= SystemCallFilter= TasksMax= TimeoutStopSec= UMask= User= WantedBy= Wants=`,
-	231: "ReadOnlyPaths= RestrictRealtime=yes @privileged prefix+",
+	231: "ReadOnlyPaths= ReadWritePaths= RestrictRealtime=yes @privileged prefix+",
 	232: `PrivateUsers=yes ProtectControlGroups=yes ProtectKernelModules=yes ProtectKernelTunables=yes
 		ProtectSystem=strict RemoveIPC=yes @resources`,
 	233: "BindPaths= RestrictNamespaces=",

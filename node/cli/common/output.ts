@@ -13,7 +13,7 @@ export interface Output {
 	result<T>(value: T, human: (value: T) => string): void;
 	/** Prints one item of a sequence, as a line of JSON or as text. */
 	line<T>(value: T, human: (value: T) => string): void;
-	/** Prints a chunk of a streamed result verbatim. Resolves when the reader can accept more. */
+	/** Prints a chunk of a streamed result, without a line break. Resolves when the reader can accept more. */
 	write(text: string): Promise<void>;
 	/** Prints a note on stderr. Does nothing with `--json`. */
 	note(text: string): void;
@@ -35,8 +35,14 @@ export interface Streams {
 	readonly stderr: { write(text: string): unknown; readonly isTTY?: boolean };
 }
 
-export function createOutput(json: boolean, streams: Streams): Output {
-	const { stdout, stderr } = streams;
+/**
+ * @param adapt rewrites the messages that a person reads on a terminal. What a program or a file gets is unchanged.
+ */
+export function createOutput(json: boolean, streams: Streams, adapt = (text: string) => text): Output {
+	const [stdout, stderr] = [streams.stdout, streams.stderr].map((stream) => ({
+		isTTY: stream.isTTY,
+		write: (text: string) => stream.write(stream.isTTY && !json ? adapt(text) : text),
+	})) as [Streams["stderr"], Streams["stderr"]];
 	const mayColor = process.env.NO_COLOR === undefined && process.env.TERM !== "dumb";
 	const colors = createColors(!json && mayColor && stdout.isTTY === true);
 	const errorColors = createColors(mayColor && stderr.isTTY === true);
@@ -46,7 +52,8 @@ export function createOutput(json: boolean, streams: Streams): Output {
 		result: (value, human) => stdout.write(`${json ? jsonText(value, "\t") : human(value)}\n`),
 		line: (value, human) => stdout.write(`${json ? jsonText(value) : human(value)}\n`),
 		write: async (text) => {
-			if (stdout.write(text) === false) await new Promise<void>((resolve) => stdout.once?.("drain", resolve));
+			if (stdout.write(text) === false)
+				await new Promise<void>((resolve) => streams.stdout.once?.("drain", resolve));
 		},
 		note: (text) => {
 			if (!json) stderr.write(`${text}\n`);

@@ -1,26 +1,19 @@
 /** Where a package installs the system service, and when a command addresses it. */
+
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { CONFIG_FILE } from "../../api/paths.ts";
+import { locateServiceFolders, resolveSystemPath } from "../../lifecycle/serviceCopies.ts";
 
 export const SERVICE_USER = "althing";
 export const SERVICE_UNIT = "althing.service";
 
 const UNIT_FOLDERS = ["etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"];
 
-/** Tests set `ALTHING_SYSTEM_ROOT` to a temporary folder, which then stands for `/`. */
-function resolveSystemPath(path: string): string {
-	return resolve(process.env.ALTHING_SYSTEM_ROOT || "/", path);
-}
-
 export function locateService() {
 	return {
-		dataDirectory: resolveSystemPath("var/lib/althing"),
-		/** Copies of the files that root has named and that the service cannot read. */
-		copies: resolveSystemPath("var/lib/althing-copies"),
-		/** For each running command, a file that is named after its process id and lists the copies that it needs. */
-		heldCopies: resolveSystemPath("run/althing-copies"),
+		...locateServiceFolders(),
 		passphrase: resolveSystemPath("etc/althing/passphrase"),
 		environment: resolveSystemPath("etc/althing/environment"),
 		certificate: resolveSystemPath("etc/althing/tls/fullchain.pem"),

@@ -2,25 +2,24 @@
  * Root's client of the system service. The unit hides /home, /root and /tmp from the node, and its user cannot read
  * private files, so a file that root names there is copied to a folder that only root and the service can read.
  */
+
 import { closeSync, constants, existsSync, openSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { isAbsolute, join, resolve } from "node:path";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { TrainChoices } from "../../api/jobs/trainings.ts";
 import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { LOCK_FILE } from "../../lifecycle/instanceLock.ts";
-import type { RpcClient } from "../../rpc/client.ts";
-import type { Output } from "./output.ts";
-import { isRoot, locateService } from "./service.ts";
 import {
-	checkOriginal,
-	deleteCopies,
+	isEmptied,
 	listCopies,
 	listHeldCopies,
 	listWithCatalogs,
-	locateCopy,
-	locateOriginal,
-	updateCopies,
-} from "./serviceCopies.ts";
+	selectCopies,
+} from "../../lifecycle/serviceCopies.ts";
+import type { RpcClient } from "../../rpc/client.ts";
+import type { Output } from "./output.ts";
+import { isRoot, locateService } from "./service.ts";
+import { checkOriginal, deleteCopies, locateCopy, locateOriginal, updateCopies } from "./serviceCopies.ts";
 import { printable } from "./text.ts";
 
 /** The parameters that name something for the node to read. `file` may hold them too. */
@@ -98,14 +97,11 @@ export class ServiceAccess {
 	async #listUsedCopies(): Promise<Map<string, string[]> | undefined> {
 		const answer = await this.#client?.call("data.paths", {}).catch(() => undefined);
 		const copies = listCopies();
-		// An operator may also have registered a folder of copies.
-		const findCopies = (path: string) =>
-			copies.filter((copy) => copy === path || copy.startsWith(join(path, "/"))).flatMap(listWithCatalogs);
-		return answer && new Map(answer.datasets.map(({ name, paths }) => [name, paths.flatMap(findCopies)]));
+		return answer && new Map(answer.datasets.map(({ name, paths }) => [name, selectCopies(copies, paths)]));
 	}
 
 	async #warnOfOutdatedCopies(): Promise<void> {
-		for (const copy of listCopies()) {
+		for (const copy of listCopies().filter((one) => !isEmptied(one))) {
 			const [state, original] = [await checkOriginal(copy), locateOriginal(copy)];
 			if (state === "changed")
 				this.#note(
@@ -147,7 +143,7 @@ export class ServiceAccess {
 		await updateCopies(path);
 		if (isKept && !this.#announced.has(path))
 			this.#note(
-				`The service cannot read ${path}, so it uses a copy, ${locateCopy(path)}. Removing the dataset with \`sudo althing data rm\` deletes the copy.`,
+				`The service cannot read ${path}, so it uses a copy, ${locateCopy(path)}. Removing or erasing the dataset deletes the copy.`,
 			);
 		if (isKept) this.#announced.add(path);
 		return call(locateCopy(path));

@@ -1,24 +1,23 @@
 /**
- * The copies that root makes of files that the system service cannot read. A copy has its original's path below the
- * folder of copies. Only root can write there, so root's commands also delete the copies that are no longer needed.
+ * Makes, compares and deletes the copies of files that the system service cannot read, as root.
+ * lifecycle/serviceCopies.ts describes their folders.
  */
+
 import { createHash } from "node:crypto";
 import {
 	appendFileSync,
 	createReadStream,
 	existsSync,
 	lstatSync,
-	mkdirSync,
-	readdirSync,
-	readFileSync,
 	readlinkSync,
 	realpathSync,
 	rmSync,
 	statSync,
 } from "node:fs";
 import { chmod, chown, mkdir, stat } from "node:fs/promises";
-import { basename, dirname, join, parse, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
+import { isHeld, listHeldCopies, listWithCatalogs } from "../../lifecycle/serviceCopies.ts";
 import { IMAGE_TABLE } from "./imageTable.ts";
 import { writePrivate } from "./outputFiles.ts";
 import { locateService, SERVICE_USER } from "./service.ts";
@@ -33,23 +32,6 @@ export function locateOriginal(copy: string): string {
 	return copy.slice(locateService().copies.length);
 }
 
-export function listCopies(): string[] {
-	const { copies } = locateService();
-	if (!existsSync(copies)) return [];
-	return readdirSync(copies, { recursive: true, withFileTypes: true })
-		.filter((entry) => entry.isFile())
-		.map(({ parentPath, name }) => join(parentPath, name));
-}
-
-/** Returns a file, and for a SAS table the catalogs beside it in which the node looks for its labels. */
-export function listWithCatalogs(path: string): string[] {
-	const folder = dirname(path);
-	if (!/\.sas7bdat(?:\.\w+)?$/i.test(path) || !existsSync(folder)) return [path];
-	const wanted = [parse(path).name, "formats"].map((stem) => `${stem}.sas7bcat`.toLowerCase());
-	const catalogs = readdirSync(folder).filter((name) => wanted.includes(name.toLowerCase()));
-	return [path, ...catalogs.map((name) => join(folder, name))];
-}
-
 /**
  * Makes the copies of a file and its catalogs equal to the originals. No other command deletes them while this one runs.
  * @throws AlthingError `usage.hidden_from_service`
@@ -60,8 +42,11 @@ export async function updateCopies(path: string): Promise<void> {
 
 	const { heldCopies } = locateService();
 	const copies = originals.map(locateCopy);
-	mkdirSync(heldCopies, { recursive: true, mode: 0o700 });
-	appendFileSync(join(heldCopies, String(process.pid)), `${copies.join("\0")}\0`);
+	const list = join(heldCopies, String(process.pid));
+	await mkdir(heldCopies, { recursive: true, mode: 0o700 });
+	await grantToService(heldCopies, 0o750);
+	appendFileSync(list, `${copies.join("\0")}\0`);
+	await grantToService(list, 0o640);
 
 	for (const original of originals) await copyForService(original);
 	// The node would take labels from a catalog whose original is gone.
@@ -94,20 +79,26 @@ function canRedirect(uid: number, path: string): boolean {
 
 /** Leaves an identical copy untouched, because a job may be reading it. */
 async function copyForService(original: string): Promise<void> {
-	const { dataDirectory, copies } = locateService();
+	const { copies } = locateService();
 	const copy = locateCopy(original);
-	const { gid } = await stat(dataDirectory);
-	const grant = async (path: string, mode: number) => {
-		await chown(path, 0, gid);
-		await chmod(path, mode);
-	};
-
 	await mkdir(dirname(copy), { recursive: true, mode: 0o700 });
 	for (let folder = dirname(copy); folder !== dirname(copies); folder = dirname(folder))
-		await grant(folder, 0o750);
+		await grantToService(folder, 0o750);
 	const isCurrent = existsSync(copy) && (await haveSameBytes(copy, original));
 	if (!isCurrent) await writePrivate(copy, createReadStream(original));
-	await grant(copy, 0o640);
+	await grantToService(copy, 0o660);
+}
+
+async function grantToService(path: string, mode: number): Promise<void> {
+	await chown(path, 0, (await stat(locateService().dataDirectory)).gid);
+	await chmod(path, mode);
+}
+
+/** The unit lets the service write below this folder only if the folder exists when the service starts. */
+export async function createCopiesFolder(): Promise<void> {
+	const { copies } = locateService();
+	await mkdir(copies, { recursive: true, mode: 0o700 });
+	await grantToService(copies, 0o750);
 }
 
 /** Compares a copy with its original. Both are read only if the original was touched after it was last named. */
@@ -134,30 +125,10 @@ async function hashFile(path: string): Promise<string> {
 	return hash.digest("hex");
 }
 
-/** Returns the copies that other running commands have made, and may be about to register. */
-export function listHeldCopies(): string[] {
-	const { heldCopies } = locateService();
-	if (!existsSync(heldCopies)) return [];
-	return readdirSync(heldCopies).flatMap((pid) => {
-		const list = join(heldCopies, pid);
-		if (pid === String(process.pid)) return [];
-		try {
-			process.kill(Number(pid), 0);
-			return readFileSync(list, "utf8").split("\0").filter(Boolean);
-		} catch {
-			rmSync(list, { force: true });
-			return [];
-		}
-	});
-}
-
 /** Deletes the copies that no other command holds, and returns them. */
 export function deleteCopies(copies: readonly string[]): string[] {
 	const held = listHeldCopies();
-	// An unfinished copy has a suffix.
-	const free = copies.filter(
-		(copy) => !held.some((one) => copy === one || (copy.startsWith(one) && copy.endsWith(".part"))),
-	);
+	const free = copies.filter((copy) => !isHeld(copy, held));
 	for (const copy of free) rmSync(copy, { force: true });
 	return free;
 }

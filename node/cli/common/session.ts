@@ -1,4 +1,5 @@
 /** The context of a command: global options, output and an RPC client. */
+
 import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
@@ -8,6 +9,7 @@ import { ADMIN_TOKEN_FILE, CONFIG_FILE, SOCKET_NAME } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
 import { asOwnerOfSync } from "../../lifecycle/directoryOwner.ts";
 import { createRpcClient, type Endpoint, type RpcClient } from "../../rpc/client.ts";
+import { recordSelection } from "./commandLine.ts";
 import { withLoadingNotes } from "./loadingNotes.ts";
 import type { Output } from "./output.ts";
 import {
@@ -56,6 +58,7 @@ export function createSession(options: GlobalOptions, out: Output): Session & { 
 	const named = [options.url, options.socket, environment.ALTHING_URL, environment.ALTHING_SOCKET];
 	const url = options.url ?? environment.ALTHING_URL;
 	const isLocal = named.every((where) => where === undefined);
+	recordSelection({ ...options, dataDirectory });
 	recordSudoUser(isLocal && controlsService(dataDirectory));
 	let hasWarned = false;
 	let service: ServiceAccess | undefined;

@@ -1,4 +1,5 @@
 /** `althing data extend`, and the table of a dataset's deliveries. */
+
 import { resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { DeliveryView, Extended, Extension } from "../../api/data/deliveries.ts";
@@ -8,6 +9,7 @@ import { parseInteger } from "../common/arguments.ts";
 import type { Bind } from "../common/session.ts";
 import { figure, table } from "../common/text.ts";
 import { type InputFlags, statedByFlags, withFormatOptions } from "./formatOptions.ts";
+import { borrowNodeRights } from "./nodePaths.ts";
 import { LONGEST_PASS_MS, withEmbeddingProgress, withPassProgress } from "./passProgress.ts";
 import type { MappedTable } from "./redcap.ts";
 import { summaryText } from "./summaryText.ts";
@@ -44,7 +46,8 @@ export function registerExtending(data: Command, bind: Bind): void {
 			.option("--stream", "stream the dataset from now on")
 			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
-		async ({ client, out }, [name = "", location], options) => {
+		async (session, [name = "", location], options) => {
+			const { client, out } = session;
 			const { capacity, disjoint, replace, reason, stream, sheet, accept } = options;
 			const { writeImageTable } = await import("./imageFolder.ts");
 			const path =
@@ -57,6 +60,7 @@ export function registerExtending(data: Command, bind: Bind): void {
 			const node = await client();
 			const mapped = await mappingOf(node, name, options.mapping, {
 				path,
+				withRights: path === undefined ? borrowNodeRights(session) : undefined,
 				sheet,
 				stated,
 				warn: (warning) => out.note(`warning: ${warning}`),

@@ -1,4 +1,5 @@
 /** A REDCap data dictionary in the place of a schema, of a mapping, or of the file of `data describe`. */
+
 import { createReadStream } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
@@ -38,6 +39,7 @@ import type { Output } from "../common/output.ts";
 import { printable } from "../common/text.ts";
 import type { DescribeOptions, describeFile } from "./describeFile.ts";
 import { statedByFlags } from "./formatOptions.ts";
+import type { ReadWithRights } from "./nodePaths.ts";
 
 /** Enough for the first two names of the header, also in UTF-16. */
 const START_BYTES = 128;
@@ -48,6 +50,8 @@ const SCHEMA_NAME = "redcap";
 /** The records that a mapping is for. */
 export interface MappedTable {
 	readonly path: string;
+	/** Must be set if the node, and not the user, has named the path. */
+	readonly withRights?: ReadWithRights | undefined;
 	readonly sheet?: string | undefined;
 	/** The formats of the flags. Their missing-value codes also match a choice's other spelling. */
 	readonly stated?: StatedFormats | undefined;
@@ -200,7 +204,7 @@ export async function dictionarySchema(path: string): Promise<string> {
 export async function dictionaryMapping(
 	path: string,
 	schema: DatasetSchema,
-	{ path: table, sheet, stated, warn }: MappedTable,
+	{ path: table, sheet, stated, warn, withRights = (read) => read() }: MappedTable,
 ): Promise<Mapping | undefined> {
 	const dictionary = await readDictionary(path);
 	const { columns } = dictionary;
@@ -213,8 +217,10 @@ export async function dictionaryMapping(
 			"../../data/describing/undescribed.ts"
 		);
 		const given = { columns: columns.flatMap(({ name, heading }) => [name, heading]) };
-		const found = await undescribed({ path: table, sheet, given }, UNDESCRIBED_READING);
-		return withTexts(found, UNDESCRIBED_READING, (texts) => formOf(texts, columns));
+		return withRights(async () => {
+			const found = await undescribed({ path: table, sheet, given }, UNDESCRIBED_READING);
+			return withTexts(found, UNDESCRIBED_READING, (texts) => formOf(texts, columns));
+		});
 	};
 	const raw = { header: columns.map(({ name }) => name), hasLabelledHeader: false, hasLabelledCells: false };
 

@@ -1,6 +1,8 @@
 /** Shows the code of a request in the terminal. The node has already made its control characters visible. */
+
 import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
 import type { CodeReview } from "../../api/jobs/trainers.ts";
+import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { table } from "../common/text.ts";
 
@@ -28,6 +30,6 @@ export function codeText(
 	const rows = files.map(({ path, change, sizeBytes }) => [path, change, sizeBytes]);
 	return [
 		`Code of trainer ${trainer}, version ${code.slice(0, 12)}, ${compared}:\n${table(["FILE", "CHANGE", "BYTES"], rows, "", colors.bold)}`,
-		...blocks,
+		...blocks.map(keepAsWritten),
 	].join("\n\n");
 }

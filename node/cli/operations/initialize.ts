@@ -28,7 +28,7 @@ interface ConfigurationOptions {
 	/** Further keys of the `network` section. */
 	network?: object;
 	usesFreeHealthPort?: boolean;
-	/** Applies only if no other option sets an address. */
+	/** Applies only if no other option sets a listening address. */
 	usesFreePeerPort?: boolean;
 }
 
@@ -57,8 +57,7 @@ export async function initialize(
 	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
 	const { organization, text } = await composeConfiguration({
 		usesFreeHealthPort: isSecondNode(options.directory),
-		// `althing setup` recognizes the placeholder by its text. It listens for peers only once it has a federation.
-		usesFreePeerPort: isBesideService(options.directory) && options.organization !== PLACEHOLDER_ORGANIZATION,
+		usesFreePeerPort: isBesideService(options.directory),
 		...options,
 	});
 	const passphrase =
@@ -80,7 +79,7 @@ export async function composeConfiguration(
 		// The port is fixed, because members that all restart know only one another's last addresses.
 		...(loopback && { listen: [`/ip4/127.0.0.1/tcp/${await freePort()}`] }),
 	};
-	if (usesFreePeerPort && !("listen" in network) && !("announce" in network))
+	if (usesFreePeerPort && !("listen" in network))
 		Object.assign(network, { listen: [`/ip4/0.0.0.0/tcp/${await freePort()}`] });
 	const sections = {
 		...(Object.keys(network).length > 0 && { network }),

@@ -3,6 +3,7 @@
 import { quoteForShell } from "../../../src/shell.ts";
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
 import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";
+import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
@@ -17,7 +18,9 @@ export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors"
 		[...parts, unattributedText(view)].filter(Boolean).join("\n\n");
 	if (stage === "none") return withUnattributed(NO_SUCCESSOR);
 	if (request !== undefined)
-		return withUnattributed(printable(`No member has reported: ${request.detail}. ${request.remedy}`));
+		return withUnattributed(
+			printable(`No member has reported: ${request.detail}. ${keepAsWritten(request.remedy)}`),
+		);
 
 	const reports = members.map(({ organization, reported, remark }) =>
 		[`${organization} has ${reported ? "reported" : "not reported yet"}.`, remark].filter(Boolean).join(" "),

@@ -1,9 +1,11 @@
 /** `althing restore`, which with `--start` leads a member all the way back into its federation. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { RecoveryView } from "../../api/data/recovery.ts";
 import { type Restored, restore } from "../../backup/restore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
@@ -56,7 +58,7 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 			[
 				"",
 				"Tell each other member to run:",
-				`  althing federation approve ${request.id}`,
+				keepAsWritten(`  althing federation approve ${request.id}`),
 				"If you stop waiting with Ctrl-C, the node goes on. `althing budget missed` shows how far it is.",
 			].join("\n"),
 		);

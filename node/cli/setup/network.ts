@@ -1,8 +1,10 @@
 /** Turns the addresses that an operator types into the `network` section of node.yaml. */
+
 import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { NodeConfig } from "../../config/schema.ts";
+import { freePort } from "../../network/freePort.ts";
 import { locateService } from "../common/service.ts";
 import { createConflictError, createInvalidError, type NetworkFlags } from "./flags.ts";
 
@@ -59,9 +61,14 @@ function formatMultiaddr({ host, port }: Endpoint, suffix: string): string {
 
 /**
  * @param isService whether the certificate and key are read from the service's copies
+ * @param ownPort takes the place of the default port, which belongs to the system service
  * @throws AlthingError `usage.invalid`
  */
-export function buildNetworkSection(flags: NetworkFlags, isService: boolean): NetworkSection {
+export function buildNetworkSection(
+	flags: NetworkFlags,
+	isService: boolean,
+	ownPort?: number,
+): NetworkSection {
 	const { listen, publicAddress, certificate, key } = flags;
 	if ((certificate === undefined) !== (key === undefined))
 		throw createInvalidError("--certificate and --key must be given together.");
@@ -70,18 +77,32 @@ export function buildNetworkSection(flags: NetworkFlags, isService: boolean): Ne
 		throw createInvalidError("A node with --no-listen has no --public-address or --certificate.");
 	}
 
-	const [defaultPort, suffix] = certificate === undefined ? [DEFAULT_PORT, ""] : [HTTPS_PORT, "/wss"];
+	const [defaultPort, suffix] =
+		certificate === undefined ? [ownPort ?? DEFAULT_PORT, ""] : [HTTPS_PORT, "/wss"];
 	const own = parseListenAddress(listen ?? "0.0.0.0", defaultPort);
 	const addresses = [formatMultiaddr(own, suffix)];
 	const announced = publicAddress !== undefined && {
 		announce: [formatMultiaddr(parsePublicAddress(publicAddress, own.port), suffix)],
 	};
 	if (certificate === undefined || key === undefined)
-		return { ...(listen !== undefined && { listen: addresses }), ...announced };
+		return { ...((listen ?? ownPort) !== undefined && { listen: addresses }), ...announced };
 
 	const files = isService ? locateService() : { certificate: resolve(certificate), key: resolve(key) };
 	const tls = { certificate: files.certificate, key: files.key };
 	return { listen: [], ...announced, webSocket: { listen: addresses, tls } };
+}
+
+/** Returns the first TCP port that a configuration listens on, unless the system picks it. */
+export function findPeerPort({ network }: NodeConfig): number | undefined {
+	return Number(/\/tcp\/(\d+)/.exec(network.listen[0] ?? "")?.[1]) || undefined;
+}
+
+/** Returns the port of a new node beside the system service: that of its public address, its earlier one, or a free one. */
+export async function chooseOwnPort({ publicAddress }: NetworkFlags, earlier?: number): Promise<number> {
+	const named =
+		publicAddress === undefined ? undefined : parsePublicAddress(publicAddress, DEFAULT_PORT).port;
+	const isUsable = (port = 0) => port >= FIRST_UNPRIVILEGED_PORT && port !== DEFAULT_PORT;
+	return [named, earlier].find(isUsable) ?? freePort();
 }
 
 export function listListenAddresses({ network }: NodeConfig): string[] {
@@ -103,7 +124,7 @@ export function requireSameSettings(
 ): void {
 	const isOnLoopback = network.listen.every((address) => address.startsWith("/ip4/127."));
 	// With a certificate, an additional listener for plain TCP contradicts no answer.
-	const plain = section.webSocket === undefined ? section.listen : undefined;
+	const plain = section.webSocket === undefined && answers.listen !== undefined ? section.listen : undefined;
 	// A renewed certificate keeps the port that the node already serves.
 	const keepsPort = answers.listen === undefined && network.webSocket.listen.length > 0;
 	const settings: [string, unknown, unknown][] = [

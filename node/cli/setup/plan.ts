@@ -34,7 +34,13 @@ import { readUnitState } from "../operations/systemd.ts";
 import { isBesideService, isSecondNode } from "../operations/usualPorts.ts";
 import { createInvalidError, type NetworkFlags, type SetupFlags } from "./flags.ts";
 import { findMembership, requireSameFederation } from "./membership.ts";
-import { buildNetworkSection, listListenAddresses, requireSameSettings } from "./network.ts";
+import {
+	buildNetworkSection,
+	chooseOwnPort,
+	findPeerPort,
+	listListenAddresses,
+	requireSameSettings,
+} from "./network.ts";
 import { type PassphrasePlan, planPassphrase } from "./passphrase.ts";
 import { askInvitation, askNetwork, askOrganization, askProxy } from "./questions.ts";
 import { checkProxyExceptions, checkProxyUrl, requireServiceOwner } from "./serviceFiles.ts";
@@ -68,7 +74,7 @@ export async function planSetup(session: Session, flags: SetupFlags): Promise<Pl
 	const declaration = flags.declaration === undefined ? {} : await readDeclaration(flags.declaration);
 	let invitation = flags.ticketFile === undefined ? undefined : await readInvitation(flags.ticketFile);
 
-	const { isRunning, hasKeys, existing } = await inspectNode(session, invitation);
+	const { isRunning, hasKeys, existing, peerPort } = await inspectNode(session, invitation);
 	const isAsking = isInteractive(out) && existing === undefined;
 	if (isAsking) invitation ??= await askInvitation();
 	const ticket = invitation && parseTicket(invitation.ticket);
@@ -79,8 +85,15 @@ export async function planSetup(session: Session, flags: SetupFlags): Promise<Pl
 	const organization = named ?? ticket?.organization ?? (isAsking ? await askOrganization() : undefined);
 	if (invitation !== undefined && existing === undefined) await reviewInvitation(session, invitation, flags);
 
-	const network = isAsking ? await askNetwork(flags, isBesideService(dataDirectory)) : flags;
-	const { config, configText } = await planConfiguration(session, existing, { ...network, organization });
+	let ownPort: number | undefined;
+	if (isBesideService(dataDirectory)) ownPort = existing ? peerPort : await chooseOwnPort(flags, peerPort);
+	const network = isAsking ? await askNetwork(flags, ownPort) : flags;
+	const { config, configText } = await planConfiguration(
+		session,
+		existing,
+		{ ...network, organization },
+		ownPort,
+	);
 	const certificateFiles = await checkCertificate(config, network);
 	const proxy = isAsking && isService && !("HTTPS_PROXY" in environment) ? await askProxy() : undefined;
 	return {
@@ -117,17 +130,25 @@ async function inspectNode(session: Session, invitation: Invitation | undefined)
 
 	const hasKeys = existsSync(join(dataDirectory, KEYSTORE_FILE)) || (await hasRunBefore(dataDirectory));
 	const isNew = !hasKeys && !existsSync(join(dataDirectory, CONFIG_FILE));
-	const isOpen = isNew || (node === undefined && (await hasPlaceholderConfiguration(dataDirectory)));
-	const existing = isOpen ? undefined : await loadOwnersConfig(dataDirectory);
-	return { isRunning: node !== undefined, hasKeys, existing };
+	const config = isNew ? undefined : await loadOwnersConfig(dataDirectory);
+	const peerPort = config && findPeerPort(config);
+	const isOpen =
+		isNew || (node === undefined && (await hasPlaceholderConfiguration(dataDirectory, peerPort)));
+	return { isRunning: node !== undefined, hasKeys, existing: isOpen ? undefined : config, peerPort };
 }
 
-/** Whether node.yaml is exactly what `althing train` writes, which holds no choice of the operator. */
-async function hasPlaceholderConfiguration(dataDirectory: string): Promise<boolean> {
+/**
+ * Whether node.yaml is exactly what `althing train` writes, which holds no choice of the operator. Beside the service,
+ * it has a port of its own, which the setup keeps.
+ */
+async function hasPlaceholderConfiguration(
+	dataDirectory: string,
+	peerPort: number | undefined,
+): Promise<boolean> {
+	const ownPort = { usesFreeHealthPort: true, network: { listen: [`/ip4/0.0.0.0/tcp/${peerPort}`] } };
+	const variants = [{}, { usesFreeHealthPort: true }, ...(isBesideService(dataDirectory) ? [ownPort] : [])];
 	const placeholders = await Promise.all(
-		[false, true].map((usesFreeHealthPort) =>
-			composeConfiguration({ organization: PLACEHOLDER_ORGANIZATION, usesFreeHealthPort }),
-		),
+		variants.map((variant) => composeConfiguration({ organization: PLACEHOLDER_ORGANIZATION, ...variant })),
 	);
 	const found = await asOwnerOf(dataDirectory, (own) =>
 		readFile(join(own, CONFIG_FILE), "utf8").catch(() => ""),
@@ -139,9 +160,10 @@ async function planConfiguration(
 	{ dataDirectory, out }: Session,
 	existing: NodeConfig | undefined,
 	answers: NetworkFlags & { readonly organization: string | undefined },
+	ownPort: number | undefined,
 ): Promise<Pick<Plan, "config" | "configText">> {
 	const configFile = join(dataDirectory, CONFIG_FILE);
-	const network = buildNetworkSection(answers, controlsService(dataDirectory));
+	const network = buildNetworkSection(answers, controlsService(dataDirectory), ownPort);
 	if (existing !== undefined) {
 		requireSameSettings(existing, answers, network, configFile);
 		return { config: existing, configText: undefined };
@@ -163,7 +185,6 @@ async function planConfiguration(
 			loopback,
 			network,
 			usesFreeHealthPort,
-			usesFreePeerPort: isBesideService(dataDirectory),
 		});
 		return { config: parseConfig(text, configFile), configText: text };
 	};

@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { AlthingError } from "../../../crypto/error.ts";
 import { parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
-import { freePort } from "../../network/freePort.ts";
 import { requireListenable } from "../../network/libp2p/discovery/addresses.ts";
 import { askingOnTerminal } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
@@ -60,12 +59,12 @@ export function askOrganization(): Promise<string> {
 
 /**
  * Asks for the addresses that the flags leave open.
- * @param isBesideService whether the default port belongs to the system service
+ * @param ownPort takes the place of the default port, which belongs to the system service
  */
-export async function askNetwork(flags: NetworkFlags, isBesideService: boolean): Promise<NetworkFlags> {
+export async function askNetwork(flags: NetworkFlags, ownPort: number | undefined): Promise<NetworkFlags> {
 	if (flags.loopback) return flags;
 	const usualPort = flags.certificate === undefined ? DEFAULT_PORT : HTTPS_PORT;
-	const listen = flags.listen ?? (await askListenAddress(isBesideService ? await freePort() : usualPort));
+	const listen = flags.listen ?? (await askListenAddress(ownPort ?? usualPort));
 	if (listen === false) return { ...flags, listen };
 
 	const { port } = parseListenAddress(listen, usualPort);

@@ -5,7 +5,6 @@ import { LOG_FILE } from "../../api/paths.ts";
 import { outageChecks } from "../../monitoring/reach/checks.ts";
 import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
-import { controlsService, findDefaultDataDirectory } from "../common/service.ts";
 import { fields, printable } from "../common/text.ts";
 import { reachText } from "../operations/reach.ts";
 import type { Change } from "./apply.ts";
@@ -43,25 +42,12 @@ const STANDING_TEXTS: Readonly<Record<Standing, string>> = {
 	former: "former member of",
 };
 
-/** Returns a command for this node, with `sudo` and `--data-dir` where it needs them. */
-function formatNodeCommand(dataDirectory: string, words: string): string {
-	const isService = controlsService(dataDirectory);
-	// sudo does not pass the variable on.
-	const named = isService ? undefined : process.env.ALTHING_DATA_DIR;
-	const isFound = dataDirectory === (named ?? findDefaultDataDirectory());
-	const command = formatCommand([...(isFound ? [] : ["--data-dir", dataDirectory]), ...words.split(" ")]);
-	return isService ? `sudo ${command}` : command;
-}
-
+/** @param needsNewKey whether fewer members than the threshold could still reconstruct the federation's key */
 export function listNextSteps(
-	dataDirectory: string,
 	{ standing, view }: Membership,
-	isConnected: boolean,
+	{ isConnected, needsNewKey }: { readonly isConnected: boolean; readonly needsNewKey: boolean },
 ): NextStep[] {
-	const step = (purpose: string, words: string) => ({
-		purpose,
-		command: formatNodeCommand(dataDirectory, words),
-	});
+	const step = (purpose: string, words: string) => ({ purpose, command: formatCommand(words.split(" ")) });
 	const trainAlone = step("To train a first model", "train FILE --label COLUMN --epsilon 2");
 
 	if (standing === "refused" || standing === "expired")
@@ -75,8 +61,15 @@ export function listNextSteps(
 	if (standing === "former") return [step("To be able to join again", "federation abandon")];
 	if (view === undefined)
 		return [step("To found a federation", "federation create NAME --invite PARTNER"), trainAlone];
-	if (view.unconfirmed !== undefined) return [step("To confirm the charter", "federation confirm HASH")];
-	return [step("To open the dashboard", "dashboard"), trainAlone];
+
+	const newKey = step(
+		"To replace the key that the first members could still reconstruct, once all members have joined",
+		"keys reshare --new-key",
+	);
+	const last = needsNewKey ? [newKey] : [];
+	if (view.unconfirmed !== undefined)
+		return [step("To confirm the charter", "federation confirm HASH"), ...last];
+	return [step("To open the dashboard", "dashboard"), trainAlone, ...last];
 }
 
 /** The test of the connections is printed first, and already explains an obstacle. */
@@ -98,7 +91,7 @@ export function formatSetup(result: SetupResult, unconfirmed: string | undefined
 		["log", mode === "service" ? "journalctl -u althing" : join(dataDirectory, LOG_FILE)],
 		["federation", [STANDING_TEXTS[standing], federation ?? []].flat().join(" ")],
 	]);
-	const restart = `The node does not start with the machine. After a reboot, run: ${formatNodeCommand(dataDirectory, "start --detach")}`;
+	const restart = `The node does not start with the machine. After a reboot, run: ${formatCommand(["start", "--detach"])}`;
 	return [
 		`${printable(result.organization)} is running ${where}.${result.changed ? "" : " Nothing was changed."}\n${about}`,
 		reachText(result.reach, out.colors),

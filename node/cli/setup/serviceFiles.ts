@@ -1,4 +1,5 @@
 /** Writes what the system service needs outside its data directory. Each function returns whether it changed anything. */
+
 import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readdir, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -9,6 +10,7 @@ import { parseNoProxy } from "../../outbound/noProxy.ts";
 import { WebProxy } from "../../outbound/proxy.ts";
 import { writePrivate } from "../common/outputFiles.ts";
 import { locateService, SERVICE_USER } from "../common/service.ts";
+import { createCopiesFolder } from "../common/serviceCopies.ts";
 import { runSystemCommand } from "../operations/systemd.ts";
 import { createInvalidError } from "./flags.ts";
 
@@ -56,6 +58,7 @@ export async function createServiceDirectory(): Promise<void> {
 	await mkdir(dataDirectory, { recursive: true, mode: 0o700 });
 	if ((await stat(dataDirectory)).uid === 0)
 		await runSystemCommand("chown", `${SERVICE_USER}:`, dataDirectory);
+	await createCopiesFolder();
 }
 
 /** Sets variables in the service's environment file, and keeps its other lines. */

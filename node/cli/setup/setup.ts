@@ -1,6 +1,6 @@
 /** `althing setup`: checks the answers, creates and starts the node, asks to join, and tests the network. */
 import { accessSync, constants, existsSync } from "node:fs";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
 import { createSession, type GlobalOptions, type Session } from "../common/session.ts";
@@ -24,6 +24,7 @@ export async function setUp(given: Session, options: GlobalOptions, flags: Setup
 	const { standing, view, failure } = membership;
 	out.note("Testing the network ...");
 	const reach = await testReach(await session.client(), view === undefined ? invitation?.ticket : undefined);
+	const needsNewKey = standing === "member" && (await hasWeakerEarlierKey(session));
 
 	const result: SetupResult = {
 		changed: changes.length > 0 || hasAsked,
@@ -37,12 +38,23 @@ export async function setUp(given: Session, options: GlobalOptions, flags: Setup
 		federation: view?.name ?? null,
 		failure: failure && { code: failure.code, message: failure.message },
 		reach,
-		next: listNextSteps(dataDirectory, membership, reach.connected),
+		next: listNextSteps(membership, { isConnected: reach.connected, needsNewKey }),
 	};
 	out.result(result, () => formatSetup(result, view?.unconfirmed, out));
 
 	if (failure !== undefined && standing !== "undelivered") return exitCodeOf(failure);
 	return failure === undefined && reach.connected ? exitCodes.ok : exitCodes.unreachable;
+}
+
+async function hasWeakerEarlierKey(session: Session): Promise<boolean> {
+	try {
+		const { key } = await (await session.client()).call("keys.show", {});
+		return key?.earlierThreshold !== undefined;
+	} catch (error) {
+		// A member that has just been admitted may not have opened its keyring yet.
+		if (hasCode(error, "federation.none")) return false;
+		throw error;
+	}
 }
 
 /** Root sets up the service, unless it names another data directory. */

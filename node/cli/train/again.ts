@@ -1,4 +1,5 @@
 /** `althing train --again`: adds a dataset's new records, and repeats an earlier training with its choices. */
+
 import { resolve } from "node:path";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -7,10 +8,12 @@ import type { TrainChoices, TrainingProgress } from "../../api/jobs/trainings.ts
 import type { RpcClient } from "../../rpc/client.ts";
 import { misuse } from "../../training/requests.ts";
 import { nothingSpent, withCost } from "../../training/spending.ts";
+import { keepAsWritten } from "../common/commandLine.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
 import { readMappingFile } from "../data/mappingFile.ts";
+import { borrowNodeRights, type ReadWithRights } from "../data/nodePaths.ts";
 import { offerMapping } from "../data/offeringMapping.ts";
 import { READING } from "../data/passProgress.ts";
 import { withNode } from "./commandNode.ts";
@@ -55,13 +58,22 @@ export async function trainAgain(
 		const follower = { client, out, spent: nothingSpent() };
 		try {
 			await requireOutputFolder(options);
-			const progress = await startAgain(follower, name, choices, file ?? grownFile, flags);
+			const withRights = file === undefined ? borrowNodeRights(session) : undefined;
+			const progress = await startAgain(
+				follower,
+				name,
+				choices,
+				{ file: file ?? grownFile, withRights },
+				flags,
+			);
 			Object.assign(follower.spent, progress.spent);
 			const { delivery } = progress.delivered ?? {};
 			if (delivery !== undefined) out.note(describeDelivery(choices.data, delivery));
 			if (federation)
 				out.note(
-					`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
+					keepAsWritten(
+						`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
+					),
 				);
 			// A node that trains alone may be a temporary one, which ends with this command.
 			const started = await followInterruptibly(follower, progress, options, federation === true);
@@ -77,7 +89,7 @@ async function startAgain(
 	{ client, out }: Follower,
 	again: string,
 	{ data }: TrainChoices["choices"],
-	file: string | undefined,
+	{ file, withRights }: { file: string | undefined; withRights: ReadWithRights | undefined },
 	flags: AgainFlags,
 ): Promise<TrainingProgress> {
 	const { sheet, stream } = flags;
@@ -91,7 +103,12 @@ async function startAgain(
 	}
 
 	const given = { path: resolve(file), ...stated, sheet };
-	const mapping = await readMapping(client, data, flags.mapping, { ...given, stated, warn: out.note });
+	const mapping = await readMapping(client, data, flags.mapping, {
+		...given,
+		stated,
+		withRights,
+		warn: out.note,
+	});
 	const start = async (choices: FitChoices) => {
 		const request = {
 			again,

@@ -17,6 +17,8 @@ import { readCommands } from "./manual.ts";
 import { Server } from "./server.ts";
 import * as use from "./use.ts";
 
+const FIRST_MODEL_MS = 120_000;
+
 /** This machine's rpm and PostgreSQL with their libraries, so that the server needs no packages beyond the minimal ones. */
 const BORROWED = [
 	"/usr/bin/rpm",
@@ -69,9 +71,15 @@ async function buildPackages(directory: string, ownVersion: string, output: stri
 }
 
 async function tryDeb(server: Server, version: string): Promise<void> {
-	await step("from the .deb to a first model", async () => {
+	await step("from the .deb to a first model, in two commands", async () => {
+		const startedMs = performance.now();
 		await server.run(lifecycle.findInstallCommand("deb", version));
+		await use.trainWithoutService(server);
+		assert.ok(performance.now() - startedMs < FIRST_MODEL_MS, "the first model took more than two minutes");
+	});
+	await step("from there to the service's first model", async () => {
 		await lifecycle.assertInstalledButStopped(server);
+		await server.run("rm -r .althing model");
 		for (const commands of readCommands("install.md", "Start the service, and train"))
 			await server.run(commands);
 	});
@@ -79,6 +87,7 @@ async function tryDeb(server: Server, version: string): Promise<void> {
 		await use.registerEachFormat(server);
 		await use.registerPostgresTable(server);
 		await use.followHiddenFileAdvice(server);
+		await use.removeCopiedDataset(server);
 	});
 	await step("report and dashboard", async () => {
 		await use.writeReport(server);

@@ -18,6 +18,13 @@ export async function assertConfined(server: Server): Promise<void> {
 	assert.equal(await server.run("sudo find /var/lib/althing ! -user althing"), "");
 }
 
+/** The manual's first training, by an ordinary user. The variable answers its one question. */
+export async function trainWithoutService(server: Server): Promise<void> {
+	const [command, ...others] = readCommands("install.md", "Train a first model");
+	assert.match([command!.trim(), ...others].join("\n"), /^althing train [^\n]*$/);
+	await server.run(`export ALTHING_PASSPHRASE='only for this trial'\n${command}\ntest -s model/model.onnx`);
+}
+
 /** Drafts a file's schema with these options, registers the file, and returns its number of rows. */
 async function register(server: Server, file: string, options: string): Promise<number> {
 	const name = file.replace(".", "-");
@@ -70,6 +77,16 @@ export async function followHiddenFileAdvice(server: Server): Promise<void> {
 		assert.equal(hidden, folder, refusal);
 		await server.run(`${remedy}\n${add(copy!)}`);
 	}
+}
+
+/** A removal without root's rights, as in the dashboard, must destroy the copy from inside the unit's sandbox. */
+export async function removeCopiedDataset(server: Server): Promise<void> {
+	await server.run("(echo age; seq 70 110) >copied.csv");
+	const { path } = await server.ask("data add copied copied.csv --schema table-jsonl");
+	assert.match(path, /^\/var\/lib\/althing-copies\//);
+	await server.run(`sudo test -s ${path}
+		sudo -u althing althing --data-dir /var/lib/althing data rm copied
+		sudo test ! -s ${path}`);
 }
 
 export async function writeReport(server: Server): Promise<void> {

@@ -1,7 +1,9 @@
 /** The copies of files that the system service cannot read. */
+
 import { existsSync } from "node:fs";
 import { lchown, readFile, rm, symlink } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
+import { SOCKET_NAME } from "../../../node/api/paths.ts";
 import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 
 describe.skipIf(process.geteuid?.() !== 0)("the service's copies", { timeout: 240_000 }, () => {
@@ -28,6 +30,15 @@ describe.skipIf(process.geteuid?.() !== 0)("the service's copies", { timeout: 24
 			machine.json("data", "add", name, path, "--schema", "patients");
 		expect(await add("twin", "patients.csv")).toMatchObject({ exitCode: 0 });
 		expect((await machine.json("data", "rm", "twin")).stderr).toContain("because dataset patients uses it");
+
+		// A client of the socket has no part in the copies, just like the dashboard.
+		await machine.write("home/other.csv", writeTable(300, 20_000).replaceAll(".", ".0"));
+		expect(await add("other", "other.csv")).toMatchObject({ exitCode: 0 });
+		const socket = ["--socket", machine.at(`var/lib/althing/${SOCKET_NAME}`)];
+		expect(await machine.json(...socket, "data", "rm", "other")).toMatchObject({ exitCode: 0 });
+		expect(await readFile(locateCopy("other.csv"), "utf8")).toBe("");
+		expect((await machine.json("data", "ls")).stderr).not.toContain("has changed");
+		expect(existsSync(locateCopy("other.csv"))).toBe(false);
 
 		// The service's user must not get root's files through a link.
 		await symlink(machine.at("etc/althing/passphrase"), machine.at("var/lib/althing/planted.csv"));

@@ -23,7 +23,7 @@ export function writeTable(count = 2000, first = 0): string {
 	return `age,weight,ill\n${rows.join("")}`;
 }
 
-const ALTHING = [process.execPath, builtProgram("althing.mjs")].map(quoteForShell).join(" ");
+export const ALTHING = [process.execPath, builtProgram("althing.mjs")].map(quoteForShell).join(" ");
 
 /** It logs its verbs in `calls`, and starts nothing while the file `broken` exists. */
 const SYSTEMCTL = `#!/bin/sh
@@ -72,6 +72,7 @@ export async function createMachine(hasPackage = false) {
 
 	return {
 		at,
+		env,
 		write,
 		run,
 		read: (path: string) => readFile(at(path), "utf8"),

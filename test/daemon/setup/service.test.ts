@@ -1,7 +1,9 @@
 /** `althing setup` as root beside an installed package, and root's commands after it. */
+
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, stat, truncate } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
+import { loadConfig } from "../../../node/config/loadConfig.ts";
 import { identity } from "../../node/outbound/fixtures.ts";
 import { createMachine, SERVICE_UID, SETUP, writeTable } from "./machine.ts";
 
@@ -56,7 +58,7 @@ describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { ti
 		expect(trained).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("uses a copy") });
 		expect(existsSync(machine.at("home/model/model.onnx"))).toBe(true);
 		const copy = machine.at(`var/lib/althing-copies${table}`);
-		expect(await stat(copy)).toMatchObject({ uid: 0, gid: SERVICE_UID, mode: 0o100640 });
+		expect(await stat(copy)).toMatchObject({ uid: 0, gid: SERVICE_UID, mode: 0o100660 });
 
 		// A file that is not registered leaves no copy, and one that the service can read needs none.
 		await machine.write("home/later.csv", writeTable());
@@ -89,6 +91,31 @@ describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { ti
 		expect((await machine.run(["status"])).stderr).toContain(machine.at("home/.althing"));
 		expect((await machine.json("setup")).stderr).toContain("Root has a node of its own");
 		await rm(machine.at("home/.althing"), { recursive: true });
+	});
+
+	it("keeps the default peer port from a node that a training creates, and from a public address", async () => {
+		const machine = await createMachine(true);
+		const own = ["--data-dir", machine.at("own")];
+		const run = (...args: string[]) =>
+			machine.run([...own, ...args], { ALTHING_PASSPHRASE: "only for this test" });
+		const readNetwork = async () => (await loadConfig(machine.at("own/node.yaml"))).network;
+		await run("train", "missing.csv", "--label", "y", "--epsilon", "1");
+		const { listen } = await readNetwork();
+		const port = listen[0]!.split("/").at(-1);
+		expect(port).not.toBe("4001");
+
+		const setup = ["setup", "--organization", "Clinic", "--public-address", "127.0.0.1", "--json"];
+		try {
+			expect(JSON.parse((await run(...setup)).stdout)).toMatchObject({
+				changes: ["configuration", "started"],
+			});
+			expect(await readNetwork()).toMatchObject({ listen, announce: [`/ip4/127.0.0.1/tcp/${port}`] });
+			expect(JSON.parse((await run(...setup)).stdout)).toMatchObject({ changed: false });
+			const { screen } = await machine.converse([...own, "data", "ls"], []);
+			expect(screen).toContain(`althing ${own.join(" ")} data add`);
+		} finally {
+			await run("stop");
+		}
 	});
 
 	it("installs the certificate and the drop-in for port 443, once they are valid", async () => {

@@ -1,11 +1,17 @@
 /** Root's client of the system service, against a scripted node. */
-import { chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ServiceAccess } from "../../../node/cli/common/serviceClient.ts";
-import { listCopies, locateCopy } from "../../../node/cli/common/serviceCopies.ts";
+import { locateCopy } from "../../../node/cli/common/serviceCopies.ts";
+import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
+import { borrowNodeRights } from "../../../node/cli/data/nodePaths.ts";
 import { exportCharter } from "../../../node/cli/operations/charterExport.ts";
+import { keepEmptyingCopies } from "../../../node/daemon/unusedCopies.ts";
+import { schemaFrom } from "../../../node/data/declarations.ts";
+import { listCopies } from "../../../node/lifecycle/serviceCopies.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
 
 const SERVICE_UID = 10001;
@@ -97,6 +103,54 @@ describe.skipIf(process.geteuid?.() !== 0)("root's client of the service", () =>
 		expect(await runCommand(["node.status", {}])).toEqual(["new.csv"]);
 		rmSync(list);
 		expect(await runCommand(["data.match", { path }])).toEqual([]);
+	});
+
+	it("has the node empty a removed dataset's copy, once no command holds it", async () => {
+		const { root, write, register, runCommand } = createService();
+		const [kept, held, free] = ["kept", "held", "free"].map((name) => write(`home/${name}.csv`)) as [
+			string,
+			string,
+			string,
+		];
+		register(kept, held, free);
+		await runCommand(...[kept, held, free].map((path): [string, object] => ["data.add", { path }]));
+		const list = write(`run/althing-copies/${process.ppid}`, `${locateCopy(held)}\0`);
+		const readCopies = () => [kept, held, free].map((path) => readFileSync(locateCopy(path), "utf8"));
+
+		vi.useFakeTimers();
+		onTestFinished(() => void vi.useRealTimers());
+		const datasets = {
+			paths: async () => ({ datasets: [{ name: "ward", paths: [locateCopy(kept)] }] }),
+			onRemoved() {},
+		};
+		await keepEmptyingCopies({ directory: join(root, "var/lib/althing"), log: console as never }, datasets);
+		expect(readCopies()).toEqual(["records", "records", ""]);
+		rmSync(list);
+		await vi.runAllTimersAsync();
+		expect(readCopies()).toEqual(["records", "", ""]);
+	});
+
+	it("opens a path that the node has named only with the node's rights", async () => {
+		const { root, write } = createService();
+		chmodSync(root, 0o755);
+		const dictionary = write(
+			"dictionary.csv",
+			"Variable / Field Name,Form Name,Field Type,Field Label\nid,a,text,Record\nage,a,text,Age\n",
+		);
+		const schema = schemaFrom({
+			name: "ward",
+			features: { scale: "unit", columns: { age: { kind: "number", bounds: [0, 120] } } },
+		});
+		const path = write("ward.csv", "id,age\n1,40\n2,50\n");
+		const readMapping = (isLocal: boolean) => {
+			const withRights = borrowNodeRights({ dataDirectory: join(root, "var/lib/althing"), isLocal });
+			return readMappingFile(dictionary, schema, { path, withRights, warn() {} });
+		};
+
+		await expect(readMapping(true)).resolves.toEqual({ ignore: ["id"] });
+		await expect(readMapping(false)).rejects.toMatchObject({ code: "usage.invalid" });
+		chmodSync(path, 0o600);
+		await expect(readMapping(true)).rejects.toThrow(/permission|EACCES/i);
 	});
 
 	it("neither copies nor writes a file that the node's answer names", async () => {

@@ -3,7 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { findDefaultDataDirectory, suggestService } from "../../../node/cli/common/service.ts";
-import { buildNetworkSection, requireSameSettings } from "../../../node/cli/setup/network.ts";
+import { buildNetworkSection, chooseOwnPort, requireSameSettings } from "../../../node/cli/setup/network.ts";
+import { listNextSteps } from "../../../node/cli/setup/result.ts";
 import { checkProxyExceptions, checkProxyUrl } from "../../../node/cli/setup/serviceFiles.ts";
 import { parseConfig } from "../../../node/config/loadConfig.ts";
 
@@ -54,11 +55,25 @@ describe("the addresses of althing setup", () => {
 		expect(repeat("443")).toThrow("network.webSocket.listen");
 	});
 
+	it("listens on the port of the public address beside the service, unless the service has it", async () => {
+		expect(await chooseOwnPort({ publicAddress: "node.example.org:4100" }, 4200)).toBe(4100);
+		expect(await chooseOwnPort({ publicAddress: "node.example.org:4001" }, 4200)).toBe(4200);
+		expect(await chooseOwnPort({ publicAddress: "node.example.org" }, 4001)).not.toBe(4001);
+		expect(buildNetworkSection({ listen: "10.0.0.5" }, false, 4200)).toEqual({
+			listen: ["/ip4/10.0.0.5/tcp/4200"],
+		});
+	});
+
 	it("lets no proxy setting add a line to the environment file", () => {
 		expect(() => checkProxyUrl("http://proxy:3128\nNODE_OPTIONS=x")).toThrow("must be one URL");
 		expect(() => checkProxyUrl("socks5://proxy:1080")).toThrow("http://");
 		expect(checkProxyExceptions(".example.org,\n10.0.0.0/8")).toBe(".example.org,10.0.0.0/8");
 	});
+});
+
+it.each([true, false])("ends with a new key only if one is needed (%s)", (needsNewKey) => {
+	const steps = listNextSteps({ standing: "member", view: {} as never }, { isConnected: true, needsNewKey });
+	expect(steps.at(-1)!.command.endsWith("althing keys reshare --new-key")).toBe(needsNewKey);
 });
 
 describe("the default data directory", () => {

@@ -1,0 +1,22 @@
+/** Reads a path that the node has named. The node is less trusted than root, and could name any of root's files. */
+import { AlthingError } from "../../../crypto/error.ts";
+import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
+import { isRoot } from "../common/service.ts";
+import type { Session } from "../common/session.ts";
+
+export type ReadWithRights = <Result>(read: () => Promise<Result>) => Promise<Result>;
+
+/** Returns a function that reads with no more rights than the node has. It throws AlthingError `usage.invalid`. */
+export function borrowNodeRights({
+	dataDirectory,
+	isLocal,
+}: Pick<Session, "dataDirectory" | "isLocal">): ReadWithRights {
+	return async (read) => {
+		if (!isRoot()) return read();
+		if (isLocal) return asOwnerOf(dataDirectory, read);
+		throw new AlthingError(
+			"usage.invalid",
+			"Root does not open a file that a node behind --url or --socket names. Name the file or folder in the command.",
+		);
+	};
+}
