@@ -2,8 +2,8 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "rolldown";
+import { COMPILED_FILES } from "./package/compiled.ts";
 import { bundledSources, type Contents, copyFiles } from "./package/contents.ts";
-import { READSTAT_FOLDER } from "./package/readStat.ts";
 import { bundleWeb } from "./web.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -52,7 +52,6 @@ const UNUSED_AWS_PROVIDERS =
 /** Files that the bundle reads from its own folder at run time. */
 const ASSETS = [
 	"@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm",
-	"@jsquash/webp/codec/dec/webp_dec.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm.wasm",
 	"@tensorflow/tfjs-backend-wasm/dist/tfjs-backend-wasm-simd.wasm",
 	"dcmjs-codecs/build/dcmjs-codecs.min.js",
@@ -61,12 +60,7 @@ const ASSETS = [
 	"dejavu-fonts-ttf/ttf/DejaVuSansCondensed-Bold.ttf",
 	"node-seal/dist/seal_throws.wasm",
 ];
-const OWN_ASSETS = [
-	"node/data/cluster/rayDriver.py",
-	`${READSTAT_FOLDER}/charsets.json.gz`,
-	`${READSTAT_FOLDER}/readstat.wasm`,
-	"node/encoders/predict.py",
-];
+const OWN_ASSETS = ["node/data/cluster/rayDriver.py", ...COMPILED_FILES, "node/encoders/predict.py"];
 
 /**
  * Writes the bundle and the dashboard's files.

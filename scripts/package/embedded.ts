@@ -94,21 +94,6 @@ const HOSTS: Readonly<Record<string, Host>> = {
 			emscripten(),
 		],
 	},
-	"@jsquash/webp": {
-		reviewed: ["1.5.0"],
-		libraries: (folder) => [
-			{
-				origin: "github/webmproject",
-				name: "libwebp",
-				// The decoder's version() returns this. The package's README names an earlier one.
-				version: "1.1.0",
-				product: "webmproject:libwebp",
-				license: "BSD-3-Clause",
-				texts: [readText(join(folder, "codec/LICENSE.codec.md"))],
-			},
-			emscripten(),
-		],
-	},
 	"@tensorflow/tfjs-backend-wasm": {
 		reviewed: ["4.22.0"],
 		libraries: (folder, version) => [

@@ -1,13 +1,13 @@
 /** Lists the third-party software of an installation, from what the build used and from the lock file. */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
+import { listCompiledComponents } from "./compiled.ts";
 import { type Component, type CopiedFile, npmPurl } from "./component.ts";
 import type { Contents } from "./contents.ts";
 import { embeddedIn, requireReviewed } from "./embedded.ts";
 import { allowedLicense, licenseTexts } from "./licenses.ts";
 import { declaredBy, type Lock, locationOf, nameAt, runtimeLocations } from "./lockFile.ts";
-import { listReadStatComponents, READSTAT_FOLDER } from "./readStat.ts";
 
 export interface Inventory {
 	/** Althing itself. */
@@ -41,11 +41,8 @@ export function takeInventory(root: string, contents: Contents, system: string):
 	const purlAt = (location: string) => npmPurl(nameAt(lock, location), lock[location]!.version);
 	const purlsOf = (locations: string[]) => locations.filter((one) => included.has(one)).map(purlAt);
 
-	const readStat = listReadStatComponents(
-		listCopies(root, contents, (from) => dirname(from) === READSTAT_FOLDER),
-	);
 	const components = merged([
-		...readStat,
+		...listCompiledComponents((paths) => listCopies(root, contents, (from) => paths.includes(from))),
 		...[...included].flatMap((location): Component[] => {
 			const { version, license: declared, integrity, optional } = lock[location]!;
 			const name = nameAt(lock, location);

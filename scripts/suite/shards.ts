@@ -172,7 +172,7 @@ export const SHARDS: readonly Shard[] = [
 			"configs/{Dockerfile*,althing*,helm}",
 			"docs/how-to/{deploy,install}.md",
 			"node/cli/setup",
-			"scripts/{build.ts,bundle.ts,containers,distribution,package}",
+			"scripts/{build.ts,bundle.ts,containers,distribution,libwebp,package,readstat}",
 			"package*.json",
 			"sdk/python/pyproject.toml",
 		],

@@ -25,7 +25,7 @@ const BUNDLED: Component = {
 function writeSbomFile(folder: string): string {
 	const components = [
 		BUNDLED,
-		...embeddedIn("@jsquash/webp", "1.5.0", join(ROOT, "node_modules/@jsquash/webp")),
+		...embeddedIn("@jsquash/jpeg", "1.6.0", join(ROOT, "node_modules/@jsquash/jpeg")),
 		...embeddedIn("node-seal", "7.0.0", "").slice(0, 1),
 		...embeddedIn("yauzl", "3.4.0", ""),
 	];
@@ -55,7 +55,7 @@ describe.skipIf(!isInstalled("grype"))("the scan", { tags: ["package"], timeout:
 		expect(unmatchable).toEqual(["pkg:github/emscripten-core/emscripten", "pkg:npm/fd-slicer"]);
 		expect(findings.map(({ purl }) => purl).sort()).toEqual([
 			"pkg:github/microsoft/seal@4.1.2",
-			"pkg:github/webmproject/libwebp@1.1.0",
+			"pkg:github/mozilla/mozjpeg@3.3.1",
 			"pkg:npm/%40libp2p/crypto@5.2.1",
 			"pkg:npm/buffer-crc32@0.2.13",
 		]);

@@ -1,10 +1,12 @@
 /** JPEG (ITU-T T.81), through MozJPEG. */
-import * as mozjpeg from "@jsquash/jpeg/decode.js";
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import decodeJpeg, { init } from "@jsquash/jpeg/decode.js";
 import { ImageError } from "../imageFaults.ts";
-import { decoderOf } from "./codec.ts";
-import type { Header } from "./format.ts";
+import type { Header, Picture } from "./format.ts";
 
-const decode = decoderOf(mozjpeg, "@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm");
+const MOZJPEG = new WebAssembly.Module(readFileSync(locateDecoder()));
 
 const MARKER = { fill: 0xff, exif: 0xe1, scan: 0xda };
 /** The baseline, extended and progressive frames, and then the lossless, hierarchical and arithmetic ones. */
@@ -36,4 +38,28 @@ export function readHeader(file: Buffer): Header {
 	const [depth, channels] = [frame.readUInt8(0), frame.readUInt8(5)];
 	if (depth !== 8 || (channels !== 1 && channels !== 3)) throw new ImageError("variant");
 	return { height: frame.readUInt16BE(1), width: frame.readUInt16BE(3), exif, decode: () => decode(file) };
+}
+
+/** The package has the WebAssembly file beside its scripts. */
+function locateDecoder(): string {
+	const bundled = join(import.meta.dirname, "mozjpeg_dec.wasm");
+	if (existsSync(bundled)) return bundled;
+	return createRequire(import.meta.url).resolve("@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm");
+}
+
+/** Each file gets a new instance, so a damaged one cannot affect the next. */
+async function decode(file: Buffer): Promise<Picture> {
+	// libjpeg only warns of a file that is cut or corrupt, and fills the rest with gray.
+	let isDamaged = false;
+	const printErr = () => {
+		isDamaged = true;
+	};
+
+	// The declarations of jSquash omit the documented form with a module.
+	const startInstance = init as (...moduleAndOptions: unknown[]) => Promise<void>;
+	// No other call can replace the instance between these two.
+	const started = startInstance(MOZJPEG, { printErr });
+	const [picture] = await Promise.all([decodeJpeg(new Uint8Array(file).buffer), started]);
+	if (isDamaged) throw new ImageError("damaged");
+	return picture;
 }

@@ -1,6 +1,5 @@
 /** The reader of SPSS, Stata and SAS files, below the choice of labels. fixtures/makeEdges.py shows what the files hold. */
 import type { ChildProcess } from "node:child_process";
-import { hash } from "node:crypto";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -98,14 +97,4 @@ it("reads and finds bytes across the blocks of a file", () => {
 	const target = Buffer.alloc(8);
 	file.read(target, 0);
 	expect(target.toString("latin1", 0, file.read(target, start))).toBe("needle");
-});
-
-it("was compiled from the files in scripts/readstat as they are now", () => {
-	const root = join(import.meta.dirname, "../../../..");
-	const lines = readFileSync(join(root, "scripts/readstat/SHA256SUMS"), "utf8").trim().split("\n");
-	for (const [digest, path] of lines.map((line) => line.split("  ")))
-		expect(hash("sha256", readFileSync(join(root, path!))), `${path}: run scripts/readstat/build.sh`).toBe(
-			digest,
-		);
-	expect(lines).toHaveLength(7);
 });
