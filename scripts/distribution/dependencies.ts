@@ -21,6 +21,8 @@ export interface Dependency {
 /** Sources, source maps and builds for browsers, which no installation loads. */
 const UNUSED = [
 	"**/*.{map,ts,mts,cts}",
+	// fontkit uses only the decompressor of this package, and only in a browser.
+	"brotli/{build,compress.js,index.js}",
 	"classic-level/{deps,binding.cc,binding.gyp}",
 	"classic-level/prebuilds/*/*.musl.node",
 	"pdfkit/js/pdfkit.{browser.mjs,standalone.js}",

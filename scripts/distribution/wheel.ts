@@ -9,7 +9,7 @@ import { execFileSync } from "node:child_process";
 import { hash } from "node:crypto";
 import { cpSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { isInstalled } from "../containers/programs.ts";
+import { isInstalled, run } from "../containers/programs.ts";
 import { NOTICES_FILE } from "../package/notices.ts";
 import { SBOM_FILE } from "../package/sbom.ts";
 import { toPythonVersion } from "../releases/versions.ts";
@@ -24,8 +24,10 @@ const TAGS: Readonly<Record<Architecture, string>> = {
 	x64: "py3-none-manylinux_2_28_x86_64",
 	arm64: "py3-none-manylinux_2_28_aarch64",
 };
-/** PyPI's default limit for one file. Its help says 100 MB, and its code (warehouse/constants.py) counts 100 MiB. */
-const MAX_BYTES = 100 * 2 ** 20;
+/** PyPI's default limit for one file, as its help states it. Its code allows slightly more, 100 MiB. */
+const MAX_BYTES = 100_000_000;
+/** Each program, and the package that has it. */
+const TOOLS = { zip: "zip", advzip: "advancecomp" };
 
 export function formatWheelName(version: string, arch: Architecture): string {
 	return `althing-${toPythonVersion(version)}-${TAGS[arch]}.whl`;
@@ -33,7 +35,9 @@ export function formatWheelName(version: string, arch: Architecture): string {
 
 export const wheel: Form = {
 	findMissingTools: () =>
-		isInstalled("zip") ? [] : ["The wheel needs zip. Install the package of that name."],
+		Object.entries(TOOLS)
+			.filter(([program]) => !isInstalled(program))
+			.map(([program, name]) => `The wheel needs ${program}. Install the package ${name}.`),
 
 	async build(input) {
 		const { version, arch, modifiedAt, fast, output, scratch } = input;
@@ -42,13 +46,17 @@ export const wheel: Form = {
 
 		const file = join(output, formatWheelName(version, arch));
 		// ZIP files hold local times. -X leaves out owners and access times, and keeps the modes.
-		execFileSync("zip", ["-q", "-X", "-nw", fast ? "-1" : "-6", file, "-@"], {
+		execFileSync("zip", ["-q", "-X", "-nw", "-1", file, "-@"], {
 			cwd: scratch,
 			input: paths.join("\n"),
 			env: { PATH: process.env.PATH, TZ: "UTC", LC_ALL: "C.UTF-8" },
 		});
 		// A fast build is larger, and is not for release.
-		if (!fast) requireSizeForPypi(basename(file), statSync(file).size);
+		if (fast) return;
+
+		// At its best level, zip exceeds the limit. advzip compresses again with libdeflate, and saves another 4%.
+		await run("advzip", ["--recompress", "--shrink-normal", "--quiet", file]);
+		requireSizeForPypi(basename(file), statSync(file).size);
 	},
 };
 

@@ -38,7 +38,7 @@ async function buildWheel(arch: Architecture, files: Record<string, string> = FI
 	return join(output, ...readdirSync(output));
 }
 
-describe.skipIf(!isInstalled("zip") || !isInstalled("python3"))("the wheel", () => {
+describe.skipIf(wheel.findMissingTools().length > 0 || !isInstalled("python3"))("the wheel", () => {
 	it("records every file, keeps the command executable, and starts it in Python's own process", async () => {
 		const folder = temporaryFolder();
 		const listed = execFileSync("python3", ["-Ic", READ_ZIP, await buildWheel("x64"), folder]);
@@ -90,6 +90,6 @@ it("requires packages only for the SDK's extras, and none of our names", () => {
 });
 
 it("refuses a wheel that is too large for PyPI", () => {
-	expect(() => requireSizeForPypi("a.whl", 104_857_599)).not.toThrow();
-	expect(() => requireSizeForPypi("a.whl", 104_857_600)).toThrow("PyPI's limit");
+	expect(() => requireSizeForPypi("a.whl", 99_999_999)).not.toThrow();
+	expect(() => requireSizeForPypi("a.whl", 100_000_000)).toThrow("PyPI's limit");
 });
