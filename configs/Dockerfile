@@ -1,4 +1,4 @@
-# Container image for an Althing node (docs/how-to/deploy.md). Build it from the repository root:
+# Container image for an Althing node (docs/how-to/containers.md). Build it from the repository root:
 #
 #   docker build -f configs/Dockerfile --build-arg COMMIT="$(git rev-parse HEAD)" -t althing .
 

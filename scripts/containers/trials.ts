@@ -33,7 +33,7 @@ export async function writePassphrase(path: string): Promise<void> {
 	await chown(path, 10_001, 10_001);
 }
 
-/** The `docker run` of docs/how-to/deploy.md. */
+/** The `docker run` of docs/how-to/containers.md. */
 export async function tryContainer(podman: Podman, folder: string): Promise<void> {
 	const name = "plain";
 	const passphrase = join(folder, "passphrase");

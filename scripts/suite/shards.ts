@@ -170,7 +170,7 @@ export const SHARDS: readonly Shard[] = [
 			".github",
 			"bin",
 			"configs/{Dockerfile*,althing*,helm}",
-			"docs/how-to/{deploy,install}.md",
+			"docs/how-to/{containers,deploy,install}.md",
 			"node/cli/setup",
 			"scripts/{build.ts,bundle.ts,containers,distribution,libwebp,package,readstat}",
 			"package*.json",

@@ -1,4 +1,4 @@
-# Each release runs one node with one identity. See docs/how-to/deploy.md#run-on-kubernetes.
+# Each release runs one node with one identity. See docs/how-to/containers.md#run-on-kubernetes.
 
 image:
   repository: "" # required: where you pushed the image built from configs/Dockerfile

@@ -48,7 +48,7 @@ test("a thread keeps the young generation that it asks for", () => {
 	expect(lastLineOf([...FLAGS, "-e", script, join(BUILT, "bin/memoryOptions.mjs")])).toBe(103);
 });
 
-test.each(["configs/althing.service", "configs/althing-relay.service", "docs/how-to/deploy.md"])(
+test.each(["configs/althing.service", "configs/althing-relay.service", "docs/reference/installation.md"])(
 	"%s has the same options",
 	(path) => {
 		const text = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
