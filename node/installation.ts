@@ -2,7 +2,7 @@
 import { join } from "node:path";
 
 /** The folder that holds configs/, data/, docs/ and sdk/. In a clone this file is in node/, and in a build in dist/. */
-export const INSTALLATION = join(import.meta.dirname, "..");
+const INSTALLATION = join(import.meta.dirname, "..");
 
 /**
  * Returns the absolute path of a shipped file, which differs between a clone, an npm package and the other forms.

@@ -1,7 +1,7 @@
 /** Tells whether a dataset's jobs have only measured models, so that its records may join a training dataset. */
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { isValidationStudy } from "../../../src/techniques/study/performance/validationStudy.ts";
-import { isFinal } from "../../api/jobs/jobEnds.ts";
+import { isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { EndedValidation } from "../../data/accounts/unusedAccounts.ts";
 import type { AllJobs } from "../../jobs/allJobs.ts";
 
@@ -20,7 +20,7 @@ export async function findEndedValidations(
 		const spec = await jobs.specOf(id);
 		if (spec === undefined) return undefined;
 		const { state, decision } = await jobs.status({ job: id });
-		const wasUndecided = decision === "pending" && (isFinal(state) || state === "missed");
+		const wasUndecided = decision === "pending" && isOverHere(state);
 		if (decision === "rejected" || state === "expired" || wasUndecided) continue;
 
 		const { evaluates, promise } = traitsOf(spec);

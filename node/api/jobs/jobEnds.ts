@@ -30,3 +30,8 @@ export function isEnd(state: (typeof JOB_STATES)[number]): state is (typeof ENDS
 export function isFinal(state: (typeof JOB_STATES)[number]): boolean {
 	return isEnd(state) && state !== "failed" && state !== "missed";
 }
+
+/** Whether this organization can take no further part in a job. A `failed` one can still be resumed. */
+export function isOverHere(state: (typeof JOB_STATES)[number]): boolean {
+	return isEnd(state) && state !== "failed";
+}

@@ -26,21 +26,22 @@ export async function createCopy(
 	access: FileAccess,
 	fill: (copy: CopyWriter) => Promise<void>,
 ): Promise<TemporaryCopy> {
-	const name = join(scratchOf(access), `althing-object-${randomUUID()}`);
-	const file = await open(name, "ax", 0o600).catch(unwritable(access));
+	const name = join(locateScratch(access), `althing-object-${randomUUID()}`);
+	const fail = (error: unknown) => failToWrite(access, error);
+	const file = await open(name, "ax", 0o600).catch(fail);
 	const release = () => file.close().finally(() => rm(name, { force: true }));
 	function append(chunk: Buffer): void {
 		try {
 			// Readers have threads of their own, and the thread pool would cost more than these small writes.
 			appendFileSync(file.fd, chunk);
 		} catch (error) {
-			unwritable(access)(error as NodeJS.ErrnoException);
+			fail(error);
 		}
 	}
 	try {
 		const isNameless = process.platform === "linux";
 		if (isNameless) await rm(name);
-		await fill({ append, clear: () => file.truncate().catch(unwritable(access)) });
+		await fill({ append, clear: () => file.truncate().catch(fail) });
 		return { path: isNameless ? `/proc/self/fd/${file.fd}` : name, release };
 	} catch (error) {
 		await release();
@@ -60,18 +61,19 @@ export function requireAllowedSize(address: string, sizeBytes: number, { remote 
 
 /** @throws AlthingError `data.unreadable` if no copy can be written */
 export function requireWritableScratch(access: FileAccess): Promise<void> {
-	return requireAccess(scratchOf(access), constants.W_OK).catch(unwritable(access));
+	return requireAccess(locateScratch(access), constants.W_OK).catch((error: unknown) =>
+		failToWrite(access, error),
+	);
 }
 
-function scratchOf({ copiesFolder }: FileAccess): string {
+function locateScratch({ copiesFolder }: FileAccess): string {
 	return copiesFolder ?? tmpdir();
 }
 
-function unwritable(access: FileAccess): (error: NodeJS.ErrnoException) => never {
-	return ({ code }) => {
-		throw new AlthingError(
-			"data.unreadable",
-			`Cannot write a temporary copy of a remote file to ${scratchOf(access)} (${code}). Free space there, or lower data.streaming.parallelFiles.`,
-		);
-	};
+function failToWrite(access: FileAccess, error: unknown): never {
+	const { code } = error as NodeJS.ErrnoException;
+	throw new AlthingError(
+		"data.unreadable",
+		`Cannot write a temporary copy of a remote file to ${locateScratch(access)} (${code}). Free space there, or lower data.streaming.parallelFiles.`,
+	);
 }

@@ -44,8 +44,8 @@ export async function openPass(
 	description: DatasetSchema,
 	options: Reading,
 ): Promise<Pass> {
-	if (await isFolder(path)) return tablePass(path, folder, description, options);
-	const start = await startOf(path);
+	if (await isFolder(path)) return openTablePass(path, folder, description, options);
+	const start = await readStart(path);
 	const text = decodedText(start);
 	if (text.trim() === "") return () => [];
 	// The table reader applies a mapping. It takes JSON objects, and rows without a header in the dataset's own order.
@@ -55,30 +55,30 @@ export async function openPass(
 				path,
 				"has rows without column names, which cannot be mapped. Write objects, or pass --no-mapping",
 			);
-		return tablePass(path, folder, description, options);
+		return openTablePass(path, folder, description, options);
 	}
-	if (/^\s*\[/.test(text)) return jsonPass(path, description, options);
+	if (/^\s*\[/.test(text)) return openJsonPass(path, description, options);
 	const [first = ""] = text.split(/\r?\n/, 1);
 	if (!("count" in description.features && first !== "" && isNumbers(first)))
 		try {
-			return await tablePass(path, folder, description, options);
+			return await openTablePass(path, folder, description, options);
 		} catch (error) {
 			if (!hasCode(error, "data.no_header") || options.sheet !== undefined || options.needsHeader)
 				throw error;
 		}
 	const names = columnsOf(description.features).map(({ name }) => `"${name.replaceAll('"', '""')}"`);
-	const cells = first.split(separatorIn(first)).length;
+	const cells = first.split(detectSeparator(first)).length;
 	if (isNumbers(first) && cells !== names.length)
 		throw refuseFile(
 			path,
 			`has ${cells} cells in its first row, but the model expects ${names.length} columns`,
 		);
 	const copy = join(folder, WITH_HEADER);
-	await writeFile(copy, textBelow(names.join(separatorIn(first)), path, start), { mode: 0o600 });
-	return tablePass(copy, folder, description, options);
+	await writeFile(copy, prependHeader(names.join(detectSeparator(first)), path, start), { mode: 0o600 });
+	return openTablePass(copy, folder, description, options);
 }
 
-async function* textBelow(header: string, path: string, start: Buffer): AsyncIterable<string> {
+async function* prependHeader(header: string, path: string, start: Buffer): AsyncIterable<string> {
 	yield `${header}\n`;
 	const decoder = new TextDecoder(encodingOf(start), { fatal: true });
 	try {
@@ -89,7 +89,7 @@ async function* textBelow(header: string, path: string, start: Buffer): AsyncIte
 	}
 }
 
-async function tablePass(
+async function openTablePass(
 	path: string,
 	folder: string,
 	description: DatasetSchema,
@@ -101,14 +101,14 @@ async function tablePass(
 	const writers = columns.map((column) =>
 		isEmbedded(column) ? (code: number) => embedded.of(column.name)[code] ?? null : cellWriter(column),
 	);
-	const rowOf = (cells: Cell[]) =>
+	const toRow = (cells: Cell[]) =>
 		options.isNamed ? Object.fromEntries(columns.map(({ name }, i) => [name, cells[i]!])) : cells;
 	return async function* () {
 		const source = await openTable();
 		try {
 			for await (const chunk of chunksUntil(source, options.signal))
 				yield Array.from({ length: chunk.rows }, (_, row) =>
-					rowOf(writers.map((write, i) => write(chunk.columns[i]![row]!))),
+					toRow(writers.map((write, i) => write(chunk.columns[i]![row]!))),
 				);
 		} finally {
 			await source.close();
@@ -148,14 +148,14 @@ async function openDespiteFurtherColumns(
 	}
 }
 
-async function jsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {
+async function openJsonPass(path: string, description: DatasetSchema, options: RowsOptions): Promise<Pass> {
 	if ((await stat(path)).size > MAX_JSON_MIB * 2 ** 20)
 		throw new AlthingError(
 			"usage.file_too_large",
 			`${path} is a JSON array above the limit of ${MAX_JSON_MIB} MiB. Save it as JSON Lines, CSV or Parquet.`,
 			{ path },
 		);
-	const rows = asStated(
+	const rows = applyStatedFormats(
 		parseJson(decodedText(await readFile(path)), path),
 		description,
 		options.stated ?? {},
@@ -167,7 +167,7 @@ async function jsonPass(path: string, description: DatasetSchema, options: RowsO
  * Reads enough of a file to cover its first line.
  * @throws AlthingError `usage.unreadable_file`
  */
-async function startOf(path: string): Promise<Buffer> {
+async function readStart(path: string): Promise<Buffer> {
 	try {
 		const file = await open(path);
 		try {
@@ -181,14 +181,16 @@ async function startOf(path: string): Promise<Buffer> {
 	}
 }
 
-function separatorIn(line: string): string {
+function detectSeparator(line: string): string {
 	return [",", ";", "\t", "|"].reduce((most, other) =>
 		line.split(other).length > line.split(most).length ? other : most,
 	);
 }
 
 function isNumbers(line: string): boolean {
-	return line.split(separatorIn(line)).every((cell) => /^\s*(?:[+-]?[\d.,]+(?:e[+-]?\d+)?)?\s*$/i.test(cell));
+	return line
+		.split(detectSeparator(line))
+		.every((cell) => /^\s*(?:[+-]?[\d.,]+(?:e[+-]?\d+)?)?\s*$/i.test(cell));
 }
 
 function parseJson(text: string, path: string): PredictedRow[] {
@@ -208,7 +210,11 @@ function parseJson(text: string, path: string): PredictedRow[] {
 /**
  * Applies the stated formats and missing-value codes to JSON rows, because the RPC method does not know them.
  */
-function asStated(rows: PredictedRow[], { features }: DatasetSchema, stated: StatedFormats): PredictedRow[] {
+function applyStatedFormats(
+	rows: PredictedRow[],
+	{ features }: DatasetSchema,
+	stated: StatedFormats,
+): PredictedRow[] {
 	const columns = columnsOf(features);
 	const formats = formatsByColumn(
 		stated,

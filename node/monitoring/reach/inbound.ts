@@ -5,10 +5,11 @@ import { lackedBy } from "../../../protocols/version.ts";
 import type { MemberReach, Obstacle, ReachReport } from "../../api/operations/reach.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { askDialBack } from "../../federation/dialBack.ts";
-import { classifyHost, isLoopbackHost } from "../../network/libp2p/discovery/addressKinds.ts";
+import { classifyHost } from "../../network/libp2p/discovery/addressKinds.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import { isRelayed } from "../../network/libp2p/wire/circuits.ts";
 import { authorityOf } from "../../outbound/failure.ts";
+import { isLoopback } from "../../outbound/loopback.ts";
 import { readEndpoints } from "./machine.ts";
 
 type InboundFailure = NonNullable<ReachReport["inbound"]["failure"]>;
@@ -92,7 +93,7 @@ export async function explainInbound(
 ): Promise<InboundFailure | undefined> {
 	if (members.some(({ inbound }) => inbound === "direct")) return undefined;
 	const advertised = readEndpoints(network.addresses());
-	const remote = advertised.filter(({ host }) => !isLoopbackHost(host));
+	const remote = advertised.filter(({ host }) => !isLoopback(host));
 	const [first] = remote;
 	if (network.listenAddresses.length === 0)
 		return {
@@ -112,7 +113,8 @@ export async function explainInbound(
 	const translated = remote.find(({ family }) => family === isIP(seenAs ?? ""));
 	if (seenAs !== undefined && translated !== undefined && !isAnnounced) {
 		const { host, port, kind } = translated;
-		const announce = `/ip${seenAs.includes(":") ? 6 : 4}/${seenAs}/tcp/${port}${kind === "tcp" ? "" : `/${kind}`}`;
+		const suffix = kind === "tcp" ? "" : `/${kind}`;
+		const announce = `/ip${isIP(seenAs)}/${seenAs}/tcp/${port}${suffix}`;
 		return {
 			obstacle: { code: "nat", host, port },
 			reason: `it advertises ${authorityOf(host, port)}, but members see it as ${seenAs}, so its address is translated (NAT)`,

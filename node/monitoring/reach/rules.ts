@@ -1,9 +1,10 @@
 /** Derives the changes that the network needs from a test's results. A pair of nodes needs only one working direction. */
 import { isIP } from "node:net";
 import type { FirewallRule, MemberReach, Obstacle, ReachReport } from "../../api/operations/reach.ts";
-import { classifyHost, isLoopbackHost } from "../../network/libp2p/discovery/addressKinds.ts";
+import { classifyHost } from "../../network/libp2p/discovery/addressKinds.ts";
 import type { Endpoint } from "../../network/libp2p/transports/endpoint.ts";
 import { authorityOf } from "../../outbound/failure.ts";
+import { isLoopback } from "../../outbound/loopback.ts";
 import { endpointOf } from "../../outbound/proxy.ts";
 import { quoteName } from "./requestText.ts";
 
@@ -35,6 +36,9 @@ const RULE_KINDS: Partial<Record<Obstacle["code"], FirewallRule["kind"]>> = {
 	certificate_untrusted: "tls_inspection",
 	websocket: "tls_inspection",
 };
+
+/** The rule for these obstacles has the proxy itself as its destination. */
+const OBSTACLES_AT_PROXY: readonly Obstacle["code"][] = ["proxy_dns", "proxy_unreachable", "proxy_login"];
 
 /** Whether some member, or the next to join, depends on dialing this node. */
 export function needsInbound(situation: Situation): boolean {
@@ -89,9 +93,9 @@ function deriveOutboundRule(
 	// A status from 500 comes from a web server whose node is down.
 	if (kind === undefined || status >= 500) return undefined;
 
-	const isForProxy =
-		proxy !== undefined && (code === "proxy_dns" || code === "proxy_unreachable" || code === "proxy_login");
-	const target = isForProxy ? endpointOf(new URL(`http://${proxy}`)) : { host, port };
+	const proxyEndpoint = proxy === undefined ? undefined : endpointOf(new URL(`http://${proxy}`));
+	const isForProxy = proxyEndpoint !== undefined && OBSTACLES_AT_PROXY.includes(code);
+	const target = isForProxy ? proxyEndpoint : { host, port };
 	const hostKind = classifyHost(target.host, ownHosts);
 	if (hostKind === "local" && kind !== "proxy_login") return undefined;
 
@@ -102,9 +106,9 @@ function deriveOutboundRule(
 
 	// Through a proxy, this machine's own connection is the one to the proxy.
 	const source =
-		proxy === undefined
+		proxyEndpoint === undefined
 			? chooseSources(ownHosts, target.host, failure.address)
-			: chooseSources(ownHosts, endpointOf(new URL(`http://${proxy}`)).host);
+			: chooseSources(ownHosts, proxyEndpoint.host);
 	if (source.length === 0 && ownHosts.length > 0)
 		notes.push(`This machine has only IPv${isIP(ownHosts[0]!)} addresses, so a rule alone cannot help.`);
 	return {
@@ -136,7 +140,7 @@ function deriveInboundRules(situation: Situation): FirewallRule[] {
 	// If one member can dial this node, the port is open, and the others are down or blocked at their end.
 	if (!isAlone && (waiting.length === 0 || members.some(({ inbound }) => inbound === "direct"))) return [];
 
-	const remote = advertised.filter(({ host }) => !isLoopbackHost(host));
+	const remote = advertised.filter(({ host }) => !isLoopback(host));
 	const entry = remote.find(({ host }) => classifyHost(host) === "public") ?? remote[0];
 	if (entry === undefined || listening.length === 0) return [];
 	const isOwn = ownHosts.includes(entry.host);
@@ -173,7 +177,7 @@ function findListener(
 	ownHosts: readonly string[],
 ): { host: string; port: number } {
 	const isTcp = announced.kind === "tcp";
-	const fitting = listening.filter(({ kind, host }) => (kind === "tcp") === isTcp && !isLoopbackHost(host));
+	const fitting = listening.filter(({ kind, host }) => (kind === "tcp") === isTcp && !isLoopback(host));
 	const ofFamily = fitting.filter(({ family }) => family === announced.family);
 	const choices = ofFamily.length > 0 ? ofFamily : fitting;
 	const listener = choices.find(({ port }) => port === announced.port) ?? choices[0];

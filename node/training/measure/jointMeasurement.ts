@@ -9,7 +9,7 @@ import { MAX_NAMED } from "../../../src/jobs/keys/waitingKeys.ts";
 import type { ColumnsAnswer } from "../../../src/techniques/queries/columnGrids.ts";
 import type { Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import type { CallContext } from "../../api/call.ts";
-import { isEnd, isFinal } from "../../api/jobs/jobEnds.ts";
+import { isEnd, isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { type Follower, filterOf } from "../../jobs/admission/followUps.ts";
@@ -79,7 +79,7 @@ async function findCompletedJob(
 
 	const status = id === undefined ? undefined : await findJobStatus(parts, id);
 	if (status?.state === "completed" && status.decision === "accepted") return id;
-	if (status === undefined || isFinal(status.state) || status.state === "missed") {
+	if (status === undefined || isOverHere(status.state)) {
 		if (run.isExact || !run.isMeasured) await abandon(parts, dataset, context);
 	} else if (isEnd(status.state) && !run.isExact)
 		throw new AlthingError("train.failed", `The measurement failed: ${status.reason}`, { job: id });

@@ -2,7 +2,7 @@
 import { stampFileSchema } from "../../../src/data/fieldSources.ts";
 import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
 import type { CallContext } from "../../api/call.ts";
-import { isFinal } from "../../api/jobs/jobEnds.ts";
+import { isOverHere } from "../../api/jobs/jobEnds.ts";
 import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";
 import { abandon } from "../agree/proposing.ts";
@@ -61,6 +61,5 @@ export async function removeIfEnded(parts: JointParts, run: JointRun, context: C
 	const { dataset } = run;
 	const id = run.measurement ?? (await findOwnJob(parts, dataset, "study"));
 	const status = id === undefined ? undefined : await findJobStatus(parts, id);
-	if (status === undefined || isFinal(status.state) || status.state === "missed")
-		await abandon(parts, dataset, context);
+	if (status === undefined || isOverHere(status.state)) await abandon(parts, dataset, context);
 }

@@ -1,6 +1,7 @@
 /** Tells addresses apart by who is meant to dial them, and chooses the failure that an operator should see. */
 import { isIP } from "node:net";
 import { isPrivateIp } from "@libp2p/utils";
+import { isLoopback } from "../../../outbound/loopback.ts";
 import { LINK_STEPS, type LinkFailure } from "../../port.ts";
 import { isRelayed } from "../wire/circuits.ts";
 
@@ -8,10 +9,6 @@ const MAX_SHOWN_CHARACTERS = 300;
 
 /** From the least to the most likely to be meant for another organization. */
 const KINDS = ["local", "private", "public", "relayed"] as const;
-
-export function isLoopbackHost(host: string): boolean {
-	return host === "::1" || host === "localhost" || (isIP(host) === 4 && host.startsWith("127."));
-}
 
 /** @param ownHosts the IP addresses of this machine, which count as local */
 export function classifyAddress(address: string, ownHosts: readonly string[] = []): (typeof KINDS)[number] {
@@ -21,7 +18,7 @@ export function classifyAddress(address: string, ownHosts: readonly string[] = [
 
 /** Any name but `localhost` counts as public. */
 export function classifyHost(host: string, ownHosts: readonly string[] = []): "local" | "private" | "public" {
-	if (isLoopbackHost(host) || ownHosts.includes(host)) return "local";
+	if (isLoopback(host) || ownHosts.includes(host)) return "local";
 	return isIP(host) !== 0 && isPrivateIp(host) === true ? "private" : "public";
 }
 
