@@ -59,6 +59,11 @@ function formatMultiaddr({ host, port }: Endpoint, suffix: string): string {
 	return `/${protocol}/${host}/tcp/${port}${suffix}`;
 }
 
+/** Returns the TCP port of a multiaddr, or 0 if it names none. */
+function readPort(address: string): number {
+	return Number(/\/tcp\/(\d+)/.exec(address)?.[1] ?? 0);
+}
+
 /**
  * @param isService whether the certificate and key are read from the service's copies
  * @param ownPort takes the place of the default port, which belongs to the system service
@@ -94,7 +99,7 @@ export function buildNetworkSection(
 
 /** Returns the first TCP port that a configuration listens on, unless the system picks it. */
 export function findPeerPort({ network }: NodeConfig): number | undefined {
-	return Number(/\/tcp\/(\d+)/.exec(network.listen[0] ?? "")?.[1]) || undefined;
+	return readPort(network.listen[0] ?? "") || undefined;
 }
 
 /** Returns the port of a new node beside the system service: that of its public address, its earlier one, or a free one. */
@@ -111,7 +116,7 @@ export function listListenAddresses({ network }: NodeConfig): string[] {
 
 export function listensOnPrivilegedPort(config: NodeConfig): boolean {
 	return listListenAddresses(config)
-		.map((address) => Number(/\/tcp\/(\d+)/.exec(address)?.[1]))
+		.map(readPort)
 		.some((port) => port > 0 && port < FIRST_UNPRIVILEGED_PORT);
 }
 
