@@ -21,6 +21,7 @@ export const INSTALL_MINUTES = {
 	nfpm: 2.5,
 	grype: 0.3,
 	actionlint: 0.4,
+	ansible: 0.4,
 } as const;
 
 export type Need = keyof typeof INSTALL_MINUTES;
@@ -164,7 +165,7 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "package",
 		minutes: 8,
-		tests: ["daemon/{integrations/helm,sampleTechnique}", "scripts/**"],
+		tests: ["daemon/{integrations/helm,sampleTechnique,setup/ansible}", "scripts/**"],
 		sources: [
 			".ci",
 			".github",
@@ -176,7 +177,7 @@ export const SHARDS: readonly Shard[] = [
 			"package*.json",
 			"sdk/python/pyproject.toml",
 		],
-		needs: ["containers", "nfpm", "grype", "actionlint"],
+		needs: ["containers", "nfpm", "grype", "actionlint", "ansible"],
 		script: "try:package",
 	},
 	{

@@ -1,4 +1,4 @@
-/** The manual's Ansible task. It runs where `ansible-playbook` is installed, which `pip install ansible-core` does. */
+/** The manual's Ansible task. It runs where `ansible-playbook` is installed, which `.ci/install ansible` does. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
