@@ -21,6 +21,7 @@ network:
     maximumConnections: 1200
   relay:
     serve: false
+    # forward: false # do not relay between two members whose own link is broken
     use: [] # e.g. [/dns4/relay.example.org/tcp/443/wss/p2p/PEER_ID]; when empty, those of the ticket
   webSocket:
     listen: [] # e.g. [/ip4/0.0.0.0/tcp/4002/ws], or [/ip4/0.0.0.0/tcp/443/wss] with tls

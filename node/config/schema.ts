@@ -90,6 +90,12 @@ const relay = z
 			.boolean()
 			.default(false)
 			.describe("Relay encrypted connections for members that cannot be dialed directly."),
+		forward: z
+			.boolean()
+			.optional()
+			.describe(
+				"Unless `false`, the node relays encrypted traffic between two members while their own link is broken. If no member does, such a link can stop jobs.",
+			),
 		use: z
 			.array(multiaddr.refine(isRelayAddress, RELAY_ADDRESS_RULE))
 			.default([])

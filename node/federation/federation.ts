@@ -22,6 +22,7 @@ import {
 import type { AppliedRequest } from "../../protocols/threshold/index.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JoinParams, PendingRequest as PendingView } from "../api/federation/membership.ts";
+import type { BrokenLink } from "../api/operations/links.ts";
 import {
 	createLibp2pNetwork,
 	type Libp2pNetwork,
@@ -34,6 +35,7 @@ import { Candidacy } from "./candidacy.ts";
 import { Confirmation } from "./confirmation.ts";
 import { relaysOf } from "./contactAddresses.ts";
 import { LastAddresses } from "./lastAddresses.ts";
+import { MemberLinks } from "./links/memberLinks.ts";
 import { type DriverOptions, MembershipDriver } from "./membershipDriver.ts";
 import { MembershipView } from "./membershipView.ts";
 import { ownDeclaration } from "./ownDeclaration.ts";
@@ -78,6 +80,7 @@ export class Federation {
 	#protocol: MembershipDriver | undefined;
 	#network: Libp2pNetwork | undefined;
 	#addresses: AddressExchange | undefined;
+	#links: MemberLinks | undefined;
 	#lastAddresses: LastAddresses | undefined;
 	/** Set during the pause after a report of the pending requests. */
 	#lastReport: { isOutdated: boolean; readonly pause: NodeJS.Timeout } | undefined;
@@ -170,6 +173,11 @@ export class Federation {
 		return new Map([[self.peer, own], ...(this.#chain === undefined ? [] : namesIn(this.#chain))]);
 	}
 
+	/** Returns the pairs of running members that have no direct link. */
+	brokenLinks(): BrokenLink[] {
+		return this.#isMember ? (this.#links?.broken() ?? []) : [];
+	}
+
 	/** Returns the requests that await an answer. */
 	pending(): PendingView[] {
 		// An approval is given under the machine's version, which can be ahead of the stored one.
@@ -189,6 +197,7 @@ export class Federation {
 
 	async stop(): Promise<void> {
 		this.#addresses?.stop();
+		this.#links?.stop();
 		await this.#protocol?.stop();
 		await this.#lastAddresses?.stop();
 		clearTimeout(this.#lastReport?.pause);
@@ -362,6 +371,11 @@ export class Federation {
 		this.#isMember = true;
 		this.#addresses = new AddressExchange(this.#network);
 		this.#addresses.hurry();
+		this.#links = new MemberLinks({
+			network: this.#network,
+			members: () => this.#chain?.head.members ?? [],
+			nowMs: this.#options.nowMs,
+		});
 		this.#lastAddresses = new LastAddresses(this.#network, this.#options.store, (err) =>
 			this.#options.log.warn({ err }, "could not store the members' addresses for the next backup"),
 		);
@@ -371,6 +385,7 @@ export class Federation {
 	/** Shuts down a former member's network once its last messages are delivered. */
 	async #closeNetwork(): Promise<void> {
 		this.#addresses?.stop();
+		this.#links?.stop();
 		await this.#lastAddresses?.stop();
 		await this.#protocol?.drain();
 		const network = this.#network;
@@ -459,6 +474,7 @@ export class Federation {
 		this.#candidacy = undefined;
 		this.#view.chain = chain;
 		this.#addresses?.hurry();
+		this.#links?.charterChanged();
 		if (this.#isMember) this.#lastAddresses?.update();
 		this.#options.onCharter(chain.head.version);
 	}

@@ -108,6 +108,8 @@ export interface Versions {
 export interface PeerState extends PeerRelease {
 	readonly peer: PeerId;
 	readonly connected: boolean;
+	/** The member that relays the link, because the two nodes cannot connect as configured. See {@link Detours}. */
+	readonly via?: PeerId | undefined;
 	/** Round-trip time in ms of the last answered heartbeat. */
 	readonly rttMs?: number | undefined;
 	/** Monotonic ms at which any byte last arrived from the peer. */
@@ -120,10 +122,35 @@ export interface PeerState extends PeerRelease {
 	readonly failure?: LinkFailure | undefined;
 }
 
+/** A circuit that this node relays between two other members. */
+export interface CarriedLink {
+	readonly pair: readonly [from: PeerId, to: PeerId];
+	/** The bytes forwarded so far, in both directions. */
+	readonly sizeBytes: number;
+}
+
+/**
+ * Links that run through a third member, which sees only ciphertext. The network opens and leaves them only on request;
+ * `node/federation/links` decides when. Both ends see a link that changes its path as lost and then connected.
+ */
+export interface Detours {
+	/**
+	 * Links to a member through another, and closes any direct connection to it. This node needs a direct link to `via`,
+	 * whose own link to the peer may be relayed in turn. The new link is lost with either of those.
+	 * @throws AlthingError `network.unreachable`
+	 */
+	linkThrough(peer: PeerId, via: PeerId, signal?: AbortSignal): Promise<void>;
+	/** Tries the configured path to a member now, and returns whether it works. If not, a relayed link stays as it is. */
+	linkDirectly(peer: PeerId): Promise<boolean>;
+	carried(): readonly CarriedLink[];
+}
+
 export interface Network {
 	readonly self: PeerId;
 	/** Absent if all nodes run the same build, as in a simulation. */
 	readonly versions?: Versions | undefined;
+	/** Absent if members cannot relay for each other. */
+	readonly detours?: Detours | undefined;
 
 	/**
 	 * Sends a message on a channel, such as `job/3fa9…`. Resolves once the peer has the whole packet and has

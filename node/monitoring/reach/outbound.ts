@@ -53,6 +53,9 @@ export class OutboundTest {
 		// Without any failure, the member was reached, or has no address that a probe can dial.
 		if (isRelayUp || direct.route !== undefined || failures.length === 0) await network.linkNow(peer);
 
+		if (direct.route !== undefined && network.detours.carrierOf(peer) !== undefined)
+			await network.detours.linkDirectly(peer);
+
 		const observed = chooseFailure(failures, this.#ownHosts);
 		if (network.isLinked(peer)) return this.#describeLinked(peer, direct, observed);
 
@@ -70,7 +73,8 @@ export class OutboundTest {
 
 	#describeLinked(peer: PeerId, direct: ProbeResult, observed: LinkFailure | undefined): OutboundResult {
 		if (direct.route !== undefined) return { outbound: direct.route };
-		const connections = this.#network.connectionsTo(peer);
+		// A member that relays is a stopgap, so the operator should still learn what to ask for.
+		const connections = this.#network.configuredConnectionsTo(peer);
 		if (connections.some(({ remoteAddr }) => isRelayed(remoteAddr.toString()))) return { outbound: "relay" };
 		if (observed !== undefined) return { outbound: "failed", failure: observed };
 

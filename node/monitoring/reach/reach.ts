@@ -93,7 +93,7 @@ function hasRoute(
 ): boolean {
 	if (["direct", "proxy", "relay"].includes(outbound) || inbound === "direct") return true;
 	// For a member that did not dial back, the connection that it opened is the best evidence.
-	const hasDialedIn = network.connectionsTo(peer).some(({ direction }) => direction === "inbound");
+	const hasDialedIn = network.configuredConnectionsTo(peer).some(({ direction }) => direction === "inbound");
 	return inbound === "unknown" && hasDialedIn;
 }
 

@@ -2,7 +2,7 @@
 
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
-import { circuitRelayServer, RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
+import { RELAY_V2_HOP_CODEC } from "@libp2p/circuit-relay-v2";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import { gossipsub } from "@libp2p/gossipsub";
 import { identify, identifyPush } from "@libp2p/identify";
@@ -20,7 +20,7 @@ import type { Gate } from "./gate.ts";
 import { announcementId, MAX_GOSSIP_BYTES } from "./gossip.ts";
 import type { Node } from "./node.ts";
 import type { NetworkLimits, NetworkOptions } from "./options.ts";
-import { HOP_STREAMS, RELAY_PEERS } from "./relays/capacity.ts";
+import type { Forwarding } from "./relays/forwarding.ts";
 import type { Relays } from "./relays/relays.ts";
 import { TCP_IDLE_MS, transport } from "./transports/transports.ts";
 import type { FederationNames } from "./wire/names.ts";
@@ -79,12 +79,14 @@ export async function createNode(
 		names: FederationNames;
 		gate: Gate;
 		relays: Relays;
+		forwarding?: Forwarding;
 		failures?: LinkFailures;
 		datastore?: Libp2pOptions["datastore"];
 	},
 ): Promise<Node> {
 	const { limits, names, relays, gate } = deps;
 	const relay = options.relay ?? {};
+	const relayServer = deps.forwarding?.service();
 	const self = peerIdFromPrivateKey(deps.privateKey).toString();
 	return (await createLibp2p({
 		start: false,
@@ -179,16 +181,7 @@ export async function createNode(
 				maxInboundStreams: 2,
 				maxOutboundStreams: 2,
 			}),
-			...(relay.serve === true
-				? {
-						relay: circuitRelayServer({
-							maxInboundHopStreams: HOP_STREAMS,
-							maxOutboundHopStreams: HOP_STREAMS,
-							// The default limits of 128 KiB and 2 minutes are too small for a model update.
-							reservations: { maxReservations: RELAY_PEERS, applyDefaultLimit: false },
-						}),
-					}
-				: {}),
+			...(relayServer && { relay: relayServer }),
 			// Hole punching needs a listening socket.
 			...((relay.use ?? []).length === 0 || options.listen.length === 0
 				? {}

@@ -38,7 +38,8 @@ export class Gate {
 	readonly #isLinked: (peer: PeerId) => boolean;
 	readonly #connections: () => readonly Connection[];
 	readonly #strangers = new Map<PeerId, number>();
-	readonly #waiting = new Map<PeerId, { topology: Topology; connection: Connection }[]>();
+	/** The members-only protocols that each connected peer speaks. */
+	readonly #topologies = new Map<PeerId, Set<Topology>>();
 
 	constructor(deps: {
 		classify: (peer: PeerId) => PeerClass;
@@ -67,6 +68,7 @@ export class Gate {
 			denyInboundEncryptedConnection: (peer, connection) => {
 				const id = peer.toString();
 				if (this.#conduct.banned(id) || (this.#isFullFor(id) && this.#unused() === undefined)) return true;
+				if (this.#classify(id) === "member") this.#relays.reachedMember(connection.remoteAddr.toString());
 				this.#traffic.track(id, connection);
 				return false;
 			},
@@ -96,7 +98,7 @@ export class Gate {
 			this.#strangers.set(peer, left);
 		} else {
 			this.#strangers.delete(peer);
-			this.#waiting.delete(peer);
+			this.#topologies.delete(peer);
 		}
 	}
 
@@ -108,13 +110,13 @@ export class Gate {
 		return count;
 	}
 
-	/** Notifies gossipsub and other members-only protocols of a peer that has accepted our hello. */
-	linked(peer: PeerId): void {
-		const waiting = this.#waiting.get(peer) ?? [];
-		this.#waiting.delete(peer);
-		for (const { topology, connection } of waiting) {
-			if (connection.status === "open") void topology.onConnect?.(connection.remotePeer, connection);
-		}
+	/**
+	 * Notifies gossipsub and other members-only protocols of a peer that has accepted our hello. It does so for every link,
+	 * because a link that moves to another connection leaves their streams behind.
+	 */
+	linked(connection: Connection): void {
+		for (const topology of this.#topologies.get(connection.remotePeer.toString()) ?? [])
+			void topology.onConnect?.(connection.remotePeer, connection);
 	}
 
 	/**
@@ -155,10 +157,8 @@ export class Gate {
 			...topology,
 			onConnect: (id, connection) => {
 				const peer = id.toString();
+				this.#topologies.set(peer, (this.#topologies.get(peer) ?? new Set()).add(topology));
 				if (this.#isLinked(peer)) return topology.onConnect?.(id, connection);
-				const waiting = this.#waiting.get(peer) ?? [];
-				waiting.push({ topology, connection });
-				this.#waiting.set(peer, waiting);
 			},
 		};
 	}

@@ -60,6 +60,7 @@ export async function createLibp2pNetwork(given: NetworkOptions): Promise<Libp2p
 			names,
 			gate: network.gate,
 			relays: network.relays,
+			forwarding: network.forwarding,
 			failures: network.failures,
 			datastore,
 		});

@@ -25,9 +25,10 @@ interface Deps
 	readonly dialer: Pick<Dialer, "dial" | "remember">;
 	readonly failures: LinkFailures;
 	readonly versions: PeerVersions;
-	readonly gate: { linked(peer: PeerId): void };
+	readonly gate: { linked(connection: Connection): void };
 	readonly relays: { carries(peer: PeerId): boolean };
-	readonly lastSeenMs: (peer: PeerId) => number | undefined;
+	/** See `TrafficMeter.lastSeenOn`. */
+	readonly lastSeenOn: (connection: Connection) => number | undefined;
 }
 
 export class LinkPool {
@@ -135,6 +136,22 @@ export class LinkPool {
 		if (membership.classify(peer) === "member") this.#link(peer).catch(() => this.redialer.poke(peer));
 	}
 
+	/** Closes some of a peer's connections, so that its link moves to the newest of the others. */
+	leave(peer: PeerId, isLeft: (connection: Connection) => boolean): void {
+		const error = new Error("the link takes another path");
+		const left = this.connectionsTo(peer).filter(isLeft);
+		const link = this.#links.get(peer);
+		for (const connection of left) connection.abort(error);
+		if (link !== undefined && left.includes(link.connection)) link.close(error);
+	}
+
+	/** Returns the link to a peer, and dials now if there is none. An attempt that was already under way is not the last. */
+	async linkNow(peer: PeerId): Promise<Link> {
+		await this.#opening.get(peer)?.catch(() => {});
+		if (!this.#isRunning) throw unreachable(peer, "this node is stopped");
+		return await this.#link(peer);
+	}
+
 	/** Closes the peer's link and every connection to it. */
 	cut(peer: PeerId, code: string): void {
 		const error = new Error(`cut off: ${code}`);
@@ -176,7 +193,7 @@ export class LinkPool {
 	}
 
 	async #openLink(peer: PeerId): Promise<Link> {
-		const { log, failures, versions, gate, lastSeenMs } = this.#deps;
+		const { log, failures, versions, gate, lastSeenOn } = this.#deps;
 		const connection = this.connectionsTo(peer).at(-1) ?? (await this.#dial(peer));
 		const mismatch = this.#mismatched.get(connection);
 		if (mismatch !== undefined) throw mismatch;
@@ -187,7 +204,7 @@ export class LinkPool {
 				...this.#deps,
 				heartbeat: this.#heartbeat,
 				members: () => this.#deps.membership.members().length,
-				lastSeenMs: () => lastSeenMs(peer),
+				lastSeenMs: () => lastSeenOn(connection),
 				excuses: (from) => versions.excuses(from),
 				onClose: (closed) => this.#remove(closed),
 			});
@@ -208,7 +225,7 @@ export class LinkPool {
 		versions.heard(peer, link.remote);
 		log.info({ peer, charterVersion: link.remote.charterVersion }, "peer linked");
 		this.#remember(peer);
-		gate.linked(peer);
+		gate.linked(connection);
 		this.#notifyObservers(peer, true);
 		return link;
 	}
@@ -232,6 +249,10 @@ export class LinkPool {
 		if (this.#links.get(link.peer) !== link) return;
 		this.#links.delete(link.peer);
 		this.#deps.log.info({ peer: link.peer }, "peer lost");
+		// A spare connection on a path that has gone silent would otherwise be chosen for the next link.
+		const { nowMs, lastSeenOn, limits } = this.#deps;
+		if (this.#isRunning)
+			this.leave(link.peer, (spare) => nowMs() - (lastSeenOn(spare) ?? 0) > limits.silenceMs);
 		this.#notifyObservers(link.peer, false);
 		this.redialer.poke(link.peer);
 	}

@@ -39,6 +39,8 @@ import type { Membership, NetworkLimits, NetworkOptions, PeerClass } from "./opt
 import { AheadReceiver } from "./payloads/aheadReceiver.ts";
 import { PayloadReceiver } from "./payloads/payloadReceiver.ts";
 import { offerOf, PayloadSender } from "./payloads/payloadSender.ts";
+import { CircuitDetours } from "./relays/detours.ts";
+import { Forwarding } from "./relays/forwarding.ts";
 import { type RelayState, Relays } from "./relays/relays.ts";
 import { relayIdOf } from "./wire/circuits.ts";
 import type { FederationNames } from "./wire/names.ts";
@@ -64,6 +66,8 @@ export class Libp2pNetwork implements Network {
 	readonly self: PeerId;
 	readonly gate: Gate;
 	readonly relays: Relays;
+	readonly forwarding: Forwarding;
+	readonly detours: CircuitDetours;
 	readonly failures: LinkFailures;
 	readonly versions: PeerVersions;
 	readonly prober: Prober;
@@ -124,6 +128,15 @@ export class Libp2pNetwork implements Network {
 			cut: (peer, code) => this.#links.cut(peer, code),
 			metrics: options.metrics,
 		});
+		const linkedConnection = (peer: PeerId): Connection | undefined => this.#links.open.get(peer)?.connection;
+		this.forwarding = new Forwarding({
+			serves: options.relay?.serve === true,
+			forwards: options.relay?.forward !== false,
+			limits,
+			log,
+			isMember: (peer) => classify(peer) === "member",
+			linkedConnection,
+		});
 		this.relays = new Relays({
 			self,
 			use: options.relay?.use ?? [],
@@ -131,6 +144,7 @@ export class Libp2pNetwork implements Network {
 			log,
 			membership,
 			lastSeenMs,
+			linkedConnection,
 			onReserved: () => {
 				for (const peer of this.#links.redialer.missing()) this.#links.redialer.poke(peer);
 			},
@@ -185,9 +199,11 @@ export class Libp2pNetwork implements Network {
 			introduce: (peer, introduction) => membership.introduce?.(peer, introduction),
 			hello: () => this.#hello(),
 			sendPayload: async (peer, blob, replyTo) => await sender.send(peer, await offerOf(blob, replyTo), blob),
-			onHello: ({ remotePeer }, hello) => {
-				this.versions.heard(remotePeer.toString(), hello);
-				this.#links.linkIfMember(remotePeer.toString());
+			onHello: (connection, hello) => {
+				const peer = connection.remotePeer.toString();
+				this.versions.heard(peer, hello);
+				this.detours.greeted(connection);
+				this.#links.linkIfMember(peer);
 			},
 			onMismatch: ({ remotePeer }, { theirs }) => this.versions.heard(remotePeer.toString(), theirs),
 		});
@@ -209,12 +225,20 @@ export class Libp2pNetwork implements Network {
 			protocol: names.control,
 			hello: () => this.#hello(),
 			nowMs: this.#nowMs,
-			lastSeenMs,
+			lastSeenOn: (connection) => this.#traffic.lastSeenOn(connection),
 			dialer: this.#dialer,
 			failures: this.failures,
 			versions: this.versions,
 			gate: this.gate,
 			relays: this.relays,
+		});
+		this.detours = new CircuitDetours({
+			limits,
+			membership,
+			links: this.#links,
+			dialer: this.#dialer,
+			relays: this.relays,
+			forwarding: this.forwarding,
 		});
 		this.#calls = new Calls({
 			limits,
@@ -330,9 +354,14 @@ export class Libp2pNetwork implements Network {
 		return this.#links.connectionsTo(peer);
 	}
 
+	/** Like {@link connectionsTo}, without those that a member relays because the configured path is broken. */
+	configuredConnectionsTo(peer: PeerId): Connection[] {
+		return this.connectionsTo(peer).filter((connection) => this.relays.carrierOf(connection) === undefined);
+	}
+
 	/** Returns the addresses that this node would dial for a peer, and those at which it has an open connection. */
 	async routesTo(peer: PeerId): Promise<string[]> {
-		const dialed = this.connectionsTo(peer).filter(({ direction }) => direction === "outbound");
+		const dialed = this.configuredConnectionsTo(peer).filter(({ direction }) => direction === "outbound");
 		const open = dialed.map(({ remoteAddr }) => withPeer(remoteAddr.toString(), peer));
 		return [...new Set([...open, ...(await this.#dialer.candidates(peer)).map(String)])];
 	}
@@ -383,9 +412,11 @@ export class Libp2pNetwork implements Network {
 			const { bytesIn, lastSeenMs } = this.#traffic.of(peer);
 			const link = this.#links.open.get(peer);
 			const addresses = this.#dialer.addressesOf(peer);
+			const via = this.detours.carrierOf(peer);
 			return {
 				peer,
 				connected: link !== undefined,
+				...(via !== undefined && { via }),
 				rttMs: link?.rttMs,
 				lastSeenMs,
 				addresses,

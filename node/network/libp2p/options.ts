@@ -87,6 +87,10 @@ export interface NetworkLimits {
 	readonly firstWindowBytes: number;
 	/** The interval between DHT lookups while a member is unreachable. */
 	readonly discoveryIntervalMs: number;
+	/** The maximum number of circuits that this node forwards between members without a reservation. */
+	readonly forwardedCircuits: number;
+	/** The bytes of those circuits that may wait for their receivers. */
+	readonly forwardedQueueBytes: number;
 }
 
 const MiB = 1024 * 1024;
@@ -116,6 +120,8 @@ export const DEFAULT_LIMITS: NetworkLimits = {
 	queueMs: 1_000,
 	firstWindowBytes: 64 * 1024,
 	discoveryIntervalMs: 30_000,
+	forwardedCircuits: 1024,
+	forwardedQueueBytes: 128 * MiB,
 };
 
 export interface NetworkOptions {
@@ -141,6 +147,8 @@ export interface NetworkOptions {
 	readonly relay?: {
 		/** Relay connections between members when one of them cannot be dialed. */
 		readonly serve?: boolean;
+		/** Relay between two linked members that ask for it, without a reservation. The default is true. */
+		readonly forward?: boolean | undefined;
 		/** Multiaddrs (with `/p2p/`) of the relays through which this node can be reached. */
 		readonly use?: readonly string[];
 	};

@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { createNode, multiplexer, privateKeyOf } from "../../../node/network/libp2p/config.ts";
 import type { Gate } from "../../../node/network/libp2p/gate.ts";
 import { DEFAULT_LIMITS, type NetworkOptions } from "../../../node/network/libp2p/options.ts";
+import { Forwarding } from "../../../node/network/libp2p/relays/forwarding.ts";
 import { Relays } from "../../../node/network/libp2p/relays/relays.ts";
 import { transport } from "../../../node/network/libp2p/transports/transports.ts";
 import { federationNames } from "../../../node/network/libp2p/wire/names.ts";
@@ -26,10 +27,26 @@ async function member(name: string, options: Partial<NetworkOptions>, use: strin
 		log: silentLog,
 		membership: { classify: () => "member", isFormerMember: () => false },
 		lastSeenMs: Date.now,
+		linkedConnection: () => undefined,
 		onReserved() {},
 	});
 	const gate = { connectionGater: () => ({}), service: () => () => ({}) } as unknown as Gate;
-	const deps = { privateKey: privateKeyOf(seedOf(name)), limits: DEFAULT_LIMITS, names, gate, relays };
+	const forwarding = new Forwarding({
+		serves: options.relay?.serve === true,
+		forwards: false,
+		limits: DEFAULT_LIMITS,
+		log: silentLog,
+		isMember: () => true,
+		linkedConnection: () => undefined,
+	});
+	const deps = {
+		privateKey: privateKeyOf(seedOf(name)),
+		limits: DEFAULT_LIMITS,
+		names,
+		gate,
+		relays,
+		forwarding,
+	};
 	const node = await createNode({ listen: [], ...options } as NetworkOptions, deps);
 	await node.start();
 	onTestFinished(async () => {

@@ -33,6 +33,7 @@ export const SCHEMAS = {
 	"missed jobs question": ["protocols/recovery/messages.ts", "questionSchema"],
 	"missed jobs answer": ["protocols/recovery/messages.ts", "answerSchema"],
 	"dial-back answer": ["node/federation/dialBack.ts", "answerSchema"],
+	"link report": ["node/federation/links/linkReports.ts", "reportSchema"],
 	"offered schema": ["src/data/schema.ts", "registeredSchemaShape"],
 } as const;
 

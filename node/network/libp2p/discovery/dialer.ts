@@ -5,6 +5,7 @@ import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import { unreachable } from "../links/link.ts";
 import type { Node } from "../node.ts";
 import type { NetworkLimits, NetworkOptions } from "../options.ts";
+import { isDetour } from "../wire/circuits.ts";
 import { parseAddress, withPeer } from "./addresses.ts";
 import { dialInTurn } from "./dialing.ts";
 import type { MemberAddresses } from "./memberAddresses.ts";
@@ -65,7 +66,7 @@ export class Dialer {
 	}
 
 	/**
-	 * Dials a peer's addresses in turn. Also accepts a connection that the peer opens in the meantime.
+	 * Dials a peer's addresses in turn. Also accepts a connection that the peer opens in the meantime, and a detour.
 	 * @param patient whether each address gets more time, because the last dials failed
 	 * @throws AlthingError `network.unreachable`
 	 */
@@ -81,7 +82,8 @@ export class Dialer {
 		const meanwhile = new Promise<Connection>((resolve) => {
 			const onOpen = ({ detail }: CustomEvent<Connection>): void => {
 				// Our own connection is announced before its dial resolves; aborting then would close it.
-				if (detail.direction !== "inbound" || detail.remotePeer.toString() !== peer) return;
+				const isOwn = detail.direction === "outbound" && !isDetour(detail.remoteAddr.toString());
+				if (isOwn || detail.remotePeer.toString() !== peer) return;
 				met.abort();
 				resolve(detail);
 			};
@@ -101,6 +103,17 @@ export class Dialer {
 		} finally {
 			settled.abort();
 		}
+	}
+
+	/**
+	 * Opens another connection to a peer that is connected through a member.
+	 * @throws AggregateError with the error of each address
+	 */
+	async dialAgain(peer: PeerId): Promise<Connection> {
+		const { layeredDialMs } = this.#deps.limits;
+		const { signal } = new AbortController();
+		const options = { timeoutMs: PATIENT_DIAL_MS, layeredDialMs, signal, force: true };
+		return this.#noteAddress(await dialInTurn(this.#deps.node(), await this.candidates(peer), options));
 	}
 
 	/** Dials the bootstrap addresses whenever this node has no connection to another node, until {@link stop}. */
@@ -139,7 +152,7 @@ export class Dialer {
 
 	#noteAddress({ connection, address }: { connection: Connection; address: Multiaddr }): Connection {
 		// libp2p answers a dial with an inbound connection if there is one, which says nothing about the address.
-		if (connection.direction === "outbound")
+		if (connection.direction === "outbound" && !isDetour(connection.remoteAddr.toString()))
 			this.#reachedAt.set(connection.remotePeer.toString(), address.toString());
 		return connection;
 	}

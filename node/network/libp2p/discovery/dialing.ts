@@ -12,6 +12,8 @@ interface DialOptions {
 	readonly layeredDialMs: number;
 	/** Aborts without trying the remaining addresses. */
 	readonly signal: AbortSignal;
+	/** Opens a new connection even if there is one. */
+	readonly force?: boolean;
 }
 
 /**
@@ -24,7 +26,7 @@ interface DialOptions {
 export async function dialInTurn(
 	node: Pick<Node, "dial">,
 	addresses: readonly Multiaddr[],
-	{ timeoutMs, layeredDialMs, signal }: DialOptions,
+	{ timeoutMs, layeredDialMs, signal, force = false }: DialOptions,
 ): Promise<{ readonly connection: Connection; readonly address: Multiaddr }> {
 	const errors: unknown[] = [];
 	for (const address of addresses) {
@@ -34,6 +36,7 @@ export async function dialInTurn(
 			isRelayed(address.toString()) || (endpoint !== undefined && targetOf(endpoint).usesProxy);
 		try {
 			const connection = await node.dial(address, {
+				force,
 				signal: AbortSignal.any([signal, AbortSignal.timeout(isLayered ? layeredDialMs : timeoutMs)]),
 			});
 			return { connection, address };

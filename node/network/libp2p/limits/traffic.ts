@@ -1,6 +1,7 @@
 /** Per-peer traffic accounting. */
-import type { MultiaddrConnection } from "@libp2p/interface";
+import type { Connection, MultiaddrConnection } from "@libp2p/interface";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { lastRelayOf } from "../wire/circuits.ts";
 
 export interface Traffic {
 	bytesIn: number;
@@ -16,6 +17,8 @@ const NO_TRAFFIC: Readonly<Traffic> = { bytesIn: 0, bytesOut: 0, deliveredBytes:
 /** Counts every byte of a peer's connections (encrypted size, all protocols). */
 export class TrafficMeter {
 	readonly #peers = new Map<PeerId, Traffic>();
+	/** The time of each peer's last byte, by the relay that it came through. */
+	readonly #pathsSeenMs = new Map<PeerId, Map<PeerId | undefined, number>>();
 	readonly #nowMs: () => number;
 	readonly #onBytes: (peer: PeerId, sizeBytes: number) => boolean;
 
@@ -27,6 +30,11 @@ export class TrafficMeter {
 
 	of(peer: PeerId): Readonly<Traffic> {
 		return this.#peers.get(peer) ?? NO_TRAFFIC;
+	}
+
+	/** Returns when the last byte came on a connection's path. Bytes through a relay do not show that a direct path works. */
+	lastSeenOn({ remotePeer, remoteAddr }: Pick<Connection, "remotePeer" | "remoteAddr">): number | undefined {
+		return this.#pathsSeenMs.get(remotePeer.toString())?.get(lastRelayOf(remoteAddr.toString()));
 	}
 
 	/** Returns the bytes sent, without those still under way. Some of these are not written yet, so the count could fall. */
@@ -45,12 +53,18 @@ export class TrafficMeter {
 	track(peer: PeerId, connection: MultiaddrConnection): void {
 		const traffic = this.#peers.get(peer) ?? { ...NO_TRAFFIC };
 		this.#peers.set(peer, traffic);
+		const paths = this.#pathsSeenMs.get(peer) ?? new Map();
+		this.#pathsSeenMs.set(peer, paths);
+		const path = lastRelayOf(connection.remoteAddr.toString());
+		// The handshake has just been answered.
+		paths.set(path, this.#nowMs());
 		const dispatchEvent = connection.dispatchEvent.bind(connection);
 		connection.dispatchEvent = (event) => {
 			if (event.type === "message") {
 				const sizeBytes = (event as unknown as { data: { byteLength: number } }).data.byteLength;
 				traffic.bytesIn += sizeBytes;
 				traffic.lastSeenMs = this.#nowMs();
+				paths.set(path, traffic.lastSeenMs);
 				if (!this.#onBytes(peer, sizeBytes)) {
 					connection.abort(new Error("the peer sends more bytes per second than allowed"));
 					return false;
@@ -67,5 +81,6 @@ export class TrafficMeter {
 
 	forget(peer: PeerId): void {
 		this.#peers.delete(peer);
+		this.#pathsSeenMs.delete(peer);
 	}
 }

@@ -49,7 +49,7 @@ export interface LinkDeps {
 	readonly hello: () => Hello;
 	readonly members: () => number;
 	readonly nowMs: () => number;
-	/** Monotonic ms of the last byte from the peer, on any stream. */
+	/** Monotonic ms of the last byte from the peer, on any stream or connection that takes the link's path. */
 	readonly lastSeenMs: () => number | undefined;
 	/** See `Versions.excuses`. */
 	readonly excuses: (peer: PeerId) => boolean;

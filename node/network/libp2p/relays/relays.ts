@@ -1,12 +1,21 @@
 /** This node's side of circuit relay v2: its reservations, its relayed addresses and its routes to other members. */
 
 import { type CircuitRelayTransportComponents, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
-import type { Listener, Transport } from "@libp2p/interface";
+import type { Connection, Listener, Transport } from "@libp2p/interface";
+import { multiaddr } from "@multiformats/multiaddr";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Node } from "../node.ts";
 import type { Membership, NetworkLimits, NetworkLog } from "../options.ts";
-import { byRelay, circuitTo, isRelayed, relayIdOf } from "../wire/circuits.ts";
-import { withRoomForCircuits } from "./capacity.ts";
+import {
+	byRelay,
+	circuitTo,
+	detourTo,
+	isDetour,
+	isRelayed,
+	lastRelayOf,
+	relayIdOf,
+} from "../wire/circuits.ts";
+import { type LinkedConnection, withLinksFirst, withRoomForCircuits } from "./capacity.ts";
 import { Reservation } from "./reservation.ts";
 import { SilenceCheck } from "./silence.ts";
 
@@ -25,6 +34,7 @@ interface RelaysDeps {
 	readonly log: NetworkLog;
 	readonly membership: Pick<Membership, "classify" | "isFormerMember">;
 	readonly lastSeenMs: (peer: PeerId) => number | undefined;
+	readonly linkedConnection: LinkedConnection;
 	/** Called for every reservation that is granted, since members may have become reachable. */
 	readonly onReserved: () => void;
 }
@@ -39,6 +49,7 @@ export class Relays {
 	/** Connected peers that have carried a connection to a member, such as another member's relay. */
 	readonly #carriers = new Set<PeerId>();
 	#createListener: (() => Listener) | undefined;
+	#dial: ((address: string, signal: AbortSignal) => Promise<Connection>) | undefined;
 	#node: Node | undefined;
 
 	constructor(deps: RelaysDeps) {
@@ -54,7 +65,9 @@ export class Relays {
 				// Every granted reservation empties the transport's queue, so no request may wait in it.
 				reservationConcurrency: this.#configured.size + 1,
 				reservationCompletionTimeout: this.#deps.limits.layeredDialMs,
-			})(componentsFor(components));
+			})(componentsFor(components, this.#deps.linkedConnection));
+			this.#dial = (address, signal) =>
+				transport.dial(multiaddr(address), { upgrader: components.upgrader, signal });
 			this.#createListener = () => transport.createListener({ upgrader: components.upgrader });
 			return transport;
 		};
@@ -96,6 +109,26 @@ export class Relays {
 		}
 	}
 
+	/**
+	 * Opens a connection to a peer through a linked member, and checks who answers. It bypasses libp2p's dial queue, which
+	 * would merge it with a direct dial that hangs.
+	 */
+	async dialThrough(peer: PeerId, carrier: PeerId, signal: AbortSignal): Promise<Connection> {
+		const connection = await this.#dial?.(detourTo(carrier, peer), signal);
+		if (connection?.remotePeer.toString() === peer) return connection;
+		const error = new Error("another node answered");
+		connection?.abort(error);
+		throw error;
+	}
+
+	/** Returns the member that relays a connection, unless the connection is direct or its relay is a configured one. */
+	carrierOf({ remoteAddr, direction }: Connection): PeerId | undefined {
+		const address = remoteAddr.toString();
+		const relay = lastRelayOf(address);
+		if (relay === undefined) return undefined;
+		return (direction === "outbound" ? isDetour(address) : !this.uses(relay)) ? relay : undefined;
+	}
+
 	/** Asks the relays for missing reservations now, whatever the backoff. */
 	hurry(): void {
 		for (const reservation of this.#reservations.values()) reservation.hurry();
@@ -115,9 +148,9 @@ export class Relays {
 		return this.uses(peer) || this.#carriers.has(peer);
 	}
 
-	/** Records the relay, if any, in the address at which this node has dialed and authenticated a member. */
+	/** Records the relay, if any, in the address at which this node has authenticated a member. */
 	reachedMember(address: string): void {
-		const relay = isRelayed(address) ? relayIdOf(address) : undefined;
+		const relay = lastRelayOf(address);
 		if (relay !== undefined) this.#carriers.add(relay);
 	}
 
@@ -193,11 +226,16 @@ export class Relays {
  * Returns the components of the relay transport, which deny it any say in this node's addresses. It would reserve on any peer that hands over a connection,
  * advertise whatever a relay lists in a reservation, and throw in an event handler if that is not a network address.
  */
-function componentsFor(components: CircuitRelayTransportComponents): CircuitRelayTransportComponents {
+function componentsFor(
+	components: CircuitRelayTransportComponents,
+	linkedConnection: LinkedConnection,
+): CircuitRelayTransportComponents {
 	const ignore = (): void => {};
 	const getAddresses = () => components.addressManager.getAddresses();
 	return Object.create(components, {
-		connectionManager: { value: withRoomForCircuits(components.connectionManager) },
+		connectionManager: {
+			value: withRoomForCircuits(withLinksFirst(components.connectionManager, linkedConnection)),
+		},
 		transportManager: { value: { listen: ignore } },
 		addressManager: { value: { getAddresses, confirmObservedAddr: ignore, removeObservedAddr: ignore } },
 	});

@@ -20,7 +20,7 @@ const LONGEST_PAUSE_MS = 5_000;
 const REFUSALS: readonly (readonly [RegExp, string])[] = [
 	[/PERMISSION_DENIED/, "it does not relay for this node"],
 	[/RESERVATION_REFUSED/, "it has reached its limit of reservations"],
-	[/Protocol selection failed/, "it is a node without network.relay.serve"],
+	[/Protocol selection failed|UNEXPECTED_MESSAGE/, "it is a node without network.relay.serve"],
 ];
 
 interface ReservationDeps {

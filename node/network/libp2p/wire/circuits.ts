@@ -17,6 +17,20 @@ export function relayIdOf(address: string): PeerId | undefined {
 	return /\/p2p\/(\w+)$/.exec(address.split(CIRCUIT)[0] ?? "")?.[1];
 }
 
+/** Returns the relay that hands over a connection with this remote address, or undefined for a direct one. */
+export function lastRelayOf(address: string): PeerId | undefined {
+	return /\/p2p\/(\w+)\/p2p-circuit(?:\/p2p\/\w+)?$/.exec(address)?.[1];
+}
+
+/** Returns the address of `peer` behind a linked member. It has no host, so it is never dialed in any other way. */
+export function detourTo(carrier: PeerId, peer: PeerId): string {
+	return circuitTo(`/p2p/${carrier}`, peer);
+}
+
+export function isDetour(address: string): boolean {
+	return address.startsWith("/p2p/") && isRelayed(address);
+}
+
 /** Returns the addresses of the relays that these addresses go through. Direct addresses contribute none. */
 export function relaysIn(addresses: readonly string[]): string[] {
 	const relays = addresses.filter(isRelayed).map((address) => address.slice(0, address.indexOf(CIRCUIT)));

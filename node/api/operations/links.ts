@@ -1,0 +1,21 @@
+/** Pairs of members that cannot connect to each other directly. */
+
+import { z } from "zod";
+import { count, peerId } from "../common.ts";
+
+const member = z.object({ peer: peerId, organization: z.string() });
+
+export const brokenLink = z.object({
+	code: z.literal("link_broken"),
+	pair: z.array(member).describe("The two members, which are both running."),
+	via: member.optional().describe("The member that relays between them. Absent if none does."),
+	reportedBy: z.array(peerId).describe("Those of the two that say so. No other member can verify it."),
+	message: z.string(),
+	remedy: z.string(),
+});
+
+/** A link that this node relays for two other members, with the bytes that it has forwarded. */
+export const carriedLink = z.object({ pair: z.array(member), sizeBytes: count });
+
+/** Two running members that have no direct link. */
+export type BrokenLink = z.infer<typeof brokenLink>;
