@@ -18,3 +18,6 @@ export const UNTIMED_METHODS: ReadonlySet<string> = new Set([
 
 /** For a worker's task in such a method: the longest delay of a timer, 24 days. */
 export const NO_TIME_LIMIT_MS = 2 ** 31 - 1;
+
+/** The time limit of `backup.check`, which reads the whole store. */
+export const BACKUP_CHECK_MS = 24 * 3_600_000;

@@ -41,3 +41,11 @@ export function exists(path: string): Promise<boolean> {
 		(error: NodeJS.ErrnoException) => (error.code === "ENOENT" ? false : Promise.reject(error)),
 	);
 }
+
+/** Returns the total size of a folder's files, in bytes. */
+export async function measureFolder(directory: string): Promise<number> {
+	let sizeBytes = 0;
+	for (const entry of await readdir(directory, { recursive: true, withFileTypes: true }))
+		if (entry.isFile()) sizeBytes += (await stat(join(entry.parentPath, entry.name))).size;
+	return sizeBytes;
+}

@@ -16,6 +16,8 @@ const manifestSchema = z.object({
 	version: z.literal(1),
 	takenAt: z.iso.datetime(),
 	software: z.string().optional(),
+	/** Whether its files were authenticated when it was made. Earlier releases did not verify them. */
+	isVerified: z.boolean().optional(),
 	/** The names in the data directory. Earlier releases did not list them. */
 	entries: z.array(z.string()).optional(),
 	/** The SHA-256 of each file, by its path in the backup. Earlier releases did not list them. */
@@ -39,14 +41,17 @@ export async function readManifest(backup: string): Promise<Manifest> {
 /**
  * Refuses a backup that has lost or changed a file. The store cannot tell, because a journal that was cut short looks
  * like one whose last write was torn. The manifest is not signed, so this detects damage but not a forgery.
- * @returns the paths of the files that a restore reads
+ * @returns the SHA-256 of each file that a restore reads, by its path
  * @throws AlthingError `backup.damaged`
  */
-export async function requireWhole(backup: string, { files = {} }: Manifest): Promise<string[]> {
+export async function requireWhole(
+	backup: string,
+	{ files = {} }: Manifest,
+): Promise<Record<string, string>> {
 	const found = await digestsOf(backup);
 	for (const [path, sha256] of Object.entries(files))
 		if (found[path] !== sha256) throw damaged(backup, path, path in found ? "has changed" : "is missing");
-	return Object.keys(found);
+	return found;
 }
 
 /**
@@ -77,7 +82,7 @@ export function linkRefused(backup: string, path: string): AlthingError {
 	return damaged(backup, path, "is a link or a special file");
 }
 
-function damaged(backup: string, path: string, what: string): AlthingError {
+export function damaged(backup: string, path: string, what: string): AlthingError {
 	return new AlthingError(
 		"backup.damaged",
 		`The backup ${backup} is damaged: ${JSON.stringify(path)} ${what}. Copy the backup again, or restore another one.`,

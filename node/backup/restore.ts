@@ -22,7 +22,7 @@ import { freezeRestored } from "../budget/restoreFreeze.ts";
 import { grantSeat, keepSeat, type Seat } from "../federation/seat.ts";
 import { keepFormerJobs } from "../jobs/formerJobs.ts";
 import { RecordKeeping } from "../jobs/state/recordKeeping.ts";
-import { createKeystore, KEYSTORE_FILE, type Keystore, unsealKeystore } from "../keystore/keystore.ts";
+import { createKeystore, KEYSTORE_FILE, type Keystore } from "../keystore/keystore.ts";
 import { claimDataDirectory, LOST_AND_FOUND, RESTORING_FILE } from "../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../lifecycle/diskFailure.ts";
@@ -35,6 +35,7 @@ import { exists, keptEntries } from "./copying.ts";
 import { type FormerNode, readFormerNode } from "./formerNode.ts";
 import { type Manifest, readManifest, requireWhole, SEALED } from "./manifest.ts";
 import { applyRules, lostFilesAmong } from "./rules.ts";
+import { unsealBackup } from "./verification.ts";
 
 /** They are kept in the audit log, where the entry of a restore ends them. */
 const STANDING_APPROVALS: Loss = {
@@ -78,7 +79,7 @@ export async function restore(options: {
 	const manifest = await readManifest(backup);
 	const dataDirectory = resolve(options.dataDirectory);
 	await requireEmpty(dataDirectory);
-	const files = new BackupFiles(backup, await requireWhole(backup, manifest));
+	const files = new BackupFiles(backup, Object.keys(await requireWhole(backup, manifest)));
 	const former = await unsealBackup(backup, manifest, passphrase);
 
 	async function fill(directory: string): Promise<Restored> {
@@ -100,22 +101,19 @@ export async function restore(options: {
 
 	// Root only reads the backup, so a link that the owner plants meanwhile leads nowhere that the owner cannot go.
 	return asOwnerOf(dataDirectory, async (own) => inPlace(await claimDataDirectory(own), fill)).catch(
-		(error: unknown) => Promise.reject(explainDiskFailure(error, dataDirectory)),
+		(error: unknown) => Promise.reject(explainDiskFailure(blameBackup(error, backup), dataDirectory)),
 	);
 }
 
-async function unsealBackup(backup: string, { takenAt }: Manifest, passphrase: string): Promise<Keystore> {
-	try {
-		return await unsealKeystore(join(backup, SEALED, KEYSTORE_FILE), passphrase);
-	} catch (cause) {
-		if (!hasCode(cause, "keystore.wrong_passphrase")) throw cause;
-		throw new AlthingError(
-			"keystore.wrong_passphrase",
-			`The passphrase does not unlock this backup. Give the one that the node had on ${takenAt.slice(0, 10)}, when the backup was taken. A later \`althing passphrase change\` does not apply to it.`,
-			{},
-			{ cause },
-		);
-	}
+/** The store's own message names a temporary copy, and tells the operator to restore a backup. */
+function blameBackup(error: unknown, backup: string): unknown {
+	if (!hasCode(error, "store.corrupt")) return error;
+	return new AlthingError(
+		"store.corrupt",
+		`The journal in the backup ${backup} is damaged, so nothing was restored. Restore the newest backup that passes \`althing backup DIRECTORY --verify-only\`.`,
+		{ directory: backup },
+		{ cause: error },
+	);
 }
 
 /** Fills the directory itself, because it may be a mount point, and its parent may not be writable. */

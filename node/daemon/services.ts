@@ -31,6 +31,7 @@ import { isolationChecks } from "../monitoring/isolationChecks.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
 import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/checks.ts";
+import { BackupChecks } from "../recovery/backupChecks.ts";
 import { lapsedApprovalChecks, recoveryChecks } from "../recovery/checks.ts";
 import { ConfirmedBudgets } from "../recovery/confirmedBudgets.ts";
 import { callOnBehalf } from "../rpc/callOnBehalf.ts";
@@ -83,6 +84,7 @@ export function servicesOf(
 		jobs,
 	});
 	const expiries = new Expiries(node, { ...parts, tokens, approvals: approvalService });
+	const backups = new BackupChecks({ directory, storeKey: node.secrets.storeKey, journal: store.journal });
 	declareState(node.registry, {
 		store,
 		budgets,
@@ -117,10 +119,11 @@ export function servicesOf(
 				return { drainSeconds: config.jobs.drainSeconds };
 			},
 			doctor: ({ caller }) =>
-				examined(node, parts, { schedules, expiries, ...onDemand }, caller.role === "admin"),
+				examined(node, parts, { schedules, expiries, backups, ...onDemand }, caller.role === "admin"),
 			resources: () => resources.read(),
 			expiries: () => expiries.list(),
 		},
+		backups,
 		federation: federationCommands,
 		auditLog: store.audit,
 		auditProofs,
@@ -233,11 +236,16 @@ export function servicesOf(
 async function examined(
 	node: NodeContext,
 	parts: RunningParts,
-	{ schedules, alerts, expiries }: Pick<Services, "schedules" | "alerts"> & { expiries: Expiries },
+	{
+		schedules,
+		alerts,
+		expiries,
+		backups,
+	}: Pick<Services, "schedules" | "alerts"> & { expiries: Expiries; backups: BackupChecks },
 	isForOperator: boolean,
 ) {
 	const { directory, config, connector, certificate } = node;
-	const { store, auditProofs } = parts;
+	const { auditProofs } = parts;
 	const { budgets, datasets, cluster } = parts.data;
 	const { federation, keys } = parts.membership;
 	const { ledger } = budgets;
@@ -257,7 +265,7 @@ async function examined(
 		federation,
 		budgetTime: budgets.time,
 		schedules: await schedules.list(),
-		journalRecords: store.journal.lastSequence,
+		store: backups.describeStore(isForOperator),
 		accounts: ledger.accounts().map(({ id, frozen, limits, deliveries }) => ({
 			id,
 			frozen,

@@ -47,7 +47,8 @@ export async function examineNode(node: {
 	readonly config: NodeConfig;
 	readonly federation: Federation;
 	readonly budgetTime: BudgetTime;
-	readonly journalRecords: number;
+	/** Says which of the store's files have been verified. */
+	readonly store: Check;
 	readonly datasets?: CheckedDatasets | undefined;
 	/** Whether the report may name the files of datasets. */
 	readonly isForOperator?: boolean;
@@ -69,11 +70,7 @@ export async function examineNode(node: {
 		clock(),
 		...(await membersClocks(node.federation)),
 		...budgetClock(node.budgetTime),
-		{
-			name: "store",
-			state: "ok",
-			detail: `${node.journalRecords} journal records, every checksum verified at start`,
-		} as Check,
+		node.store,
 		...(await backends(node.config)),
 		...(node.datasets === undefined ? [] : await dataChecks(node.datasets, node.isForOperator === true)),
 		...(node.cluster ?? []),

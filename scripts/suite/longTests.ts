@@ -13,7 +13,7 @@ export const LONG_TESTS = [
 	"node/api/operations/alertRules",
 	"node/approvals/{shares,standingApprovals}",
 	"node/audit/{proofs,reconciliation}",
-	"node/backup/{backup,embeddings,inPlace,rules}",
+	"node/backup/{backup,embeddings,inPlace,rules,verification}",
 	"node/budget/crash",
 	"node/cli/train/trainingJob",
 	"node/compliance/{reports,verifyReport}",

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { backUp } from "../../node/backup/backup.ts";
 import { restore } from "../../node/backup/restore.ts";
+import { checkWithPassphrase, verifyBackup } from "../../node/backup/verification.ts";
 import { differences, ROUND_STATISTICS, readOnlyAnswers } from "../daemon/readOnlyAnswers.ts";
 import { RELEASED_COMMITS } from "./commits.ts";
 import { ReleasedOrganizations } from "./organizations.ts";
@@ -19,6 +20,8 @@ it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async
 	const organizations = await ReleasedOrganizations.unpack(commit, [NORTH]);
 	onTestFinished(() => organizations.end());
 	const [dataDirectory, backup] = [organizations.path(NORTH, "node"), organizations.path(NORTH, "backup")];
+	const passphrase = (await readFile(organizations.path(NORTH, "passphrase"), "utf8")).trim();
+	const { records } = await checkWithPassphrase(dataDirectory, passphrase);
 	// The store is copied as the release wrote it, and so did the release. The first three listed no files.
 	await backUp(dataDirectory, backup);
 	if (["03bc768", "39eec549", "9350ca2f"].includes(commit)) {
@@ -37,7 +40,7 @@ it.each(RELEASED_COMMITS)("restores a backup of %s", { timeout: 600_000 }, async
 	await organizations.stop();
 	await rm(dataDirectory, { recursive: true });
 
-	const passphrase = (await readFile(organizations.path(NORTH, "passphrase"), "utf8")).trim();
+	expect((await verifyBackup({ backup, passphrase })).journalRecords).toBe(records);
 	const { losses } = await restore({ backup, dataDirectory, passphrase });
 	await organizations.start();
 

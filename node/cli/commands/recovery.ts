@@ -1,21 +1,25 @@
 /** The commands that work on a data directory's files: `backup`, `restore` and `passphrase change`. */
 import type { Command } from "commander";
-import type { BackupMade } from "../../backup/backup.ts";
 import type { Bind } from "../common/session.ts";
-import { bytesText, printable, timeText } from "../common/text.ts";
 import { waitOption } from "../common/waiting.ts";
+import type { BackupOptions } from "../operations/backingUp.ts";
 import type { RestoreOptions } from "../operations/restoring.ts";
 
 export function registerRecovery(program: Command, bind: Bind): void {
-	bind(
+	bind<BackupOptions>(
 		program
 			.command("backup <directory>")
 			.description(
-				"write an encrypted backup to a new directory; works while the node is running or stopped",
-			),
-		async ({ dataDirectory, out }, [directory = ""]) => {
-			const { backUp } = await import("../../backup/backup.ts");
-			out.result(await backUp(dataDirectory, directory), backupText);
+				"write an encrypted backup to a new directory and verify it; the node may be running or stopped",
+			)
+			.option(
+				"--passphrase-file <file>",
+				"verify with this passphrase (default: through the running node, or with ALTHING_PASSPHRASE)",
+			)
+			.option("--verify-only", "verify the existing backup in the directory, with its passphrase"),
+		async (session, [directory = ""], options) => {
+			const { backUpNode } = await import("../operations/backingUp.ts");
+			await backUpNode(session, directory, options);
 		},
 	);
 
@@ -77,17 +81,4 @@ export function registerRecovery(program: Command, bind: Bind): void {
 			);
 		},
 	);
-}
-
-function backupText({ directory, takenAt, sizeBytes, isLogged, otherFiles }: BackupMade): string {
-	return [
-		`${directory} holds a backup as of ${timeText(takenAt)} (${bytesText(sizeBytes)}).`,
-		"The backup does not contain the node's passphrase, which you need to restore it with althing restore.",
-		...(otherFiles.length === 0
-			? []
-			: [`It omits your own files in the data directory: ${printable(otherFiles.join(", "))}.`]),
-		...(isLogged
-			? []
-			: ["The audit log will not record this backup, because the data directory is not writable."]),
-	].join("\n");
 }

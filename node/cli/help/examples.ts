@@ -14,7 +14,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	stop: ["stop"],
 	status: ["status", "status --json"],
 	doctor: ["doctor", "doctor --advisory ALT-001"],
-	backup: ["backup /mnt/backups/monday"],
+	backup: ["backup /mnt/backups/monday", "backup /mnt/backups/monday --verify-only"],
 	restore: ["restore /mnt/backups/monday --start --passphrase-file ~/passphrase"],
 	dashboard: ["dashboard", "dashboard --url https://node.example.org:8443 --token-file ann.token"],
 	"token create": ["token create ann --role data_scientist"],

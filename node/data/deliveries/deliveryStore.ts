@@ -8,7 +8,7 @@ import { type Delivery, type DeliveryRange, deliverySchema, isWithin, rangeField
 import type { RegisteredDataset } from "../registered.ts";
 import { deliveriesIn, joined, latestOf } from "./joined.ts";
 
-const DELIVERIES = defineCollection("deliveries", deliverySchema, "keep");
+export const DELIVERIES = defineCollection("deliveries", deliverySchema, "keep");
 
 const pinSchema = z.strictObject({
 	/** Absent if the dataset had not grown. */

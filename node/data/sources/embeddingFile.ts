@@ -4,10 +4,12 @@
  */
 import { hash } from "node:crypto";
 import { closeSync, openSync, readSync } from "node:fs";
-import { type FileHandle, open as openFile } from "node:fs/promises";
+import { type FileHandle, open as openFile, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate as yieldTurn } from "node:timers/promises";
 import { z } from "zod";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
+import { hasCode } from "../../../crypto/error.ts";
 import { AEAD_TAG_BYTES, open, seal } from "../../../crypto/primitives/aead.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
 import { defineDataFile } from "../../api/restoreRules.ts";
@@ -31,6 +33,7 @@ export type StoredEmbeddings = z.infer<typeof storedEmbeddingsSchema>;
 export const MAX_CELLS = 2 ** 24 - 1;
 
 const DIGEST_BYTES = 32;
+const EMBEDDINGS_PER_TURN = 256;
 const NO_DATA = new Uint8Array();
 
 export function embeddingsFolderOf(dataDirectory: string): string {
@@ -148,5 +151,30 @@ export class EmbeddingReader {
 		const sealed = new Uint8Array(plainBytes + AEAD_TAG_BYTES);
 		readSync(this.#descriptor, sealed, { position: place * (this.#embeddingBytes + AEAD_TAG_BYTES) });
 		return open(this.#key, nonceOf(place), sealed, NO_DATA);
+	}
+}
+
+/** Whether a file exists and all of it authenticates. The width of its embeddings follows from its size. */
+export async function hasIntactEmbeddings(folder: string, stored: StoredEmbeddings): Promise<boolean> {
+	const { file, cells } = stored;
+	let reader: EmbeddingReader | undefined;
+	try {
+		const { size } = await stat(join(folder, file));
+		const embeddingsBytes = size - cells * (DIGEST_BYTES + AEAD_TAG_BYTES) - AEAD_TAG_BYTES;
+		const width = embeddingsBytes / Math.max(1, cells) / Float32Array.BYTES_PER_ELEMENT;
+		if (!Number.isInteger(width) || width < 0) return false;
+
+		reader = new EmbeddingReader(folder, stored, width);
+		for (let cell = 0; cell < cells; cell++) {
+			reader.embedding(cell);
+			if (cell % EMBEDDINGS_PER_TURN === 0) await yieldTurn();
+		}
+		return true;
+	} catch (error) {
+		if (hasCode(error, "crypto.not_authentic") || (error as NodeJS.ErrnoException).code === "ENOENT")
+			return false;
+		throw error;
+	} finally {
+		reader?.close();
 	}
 }

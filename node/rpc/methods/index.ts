@@ -8,6 +8,7 @@ import { alertMethods } from "./alerts.ts";
 import { approvalMethods } from "./approvals.ts";
 import { auditLogMethods } from "./auditLog.ts";
 import { auditProofMethods } from "./auditProofs.ts";
+import { backupMethods } from "./backups.ts";
 import { budgetMethods } from "./budgets.ts";
 import { controlMethods } from "./controls.ts";
 import { curveMethods } from "./curves.ts";
@@ -41,6 +42,7 @@ import { uploadMethods } from "./uploads.ts";
 const definitions = [
 	...nodeMethods,
 	...diskMethods,
+	...backupMethods,
 	...federationMethods,
 	...keyMethods,
 	...dataMethods,

@@ -21,6 +21,9 @@ methods_of <- function(call) {
       show = function(jobs = NULL) call("disk.show", list(jobs = jobs)),
       free = function(jobs = NULL, endedBefore = NULL, dryRun = NULL) call("disk.free", list(jobs = as_array(jobs), endedBefore = endedBefore, dryRun = dryRun))
     ),
+    backup = list(
+      check = function() call("backup.check", list())
+    ),
     federation = list(
       create = function(name, rules = NULL) call("federation.create", list(name = name, rules = as_object(rules))),
       invite = function(organization, expiresInHours = NULL) call("federation.invite", list(organization = organization, expiresInHours = expiresInHours)),

@@ -46,6 +46,12 @@ error of the class that is named here.
     Roles: admin.
     Errors: \code{job.not_found}, \code{job.in_use}.}
 }}
+\section{backup}{
+\describe{
+  \item{\code{node$backup$check()}}{Verify the journal, blobs and embeddings, and return the digests that a backup's copy must have.
+    Roles: admin.
+    Errors: \code{backup.damaged_source}.}
+}}
 \section{federation}{
 \describe{
   \item{\code{node$federation$create(name, rules = NULL)}}{Create a federation with this node as its first member.

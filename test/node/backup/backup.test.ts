@@ -6,6 +6,7 @@ import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passp
 import type { RecordKind } from "../../../node/api/restoreRules.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
+import { checkWithPassphrase } from "../../../node/backup/verification.ts";
 import { Budgets } from "../../../node/budget/budgets.ts";
 import { BUDGET_KIND } from "../../../node/budget/ledgerRecords.ts";
 import { WITHDRAWN_RECORDS } from "../../../node/compliance/registers/erasures.ts";
@@ -135,7 +136,8 @@ describe("a backup", () => {
 				await store.journal.append("federation" as RecordKind, new Uint8Array(20_000).fill(i));
 		})();
 		for (const name of ["one", "two", "three"]) {
-			await backUp(data, join(base, name));
+			const verify = async () => (name === "one" ? undefined : checkWithPassphrase(data, passphrase));
+			await backUp(data, join(base, name), { verify });
 			const made = await restore({
 				backup: join(base, name),
 				dataDirectory: join(base, `${name} again`),

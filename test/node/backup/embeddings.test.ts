@@ -1,9 +1,10 @@
 /** What a backup keeps of a dataset with text. */
-import { readdir, rm } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { expect, it, onTestFinished } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS } from "../../../crypto/primitives/passphraseEncryption.ts";
 import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
+import { checkWithPassphrase } from "../../../node/backup/verification.ts";
 import { accountOf } from "../../../node/data/registered.ts";
 import { readEncoder } from "../../../node/encoders/installed.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
@@ -36,7 +37,21 @@ it("restores the embeddings of every delivery, their split, their account and th
 	const before = await inputsAt(lost);
 	expect(before.train.rows + before.heldOut.rows).toBe(120);
 
-	await backUp(lost.root, lost.path("backup"));
+	const makeBackup = () =>
+		backUp(lost.root, lost.path("backup"), { verify: () => checkWithPassphrase(lost.root, passphrase) });
+	const embeddings = (await readdir(lost.path("embeddings/set"))).map((name) => `embeddings/set/${name}`);
+	expect(embeddings).toHaveLength(2);
+	const encoder = ["encoder.json", "model.onnx"].map((name) => `encoders/${note.encoder.sha256}/${name}`);
+	for (const path of [...embeddings, ...encoder]) {
+		const intact = await readFile(lost.path(path));
+		for (const damaged of [intact.with(3, intact[3]! ^ 1), intact.subarray(1)]) {
+			await writeFile(lost.path(path), damaged);
+			await expect(makeBackup()).rejects.toMatchObject({ code: "backup.damaged_source", facts: { path } });
+		}
+		await writeFile(lost.path(path), intact);
+	}
+
+	await makeBackup();
 	for (const folder of ["embeddings", "encoders"]) await rm(lost.path(folder), { recursive: true });
 	restored.root = lost.path("restored");
 	await restore({ backup: lost.path("backup"), dataDirectory: restored.root, passphrase });
@@ -51,4 +66,7 @@ it("restores the embeddings of every delivery, their split, their account and th
 
 	await restored.datasets.remove({ name: "set" });
 	expect(await readdir(restored.path("embeddings"))).toEqual([]);
+	expect(Object.keys((await checkWithPassphrase(restored.root, passphrase)).digests).join()).not.toContain(
+		"embeddings",
+	);
 });

@@ -37,7 +37,7 @@ async function examined(
 			},
 		} as unknown as Federation,
 		budgetTime: { wallMs: Date.now(), trustedMs: Date.now() - 90 * 86_400_000, hasJumped },
-		journalRecords: 1,
+		store: { name: "store", state: "ok", detail: "1 journal record" },
 		accounts,
 	});
 	return (name: string) => checks.find((check) => check.name === name);

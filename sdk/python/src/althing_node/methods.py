@@ -294,6 +294,13 @@ class DiskFreeResult(TypedDict):
     sizeBytes: int
 
 
+class BackupCheckResult(TypedDict):
+    records: int
+    journal: str
+    archiveBytes: int
+    digests: dict[str, str]
+
+
 class FederationViewMembers(TypedDict):
     peer: str
     organization: str
@@ -1495,6 +1502,12 @@ class JobReportResult(TypedDict):
     warning: NotRequired[str]
 
 
+class JobStatusResultNowCause(TypedDict):
+    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "queue", "no_contribution", "trainer", "consent", "working"]
+    members: List[str]
+    needed: NotRequired[int]
+
+
 class JobStatusResultNowMembers(TypedDict):
     peer: str
     organization: str
@@ -1506,6 +1519,7 @@ class JobStatusResultNowMembers(TypedDict):
 class JobStatusResultNow(TypedDict):
     step: Literal["approval", "start", "queue", "preparation", "quorum", "keys", "shares", "input", "screening", "vote", "opening", "cohorts", "beacon", "result", "catch_up", "consent", "training", "exchange", "computation"]
     message: str
+    cause: JobStatusResultNowCause
     round: NotRequired[int]
     seconds: NotRequired[float]
     coordinator: NotRequired[str]
@@ -3924,6 +3938,16 @@ class DiskMethods(Group):
         return self._call("disk.free", {"jobs": jobs, "endedBefore": endedBefore, "dryRun": dryRun})
 
 
+class BackupMethods(Group):
+    def check(self) -> BackupCheckResult:
+        """Verify the journal, blobs and embeddings, and return the digests that a backup's copy must have.
+
+        Roles: admin.
+        Errors: backup.damaged_source.
+        """
+        return self._call("backup.check", {})
+
+
 class FederationMethods(Group):
     def create(self, *, name: str, rules: dict[str, Any] | None = None) -> FederationView:
         """Create a federation with this node as its first member.
@@ -5302,6 +5326,7 @@ class Methods:
         self.advisory = AdvisoryMethods(call)
         self.peer = PeerMethods(call)
         self.disk = DiskMethods(call)
+        self.backup = BackupMethods(call)
         self.federation = FederationMethods(call)
         self.keys = KeysMethods(call)
         self.data = DataMethods(call)
