@@ -6,6 +6,7 @@ import { hasCode } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { RELEASE_READERS } from "../../protocols/runReleases.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
+import type { ChargeRequest } from "../../src/privacy/budget/charges.ts";
 import type { JobSummary, RoundView } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
 import { createContext, type NodeContext } from "../daemon/context.ts";
@@ -28,6 +29,7 @@ import { createLogger } from "../logging/logger.ts";
 import { Connector } from "../outbound/connector.ts";
 import type { Store } from "../store/index.ts";
 import { TRAINERS } from "../trainers/approvals.ts";
+import { priceOwnJob } from "./ownJobs.ts";
 
 /** Why an unfinished job has failed, by what became of its node. */
 export const UNFINISHED = {
@@ -45,6 +47,8 @@ export interface FormerNode {
 	readonly jobs: readonly ReadJob[];
 	/** Those among them that had not ended, and are now failed. */
 	readonly unfinished: readonly JobSummary[];
+	/** The charges that bring the unfinished jobs of this organization alone to their whole cost. */
+	readonly unpaid: readonly ChargeRequest[];
 	/** The federation's current and former members, by peer id. */
 	readonly names: ReadonlyMap<PeerId, string>;
 }
@@ -136,18 +140,23 @@ async function readJobs(
 		});
 
 	const jobs: ReadJob[] = [];
+	const unpaid: ChargeRequest[] = [];
 	for (const scope of scopes) {
 		const runner = parts.adopt(await openJobs(node, local, scope), (opened) => opened.stop());
-		for (const listed of await runner.list())
+		for (const listed of await runner.list()) {
+			if (scope.of === "organization" && unfinished.includes(listed.id))
+				unpaid.push(...(await priceOwnJob(runner, listed.id, local)));
 			jobs.push({
 				...(await readJob(runner, listed, local)),
 				self: node.self.peer,
 				...(scope.of === "federation" && { federation: scope.charter().federation }),
 				knownSince: states.knownSince(listed.id),
 			});
+		}
 	}
 	return {
 		jobs,
+		unpaid,
 		unfinished: jobs.map(({ summary }) => summary).filter(({ id }) => unfinished.includes(id)),
 		names: chain === undefined ? new Map([[node.self.peer, node.config.organization.name]]) : namesIn(chain),
 	};

@@ -34,6 +34,7 @@ import { BackupFiles } from "./backupFiles.ts";
 import { exists, keptEntries } from "./copying.ts";
 import { type FormerNode, readFormerNode } from "./formerNode.ts";
 import { type Manifest, readManifest, requireWhole, SEALED } from "./manifest.ts";
+import { chargeOwnJobs } from "./ownJobs.ts";
 import { applyRules, lostFilesAmong } from "./rules.ts";
 import { unsealBackup } from "./verification.ts";
 
@@ -226,6 +227,7 @@ async function restoreStore(
 		if ((await store.audit.latest(1, { types: ["approval.granted"] })).length > 0)
 			losses.push(STANDING_APPROVALS);
 		const budgets = await settledBudgets(store, executed);
+		await chargeOwnJobs(budgets, node.unpaid);
 		losses.push(...earlierFreezesOf(budgets));
 		return freezeRestored(budgets, takenAt);
 	});
@@ -262,14 +264,24 @@ function listed(losses: readonly Loss[]): Loss[] {
 		.sort((a, b) => a.subject.localeCompare(b.subject, "en"));
 }
 
-function lostJobsOf({ jobs, unfinished }: FormerNode): Loss[] {
+function lostJobsOf({ jobs, unfinished, unpaid }: FormerNode): Loss[] {
+	const isCharged = ({ id }: JobSummary) => unpaid.some(({ jobId }) => jobId === id);
 	const unreadable = jobs.flatMap(({ summary, isDamaged }) => (isDamaged ? summary : []));
 	const loss = (subject: string, lost: readonly JobSummary[], advice: string) => {
 		const titles = lost.map(({ id, name }) => `${name} (${id.slice(0, 12)})`);
 		return lost.length === 0 ? [] : [{ subject, advice: `${advice}: ${titles.join(", ")}.` }];
 	};
 	return [
-		...loss("Unfinished jobs", unfinished, "These are now failed here, and may have spent their whole cost"),
+		...loss(
+			"Charged jobs",
+			unfinished.filter(isCharged),
+			"These jobs of your own had not finished. They are now failed, and charged their whole cost",
+		),
+		...loss(
+			"Unfinished jobs",
+			unfinished.filter((job) => !isCharged(job)),
+			"These are now failed here. They may have spent their whole cost, which is charged only if a member reports them",
+		),
 		...loss("Unreadable jobs", unreadable, "The backup does not hold all the records of these"),
 	];
 }

@@ -1,6 +1,7 @@
 /** Opens the part that follows a member's succession. */
 import { techniqueOf } from "../../src/catalog/techniques.ts";
 import type { Offers } from "../data/offers/offers.ts";
+import type { Planner } from "../jobs/admission/judgement.ts";
 import { answerOf } from "../jobs/tasks/trainingTasks.ts";
 import { Recovery } from "../recovery/recovery.ts";
 import type { NodeContext } from "./context.ts";
@@ -20,11 +21,16 @@ export function openRecovery(
 		datasets: data.datasets,
 		formerJobs: data.formerJobs,
 		offers,
-		plan: async (spec, participation) => {
-			const options = { group: "plans of missed jobs", timeoutMs: PLAN_TIMEOUT_MS };
-			const answer = await pool.run({ kind: "plan", spec, participation }, options);
-			return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
-		},
+		plan: createPlanner(pool),
 		onError: node.report,
 	});
+}
+
+/** Returns a function that plans missed jobs on a worker thread. */
+export function createPlanner(pool: LocalParts["pool"]): Planner {
+	return async (spec, participation) => {
+		const options = { group: "plans of missed jobs", timeoutMs: PLAN_TIMEOUT_MS };
+		const answer = await pool.run({ kind: "plan", spec, participation }, options);
+		return techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan);
+	};
 }

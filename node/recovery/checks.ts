@@ -4,6 +4,7 @@ import type { RecoveryView } from "../api/data/recovery.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { StandingApprovals } from "../approvals/standingApprovals.ts";
 import { whatIsMissing } from "./confirmedBudgets.ts";
+import { listIncompleteReports } from "./reportGaps.ts";
 import { describeJob, explainUnattributed } from "./unattributedText.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -29,9 +30,17 @@ function checkCatchUp(view: RecoveryView): Check[] {
 		return warning(whatIsMissing(view), "see what is missing with `althing budget missed`");
 	if (frozen.length === 0) return [];
 
+	const unfreeze = `althing budget unfreeze ${frozen[0]}`;
+	const ownPart =
+		"repeat your own changes since the backup, lower the limits by what your own jobs and queries have spent since";
+	if (listIncompleteReports(view).length > 0)
+		return warning(
+			`${whatIsMissing(view)}, so this node may have spent more than its ledger shows`,
+			`see \`althing budget missed\`, ${ownPart} and by the jobs that are missing, and run \`${unfreeze} --force\``,
+		);
 	return warning(
 		`every member has reported, and the missed jobs are charged: ${jobs.length}. The budgets wait for your confirmation`,
-		`repeat your own changes since the backup, and run \`althing budget unfreeze ${frozen[0]}\``,
+		`${ownPart}, and run \`${unfreeze}\``,
 	);
 }
 

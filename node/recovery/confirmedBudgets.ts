@@ -6,6 +6,7 @@ import type { RecoveryView } from "../api/data/recovery.ts";
 import { UNFREEZE_NOTICE } from "../budget/restoreFreeze.ts";
 import { type KnownNames, NamedBudgets, type NamedBudgetsOptions } from "../federation/namedBudgets.ts";
 import type { Recovery } from "./recovery.ts";
+import { listIncompleteReports } from "./reportGaps.ts";
 
 const OWN_SPENDING =
 	"No member knows this organization's own jobs, single-site trainings and queries after the backup. Unless you have done so, lower the limits by their cost (`althing budget set`).";
@@ -43,11 +44,13 @@ export class ConfirmedBudgets extends NamedBudgets {
 
 		await recovery.chargeReported();
 		const view = await recovery.show();
-		const isComplete = view.stage === "collected";
+		const hasGaps = listIncompleteReports(view).length > 0;
+		const isComplete = view.stage === "collected" && !hasGaps;
+		const remedy = hasGaps ? "Run `althing budget missed` to see why. Then lower" : "Wait, or lower";
 		if (!isComplete && force !== true)
 			throw new AlthingError(
 				"budget.reports_missing",
-				`The budget stays frozen, because ${whatIsMissing(view)}. This node may have spent more than its ledger shows. Wait, or lower the limits by what is missing and pass --force.`,
+				`The budget stays frozen, because ${whatIsMissing(view)}. This node may have spent more than its ledger shows. ${remedy} the limits by what is missing and pass --force.`,
 				{ account: id },
 			);
 
@@ -61,7 +64,7 @@ export class ConfirmedBudgets extends NamedBudgets {
 			OWN_SPENDING,
 			view.unattributed &&
 				"Some spending counts against every budget until `althing budget attribute` says whose it is.",
-			!isComplete && "Jobs that members report later are still charged, even past the limit.",
+			view.stage !== "collected" && "Jobs that members report later are still charged, even past the limit.",
 			"Make a new backup now: an earlier one cannot give the seat back a second time.",
 			view.schemas.length > 0 && `These schemas are published again: ${view.schemas.join(", ")}.`,
 		];
@@ -70,8 +73,12 @@ export class ConfirmedBudgets extends NamedBudgets {
 }
 
 /** Returns a clause about a catch-up that is not complete. */
-export function whatIsMissing({ stage, members, jobs }: RecoveryView): string {
+export function whatIsMissing(view: RecoveryView): string {
+	const { stage, members, jobs } = view;
 	if (stage === "awaiting_seat") return "the other members have yet to approve this node's return";
+
+	const incomplete = listIncompleteReports(view);
+	if (incomplete.length > 0) return `${incomplete.join(", ")} cannot report all the jobs after the backup`;
 
 	const silent = members.flatMap(({ organization, reported }) => (reported ? [] : organization));
 	if (silent.length > 0)

@@ -41,7 +41,11 @@ export function exposureOf({ spec, acceptance }: Pick<ReportedJob, "spec" | "acc
  * dearer than the plan that the former identity accepted.
  * @throws AlthingError as the planner, `budget.not_found`
  */
-export async function wholeCostOf(job: ReportedJob, plan: Planner, ledger: BudgetLedger): Promise<Cost[]> {
+export async function wholeCostOf(
+	job: Pick<ReportedJob, "spec" | "charter" | "acceptance" | "participants" | "largestSize">,
+	plan: Planner,
+	ledger: BudgetLedger,
+): Promise<Cost[]> {
 	const { spec, charter, acceptance, participants, largestSize } = job;
 	const { promise } = traitsOf(spec);
 	if (promise === undefined || !exposureOf(job).readsRecords) return [];

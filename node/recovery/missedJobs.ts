@@ -25,7 +25,7 @@ import { isCoveredBy } from "./backupCover.ts";
 import { exposureOf, formerJobOf, type ReportedJob, wholeCostOf } from "./missedJobFacts.ts";
 
 /** Drops what only a plan needs. */
-const costSchema = z.object({
+export const costSchema = z.object({
 	partition: partitionSchema,
 	event: privacyEventSchema,
 	stated: privacyEventSchema.optional(),

@@ -17,6 +17,7 @@ import type { Network } from "../network/port.ts";
 import type { Store } from "../store/index.ts";
 import { MemberReports } from "./memberReports.ts";
 import { MissedJobs, type MissedJobsParts } from "./missedJobs.ts";
+import { describeGaps, listDeparted } from "./reportGaps.ts";
 import { MISSED_JOBS_METHOD, Reporting } from "./reporting.ts";
 import { attributeSpending, describeUnattributed } from "./unattributed.ts";
 
@@ -37,6 +38,8 @@ type Link = Pick<Network, "request" | "onRequest" | "onPeerChange" | "peers" | "
 /** The parts that only a restored node has. */
 interface Restored {
 	readonly takenAt: string;
+	/** The charter's version at that time. */
+	readonly charterVersion: number;
 	readonly jobs: MissedJobs;
 	readonly reports: MemberReports;
 }
@@ -67,7 +70,17 @@ export class Recovery implements RecoveryService {
 
 		const backups = new Map(restores.map(({ facts }) => [facts.formerPeer, facts.takenAt]));
 		const jobs = await MissedJobs.open({ ...parts, takenAtOf: (former) => backups.get(former) ?? takenAt });
-		return new Recovery(parts, { takenAt, jobs, reports: await MemberReports.open(parts.store) });
+		const [charter] = await parts.store.audit.latest(1, {
+			types: ["charter.changed"],
+			to: restores.at(-1)?.index,
+		});
+		const charterVersion = charter?.facts.version ?? 0;
+		return new Recovery(parts, {
+			takenAt,
+			charterVersion,
+			jobs,
+			reports: await MemberReports.open(parts.store),
+		});
 	}
 
 	/** Call it before the node serves its operator. */
@@ -123,12 +136,13 @@ export class Recovery implements RecoveryService {
 		if (restored === undefined || !(request || this.#isSuccessor))
 			return { stage: "none", ...nothing, ...unattributed };
 
-		const members = this.#reporters().map(({ peer, organization, gaps }) => ({
+		const members: RecoveryView["members"] = this.#reporters().map(({ peer, organization, gaps }) => ({
 			peer,
 			organization,
 			reported: gaps !== undefined,
-			remark: gaps === undefined ? this.#whyUnreported(peer) : gapText(gaps, restored.takenAt),
+			remark: gaps === undefined ? this.#whyUnreported(peer) : describeGaps(gaps, restored.takenAt),
 		}));
+		if (!request && this.#isCollected) members.push(...this.#listDeparted(restored));
 		return {
 			stage: request ? "awaiting_seat" : this.#isCollected ? "collected" : "collecting",
 			request,
@@ -272,6 +286,17 @@ export class Recovery implements RecoveryService {
 			.map(({ peer, organization }) => ({ peer, organization, gaps: reports.get(peer) }));
 	}
 
+	/** Returns the members that may have shared a job after the backup, and have left without a report. */
+	#listDeparted({ charterVersion, reports }: Restored): RecoveryView["members"] {
+		const { self, budgets } = this.#parts;
+		const charters = this.#federation?.chain?.links.map(({ charter }) => charter) ?? [];
+		const accounted = [
+			...(charters.at(-1)?.members.map(({ peer }) => peer) ?? []),
+			...reports.complete.keys(),
+		];
+		return listDeparted(charters, { self, charterVersion, accounted }, (peer) => budgets.ledger.seatOf(peer));
+	}
+
 	#freezes(): { id: string; isLifted: boolean }[] {
 		const { budgets } = this.#parts;
 		return budgets.ledger.accounts().flatMap(({ id }) => {
@@ -287,15 +312,4 @@ export class Recovery implements RecoveryService {
 	#whyUnreported(member: PeerId): string | undefined {
 		return this.#isConnected(member) ? this.#restored?.reports.problems.get(member) : "It is not connected.";
 	}
-}
-
-function gapText({ restoredAt, unreadableRecords }: Gaps, takenAt: string): string | undefined {
-	const sentences = [
-		restoredAt !== undefined &&
-			Date.parse(restoredAt) > Date.parse(takenAt) &&
-			`It was restored itself on ${restoredAt.slice(0, 10)}, and cannot report earlier jobs. Compare with its \`althing job ls\`.`,
-		unreadableRecords > 0 &&
-			`It could not read ${unreadableRecords} of its records, so a job may be missing.`,
-	];
-	return sentences.filter(Boolean).join(" ") || undefined;
 }

@@ -6,6 +6,7 @@ import { EXACT_TEXT } from "../../../src/audit/statedDisclosure.ts";
 import { shortList } from "../../../src/data/shortList.ts";
 import { unitNotes } from "../../../src/privacy/budget/unitText.ts";
 import type { Budget, BudgetAccount } from "../../api/data/budget.ts";
+import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { parseDelta, parseInteger, parsePositive, parseTime } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
@@ -204,14 +205,14 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		budget
 			.command("unfreeze <account>")
 			.description("allow charges to a frozen account again")
-			.option("--force", "after a restore: even if a member has not reported the jobs since the backup"),
+			.option("--force", "after a restore: even if a member has not reported all jobs since the backup"),
 		async ({ client, out }, [account = ""], { force }) => {
 			const node = await client();
 			const seen = isAttended(out) ? await node.call("budget.missed", {}) : undefined;
 			const isShown = seen?.frozen.includes(account) === true;
 			if (isShown) {
 				await out.write(`${missedText(seen, out)}\n\n${beforeUnfreezingText(seen)}\n\n`);
-				if (force || seen.stage === "collected")
+				if (force || (seen.stage === "collected" && listIncompleteReports(seen).length === 0))
 					await confirmOnTerminal(out, `Unfreeze ${printable(account)}?`);
 			}
 

@@ -2,6 +2,7 @@
 
 import { quoteForShell } from "../../../src/shell.ts";
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
+import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";
 import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
@@ -22,8 +23,9 @@ export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors"
 			printable(`No member has reported: ${request.detail}. ${keepAsWritten(request.remedy)}`),
 		);
 
+	const silent = stage === "collected" ? "not reported" : "not reported yet";
 	const reports = members.map(({ organization, reported, remark }) =>
-		[`${organization} has ${reported ? "reported" : "not reported yet"}.`, remark].filter(Boolean).join(" "),
+		[`${organization} has ${reported ? "reported" : silent}.`, remark].filter(Boolean).join(" "),
 	);
 	const rows = jobs.map((job) => [shortId(job.id), job.name, job.dataset, costText(job)]);
 	const problems = jobs.flatMap(({ id, problem }) =>
@@ -47,27 +49,35 @@ export function unattributedText(view: RecoveryView): string {
 }
 
 /** Returns what a person must do and know before lifting the restore's freeze. */
-export function beforeUnfreezingText({ schemas }: RecoveryView): string {
+export function beforeUnfreezingText(view: RecoveryView): string {
+	const { schemas } = view;
+	const incomplete = listIncompleteReports(view);
 	return [
 		"Only you know the rest. Before you unfreeze:",
 		"  - Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
 		"  - Lower the limits by what your own jobs, trainings and queries have spent since (althing budget set).",
 		"  - Compare the list with your own records, because a member can withhold a job.",
+		...(incomplete.length === 0
+			? []
+			: [
+					`  - Lower the limits by the jobs that ${printable(incomplete.join(", "))} cannot report. Their cost is unknown here, and is not charged.`,
+				]),
 		...(schemas.length === 0
 			? []
 			: [`Unfreezing publishes these schemas again: ${printable(schemas.join(", "))}.`]),
 	].join("\n");
 }
 
-export function unfreezeCommands(frozen: readonly string[]): string {
-	return frozen.map((account) => `althing budget unfreeze ${quoteForShell(account)}`).join("; ");
+export function unfreezeCommands(frozen: readonly string[], needsForce = false): string {
+	const flag = needsForce ? " --force" : "";
+	return frozen.map((account) => `althing budget unfreeze ${quoteForShell(account)}${flag}`).join("; ");
 }
 
 /** Returns {@link missedText} with the next step, if one is due. */
 export function catchUpText(view: RecoveryView, out: Pick<Output, "colors">): string {
 	const text = missedText(view, out);
 	if (view.stage !== "collected" || view.frozen.length === 0) return text;
-	return `${text}\n\n${beforeUnfreezingText(view)}\n\nNo job reads your records until you run: ${unfreezeCommands(view.frozen)}\n${NEW_BACKUP}`;
+	return `${text}\n\n${beforeUnfreezingText(view)}\n\nNo job reads your records until you run: ${unfreezeCommands(view.frozen, listIncompleteReports(view).length > 0)}\n${NEW_BACKUP}`;
 }
 
 function costText({ epsilon, delta, begunBeforeBackup, exact, keysQueried, charged }: MissedJob): string {

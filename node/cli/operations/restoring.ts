@@ -4,6 +4,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { RecoveryView } from "../../api/data/recovery.ts";
 import { type Restored, restore } from "../../backup/restore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
+import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
@@ -85,13 +86,14 @@ function awaitedIn({ request, members, jobs }: RecoveryView): string {
 
 async function confirm(client: RpcClient, out: Output, missed: RecoveryView): Promise<void> {
 	await out.write(`\n${missedText(missed, out)}\n\n${beforeUnfreezingText(missed)}\n\n`);
+	const force = listIncompleteReports(missed).length > 0;
 	const answer = await askingOnTerminal((ask) => ask("Unfreeze the budgets now? [y/N] "), "skip");
 	if (!/^y(es)?$/i.test(answer.trim()))
 		return out.write(
-			`The budgets stay frozen until you run: ${unfreezeCommands(missed.frozen)}\n${NEW_BACKUP}\n`,
+			`The budgets stay frozen until you run: ${unfreezeCommands(missed.frozen, force)}\n${NEW_BACKUP}\n`,
 		);
 
-	for (const account of missed.frozen) await client.call("budget.unfreeze", { account });
+	for (const account of missed.frozen) await client.call("budget.unfreeze", { account, force });
 	await out.write(`The budgets are open, and this node takes part in jobs again.\n${NEW_BACKUP}\n`);
 }
 

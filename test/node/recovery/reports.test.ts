@@ -9,8 +9,10 @@ import { Budgets } from "../../../node/budget/budgets.ts";
 import { freezeRestored } from "../../../node/budget/restoreFreeze.ts";
 import { AGREEMENT } from "../../../node/jobs/runtime/jobRuntime.ts";
 import type { Packet } from "../../../node/network/port.ts";
+import { recoveryChecks } from "../../../node/recovery/checks.ts";
 import { ConfirmedBudgets } from "../../../node/recovery/confirmedBudgets.ts";
 import { MemberReports } from "../../../node/recovery/memberReports.ts";
+import { describeGaps, listDeparted } from "../../../node/recovery/reportGaps.ts";
 import { Reporting } from "../../../node/recovery/reporting.ts";
 import { openStore, type Store } from "../../../node/store/index.ts";
 import { encodeWriteAhead } from "../../../protocols/agreement/writeAhead.ts";
@@ -78,32 +80,69 @@ it("takes nothing from a false or malformed report, and does not count it", asyn
 	expect(reports.complete.size).toBe(0);
 });
 
-it("unfreezes without a member's report only by force, and logs that", async () => {
-	const budgets = new Budgets({ journal: store.journal, records: [], defaults: { epsilon: 1, delta: 1e-5 } });
-	await budgets.openOrganization();
-	const frozen = await freezeRestored(budgets, "2026-01-01T00:00:00Z");
-	const members = [{ peer: partner.peer, organization: "Lakeside", reported: false }];
-	const view: RecoveryView = {
-		stage: "collecting",
-		frozen,
-		members,
-		jobs: [],
-		unregistered: [],
-		schemas: [],
-	};
-	const recovery = { show: async () => view, chargeReported: async () => {}, resumeOffers: async () => {} };
-	const names = { organizations: () => new Map(), tokens: () => [] };
-	const service = new ConfirmedBudgets({ budgets, store, key: former, recovery }, names);
-	const context = { caller: { role: "privacy_officer", tokenName: "ann", tokenId: "1" } } as never;
-
-	await expect(service.unfreeze({ account: "organization" }, context)).rejects.toThrow(
-		"Lakeside has not reported",
-	);
-	expect(budgets.ledger.account("organization")?.frozen).toBeDefined();
-
-	await service.unfreeze({ account: "organization", force: true }, context);
-	expect(budgets.ledger.account("organization")?.frozen).toBeUndefined();
-	expect(await store.audit.latest(1, { types: ["backup.confirmed"] })).toMatchObject([
-		{ facts: { complete: false, unreported: [partner.peer] } },
-	]);
+it("lists the members that have left since the backup without a report", () => {
+	const versions = [
+		"old early a b c",
+		"old a b c",
+		"old a2 b c brief",
+		"self a2 b c",
+		"self a2 late",
+		"self a2",
+	];
+	const charters = versions.map((peers, index) => ({
+		version: index + 1,
+		members: peers.split(" ").map((peer) => ({ peer, organization: peer })),
+	}));
+	const successors: Record<string, string> = { old: "self", a: "a2" };
+	const options = { self: "self", charterVersion: 2, accounted: ["self", "a2", "c"] };
+	const departed = listDeparted(charters, options, (peer) => successors[peer] ?? peer);
+	expect(departed.map(({ peer }) => peer)).toEqual(["b", "brief"]);
 });
+
+const remarkOn = (restoredAt: string | undefined, unreadableRecords = 0) =>
+	describeGaps({ restoredAt, unreadableRecords }, "2026-01-01T00:00:00Z");
+
+it("finds no gap in the report of a member that was restored before the backup", () => {
+	expect(remarkOn("2025-12-31T00:00:00Z")).toBeUndefined();
+});
+
+it.each([
+	["is away", "collecting", false, "It is not connected.", "has not reported"],
+	["has left", "collected", false, "It has left.", "cannot report all"],
+	["was restored too", "collected", true, remarkOn("2026-01-02T00:00:00Z"), "cannot report all"],
+	["has unreadable records", "collected", true, remarkOn(undefined, 1), "cannot report all"],
+] as const)(
+	"unfreezes only by force, and logs that, if a member %s",
+	async (_, stage, reported, remark, why) => {
+		const budgets = new Budgets({
+			journal: store.journal,
+			records: [],
+			defaults: { epsilon: 1, delta: 1e-5 },
+		});
+		await budgets.openOrganization();
+		const frozen = await freezeRestored(budgets, "2026-01-01T00:00:00Z");
+		const members = [{ peer: partner.peer, organization: "Lakeside", reported, remark }];
+		const view: RecoveryView = {
+			stage,
+			frozen,
+			members,
+			jobs: [],
+			unregistered: [],
+			schemas: [],
+		};
+		const recovery = { show: async () => view, chargeReported: async () => {}, resumeOffers: async () => {} };
+		const names = { organizations: () => new Map(), tokens: () => [] };
+		const service = new ConfirmedBudgets({ budgets, store, key: former, recovery }, names);
+		const context = { caller: { role: "privacy_officer", tokenName: "ann", tokenId: "1" } } as never;
+
+		await expect(service.unfreeze({ account: "organization" }, context)).rejects.toThrow(`Lakeside ${why}`);
+		expect(recoveryChecks(view)).toMatchObject([{ detail: expect.stringContaining(`Lakeside ${why}`) }]);
+		expect(budgets.ledger.account("organization")?.frozen).toBeDefined();
+
+		await service.unfreeze({ account: "organization", force: true }, context);
+		expect(budgets.ledger.account("organization")?.frozen).toBeUndefined();
+		expect(await store.audit.latest(1, { types: ["backup.confirmed"] })).toMatchObject([
+			{ facts: { complete: false, unreported: reported ? [] : [partner.peer] } },
+		]);
+	},
+);
