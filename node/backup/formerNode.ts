@@ -90,7 +90,16 @@ async function offlineContext(
 	};
 	const log = createLogger({ level: "silent" });
 	return createContext(
-		{ directory, config, log, connector, certificate: undefined, secrets, haltsJobs: true },
+		{
+			directory,
+			config,
+			log,
+			space: store.space,
+			connector,
+			certificate: undefined,
+			secrets,
+			haltsJobs: true,
+		},
 		{ fail: end, stop: end },
 	);
 }

@@ -21,7 +21,7 @@ import type { Store } from "../store/index.ts";
 import { SOFTWARE } from "../version.ts";
 
 interface NodeEntriesOptions {
-	readonly store: Pick<Store, "audit" | "recovery">;
+	readonly store: Pick<Store, "audit" | "recovery" | "space">;
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly peer: PeerId;
@@ -48,7 +48,7 @@ export class NodeEntries {
 		this.#options = options;
 		this.#log = options.store.audit;
 		this.#repeats = new Repeats(this.#log);
-		this.calls = new CallEntries(this.#log, this.#repeats);
+		this.calls = new CallEntries(this.#log, this.#repeats, options.store.space);
 	}
 
 	/** Whether the node's previous run ended without a clean shutdown. */

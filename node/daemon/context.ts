@@ -12,6 +12,7 @@ import { declareLoad, declareMetrics, type NodeMetrics, NodeRegistry } from "../
 import type { Connector } from "../outbound/connector.ts";
 import type { ServerCertificate } from "../outbound/serverCertificate.ts";
 import { EventHub } from "../rpc/events.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 import { isStoreFailure } from "../store/index.ts";
 import type { KeyUses } from "../threshold/requests/keyUses.ts";
 import type { Trainers } from "../trainers/trainers.ts";
@@ -23,6 +24,7 @@ interface NodeSettings {
 	readonly directory: string;
 	readonly config: NodeConfig;
 	readonly log: Logger;
+	readonly space: DiskSpace;
 	readonly connector: Connector;
 	/** For secure WebSockets, if the node listens on any. */
 	readonly certificate: ServerCertificate | undefined;

@@ -22,13 +22,14 @@ import { keepRotating } from "../logging/rotation.ts";
 import { proxyChecks } from "../outbound/checks.ts";
 import { Connector } from "../outbound/connector.ts";
 import { openServerCertificate } from "../outbound/serverCertificate.ts";
+import { DiskSpace } from "../store/diskSpace.ts";
 import { socketPathOf, startAdminRpc } from "./adminRpc.ts";
 import { createContext, MiB, type NodeContext } from "./context.ts";
 import { openData, openTrainers, startWorkers } from "./data.ts";
 import { openFederation } from "./federation.ts";
 import { openOwnJobs, roundDrainer } from "./jobs.ts";
 import { startHealthServer, statusOf } from "./status.ts";
-import { openCheckpoints, openNodeStore, startNodeEntries } from "./storage.ts";
+import { openCheckpoints, openNodeStore, startNodeEntries, watchDiskSpace } from "./storage.ts";
 
 /** The options of {@link startDaemon}. */
 export interface DaemonOptions {
@@ -83,12 +84,13 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	const lifecycle = createLifecycle({ log, explain });
 	let lock: InstanceLock | undefined;
 	try {
-		lock = await acquireInstanceLock(directory);
+		const space = new DiskSpace(directory);
+		lock = await space.persist(() => acquireInstanceLock(directory));
 		lifecycle.handleSignals();
 		const secrets = await openKeystore({ directory, passphrase: options.passphrase });
 		const { haltsJobs, passphraseFile } = options;
 		const node = createContext(
-			{ directory, config, log, connector, certificate, secrets, haltsJobs, passphraseFile },
+			{ directory, config, log, space, connector, certificate, secrets, haltsJobs, passphraseFile },
 			lifecycle,
 		);
 		const status = await lifecycle.start(async (start) => {
@@ -121,7 +123,7 @@ async function startParts(
 	start: StartPart,
 	saveConsent: (audit: AuditLog) => Promise<void>,
 ): Promise<NodeStatus> {
-	const { store } = await start("store", () => openNodeStore(node));
+	const { store } = await start("store", () => node.space.prepare().then(() => openNodeStore(node)));
 	const entries = await start("audit log", () => startNodeEntries(node, store));
 	await saveConsent(store.audit);
 	const auditProofs = await start("checkpoints", () => openCheckpoints(node, store));
@@ -136,6 +138,7 @@ async function startParts(
 
 	await startAdminRpc(node, { ...local, membership, jobs }, start);
 	await start("health", () => startHealthServer(node, membership.federation, rounds.isDraining));
+	await start("disk space", () => watchDiskSpace(node));
 	return statusOf(node, membership.federation, jobs);
 }
 

@@ -214,6 +214,7 @@ function createThresholdKey(
 			onFatal: node.fail,
 			directory: join(node.directory, KEYS_FOLDER),
 			storeKey: node.secrets.storeKey,
+			space: store.space,
 			journal: store.journal,
 			audit: store.audit,
 			records: data.records,

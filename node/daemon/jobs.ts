@@ -94,7 +94,11 @@ export async function openJobs(node: NodeContext, local: LocalParts, scope: JobS
 		resultsDirectory: join(node.directory, RESULTS_FOLDER),
 		records,
 		shelved,
-		startup: { isAfterCrash: local.entries.isAfterCrash, haltsJobs: node.haltsJobs === true },
+		// On a full disk, the node may have been unable to record its shutdown. That is no job's fault.
+		startup: {
+			isAfterCrash: local.entries.isAfterCrash && !node.space.wasFull,
+			haltsJobs: node.haltsJobs === true,
+		},
 		log: node.log.child({ component: "jobs" }),
 		nowMs: () => performance.now(),
 		metrics: node.metrics,

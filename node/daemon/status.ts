@@ -1,5 +1,6 @@
 /** Reports the node's state, to `node.status` and on the health endpoints. */
 
+import { DISK_FULL_NOTICE } from "../api/diskFull.ts";
 import type { NodeStatus } from "../api/operations/node.ts";
 import { pausedRenewalText } from "../budget/pausedRenewal.ts";
 import { runningCommit } from "../build.ts";
@@ -35,6 +36,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 						...(unconfirmed && { unconfirmed }),
 					},
 		...(pausedRenewal && { pausedRenewal }),
+		...(node.space.isFull && { diskFull: DISK_FULL_NOTICE }),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		runningJobs: jobs.running,
 		queuedJobs: [...queued],

@@ -1,6 +1,7 @@
 /** Opens the store, and the parts that write and sign its audit log. */
 
 import { join } from "node:path";
+import { FREE_SPACE_REMEDY } from "../api/diskFull.ts";
 import { AuditProofs } from "../audit/proofs/auditProofs.ts";
 import { createSummaryThread } from "../budget/summaries.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
@@ -19,6 +20,7 @@ export async function openNodeStore(node: NodeContext): Promise<Part & { store: 
 	const store = await openStore({
 		directory: join(directory, STORE_FOLDER),
 		key: node.secrets.storeKey,
+		space: node.space,
 		mustExist: await hasRunBefore(directory),
 		summarise: summaries.summarise,
 		onDamaged: (collection, record) => {
@@ -29,6 +31,18 @@ export async function openNodeStore(node: NodeContext): Promise<Part & { store: 
 	store.journal.failed.then(fail, fail);
 	log.info({ ...store.recovery }, "store open");
 	return { store, stop: () => store.close().finally(summaries.stop) };
+}
+
+/** Starts after every part that writes, and so stops first. No write then waits for space during a shutdown. */
+export function watchDiskSpace({ space, log, report }: NodeContext): Part {
+	function logChange(isFull: boolean): void {
+		if (isFull) log.error({ remedy: FREE_SPACE_REMEDY }, "the disk is full: jobs are paused");
+		else log.info("the disk has free space again");
+	}
+
+	if (space.isFull) logChange(true);
+	space.onChange(logChange);
+	return { stop: space.watch(report) };
 }
 
 export async function startNodeEntries(node: NodeContext, store: Store): Promise<NodeEntries> {

@@ -1,5 +1,4 @@
 /** Shows what uses the data directory's disk, and decides which jobs' data may be removed. */
-import { statfs } from "node:fs/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
@@ -7,6 +6,7 @@ import { oneAtATime } from "../api/oneAtATime.ts";
 import type { DiskService, DiskUse, FreedSpace, FreeRequest, JobOnDisk } from "../api/operations/disk.ts";
 import { noSuchJob } from "../jobs/formerJobs.ts";
 import { LOCAL_STATES } from "../jobs/tasks/localStates.ts";
+import { measureDisk } from "../store/freeSpace.ts";
 import { hasUnswept, markRemoved, type RemovalParts, sweep } from "./removal.ts";
 import { type Item, type Survey, type SurveyedJob, sizeOf, surveyDisk, unusedWithout } from "./survey.ts";
 
@@ -41,7 +41,7 @@ export class Disk implements DiskService {
 	async show({ jobs: count }: { jobs: number }): Promise<DiskUse> {
 		const { directory } = this.#parts;
 		const { items, jobs } = await this.#inTurn(() => surveyDisk(this.#parts, this.#stopping.signal));
-		const { bavail, bsize } = await statfs(directory);
+		const { freeBytes } = await measureDisk(directory);
 
 		const kinds = [...Map.groupBy(items, ({ kind }) => kind)].map(([kind, ofKind]) => ({
 			kind,
@@ -52,7 +52,7 @@ export class Disk implements DiskService {
 		return {
 			directory,
 			usedBytes: sizeOf(items),
-			freeBytes: bavail * bsize,
+			freeBytes,
 			kinds: kinds.filter(({ sizeBytes }) => sizeBytes > 0).sort(largestFirst),
 			jobsWithData: withData.length,
 			jobs: await Array.fromAsync(largest, async ({ job, sizeBytes }) => ({
@@ -74,6 +74,7 @@ export class Disk implements DiskService {
 			const marked: JobOnDisk[] = [];
 			for (const view of planned) {
 				signal.throwIfAborted();
+				this.#parts.store.space.openReserve();
 				const { id, name, sizeBytes } = view;
 				const reason = await markRemoved(this.#parts, survey.jobs.get(id)!, {
 					actor: actorOf(caller),
@@ -122,6 +123,8 @@ export class Disk implements DiskService {
 		const { store, models } = this.#parts;
 		if (job.removal !== undefined) return undefined;
 		if (!isEnd(job.state)) return `it is ${job.state}`;
+		if (job.canResume)
+			return `it has failed but can be resumed. To give it up, run \`althing job abort ${job.id.slice(0, 12)}\` first`;
 
 		for (const hash of job.models) if (needed.has(hash)) return `${needed.get(hash)} needs its model`;
 

@@ -8,7 +8,6 @@ import { z } from "zod";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { SiteCurves } from "../curves/siteCurves.ts";
-import type { AllJobs } from "../jobs/allJobs.ts";
 import type { Run } from "../jobs/runs/run.ts";
 import { LOCAL_STATES, statesIn } from "../jobs/tasks/localStates.ts";
 import { jobRemoved, type Removal, removedJobs } from "../models/removedJobs.ts";
@@ -21,7 +20,6 @@ import { type Item, type SurveyedJob, type SurveySources, surveyDisk, unusedWith
 const UNSWEPT = defineCollection("unswept-jobs", z.strictObject({}), "keep");
 
 export interface RemovalParts extends SurveySources {
-	readonly jobs: Pick<AllJobs, "runtimeOf" | "status">;
 	readonly curves: Pick<SiteCurves, "remove">;
 }
 
@@ -112,6 +110,7 @@ export async function sweep(parts: RemovalParts, signal: AbortSignal): Promise<I
 	await store.blobs.sync(blobs);
 	await models.forgetStarting(blobs);
 
+	store.space.openReserve();
 	const [unswept, localStates] = [store.collection(UNSWEPT), store.collection(LOCAL_STATES)];
 	for (const jobId of await Array.fromAsync(unswept.keys())) {
 		signal.throwIfAborted();

@@ -1,8 +1,11 @@
 /** Lists everything in the data directory, each file with its kind and the jobs that use it. */
+import { hasCode } from "../../crypto/error.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import { type JobState, type JobSummary, jobState } from "../api/jobs/jobs.ts";
 import type { DiskKind } from "../api/operations/diskKinds.ts";
+import type { AllJobs } from "../jobs/allJobs.ts";
 import { formerJobBlobs } from "../jobs/formerJobs.ts";
+import { isResumable } from "../jobs/resumptions.ts";
 import { LOCAL_STATES, statesIn } from "../jobs/tasks/localStates.ts";
 import { type Removal, removedJobs } from "../models/removedJobs.ts";
 import type { StoredModels } from "../models/storedModels.ts";
@@ -21,6 +24,7 @@ export interface SurveySources {
 	readonly directory: string;
 	readonly store: Store;
 	readonly models: StoredModels;
+	readonly jobs: Pick<AllJobs, "runtimeOf" | "status">;
 	/** Returns every job that a runner knows. */
 	readonly listJobs: () => Promise<readonly JobSummary[]>;
 	readonly schedules: () => Promise<readonly { readonly name: string; readonly spec: object }[]>;
@@ -40,6 +44,8 @@ export interface SurveyedJob {
 	readonly id: string;
 	readonly name: string;
 	readonly state: JobState;
+	/** Whether it has failed, and `althing job resume` or a restart can still continue it. */
+	readonly canResume: boolean;
 	/** The hashes on the cards of its models. */
 	readonly models: Set<string>;
 	/** The hashes in its job file. */
@@ -116,7 +122,7 @@ async function lastingBlobs(store: Store, jobs: Survey["jobs"]): Promise<string[
 }
 
 /** Returns the jobs that the runners know, and those of a federation that this node has left. */
-async function jobsOf({ store, listJobs }: SurveySources): Promise<Map<string, SurveyedJob>> {
+async function jobsOf({ store, jobs, listJobs }: SurveySources): Promise<Map<string, SurveyedJob>> {
 	// In this order, so that a new job is not taken for one that no runner knows.
 	const recorded = new Map(await Array.fromAsync(store.jobs.entries()));
 	const left = [...recorded.values()].map(({ id, name, status }) => {
@@ -126,13 +132,23 @@ async function jobsOf({ store, listJobs }: SurveySources): Promise<Map<string, S
 	const listed = await listJobs();
 
 	const removals = new Map(await Array.fromAsync(removedJobs(store).entries()));
+	const resumable = new Set<string>();
+	for (const { id, state } of listed) {
+		if (state !== "failed" || removals.has(id)) continue;
+		const job = await jobs
+			.runtimeOf(id)
+			.catch((error) => (hasCode(error, "job.unreadable") ? undefined : Promise.reject(error)));
+		if (job !== undefined && (await isResumable(job, store.audit))) resumable.add(id);
+	}
+
 	return new Map(
 		[...left, ...listed].map(({ id, name, state }) => {
 			const removal = removals.get(id);
 			// A restore discards the proposals, but not this record.
 			const start = recorded.get(id)?.modelConfig.start;
 			const mentions = new Set(typeof start === "string" ? [start] : []);
-			return [id, { id, name, state, removal, mentions, models: new Set(removal?.models), items: [] }];
+			const models = new Set(removal?.models);
+			return [id, { id, name, state, canResume: resumable.has(id), removal, mentions, models, items: [] }];
 		}),
 	);
 }
@@ -142,8 +158,8 @@ function neededModels(
 	schedules: Awaited<ReturnType<SurveySources["schedules"]>>,
 ): Map<string, string> {
 	const needed = new Map<string, string>();
-	for (const { id, name, state, mentions } of jobs.values())
-		if (!isEnd(state))
+	for (const { id, name, state, canResume, mentions } of jobs.values())
+		if (!isEnd(state) || canResume)
 			for (const hash of mentions) needed.set(hash, `the ${state} job ${name} (${id.slice(0, 12)})`);
 	for (const { name, spec } of schedules)
 		for (const [hash] of JSON.stringify(spec).matchAll(/[0-9a-f]{64}/g))

@@ -1,6 +1,7 @@
 /** Connects the parts that run the jobs of one federation, starts them from the journal, and stops them. */
 
 import { StudyTrials } from "./admission/studyTrials.ts";
+import { DiskPauses } from "./diskPauses.ts";
 import { HeldStudies } from "./heldStudies.ts";
 import { JobClosing } from "./jobClosing.ts";
 import { JobDecisions } from "./jobDecisions.ts";
@@ -27,7 +28,7 @@ export async function assembleJobs(options: JobsOptions) {
 	const restored = Promise.withResolvers<void>();
 	const parts = connectParts(options, await openSharedParts(options), restored.promise);
 	const { known, states, launcher, resumptions, watch } = parts;
-	const unsubscribes = [() => parts.clock.stop()];
+	const unsubscribes = [() => parts.clock.stop(), parts.diskPauses.start()];
 
 	const unrecovered = await parts.recovery.recover();
 	await parts.work.deleteFilesOfEnded((jobId) => states.hasEnded(jobId));
@@ -81,8 +82,13 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 		(job) => otherExactJobs(job, ...known.exactJobs()),
 		restored,
 	);
+	const diskPauses: DiskPauses = new DiskPauses(options, {
+		...shared,
+		setWaiting: (job, reason) => progress.setState(job, "waiting", reason),
+	});
 	const progress: JobProgress = new JobProgress(options, {
 		...shared,
+		diskPauses,
 		requireResult: (job) => reports.requireResult(job),
 		onProposed: (job) => proposals.answer(job),
 		onEnded,
@@ -94,7 +100,7 @@ function connectParts(options: JobsOptions, shared: SharedParts, restored: Promi
 		exactResults: (job) => exactResultsBefore(job, ...known.exactJobs()),
 		mayRun,
 	});
-	const core = { ...shared, trials, progress, decisions };
+	const core = { ...shared, trials, diskPauses, progress, decisions };
 
 	const reports = new JobReports(options, core);
 	const drafts = new JobDrafts(options, core);

@@ -26,7 +26,7 @@ import { listMeasurements, listOwnReleases } from "../data/measuring/schemaMeasu
 import { mappingOf } from "../data/registered.ts";
 import type { Logger } from "../logging/logger.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
-import { isStoreFailure } from "../store/index.ts";
+import { isStoreFailure, type Store } from "../store/index.ts";
 import { isUnforeseeable, judgeJob } from "./admission/acceptance.ts";
 import { costsOf, outlookOf, plannedJob, refusalByAccepted } from "./admission/budgetOutlook.ts";
 import { requireCharter } from "./admission/charterFloor.ts";
@@ -41,7 +41,7 @@ import { keysPerYearOf } from "./admission/keyQuota.ts";
 import { minimumRecordsNotices } from "./admission/minimumRecords.ts";
 import { declinedAnalyses, mayHavePart } from "./admission/partRules.ts";
 import { answersExactly, refusalByExactResults } from "./admission/policyChecks.ts";
-import { refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
+import { refusalByDisk, refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { type Claim, type Standing, shareOf } from "./admission/standing.ts";
 import type { StartingParameters } from "./admission/startingParameters.ts";
 import type { StudyNotes } from "./admission/studyNotes.ts";
@@ -62,6 +62,7 @@ interface JobDecisionsOptions {
 	readonly approvals?: Pick<Standing, "covering">;
 	readonly followUps?: FollowUps | undefined;
 	readonly limits: { readonly messageBytes: number };
+	readonly store: Pick<Store, "space">;
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
 	readonly evaluatedModels: EvaluatedModels;
@@ -644,7 +645,10 @@ export class JobDecisions {
 			at: new Date().toISOString(),
 		});
 		const refusal = verdict.decision === "refuse" ? undefined : await this.#refusalByModels(job, dataset);
-		return { ...(refusal ?? verdict), dataset };
+		// A refusal is final. If a person must decide first, there may be space by then, and otherwise the job waits.
+		const noRoom =
+			verdict.decision === "accept" ? await refusalByDisk(spec, this.#options.store.space) : undefined;
+		return { ...(refusal ?? noRoom ?? verdict), dataset };
 	}
 
 	/** Refuses to evaluate a model that this node does not have, or to validate one on its training records. */

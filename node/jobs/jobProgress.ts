@@ -9,6 +9,7 @@ import { excessNotice } from "../../src/privacy/budget/excess.ts";
 import { metricsText } from "../../src/techniques/training/evaluation/metricText.ts";
 import type { Caller } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
+import { isDiskFull } from "../api/diskFull.ts";
 import { JOB_EVALUATED_EVENT } from "../api/eventTypes.ts";
 import type { Hindrance } from "../api/jobs/jobCause.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
@@ -65,6 +66,8 @@ interface Parts {
 	readonly departures: Departures;
 	readonly withdrawals: Withdrawals;
 	readonly splits: ResultSplits;
+	/** See diskPauses.ts. */
+	readonly diskPauses: Readonly<Record<"pause" | "pauseIfFull", (job: JobRuntime) => boolean>>;
 	/** Throws if a job's result cannot be presented. */
 	readonly requireResult: (job: JobRuntime) => Promise<void>;
 	/** Called when a job is proposed and needs a decision. */
@@ -127,6 +130,8 @@ export class JobProgress {
 				return;
 			case "takenUp": {
 				withdrawals.forget(job.jobId);
+				if (this.#parts.diskPauses.pauseIfFull(job)) return;
+
 				const isCompleted = states.of(job.jobId) === "completed";
 				const refusal = isCompleted ? undefined : await refusalByCurrentRules(job, this.#options);
 				if (refusal === undefined) await this.#parts.entries.logDataUse(job);
@@ -237,6 +242,13 @@ export class JobProgress {
 	}
 
 	async #recordFailure(job: JobRuntime, error: unknown): Promise<void> {
+		if (isDiskFull(error) && this.#parts.diskPauses.pause(job)) {
+			this.#options.log.warn(
+				{ job: job.jobId, err: error },
+				"a write did not fit on the disk: the job is paused",
+			);
+			return;
+		}
 		this.#options.log.error({ job: job.jobId, err: error }, "the job failed on this node");
 
 		const { code, message } = jobErrorOf(error);
@@ -266,7 +278,7 @@ export class JobProgress {
 		const { states, slots, keeping, entries, departures, withdrawals, onEnded } = this.#parts;
 		// Any other reason would promise that the job resumes.
 		const reason = (state === "waiting" ? this.shortfall(job)?.message : undefined) ?? given;
-		if (!states.allows(job.jobId, state)) return;
+		if (!states.allows(job.jobId, state) || (state === "running" && withdrawals.lacksDisk(job.jobId))) return;
 
 		const ends = isEnd(state) && states.of(job.jobId) !== state;
 		// The state takes effect before it is written. A job that stayed queued meanwhile could get a slot and start again.
@@ -350,6 +362,8 @@ export class JobProgress {
 	/** Names the members that a job needs and lacks. What this organization can remedy itself comes before others' absences. */
 	shortfall(job: JobRuntime): Hindrance | undefined {
 		const { departures, withdrawals } = this.#parts;
+		if (withdrawals.lacksDisk(job.jobId)) return departures.notice(job) ?? this.ownHindrance(job);
+
 		const hasOwnCause = withdrawals.has(job.jobId) || job.awaitsAgreement;
 		return departures.notice(job) ?? (hasOwnCause ? undefined : departures.absenceNotice(job));
 	}
@@ -358,7 +372,8 @@ export class JobProgress {
 	ownHindrance({ jobId, self }: JobRuntime): Hindrance | undefined {
 		const message = this.#parts.withdrawals.reasonOf(jobId);
 		if (message === undefined) return undefined;
-		return { cause: { code: "no_contribution", members: [self] }, message };
+		const code = this.#parts.withdrawals.lacksDisk(jobId) ? "disk_full" : "no_contribution";
+		return { cause: { code, members: [self] }, message };
 	}
 
 	/** Lets a job continue without absent members, makes it wait for them, or fails it if they are gone for good. */

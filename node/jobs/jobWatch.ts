@@ -1,5 +1,6 @@
 /** Applies to the jobs under way what none of their own events reports: the time, and changes of charter or rules. */
 
+import type { DiskPauses } from "./diskPauses.ts";
 import type { HeldStudies } from "./heldStudies.ts";
 import type { JobClosing } from "./jobClosing.ts";
 import type { JobLauncher } from "./jobLauncher.ts";
@@ -22,6 +23,7 @@ interface Parts
 	readonly shares: StandingShares;
 	readonly closing: JobClosing;
 	readonly held: HeldStudies;
+	readonly diskPauses: DiskPauses;
 }
 
 export class JobWatch {
@@ -56,7 +58,7 @@ export class JobWatch {
 	}
 
 	/**
-	 * Finds out what stalled jobs lack, resumes those that have their budget again, and ends those that cannot recover
+	 * Finds out what stalled jobs lack, resumes those that have their budget or disk space again, and ends those that cannot recover
 	 * or have expired. A timer calls it. Never rejects.
 	 */
 	async checkStalled(): Promise<void> {
@@ -75,6 +77,13 @@ export class JobWatch {
 		);
 		await Promise.all(checks);
 		await Promise.all(open.map((job) => job.guard(() => this.#resumeIfAffordable(job))));
+		await Promise.all(open.map((job) => job.guard(() => this.#resumeIfDiskHasRoom(job))));
+	}
+
+	async #resumeIfDiskHasRoom(job: JobRuntime): Promise<void> {
+		const { withdrawals, diskPauses, resumptions, shutdown } = this.#parts;
+		if ((await diskPauses.canContinue(job)) && !shutdown.hasBegun && withdrawals.lacksDisk(job.jobId))
+			await resumptions.resume(job);
 	}
 
 	async #resumeIfAffordable(job: JobRuntime): Promise<void> {

@@ -1,6 +1,7 @@
 /** Restarts a waiting or failed job from its journal, while the node runs. */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { isFinal } from "../api/jobs/jobEnds.ts";
 import { RESTART_COMMANDS } from "../api/restartText.ts";
 import { jobRemoved, removedJobs } from "../models/removedJobs.ts";
@@ -14,12 +15,26 @@ import { settlementOf } from "./runs/settlement.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 
-interface Parts extends Pick<SharedParts, "states" | "runs" | "slots" | "entries"> {
+interface Parts extends Pick<SharedParts, "states" | "runs" | "slots" | "entries" | "withdrawals"> {
 	readonly decisions: JobDecisions;
 	readonly progress: JobProgress;
 	readonly recovery: JournalRecovery;
 	readonly launcher: JobLauncher;
 	readonly mayRun: (jobId: string) => boolean;
+}
+
+/** Whether a failed job can still be resumed, if need be after a restart of the node. */
+export async function isResumable(job: JobRuntime, audit: AuditLog): Promise<boolean> {
+	return !isGivenUp(job) && !(await hasLostMember(job, audit));
+}
+
+function isGivenUp({ agreement }: Pick<JobRuntime, "agreement">): boolean {
+	return agreement.aborted !== undefined || agreement.ownResponse?.accept === false;
+}
+
+async function hasLostMember({ jobId }: Pick<JobRuntime, "jobId">, audit: AuditLog): Promise<boolean> {
+	const [ended] = await audit.latest(1, { types: ["job.ended"], job: jobId });
+	return ended?.facts.code === "job.member_gone";
 }
 
 export class Resumptions {
@@ -43,7 +58,7 @@ export class Resumptions {
 	}
 
 	async #restart(job: JobRuntime): Promise<void> {
-		const { states, slots, entries, launcher, progress, decisions } = this.#parts;
+		const { states, slots, entries, launcher, progress, decisions, withdrawals } = this.#parts;
 		this.#requireResumable(job);
 		const state = states.of(job.jobId);
 		if (state !== "waiting" && state !== "failed") return;
@@ -54,12 +69,13 @@ export class Resumptions {
 
 		await job.pause();
 		await job.settled();
-		if (states.of(job.jobId) === "failed") await this.reconcile(job);
+		if (states.of(job.jobId) === "failed" || withdrawals.lacksDisk(job.jobId)) await this.reconcile(job);
 		// The job may have started while it was halted.
 		if (job.participates) await entries.logStart(job);
 		// The job may have been aborted in the meantime.
 		this.#requireResumable(job);
 
+		if (withdrawals.lacksDisk(job.jobId)) withdrawals.forget(job.jobId);
 		const started = job.participates;
 		if (started && slots.enter(job, this.#options.nowMs())) await launcher.takeUp(job);
 		else {
@@ -82,8 +98,7 @@ export class Resumptions {
 
 	/** @throws AlthingError `job.ended` if the job failed because a member is gone for good */
 	async #requireMembers({ jobId }: JobRuntime): Promise<void> {
-		const [ended] = await this.#options.store.audit.latest(1, { types: ["job.ended"], job: jobId });
-		if (ended?.facts.code !== "job.member_gone") return;
+		if (!(await hasLostMember({ jobId }, this.#options.store.audit))) return;
 
 		const message = `job ${jobId} cannot be resumed. ${this.#parts.states.reasonOf(jobId)}`;
 		throw new AlthingError("job.ended", message, { job: jobId, state: "failed" });
@@ -103,7 +118,7 @@ export class Resumptions {
 	#requireResumable({ jobId, agreement, needsRestart }: JobRuntime): void {
 		const state = this.#parts.states.of(jobId);
 		const facts = { job: jobId, state };
-		if (isFinal(state) || agreement.aborted !== undefined || agreement.ownResponse?.accept === false)
+		if (isFinal(state) || isGivenUp({ agreement }))
 			throw new AlthingError(
 				"job.ended",
 				`job ${jobId} is ${state} and cannot be resumed. Submit a new job instead`,

@@ -1,4 +1,5 @@
 /** Turns file system errors in the data directory into messages for the operator. */
+import { constants } from "node:os";
 import { AlthingError } from "../../crypto/error.ts";
 
 /** The problem and its remedy, by error code. */
@@ -26,7 +27,9 @@ const NOT_OF_FILES: ReadonlySet<string> = new Set([
  */
 export function explainDiskFailure(error: unknown, directory: string): unknown {
 	if (error instanceof AlthingError || !(error instanceof Error)) return error;
-	const { code = "", path = directory, syscall, message } = error as NodeJS.ErrnoException;
+	const { errno, code: name = "", path = directory, syscall, message } = error as NodeJS.ErrnoException;
+	// Some versions of Node.js have no name for this error.
+	const code = errno === -constants.errno.EDQUOT ? "EDQUOT" : name;
 	const isOurs = path.startsWith(directory) || directory.startsWith(path);
 	if (syscall === undefined || NOT_OF_FILES.has(syscall) || !isOurs) return error;
 	const reason = NOT_PERMITTED.has(code)

@@ -1,5 +1,4 @@
 /** Measures disk, clock, workers and connections, cheaply enough to be read every few seconds. */
-import { statfs } from "node:fs/promises";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import { electorateOf } from "../../protocols/federation/index.ts";
@@ -7,6 +6,7 @@ import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
+import { measureDisk } from "../store/freeSpace.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;
@@ -32,10 +32,9 @@ export interface ResourceParts {
 
 /** Returns the size and free space of a directory's file system, excluding space reserved for root. */
 export async function diskOf(directory: string): Promise<NodeResources["disk"]> {
-	const { bavail, blocks, bsize } = await statfs(directory);
-	const freeBytes = bavail * bsize;
+	const { freeBytes, sizeBytes } = await measureDisk(directory);
 	const low = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
-	return { state: freeBytes < COMFORTABLE_DISK_BYTES ? low : "ok", freeBytes, sizeBytes: blocks * bsize };
+	return { state: freeBytes < COMFORTABLE_DISK_BYTES ? low : "ok", freeBytes, sizeBytes };
 }
 
 export class Resources {

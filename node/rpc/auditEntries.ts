@@ -4,8 +4,10 @@ import { sha256 } from "../../crypto/primitives/hash.ts";
 import type { NewEntry } from "../../src/audit/entry.ts";
 import { actorOf, type Caller, type TokenView } from "../api/call.ts";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
+import { DiskFull } from "../api/diskFull.ts";
 import type { ModelFile } from "../api/jobs/models.ts";
 import type { Repeats } from "../audit/repeats.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 
 /**
  * Read-only methods that clients poll. Their calls are counted in batches; every other call gets its own
@@ -14,15 +16,21 @@ import type { Repeats } from "../audit/repeats.ts";
 const POLLED =
 	/(^|\.)(charter|checks|clock|doctor|entries|events|exhaustion|expiries|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^peer\.test$|^job\.(check|curve|rounds)$/;
 
+/** The methods with which an operator deals with a full disk. They may spend all of its reserve. */
+const REMEDIES: readonly string[] = ["disk.free", "job.abort", "node.stop"];
+
 export class CallEntries {
 	readonly #log: Pick<AuditLog, "append">;
 	readonly #repeats: Repeats;
+	readonly #space: DiskSpace | undefined;
 
-	constructor(log: Pick<AuditLog, "append">, repeats: Repeats) {
+	constructor(log: Pick<AuditLog, "append">, repeats: Repeats, space?: DiskSpace) {
+		this.#space = space;
 		this.#log = log;
 		this.#repeats = repeats;
 	}
 
+	/** @throws AlthingError `store.disk_full` if the call needs an entry of its own, and the journal is waiting for space */
 	async logCall(caller: Caller, method: string): Promise<void> {
 		const { tokenId, role, session } = caller;
 		const counted = (calls: number): NewEntry => ({
@@ -30,13 +38,23 @@ export class CallEntries {
 			actor: actorOf(caller),
 			facts: { method, role, tokenId, session, calls },
 		});
-		await (POLLED.test(method) ? this.#repeats.note(counted) : this.#log.append(counted(1)));
+		if (POLLED.test(method)) return this.#count(counted);
+
+		if (REMEDIES.includes(method)) this.#space?.openReserve();
+		else if (this.#space?.isStalled) throw new DiskFull();
+		await this.#log.append(counted(1));
+	}
+
+	/** Does not wait for disk space. The entry is then written late, like those of the repeats. */
+	async #count(counted: (calls: number) => NewEntry): Promise<void> {
+		const written = this.#repeats.note(counted);
+		await (this.#space?.awaitUnlessStalled(written) ?? written);
 	}
 
 	/** @param method a name from the registry, never raw input from the caller */
 	logRefusal(caller: Caller, method: string, code: string): Promise<void> {
 		const { tokenId, role, session } = caller;
-		return this.#repeats.note((calls) => ({
+		return this.#count((calls) => ({
 			type: "rpc.refused",
 			actor: actorOf(caller),
 			facts: { method, role, tokenId, session, code, calls },
@@ -44,7 +62,7 @@ export class CallEntries {
 	}
 
 	logFailedAuthentication(reason: string): Promise<void> {
-		return this.#repeats.note((calls) => ({ type: "auth.failed", facts: { reason, calls } }));
+		return this.#count((calls) => ({ type: "auth.failed", facts: { reason, calls } }));
 	}
 
 	async logExport(

@@ -16,7 +16,9 @@ import { Opening, sealInPieces } from "../../crypto/primitives/aeadInPieces.ts";
 import { blobName } from "../../crypto/primitives/blobName.ts";
 import { hashInTurns, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
+import { DiskFull, isDiskFull } from "../api/diskFull.ts";
 import { syncDirectory } from "./directorySync.ts";
+import type { DiskSpace } from "./diskSpace.ts";
 import { createFolder } from "./durableFiles.ts";
 import { writeFully } from "./fileBytes.ts";
 import { StoreFailure } from "./storeFailure.ts";
@@ -25,6 +27,7 @@ export interface Blobs {
 	/**
 	 * Stores the bytes durably and returns their hash as 64 lowercase hex digits. The bytes are not copied, so
 	 * do not modify them until the promise resolves.
+	 * @throws AlthingError `store.disk_full`, after which the store remains usable
 	 */
 	put(bytes: ByteParts): Promise<string>;
 	/**
@@ -63,6 +66,8 @@ const HASH = /^[0-9a-f]{64}$/;
 const NONCE_BYTES = 12;
 /** Bytes encrypted or decrypted at a time, so that a large model does not block the event loop. */
 const PIECE_BYTES = 2 ** 20;
+/** A blob up to this size, such as a removed job's answer, may use the disk's reserve. */
+const SMALL_BYTES = 256 * 1024;
 const TEMPORARY = ".writing-";
 /** The suffix of a blob that failed to decrypt. The file is kept for inspection. */
 const DAMAGED = ".damaged";
@@ -75,30 +80,38 @@ export async function openBlobs(
 	directory: string,
 	key: Uint8Array,
 	onDamaged: (hash: string) => void = () => undefined,
+	space?: DiskSpace,
 ): Promise<Blobs> {
 	await createFolder(directory);
 	for (const name of await readdir(directory)) {
 		if (name.startsWith(TEMPORARY)) await unlink(join(directory, name));
 	}
-	return new FileBlobs(directory, key, onDamaged);
+	return new FileBlobs(directory, key, onDamaged, space);
 }
 
 /** Opens existing blobs in order to verify them. Nothing is created, deleted or set aside. */
 export function inspectBlobs(directory: string, key: Uint8Array): Pick<FileBlobs, "sizes" | "inspect"> {
-	return new FileBlobs(directory, key, () => undefined);
+	return new FileBlobs(directory, key, () => undefined, undefined);
 }
 
 class FileBlobs implements Blobs {
 	readonly #directory: string;
 	readonly #key: Uint8Array;
 	readonly #onDamaged: (hash: string) => void;
+	readonly #space: DiskSpace | undefined;
 	readonly #held = new Map<string, readonly string[]>();
 	/** Blobs that are being removed. Storing the same bytes again waits for the removal. */
 	readonly #leaving = new Map<string, Promise<void>>();
 	/** When blobs were last stored although they were present, oldest first. */
 	readonly #reusedMs = new Map<string, number>();
 
-	constructor(directory: string, key: Uint8Array, onDamaged: (hash: string) => void) {
+	constructor(
+		directory: string,
+		key: Uint8Array,
+		onDamaged: (hash: string) => void,
+		space: DiskSpace | undefined,
+	) {
+		this.#space = space;
 		this.#directory = directory;
 		this.#key = key;
 		this.#onDamaged = onDamaged;
@@ -115,26 +128,41 @@ class FileBlobs implements Blobs {
 			this.#noteReuse(hash);
 			if ((await this.#read(hash, NOTHING_KEPT)) !== undefined) return hash;
 		}
-		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
-		const folder = this.#createFolder(dirname(path));
-		// A failure is reported below, once the file is written.
-		folder.catch(() => undefined);
+
+		const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0);
+		const write = () => this.#write(hash, parts, sizeBytes);
 		try {
-			const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= PIECE_BYTES;
-			await (isShort ? writeShort : writeLong)(temporary, this.#sealed(hash, parts));
-			await folder;
-			renameSync(temporary, path);
-			await syncDirectory(dirname(path));
+			await (sizeBytes <= SMALL_BYTES && this.#space ? this.#space.persist(write) : write());
 		} catch (cause) {
-			await unlink(temporary).catch(() => undefined);
+			if (isDiskFull(cause)) {
+				this.#space?.noteFull();
+				throw new DiskFull(cause);
+			}
 			throw new StoreFailure(
 				"store.write_failed",
-				`Writing the blob ${hash} failed: ${cause instanceof Error ? cause.message : cause}. Free disk space and try again.`,
+				`Writing the blob ${hash} failed: ${cause instanceof Error ? cause.message : cause}. Check the disk, then restart the node.`,
 				{ hash },
 				{ cause },
 			);
 		}
 		return hash;
+	}
+
+	async #write(hash: string, parts: readonly Uint8Array[], sizeBytes: number): Promise<void> {
+		const path = this.#pathOf(hash);
+		const temporary = join(this.#directory, `${TEMPORARY}${toHex(randomBytes(8))}`);
+		const folder = this.#createFolder(dirname(path));
+		// A failure is reported below, once the file is written.
+		folder.catch(() => undefined);
+		try {
+			await (sizeBytes <= PIECE_BYTES ? writeShort : writeLong)(temporary, this.#sealed(hash, parts));
+			await folder;
+			renameSync(temporary, path);
+			await syncDirectory(dirname(path));
+		} catch (error) {
+			await unlink(temporary).catch(() => undefined);
+			throw error;
+		}
 	}
 
 	#noteReuse(hash: string): void {

@@ -1,13 +1,13 @@
 /** The LevelDB index of the journal: encrypted values by collection and key. */
-import { Level } from "level";
 import { AlthingError } from "../../crypto/error.ts";
 import { SealingKey } from "../../crypto/primitives/aead.ts";
+import type { DiskSpace } from "./diskSpace.ts";
 import { openValue, sealValue, type Versioned } from "./encryptedValue.ts";
+import { IndexDatabase, type Operation } from "./indexDatabase.ts";
 import { levelFailure } from "./levelFailure.ts";
 import { StoreFailure } from "./storeFailure.ts";
 
 type Bytes = Uint8Array;
-type Operation = { type: "put"; key: Bytes; value: Bytes } | { type: "del"; key: Bytes };
 /** Separates the collection from the key, and is not allowed in either. */
 const SEPARATOR = "\u0000";
 /**
@@ -18,21 +18,7 @@ const SEPARATOR = "\u0000";
 const HEAD = `${SEPARATOR}journal-head`;
 const SEALED_HEAD = "sealed-head";
 
-/**
- * The size of level's write log before it is sorted into tables, which store each value once. The default is
- * 4 MiB, most of it outdated.
- */
-const LOG_BYTES = 2 ** 17;
-
-/** The number of entries that a scan fetches per call. */
-const READ_TOGETHER = 256;
-
 const UTF8 = new TextDecoder();
-
-/** The methods that `level` only has on Node. */
-interface Compacting {
-	compactRange(from: string, to: string): Promise<void>;
-}
 
 export interface IndexEntry {
 	readonly key: Bytes;
@@ -50,7 +36,7 @@ export interface NewValue {
 
 export class SealedIndex {
 	readonly #directory: string;
-	readonly #database: Level<string, Bytes>;
+	readonly #database: IndexDatabase;
 	readonly #key: SealingKey;
 	#head = 0;
 	/** Changes not yet passed to level. They are written as one batch, after the earlier ones. */
@@ -60,7 +46,7 @@ export class SealedIndex {
 	/** Whether the next batch must be on the disk before it resolves. */
 	#needsSync = false;
 
-	private constructor(directory: string, database: Level<string, Bytes>, key: Uint8Array) {
+	private constructor(directory: string, database: IndexDatabase, key: Uint8Array) {
 		this.#directory = directory;
 		this.#database = database;
 		this.#key = new SealingKey(key);
@@ -72,12 +58,8 @@ export class SealedIndex {
 	 *   `store.damaged_index` if its files are damaged. In the last case, a new index is built from the
 	 *   journal.
 	 */
-	static async open(directory: string, key: Uint8Array): Promise<SealedIndex> {
-		const database = new Level<string, Bytes>(directory, {
-			keyEncoding: "utf8",
-			valueEncoding: "view",
-			writeBufferSize: LOG_BYTES,
-		});
+	static async open(directory: string, key: Uint8Array, space?: DiskSpace): Promise<SealedIndex> {
+		const database = new IndexDatabase(directory, space);
 		const index = new SealedIndex(directory, database, key);
 		try {
 			await database.open();
@@ -90,7 +72,7 @@ export class SealedIndex {
 	}
 
 	async #readHead(): Promise<number> {
-		const sealed = await this.#database.get(SEPARATOR + SEALED_HEAD);
+		const sealed = await this.#database.get(utf8(SEPARATOR + SEALED_HEAD));
 		if (sealed !== undefined) {
 			try {
 				return openValue(this.#key, "", SEALED_HEAD, sealed).sequence;
@@ -98,15 +80,14 @@ export class SealedIndex {
 				return 0;
 			}
 		}
-		const head = Number(new TextDecoder().decode(await this.#database.get(HEAD)));
+		const head = Number(new TextDecoder().decode(await this.#database.get(utf8(HEAD))));
 		return Number.isSafeInteger(head) ? head : 0;
 	}
 
 	/** Throws `store.corrupt_record` if the value cannot be decrypted. */
 	async get(collection: string, name: string): Promise<Versioned | undefined> {
 		const key = levelKey(collection, name);
-		// Read synchronously, because handing off to a thread costs many times more than the lookup.
-		const sealed = await this.#read(async () => this.#database.getSync(key));
+		const sealed = await this.#read(() => this.#database.get(utf8(key)));
 		return sealed && openValue(this.#key, collection, name, sealed);
 	}
 
@@ -148,13 +129,12 @@ export class SealedIndex {
 	}
 
 	/**
-	 * Durably moves LevelDB's log into its tables, where data cannot be lost silently. Compacting any range
-	 * does this, so the range is empty.
+	 * Makes every change durable, in a form that cannot be lost silently.
 	 * @param sequence the journal sequence up to which the index has every change
 	 */
 	async flush(sequence: number): Promise<void> {
 		await this.#write([], sequence);
-		await (this.#database as Level<string, Bytes> & Compacting).compactRange(SEPARATOR, SEPARATOR);
+		await this.#database.flush([{ type: "del", key: utf8(SEPARATOR) }]);
 	}
 
 	/** The highest journal sequence written into the index; 0 for a new one. */
@@ -168,19 +148,16 @@ export class SealedIndex {
 	}
 
 	async *#scan(from: string, to?: string): AsyncGenerator<IndexEntry, void> {
-		const range = { gte: utf8(from), ...(to === undefined ? {} : { lt: utf8(to) }) };
-		const iterator = this.#database.iterator<Bytes, Bytes>({ ...range, keyEncoding: "view" });
+		const batches = this.#database.scan(utf8(from), to === undefined ? undefined : utf8(to));
 		try {
-			for (;;) {
-				const entries = await this.#read(() => iterator.nextv(READ_TOGETHER));
-				if (entries.length === 0) return;
+			for await (const entries of batches) {
 				for (const [key, sealed] of entries) {
 					const [collection = "", name = ""] = UTF8.decode(key).split(SEPARATOR);
 					yield { key, collection, name, open: () => openValue(this.#key, collection, name, sealed) };
 				}
 			}
-		} finally {
-			await iterator.close();
+		} catch (cause) {
+			throw this.#failure(cause);
 		}
 	}
 
@@ -236,7 +213,7 @@ export class SealedIndex {
 			);
 		}
 		try {
-			await this.#database.batch<Bytes, Bytes>(operations, { keyEncoding: "view", sync });
+			await this.#database.write(operations, sync);
 			this.#writtenHead = head;
 		} catch (cause) {
 			throw new StoreFailure(

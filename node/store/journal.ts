@@ -17,6 +17,7 @@
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { corruptStore } from "./corruption.ts";
+import type { DiskSpace } from "./diskSpace.ts";
 import {
 	type ArchivedRecord,
 	type ArchivePosition,
@@ -80,8 +81,8 @@ export interface Journal<Kind extends string = string> {
 	readonly archived: ArchivePosition;
 	/**
 	 * Adds a record and resolves with its sequence once it is on disk (fsync). Records appended during an fsync
-	 * share the next one. Rejects with `store.journal_failed` after any write error. The journal is then
-	 * unusable, and the process must exit and reopen it.
+	 * share the next one. It may wait while the disk is full. Rejects with `store.journal_failed` after any other
+	 * write error. The journal is then unusable, and the process must exit and reopen it.
 	 * @param kind 1 to 255 bytes of UTF-8
 	 * @param body at most 16 MiB
 	 */
@@ -124,6 +125,8 @@ export interface JournalOptions extends JournalLocation {
 	 * Defaults to {@link ARCHIVED_BYTES}.
 	 */
 	readonly archivedBytes?: number;
+	/** Lets appends outlast a full disk. Without it, they fail as for any other write error. */
+	readonly space?: DiskSpace | undefined;
 }
 
 interface Pending extends NewRecord, PromiseWithResolvers<number> {
@@ -317,7 +320,7 @@ class ArchivingJournal implements Journal {
 			try {
 				const first = this.#file.lastSequence + 1;
 				this.#subjects.noteAppended(this.#file, batch);
-				await this.#file.append(batch);
+				await this.#file.append(batch, this.#options.space);
 				batch.forEach(({ resolve }, i) => {
 					resolve(first + i);
 				});
@@ -356,7 +359,8 @@ class ArchivingJournal implements Journal {
 			return;
 		}
 		const moved = this.#file;
-		this.#file = await JournalFile.create(this.path, this.#options.key, archived);
+		const create = () => JournalFile.create(this.path, this.#options.key, archived);
+		this.#file = await (this.#options.space?.persist(create) ?? create());
 		this.#archived = archived;
 		this.#fullAt = this.#blockBytes;
 		await moved.close();

@@ -2,6 +2,7 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { corruptStore } from "./corruption.ts";
+import type { DiskSpace } from "./diskSpace.ts";
 import { createFile, openDurable, readExactly, writeDurably } from "./fileBytes.ts";
 import type { ArchivedRecord } from "./journalArchive.ts";
 import {
@@ -126,7 +127,7 @@ export class JournalFile {
 	}
 
 	/** Writes records durably. After an error the file must not be written to again. */
-	async append(records: readonly NewRecord[]): Promise<void> {
+	async append(records: readonly NewRecord[], space?: DiskSpace): Promise<void> {
 		let { offset, sequence, link } = this.#end;
 		const encoded: Uint8Array[] = [];
 		for (const { kind, body, replaces } of records) {
@@ -138,7 +139,9 @@ export class JournalFile {
 			encoded.push(bytes);
 		}
 		const bytes = Buffer.concat(encoded);
-		await writeDurably(this.#file, bytes, offset);
+		// A repetition writes the same bytes, so a crash at any point leaves only a torn end.
+		const write = () => writeDurably(this.#file, bytes, offset);
+		await (space?.persist(write) ?? write());
 		offset += bytes.length;
 		this.#end = { offset, sequence, link };
 	}

@@ -31,6 +31,7 @@ import {
 	StoredCollection,
 } from "./collection.ts";
 import { corruptStore } from "./corruption.ts";
+import { DiskSpace } from "./diskSpace.ts";
 import { createFolder } from "./durableFiles.ts";
 import { SealedIndex } from "./encryptedIndex.ts";
 import { type Journal, type JournalLocation, openJournal } from "./journal.ts";
@@ -98,6 +99,7 @@ export interface Store {
 	/** The audit log, whose entries are journal records. */
 	readonly audit: AuditLog;
 	readonly blobs: Blobs;
+	readonly space: DiskSpace;
 	readonly jobs: Collection<TrainingJob>;
 	readonly budgets: Collection<PrivacyBudget>;
 	readonly mechanismExecutions: Collection<MechanismExecution>;
@@ -116,6 +118,8 @@ export interface StoreOptions {
 	readonly directory: string;
 	/** 32-byte master key from the keystore. */
 	readonly key: Uint8Array;
+	/** Lets the store outlast a full disk. Without it, a write that does not fit fails. */
+	readonly space?: DiskSpace;
 	/** Whether a missing store is an error rather than a first start. */
 	readonly mustExist?: boolean;
 	/**
@@ -140,17 +144,16 @@ const QUIET_MS = 20_000;
  *   `store.unreadable`
  */
 export async function openStore(options: StoreOptions): Promise<Store> {
-	const { directory, key, migrations = MIGRATIONS } = options;
+	const { directory, key, space, migrations = MIGRATIONS } = options;
 	const present = 1 + migrations.length;
 	await createFolder(directory);
 	const stated = await statedVersion(directory);
 	refuseNewer(directory, stated ?? 1, present);
 	await finishMigration(directory);
 	const isNew = await requireJournal(directory, options.mustExist ?? false);
-	const blobs = await openBlobs(join(directory, "blobs"), subkey(key, "blobs"), (hash) =>
-		options.onDamaged?.("blobs", hash),
-	);
-	let parts = await openParts(directory, key);
+	const onDamaged = (hash: string) => options.onDamaged?.("blobs", hash);
+	const blobs = await openBlobs(join(directory, "blobs"), subkey(key, "blobs"), onDamaged, space);
+	let parts = await openParts(directory, key, space);
 	try {
 		if (isNew && present > 1) await parts.journal.append(VERSION_KIND, encodeVersion(present));
 		const found = await versionIn(parts.journal);
@@ -160,7 +163,7 @@ export async function openStore(options: StoreOptions): Promise<Store> {
 			await migrate(directory, parts, blobs, step, (path) => openParts(path, key));
 			await closeParts(parts);
 			await finishMigration(directory);
-			parts = await openParts(directory, key);
+			parts = await openParts(directory, key, space);
 		}
 		if (stated !== present) await stateVersion(directory, present);
 		// The first record holds the store version and is not node activity.
@@ -213,10 +216,10 @@ interface OpenParts extends StoreParts {
 	readonly damagedIndex: string | undefined;
 }
 
-async function openParts(directory: string, key: Uint8Array): Promise<OpenParts> {
-	const journal = await openJournal(journalIn(directory, key));
+async function openParts(directory: string, key: Uint8Array, space?: DiskSpace): Promise<OpenParts> {
+	const journal = await openJournal({ ...journalIn(directory, key), space });
 	try {
-		return { journal, ...(await openIndex(journal, join(directory, "index"), subkey(key, "index"))) };
+		return { journal, ...(await openIndex(journal, join(directory, "index"), subkey(key, "index"), space)) };
 	} catch (error) {
 		await journal.close();
 		throw error;
@@ -236,18 +239,19 @@ async function openIndex(
 	journal: Journal,
 	directory: string,
 	key: Uint8Array,
+	space: DiskSpace | undefined,
 	damagedIndex?: string,
 ): Promise<Omit<OpenParts, "journal">> {
 	let index: SealedIndex | undefined;
 	try {
-		index = await SealedIndex.open(directory, key);
+		index = await SealedIndex.open(directory, key, space);
 		return { index, repairedRecords: await reconcileIndex(journal, index), damagedIndex };
 	} catch (error) {
 		await index?.close();
 		if (damagedIndex !== undefined || !hasCode(error, "store.damaged_index")) throw error;
 		const movedTo = `${directory}.damaged-${Date.now()}`;
 		await rename(directory, movedTo);
-		return await openIndex(journal, directory, key, movedTo);
+		return await openIndex(journal, directory, key, space, movedTo);
 	}
 }
 
@@ -268,6 +272,7 @@ class JournaledStore implements Store {
 	readonly journal: Journal;
 	readonly audit: AuditLog;
 	readonly blobs: Blobs;
+	readonly space: DiskSpace;
 	readonly jobs: Collection<TrainingJob>;
 	readonly budgets: Collection<PrivacyBudget>;
 	readonly mechanismExecutions: Collection<MechanismExecution>;
@@ -283,7 +288,7 @@ class JournaledStore implements Store {
 	#isClosing = false;
 
 	constructor(
-		{ directory, key, onDamaged = () => undefined }: StoreOptions,
+		{ directory, key, space = new DiskSpace(directory), onDamaged = () => undefined }: StoreOptions,
 		{ journal, index, repairedRecords, damagedIndex }: OpenParts,
 		audit: AuditLog,
 		blobs: Blobs,
@@ -293,6 +298,7 @@ class JournaledStore implements Store {
 		this.journal = journal;
 		this.audit = audit;
 		this.blobs = blobs;
+		this.space = space;
 		this.#index = index;
 		this.#key = key;
 		this.#onDamaged = onDamaged;

@@ -28,6 +28,7 @@ import type { Logger } from "../logging/logger.ts";
 import { MachineDriver } from "../machineDriver.ts";
 import { isExcused } from "../network/excuses.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 import type { Journal } from "../store/journal.ts";
 import { ShareFile } from "./shareFile.ts";
 
@@ -43,6 +44,7 @@ export interface KeyringOptions {
 	/** The directory that stores the secrets. */
 	readonly directory: string;
 	readonly storeKey: Uint8Array;
+	readonly space?: DiskSpace;
 	readonly journal: Pick<Journal<RecordKind>, "append">;
 	readonly audit: Pick<AuditLog, "append">;
 	readonly records: ReadonlyMap<string, readonly Uint8Array[]>;
@@ -116,7 +118,11 @@ export class Keyring {
 	}
 
 	static async open(options: KeyringOptions): Promise<Keyring> {
-		const { file, content, isDamaged } = await ShareFile.open(options.directory, options.storeKey);
+		const { file, content, isDamaged } = await ShareFile.open(
+			options.directory,
+			options.storeKey,
+			options.space,
+		);
 		if (isDamaged)
 			options.log.warn(
 				{ directory: options.directory },
@@ -129,9 +135,13 @@ export class Keyring {
 
 	/** Erases the secrets that a crash left behind after the federation gave up its key. */
 	static async eraseLeftovers(
-		options: Pick<KeyringOptions, "directory" | "storeKey" | "audit">,
+		options: Pick<KeyringOptions, "directory" | "storeKey" | "space" | "audit">,
 	): Promise<void> {
-		const { file, content, isDamaged } = await ShareFile.open(options.directory, options.storeKey);
+		const { file, content, isDamaged } = await ShareFile.open(
+			options.directory,
+			options.storeKey,
+			options.space,
+		);
 		if (content === undefined && !isDamaged) return;
 		content?.fill(0);
 		await options.audit.append({ type: "key.changed", facts: { change: "destroyed" } });

@@ -15,6 +15,7 @@ import { open as openSealed, seal } from "../../crypto/primitives/aead.ts";
 import { deriveKey } from "../../crypto/primitives/keyAgreement.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { syncDirectory } from "../store/directorySync.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 import { createFolder } from "../store/durableFiles.ts";
 
 const NAMES = ["share-a", "share-b"] as const;
@@ -33,9 +34,11 @@ interface Found {
 export class ShareFile {
 	readonly #directory: string;
 	readonly #key: Uint8Array;
+	readonly #space: DiskSpace | undefined;
 	#current: { readonly name: Name; readonly sequence: number } | undefined;
 
-	private constructor(directory: string, key: Uint8Array) {
+	private constructor(directory: string, key: Uint8Array, space: DiskSpace | undefined) {
+		this.#space = space;
 		this.#directory = directory;
 		this.#key = key;
 	}
@@ -43,15 +46,17 @@ export class ShareFile {
 	/**
 	 * Opens the share files, creating their directory if needed.
 	 * @param storeKey the store's master key, from which the encryption key is derived
+	 * @param space lets writes outlast a full disk
 	 * @returns `content`, which is undefined if there is none, and `isDamaged` if the files cannot be read
 	 */
 	static async open(
 		directory: string,
 		storeKey: Uint8Array,
+		space?: DiskSpace,
 	): Promise<{ file: ShareFile; content: Uint8Array | undefined; isDamaged: boolean }> {
-		await createFolder(directory);
+		await (space?.persist(() => createFolder(directory)) ?? createFolder(directory));
 		const key = deriveKey(storeKey, new Uint8Array(0), "althing/key-shares/v1", 32);
-		const file = new ShareFile(directory, key);
+		const file = new ShareFile(directory, key, space);
 		const read = await Promise.all(NAMES.map((name) => file.#read(name)));
 		const [newest, older] = read
 			.filter((one) => typeof one === "object")
@@ -120,17 +125,20 @@ export class ShareFile {
 	}
 
 	/** Writes from offset 0, and zeroes the rest of the previous content. */
-	async #overwrite(name: Name, bytes: Uint8Array): Promise<void> {
+	#overwrite(name: Name, bytes: Uint8Array): Promise<void> {
+		const write = () => this.#overwriteOnce(name, bytes);
+		return this.#space?.persist(write) ?? write();
+	}
+
+	async #overwriteOnce(name: Name, bytes: Uint8Array): Promise<void> {
 		const path = join(this.#directory, name);
 		let file: FileHandle;
-		let isNew = false;
 		try {
 			file = await open(path, "r+");
 		} catch (error) {
 			if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 			if (bytes.length === 0) return;
 			file = await open(path, "wx+", 0o600);
-			isNew = true;
 		}
 		try {
 			const { size } = await file.stat();
@@ -141,7 +149,8 @@ export class ShareFile {
 		} finally {
 			await file.close();
 		}
-		if (isNew) await syncDirectory(this.#directory);
+		// Also for a file that exists, because an attempt that failed may have created it.
+		if (bytes.length > 0) await syncDirectory(this.#directory);
 	}
 }
 

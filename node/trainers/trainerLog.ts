@@ -5,6 +5,7 @@ import { appendFile, rename, stat } from "node:fs/promises";
 import type { Readable } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDiskFull } from "../api/diskFull.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { removeDurably } from "../store/durableFiles.ts";
 import { visibleText } from "./bundle.ts";
@@ -35,10 +36,15 @@ export class TrainerLog {
 		return end;
 	}
 
+	/** Drops the text if the disk is full, because a trainer blocks once nobody reads its output. */
 	write(text: string): Promise<void> {
 		return this.#inTurn(async () => {
-			await appendFile(this.#path, text, { mode: 0o600 });
-			if ((await stat(this.#path)).size >= MAX_LOG_BYTES) await rename(this.#path, `${this.#path}.1`);
+			try {
+				await appendFile(this.#path, text, { mode: 0o600 });
+				if ((await stat(this.#path)).size >= MAX_LOG_BYTES) await rename(this.#path, `${this.#path}.1`);
+			} catch (error) {
+				if (!isDiskFull(error)) throw error;
+			}
 		});
 	}
 

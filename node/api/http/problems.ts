@@ -9,6 +9,7 @@ import { STATUS_CODES } from "node:http";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { ProblemDocument } from "../call.ts";
+import { DiskFull, isDiskFull } from "../diskFull.ts";
 import type { Reply } from "./reply.ts";
 
 export const PROBLEM_MEDIA_TYPE = "application/problem+json";
@@ -37,6 +38,7 @@ const statusByCode: Readonly<Record<string, number>> = {
 	"dashboard.sign_in_failed": 401,
 	"dashboard.provider_unavailable": 503,
 	"dashboard.too_many_sessions": 503,
+	"store.disk_full": 507,
 	"federation.none": 404,
 	"file.not_allowed": 403,
 	"job.not_disclosed": 403,
@@ -74,6 +76,8 @@ function statusOfCode(code: string): number {
 export function problemOf(error: unknown): ProblemDocument {
 	// The text of an unexpected error may quote a record, in a worker thread too.
 	if (!(error instanceof AlthingError) || error.code === "workers.task_failed") {
+		if (isDiskFull(error)) return problemOf(new DiskFull());
+
 		const detail = "The node failed to process the request. See its log for details.";
 		return document("rpc.internal", detail, {});
 	}

@@ -12,6 +12,8 @@ export const JOB_CAUSES = {
 	members_gone: "The members have left the federation or aborted the job, which therefore fails shortly.",
 	queue: "The job waits for a free slot at the members.",
 	no_contribution: "This node cannot contribute to the round, for example because its budget is spent.",
+	disk_full:
+		"The job is paused at the members, because their disks are full. It continues when they have space.",
 	trainer: "This node's trainer is loading, or fails to load.",
 	consent: "The job continues only after `althing job continue` at this node.",
 	working: "Nothing is known to be wrong. The members, if any, have the next step to do.",

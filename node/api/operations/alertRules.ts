@@ -154,7 +154,7 @@ export const RULES = {
 	"disk.full": {
 		severity: "critical",
 		summary: "Less than 0.5 GiB of disk space is free.",
-		remedy: "Free up space now. The node stops when it cannot write.",
+		remedy: "Free up space now. The node pauses its jobs when it cannot write.",
 	},
 	"clock.off": {
 		severity: "warning",

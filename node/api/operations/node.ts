@@ -31,6 +31,8 @@ export const nodeStatus = z.object({
 		.nullable(),
 	/** Present while budget renewal and schedules wait for a person to confirm the date. See `budget.clock`. */
 	pausedRenewal: z.string().optional(),
+	/** Present while the disk is full, with the remedy. */
+	diskFull: z.string().optional(),
 	connectedPeers: count,
 	runningJobs: count,
 	/** The queued jobs, in order. */

@@ -221,6 +221,7 @@ function statusText(status: NodeStatus): string {
 		],
 		...(federation?.unconfirmed ? [["warning", federation.unconfirmed] as const] : []),
 		...(status.pausedRenewal ? [["warning", status.pausedRenewal] as const] : []),
+		...(status.diskFull ? [["warning", status.diskFull] as const] : []),
 		["connected peers", status.connectedPeers],
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],

@@ -1,5 +1,5 @@
 /** `althing doctor`: runs the offline checks, then the running node's own checks. */
-import { stat, statfs } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { AdvisoryView } from "../../api/operations/advisories.ts";
@@ -17,6 +17,7 @@ import { routeChecks } from "../../monitoring/reach/checks.ts";
 import { certificateChecks, proxyChecks } from "../../outbound/checks.ts";
 import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
+import { measureDisk } from "../../store/freeSpace.ts";
 import type { Session } from "../common/session.ts";
 import { checkAdvisories } from "./advisories.ts";
 import { checkHttpPorts } from "./listenerChecks.ts";
@@ -92,8 +93,7 @@ async function configuration(dataDirectory: string): Promise<Check> {
 
 async function disk(directory: string): Promise<Check> {
 	try {
-		const { bavail, bsize } = await statfs(directory);
-		const freeBytes = bavail * bsize;
+		const { freeBytes } = await measureDisk(directory);
 		const detail = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free`;
 		if (freeBytes >= LOW_DISK_BYTES) return { name: "disk", state: "ok", detail };
 		const state = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";

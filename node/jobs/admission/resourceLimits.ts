@@ -1,4 +1,4 @@
-/** Checks that a planned job fits its own delta, and the node's limits on messages and memory. */
+/** Checks that a planned job fits its own delta, and the node's limits on messages, memory and disk space. */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import type { Encodable } from "../../../crypto/encoding/cborWriter.ts";
@@ -15,7 +15,9 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import { SLACK_SHARE } from "../../../src/privacy/accounting/filter.ts";
 import { DELTA_RESERVE, requireSlackFits } from "../../../src/privacy/slack.ts";
+import { DISK_FULL } from "../../api/diskFull.ts";
 import { MAX_JOB_PAYLOAD_BYTES } from "../../network/port.ts";
+import type { DiskSpace } from "../../store/diskSpace.ts";
 import { type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 
 /**
@@ -109,5 +111,25 @@ export function refusalByMemory(
 	return refuse(
 		"policy.memory",
 		`the job needs ${Math.ceil(bytes / 2 ** 20)} MiB of memory on this node, but our policy allows ${policy.maximumMemoryMiB} (policy.maximumMemoryMiB)`,
+	);
+}
+
+/** A round needs the last state, the next one and the model, each with at least four bytes for a parameter. */
+const DISK_BYTES_PER_PARAMETER = 3 * 4;
+
+/** Returns the disk space without which a job cannot finish a round. It may need more, and then pauses. */
+export function estimateDiskBytes(spec: Judgement["spec"]): number {
+	return DISK_BYTES_PER_PARAMETER * (traitsOf(spec).model?.parameters() ?? 0);
+}
+
+/** Other members read the reason, so it does not say how much is free. */
+export async function refusalByDisk(
+	spec: Judgement["spec"],
+	space: Pick<DiskSpace, "hasRoomFor">,
+): Promise<Refusal | undefined> {
+	if (await space.hasRoomFor(estimateDiskBytes(spec))) return undefined;
+	return refuse(
+		DISK_FULL,
+		"our node's disk is too full for this job. Submit it again once our operator has freed space, for example with `althing disk free --older-than 0`",
 	);
 }

@@ -1,6 +1,7 @@
 /** Classifies a job's errors: which end it, and which it waits out. None of them stops the node. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { NO_ANSWER } from "../../../src/techniques/training/local/attachedTrainer.ts";
+import { DISK_FULL } from "../../api/diskFull.ts";
 
 const INTERNAL_ERROR = "job.internal_error";
 /** The operating system's errors that an operator can act on. */
@@ -73,7 +74,7 @@ export function isTransient(error: unknown): error is AlthingError {
 	return error instanceof AlthingError && [...UNTIL_RESTARTED, ...UNTIL_REACHABLE].includes(error.code);
 }
 
-/** The budget or the dataset is not available until a person provides it. */
+/** The budget, the dataset or disk space is not available until a person provides it. */
 const UNTIL_PROVIDED = [
 	"budget.delegated",
 	"budget.exceeded",
@@ -81,6 +82,7 @@ const UNTIL_PROVIDED = [
 	"budget.frozen",
 	"budget.no_account",
 	"job.no_data",
+	DISK_FULL,
 	"trainer.not_approved",
 	"trainer.not_attached",
 ];

@@ -7,6 +7,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { Effects, Machine, PersistedStep } from "../../../protocols/contract.ts";
+import { isDiskFull } from "../../api/diskFull.ts";
 import type { RecordKind } from "../../api/restoreRules.ts";
 import { type DriverOptions, MachineDriver } from "../../machineDriver.ts";
 import type { Packet } from "../../network/port.ts";
@@ -89,7 +90,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 				try {
 					return await execute(task);
 				} catch (error) {
-					if (isStoreFailure(error)) onFailed(error);
+					if (isStoreFailure(error) || isDiskFull(error)) onFailed(error);
 					const failure = jobErrorOf(error);
 					// A spent budget is no fault, and the job's reason already says so.
 					if (failure.cause !== undefined && !failure.code.startsWith("budget.") && !this.#isStopped)

@@ -2,6 +2,7 @@
 import type { AlthingError } from "../../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { contributionMsOf } from "../../../src/jobs/keys/commonKeys.ts";
+import { DISK_FULL } from "../../api/diskFull.ts";
 import { awaitsRemedy } from "../runs/failures.ts";
 
 /** The number of phases within which the others finish a round without this node, if they can. */
@@ -21,6 +22,9 @@ export class Withdrawals {
 
 	/** Notes why this node has no contribution. A repetition does not start the count again. */
 	note(jobId: string, cause: Pick<Withdrawal, "error" | "round">, nowMs: number): void {
+		// The run is stopping, and what it still reports must not keep it from being resumed.
+		if (this.lacksDisk(jobId)) return;
+
 		const known = this.#byJob.get(jobId);
 		const isRepeated = known !== undefined && known.round === cause.round && !awaitsRemedy(known.error.code);
 		this.#byJob.set(
@@ -56,6 +60,12 @@ export class Withdrawals {
 	lacksBudget(jobId: string): boolean {
 		const code = this.#byJob.get(jobId)?.error.code ?? "";
 		return code.startsWith("budget.") && awaitsRemedy(code);
+	}
+
+	/** Whether diskPauses.ts has paused the job. A trainer's error may have the same code, but has a round. */
+	lacksDisk(jobId: string): boolean {
+		const known = this.#byJob.get(jobId);
+		return known?.error.code === DISK_FULL && known.round === Infinity;
 	}
 
 	lacksFiles(jobId: string): boolean {

@@ -166,7 +166,7 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	...AUDITOR_FIELDS,
 	"node.status": `${MEMBER} version commit{ hash modified } startedAt dataDirectory addresses backend ready
-		federation{ id name charterVersion unconfirmed } pausedRenewal connectedPeers runningJobs queuedJobs
+		federation{ id name charterVersion unconfirmed } pausedRenewal diskFull connectedPeers runningJobs queuedJobs
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
 	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice

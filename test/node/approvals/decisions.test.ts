@@ -27,6 +27,7 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 		approvals: { covering: () => (approval.room > 0 ? { id: "a" } : undefined) },
 		charter: () => rules,
 		limits: { messageBytes: 2 ** 26 },
+		store: { space: { hasRoomFor: async () => true } },
 		budgets: { ledger: { account: () => ({}), tokenOf() {} }, commitments: { besides: () => [] } },
 		datasets: { get: () => undefined, forAdmission: () => records },
 		publish: vi.fn(),

@@ -1,6 +1,8 @@
 /** What a removed job still does for its own node and for the other participants. */
 import { expect, it, vi } from "vitest";
 import { Disk } from "../../../node/disk/disk.ts";
+import { markRemoved, type RemovalParts } from "../../../node/disk/removal.ts";
+import { surveyDisk } from "../../../node/disk/survey.ts";
 import { LOCAL_STATES } from "../../../node/jobs/tasks/localStates.ts";
 import { Models, type ModelsOptions } from "../../../node/models/models.ts";
 import type { Store } from "../../../node/store/index.ts";
@@ -12,8 +14,10 @@ vi.mock("../../../src/catalog/allTechniques.ts", async (original) => ({
 	tally: (await import("../jobs/containment/faultyTechnique.ts")).tally,
 }));
 
-async function remove({ jobs, options: { store } }: Member, job: string): Promise<void> {
-	const disk = new Disk({
+const CONTEXT = { caller: { tokenId: "1", tokenName: "admin", role: "admin" } } as const;
+
+function listParts({ jobs, options: { store } }: Member): RemovalParts {
+	return {
 		directory: store.directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
@@ -21,9 +25,19 @@ async function remove({ jobs, options: { store } }: Member, job: string): Promis
 		curves: { remove: async () => {} },
 		listJobs: () => jobs.list(),
 		schedules: async () => [],
-	});
-	const caller = { tokenId: "1", tokenName: "admin", role: "admin" } as const;
-	expect(await disk.free({ jobs: [job], dryRun: false }, { caller })).toMatchObject({ jobs: [{ id: job }] });
+	};
+}
+
+async function remove(member: Member, job: string): Promise<void> {
+	const freed = await new Disk(listParts(member)).free({ jobs: [job], dryRun: false }, CONTEXT);
+	expect(freed).toMatchObject({ jobs: [{ id: job }] });
+}
+
+/** Removes a job that could still be resumed, as release 0.4.0 does. */
+async function removeFailed(member: Member, job: string): Promise<void> {
+	const parts = listParts(member);
+	const { jobs } = await surveyDisk(parts, new AbortController().signal);
+	expect(await markRemoved(parts, jobs.get(job)!, { actor: "admin", sizeBytes: 0 })).toBeUndefined();
 }
 
 /** A job without any data is left as it is. */
@@ -45,6 +59,25 @@ it("keeps the answer of a closed job, also when it is closed again and after a r
 	}
 });
 
+it("keeps a failed job until it is aborted, because it can be resumed", async () => {
+	const [site] = await startMembers();
+	faults.set("apply", { error: new Error("a bug") });
+	const job = await site.submit();
+	await site.until(job, "failed");
+	await storeRoundState(site.options.store, job);
+	const disk = new Disk(listParts(site));
+	const byAge = { endedBefore: "2999-01-01T00:00:00.000Z", dryRun: false };
+
+	const kept = [{ id: job, reason: expect.stringContaining("althing job abort") }];
+	expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [], kept, sizeBytes: 0 });
+	await expect(disk.free({ jobs: [job], dryRun: false }, CONTEXT)).rejects.toMatchObject({
+		code: "job.in_use",
+	});
+
+	await site.jobs.abort({ job });
+	expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [{ id: job }], kept: [] });
+});
+
 it("tells a participant that still waits, whose job fails once nobody has the data", async () => {
 	const [late, one, other] = await startMembers();
 	faults.set("apply", { error: new Error("a bug") });
@@ -53,12 +86,12 @@ it("tells a participant that still waits, whose job fails once nobody has the da
 	faults.clear();
 	for (const { options } of [one, other]) await storeRoundState(options.store, job);
 
-	await remove(one, job);
+	await removeFailed(one, job);
 	await expect(one.jobs.resume({ job })).rejects.toMatchObject({ code: "job.removed" });
 	await late.jobs.resume({ job });
 	const reason = expect.stringContaining("Site 1 ended the job and removed its data");
 	await late.checkUntil(job, { state: "waiting", reason });
 
-	await remove(other, job);
+	await removeFailed(other, job);
 	await late.checkUntil(job, { state: "failed", reason: expect.stringContaining("removed its data") });
 });

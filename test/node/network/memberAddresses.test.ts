@@ -85,7 +85,7 @@ it("keeps a forwarded port that the member does not announce", async () => {
 it("recovers addresses that an earlier build removed as expired", async () => {
 	const b = await meetInbound();
 	const { createLibp2p } = await import("libp2p");
-	const datastore = await openAddressBook(dataDirectory, silentLog);
+	const datastore = (await openAddressBook(dataDirectory, silentLog))!;
 	const earlier = await createLibp2p({ start: false, datastore, peerStore: { maxAddressAge: 0 } });
 	const emptied = await earlier.peerStore.merge(peerIdFromString(b.self), { tags: { member: { value: 1 } } });
 	await datastore.close();

@@ -10,6 +10,7 @@ import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import { isDiskFull } from "../../../api/diskFull.ts";
 import { defineRecordKind } from "../../../api/restoreRules.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
 import type { LocalWork } from "../../tasks/localWork.ts";
@@ -216,7 +217,7 @@ class CentralRun implements Run {
 
 	/** Leaves the job waiting for a budget or a dataset. Throws any other error again. */
 	async #withdraw(error: unknown): Promise<void> {
-		if (!(error instanceof AlthingError && awaitsRemedy(error.code))) throw error;
+		if (isDiskFull(error) || !(error instanceof AlthingError && awaitsRemedy(error.code))) throw error;
 		await this.#node.onEvent({ kind: "withdrawn", code: error.code, reason: error.message });
 	}
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { LevelDatastore } from "datastore-level";
 import { Level } from "level";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { isDiskFull } from "../../../api/diskFull.ts";
 import { RESTART_THE_NODE } from "../../../api/restartText.ts";
 import { defineDataFile } from "../../../api/restoreRules.ts";
 import { levelFailure } from "../../../store/levelFailure.ts";
@@ -14,13 +15,21 @@ const FOLDER = defineDataFile("peerstore", "discard");
 
 /**
  * Opens or creates the address book. A damaged one is reset, since peers announce their addresses again.
+ * @returns undefined if the disk is full
  * @throws AlthingError `network.store_locked`, `network.store_unreadable`
  */
-export async function openAddressBook(dataDirectory: string, log: NetworkLog): Promise<LevelDatastore> {
+export async function openAddressBook(
+	dataDirectory: string,
+	log: NetworkLog,
+): Promise<LevelDatastore | undefined> {
 	const path = join(dataDirectory, FOLDER);
 	try {
 		return await open(path);
 	} catch (cause) {
+		if (isDiskFull(cause)) {
+			log.warn({ path }, "the disk is full, so the address book stays in memory until the next start");
+			return undefined;
+		}
 		const { kind, reason } = levelFailure(cause);
 		if (kind === "locked") {
 			throw new AlthingError(

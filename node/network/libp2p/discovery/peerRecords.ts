@@ -5,6 +5,7 @@ import { type Datastore, Key, type KeyQuery, type Pair, type Query } from "inter
 import { base32 } from "multiformats/bases/base32";
 import { CID } from "multiformats/cid";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { isDiskFull } from "../../../api/diskFull.ts";
 
 /** The total cache size for non-members' records, each of which is below 10 KiB. */
 const STRANGERS_BYTES = 4 * 1024 * 1024;
@@ -16,7 +17,7 @@ export function workingAddressKey(peer: PeerId): Key {
 
 /**
  * Routes libp2p's records. Members' addresses and one DHT provider record per member go to the address book.
- * Records of non-members stay in a bounded in-memory cache or are dropped.
+ * Records of non-members stay in a bounded in-memory cache or are dropped. On a full disk, members' go there too.
  *
  * libp2p stores everything that it learns. Without this filter, anyone who knows the federation id could fill
  * a member's disk with records of invented identities.
@@ -44,8 +45,9 @@ export class PeerRecords extends BaseDatastore {
 		const name = key.toString();
 		const home = this.#homeOf(name);
 		this.#forget(name);
-		if (home === "book") return await this.#book.put(key, value);
-		if (home === "memory") this.#remember(name, value);
+		if (home === "nowhere") return key;
+		if (home === "memory" || !(await fitsOnDisk(async () => this.#book.put(key, value))))
+			this.#remember(name, value);
 		return key;
 	}
 
@@ -59,7 +61,7 @@ export class PeerRecords extends BaseDatastore {
 
 	override async delete(key: Key): Promise<void> {
 		this.#forget(key.toString());
-		await this.#book.delete(key);
+		await fitsOnDisk(async () => this.#book.delete(key));
 	}
 
 	override async *_all({ prefix }: Query): AsyncGenerator<Pair> {
@@ -88,6 +90,7 @@ export class PeerRecords extends BaseDatastore {
 	}
 
 	#remember(name: string, value: Uint8Array): void {
+		this.#forget(name);
 		this.#strangers.set(name, value);
 		this.#strangersBytes += value.length;
 		for (const oldest of this.#strangers.keys()) {
@@ -99,5 +102,15 @@ export class PeerRecords extends BaseDatastore {
 	#forget(name: string): void {
 		this.#strangersBytes -= this.#strangers.get(name)?.length ?? 0;
 		this.#strangers.delete(name);
+	}
+}
+
+async function fitsOnDisk(write: () => Promise<unknown>): Promise<boolean> {
+	try {
+		await write();
+		return true;
+	} catch (error) {
+		if (isDiskFull(error)) return false;
+		throw error;
 	}
 }

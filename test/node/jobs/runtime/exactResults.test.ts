@@ -95,6 +95,7 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			},
 			charter: () => charterOf(keys, rules),
 			limits: { messageBytes: 2 ** 26 },
+			store: { space: { hasRoomFor: async () => true } },
 			budgets: {
 				ledger: { account: () => ({}), plans: { affords: () => true }, tokenOf() {} },
 				commitments: { besides: () => [] },
