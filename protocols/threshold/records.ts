@@ -4,6 +4,7 @@
  */
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import { ELEMENT_BYTES } from "../../crypto/primitives/ristretto255.ts";
 import { copyOf, type SecretValues } from "../../crypto/threshold/keyset.ts";
 import type { Fault, RandomBytes } from "../contract.ts";
 import type { Dealing } from "./dealing.ts";
@@ -47,6 +48,11 @@ interface Sink {
 /** Enough epochs for a resharing and for the hourly renewal limit. */
 const REMEMBERED_EPOCHS = 16;
 
+/** Returns the public sealing key in hex. A resharing keeps it, and a new key does not. */
+function identifyKey({ record }: CertifiedEpoch): string {
+	return toHex(record.commitments.sealing.subarray(0, ELEMENT_BYTES));
+}
+
 export class KeyRecords {
 	readonly request: RefreshRequest;
 	readonly #self: PeerId;
@@ -55,6 +61,8 @@ export class KeyRecords {
 	#evidence: Evidence = { previous: undefined, dealings: [] };
 	/** The known epochs by hex hash. */
 	readonly #epochs = new Map<string, KnownEpoch>();
+	/** The lowest threshold of each key, by {@link identifyKey}. Unlike the epochs, these are never dropped. */
+	readonly #lowestThresholds = new Map<string, number>();
 	#decisions: DecisionWriteAhead[];
 	/** Hashes of this member's dealings by plan, in hex. */
 	readonly #dealings = new Map<string, string>();
@@ -77,8 +85,9 @@ export class KeyRecords {
 		this.#self = self;
 		this.#random = random;
 		this.request = new RefreshRequest(known);
-		const epochs = known.filter((writeAhead) => writeAhead.kind === "epoch").slice(-REMEMBERED_EPOCHS);
-		for (const { certified, sinceMs, previous, dealings = [] } of epochs) {
+		const epochs = known.filter((writeAhead) => writeAhead.kind === "epoch");
+		for (const { certified, previous } of epochs) this.#noteThresholds(certified, previous);
+		for (const { certified, sinceMs, previous, dealings = [] } of epochs.slice(-REMEMBERED_EPOCHS)) {
 			const epoch = verify(certified, sinceMs);
 			if (epoch !== undefined) this.#remember({ epoch, evidence: { previous, dealings } });
 		}
@@ -142,15 +151,9 @@ export class KeyRecords {
 		return this.#epochs.get(toHex(hash));
 	}
 
-	/** The lowest threshold that the latest key has had in the epochs that this member remembers. */
+	/** The lowest threshold that the latest key has had in any epoch that this member has seen. */
 	get lowestThreshold(): number | undefined {
-		const thresholds: number[] = [];
-		for (let epoch = this.latest; epoch !== undefined; ) {
-			const { threshold, passesOn, previous } = epoch.certified.record.plan;
-			thresholds.push(threshold);
-			epoch = passesOn && previous !== null ? this.epoch(previous) : undefined;
-		}
-		return thresholds.length === 0 ? undefined : Math.min(...thresholds);
+		return this.#latest && this.#lowestThresholds.get(identifyKey(this.#latest.certified));
 	}
 
 	/** Returns the number of epochs adopted after this Unix time in ms. */
@@ -209,6 +212,7 @@ export class KeyRecords {
 		this.#decisions = this.#decisions.filter((writeAhead) => isLater(writeAhead, epoch.keyset));
 		const { certified, sinceMs } = epoch;
 		const { previous, dealings } = evidence;
+		this.#noteThresholds(certified, previous);
 		this.#write({ kind: "epoch", certified, sinceMs, previous, dealings: [...dealings] }, out);
 	}
 
@@ -254,6 +258,14 @@ export class KeyRecords {
 		if (!isLater(epoch.keyset, this.#latest?.keyset)) return;
 		this.#latest = epoch;
 		this.#evidence = evidence;
+	}
+
+	#noteThresholds(certified: CertifiedEpoch, previous: CertifiedEpoch | undefined): void {
+		for (const epoch of [certified, previous ?? certified]) {
+			const key = identifyKey(epoch);
+			const { threshold } = epoch.record.plan;
+			this.#lowestThresholds.set(key, Math.min(threshold, this.#lowestThresholds.get(key) ?? threshold));
+		}
 	}
 
 	#write(writeAhead: KeyWriteAhead, out: Sink): void {

@@ -107,3 +107,37 @@ test("a lower threshold is remembered until the key is replaced", () => {
 	federation.run(3);
 	expect(federation.machine(0).view.lowestThreshold).toBe(3);
 });
+
+function withRaisedThreshold(): KeySimulation {
+	const rules = { thresholdKey: { threshold: 2 }, assumedCorruptFraction: 0 };
+	const federation = withKey({ members: 4, rules });
+	federation.hasApproved = () => true;
+	amend(federation, { thresholdKey: { threshold: 3 } });
+	federation.run(2);
+	return federation;
+}
+
+function renewUntil(federation: KeySimulation, lastEpoch: number): void {
+	for (let epoch = federation.common.epoch + 1; epoch <= lastEpoch; epoch++) {
+		federation.passedMs += 3_600_000;
+		federation.refresh(1);
+		federation.run(epoch);
+	}
+}
+
+test("a lower threshold is remembered after many renewals and a restart", { tags: "slow" }, () => {
+	const federation = withRaisedThreshold();
+	renewUntil(federation, 18);
+	expect(federation.machine(0).view.lowestThreshold).toBe(2);
+	federation.restart(0);
+	expect(federation.machine(0).view.lowestThreshold).toBe(2);
+});
+
+test("a lower threshold is remembered by a member that has missed epochs", { tags: "slow" }, () => {
+	const federation = withRaisedThreshold();
+	federation.crash(0);
+	renewUntil(federation, 5);
+	federation.restart(0);
+	federation.wait(20_000);
+	expect(federation.machine(0).view).toMatchObject({ latest: { keyset: { epoch: 5 } }, lowestThreshold: 2 });
+});
