@@ -110,6 +110,20 @@ async function requireReplaceable(path: string): Promise<void> {
 		throw unwritable(path, "it is not a regular file");
 }
 
+/**
+ * Returns the file name that the node has suggested for a report. The node is less trusted than the user, and must not
+ * be able to create a file such as `.bash_profile` in the current folder.
+ * @param extensions those that the report may have, without the dot
+ * @throws AlthingError `rpc.unexpected_answer`
+ */
+export function checkReportName(name: string, extensions: readonly string[]): string {
+	if (/^[\w-][\w.-]*$/.test(name) && extensions.some((one) => name.endsWith(`.${one}`))) return name;
+	throw new AlthingError(
+		"rpc.unexpected_answer",
+		`The node suggested the unsafe file name ${JSON.stringify(name)}. Name the output file in the command.`,
+	);
+}
+
 /** @throws AlthingError `usage.file_exists` unless `force` is set */
 export function requireNew(path: string | undefined, force = false): void {
 	if (path !== undefined && !force && existsSync(path)) throw unwritable(path, "EEXIST");

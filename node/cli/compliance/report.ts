@@ -3,7 +3,6 @@
  */
 
 import { open, readFile, stat } from "node:fs/promises";
-import { basename } from "node:path";
 import { type Command, Option } from "commander";
 import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
@@ -18,7 +17,7 @@ import type { VerifiedReport } from "../../compliance/reporting/verifyReport.ts"
 import { parseInteger, parseTime } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import { readInput, unreadableFile } from "../common/inputFile.ts";
-import { requireNew, unwritable, writeOutput } from "../common/outputFiles.ts";
+import { checkReportName, requireNew, unwritable, writeOutput } from "../common/outputFiles.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
 import { withCheckProgress } from "./checkProgress.ts";
@@ -103,7 +102,8 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 	const node = await client();
 	const making = node.call("compliance.report", asked);
 	const { base64, name, ...made } = await withCheckProgress(node, out, ["log", "controls"], making);
-	const file = output ?? basename(name);
+	const extensions = Object.values(FILE_TYPES).map(({ ending }) => ending);
+	const file = output ?? checkReportName(name, extensions);
 	await writeOutput(file, base64, force);
 	out.result({ file, ...made }, ({ logSize }) =>
 		printable(`Wrote ${file}. To reproduce it exactly, use the same options with --entries ${logSize}.`),

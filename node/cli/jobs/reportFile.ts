@@ -1,6 +1,6 @@
 /** `althing job report`: writes a job's report to a file. */
 import { readFile } from "node:fs/promises";
-import { basename, extname } from "node:path";
+import { extname } from "node:path";
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Document } from "../../../src/documents/blocks.ts";
@@ -14,7 +14,7 @@ import type { Typesetting } from "../../jobs/reporting/typeset.ts";
 import { repeated } from "../common/arguments.ts";
 import { unreadableFile } from "../common/inputFile.ts";
 import type { Output } from "../common/output.ts";
-import { writeOutput } from "../common/outputFiles.ts";
+import { checkReportName, writeOutput } from "../common/outputFiles.ts";
 import type { Bind } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 
@@ -77,7 +77,7 @@ export async function writeReport(
 ) {
 	const { base64, warning } =
 		font === undefined ? made : await typesetWithFonts(made, format as Typesetting["format"], font);
-	const file = path ?? basename(made.name).replace(/\.json$/, `.${format}`);
+	const file = path ?? checkReportName(made.name.replace(/\.json$/, `.${format}`), [format]);
 	await writeOutput(file, base64, force);
 	if (warning !== undefined) out.note(`Warning: ${warning}`);
 	return { file, format, mediaType: REPORT_MEDIA_TYPES[format], warning };
