@@ -20,11 +20,7 @@ export const deb: Form = {
 						"preinst",
 						"case $1 in install) before_install ;; upgrade) before_upgrade ;; esac",
 					),
-					// After a failed upgrade, dpkg restores the earlier files and calls their script with abort-upgrade.
-					postinstall: writeHook(
-						"postinst",
-						'if [ "$1" = configure ]; then configure; fi\nstart_stopped_units',
-					),
+					postinstall: writeHook("postinst", 'after_deb_unpacking "$1"'),
 					preremove: writeHook("prerm", 'if [ "$1" = remove ]; then before_removal; fi'),
 					postremove: writeHook("postrm", 'if [ "$1" = remove ]; then after_removal; fi'),
 				},

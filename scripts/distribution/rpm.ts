@@ -22,10 +22,7 @@ export const rpm: Form = {
 				],
 				suggests: ["bubblewrap"],
 				scripts: {
-					preinstall: writeHook(
-						"pre",
-						'if [ "$1" = 1 ]; then before_install; else before_upgrade; watch_upgrade "$PPID"; fi',
-					),
+					preinstall: writeHook("pre", 'if [ "$1" = 1 ]; then before_install; else before_rpm_upgrade; fi'),
 					postinstall: writeHook("post", "configure"),
 					preremove: writeHook("preun", 'if [ "$1" = 0 ]; then before_removal; fi'),
 					postremove: writeHook("postun", 'if [ "$1" = 0 ]; then after_removal; fi'),

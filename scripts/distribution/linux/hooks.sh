@@ -11,6 +11,8 @@ UNITS="althing.service althing-relay.service"
 STOPPED_UNITS=/run/althing-upgrade
 OWN_COMMAND='/usr/bin/althing|/usr/lib/althing/'
 MIN_SYSTEMD=247
+# How long a started node is given to refuse its configuration, keys or store.
+STARTUP_SECONDS=5
 
 report() {
 	printf '%s\n' "$@" >&2
@@ -76,7 +78,7 @@ list_running_units() {
 }
 
 stop_for_upgrade() {
-	report "Stopping $1 for the upgrade. It is started again afterward."
+	report "Stopping $1 for the upgrade. It is started again afterward. If the upgrade fails and leaves it stopped, repeat the upgrade."
 	echo "$1" >>"$STOPPED_UNITS"
 	systemctl stop "$1"
 }
@@ -153,6 +155,19 @@ END
 		report "If this upgrade fails, the node stays stopped until you repeat it."
 }
 
+# rpm gives up if this script fails, which may be after it has stopped a unit.
+before_rpm_upgrade() {
+	trap 'watch_upgrade "$PPID"' EXIT
+	before_upgrade
+}
+
+# dpkg calls this once all files belong to one version, so the units are started even if a step fails.
+# After a failed upgrade, it restores the earlier files and calls their script with abort-upgrade.
+after_deb_unpacking() {
+	trap start_stopped_units EXIT
+	if [ "$1" = configure ]; then configure; fi
+}
+
 configure() {
 	create_user
 	for unit in $UNITS; do replace_released_unit "$unit"; done
@@ -167,7 +182,9 @@ start_stopped_units() {
 		report "Starting $unit."
 		# Otherwise, earlier starts count towards the unit's StartLimitBurst.
 		systemctl reset-failed "$unit" 2>/dev/null || true
-		systemctl start "$unit" || report "$unit did not start. See: journalctl -u $unit"
+		# systemd reports success as soon as the process exists.
+		if systemctl start "$unit" && sleep "$STARTUP_SECONDS" && systemctl --quiet is-active "$unit"; then continue; fi
+		report "$unit did not start. See: journalctl -u $unit"
 	done <"$STOPPED_UNITS"
 	rm "$STOPPED_UNITS"
 }
