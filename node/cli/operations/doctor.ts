@@ -20,7 +20,7 @@ import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import { measureDisk } from "../../store/freeSpace.ts";
 import type { Session } from "../common/session.ts";
 import { checkAdvisories } from "./advisories.ts";
-import { checkHttpPorts } from "./listenerChecks.ts";
+import { checkHttpPorts, checkServicePorts } from "./listenerChecks.ts";
 import { testReach } from "./reach.ts";
 
 type Check = DoctorReport["checks"][number];
@@ -40,6 +40,7 @@ export async function examine(
 		await secretPath("data directory", dataDirectory),
 		await secretPath("keys", join(dataDirectory, KEYSTORE_FILE)),
 		await configuration(dataDirectory),
+		...(await checkServicePorts(dataDirectory)),
 		await disk(dataDirectory),
 	];
 	// The test comes first, so that the node's checks of its links are current.

@@ -1,8 +1,13 @@
-/** The checks of `althing doctor` on the HTTP ports of a stopped node. */
+/** The checks of `althing doctor` on the ports of a node. */
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import type { DoctorReport } from "../../api/operations/node.ts";
+import { parseConfig } from "../../config/loadConfig.ts";
 import type { NodeConfig } from "../../config/schema.ts";
+import { loadOwnersConfig } from "../../lifecycle/ownersConfig.ts";
+import { locateService } from "../common/service.ts";
+import { isBesideService } from "./usualPorts.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -15,6 +20,36 @@ export async function checkHttpPorts({ health, rpc }: NodeConfig): Promise<Check
 	const checks = [await checkPort("health port", "health", health)];
 	if (rpc.http !== undefined) checks.push(await checkPort("admin port", "rpc.http", rpc.http));
 	return checks;
+}
+
+/**
+ * Warns if a user's node has a default port beside the system service, as one that is older than the package does. The
+ * port is free while either node is stopped, and only root may read the service's own configuration.
+ */
+export async function checkServicePorts(dataDirectory: string): Promise<Check[]> {
+	if (!isBesideService(dataDirectory) || !existsSync(locateService().passphrase)) return [];
+	// Another check reports an invalid configuration.
+	const config = await loadOwnersConfig(dataDirectory).catch(() => undefined);
+	if (config === undefined) return [];
+
+	const own = listPorts(config);
+	const usual = listPorts(parseConfig("organization: { name: Service }", "the defaults"));
+	return own
+		.filter(({ port }) => usual.some((one) => one.port === port))
+		.map(({ key, port }) => ({
+			name: "service's ports",
+			state: "warning",
+			detail: `This node has port ${port}, which the system service uses by default. Only one of them can listen on it.`,
+			remedy: `Unless the service has another port, change ${key} in this node's node.yaml, and restart the node.`,
+		}));
+}
+
+function listPorts({ network, health }: NodeConfig): { key: string; port: number }[] {
+	const ports = new Set(network.listen.map((address) => Number(/\/tcp\/(\d+)/.exec(address)?.[1])));
+	return [
+		...[...ports].map((port) => ({ key: "network.listen", port })),
+		{ key: "health.port", port: health.port },
+	];
 }
 
 /** @param section the section of node.yaml that has the keys `host` and `port` */

@@ -8,6 +8,7 @@ import { fields } from "../../../node/cli/common/text.ts";
 import type { EvaluateOptions } from "../../../node/cli/models/evaluateOptions.ts";
 import { inStudy } from "../../../node/cli/models/federatedEvaluation.ts";
 import { initialize } from "../../../node/cli/operations/initialize.ts";
+import { checkServicePorts } from "../../../node/cli/operations/listenerChecks.ts";
 import { checkLines } from "../../../node/cli/operations/reach.ts";
 import { loadConfig } from "../../../node/config/loadConfig.ts";
 
@@ -53,6 +54,19 @@ it.each([
 		);
 	},
 );
+
+it.each([
+	{ name: ".althing", settings: "", ports: ["4001", "7421"] },
+	{ name: ".althing", settings: "health: {port: 0}\nnetwork: {listen: [/ip4/0.0.0.0/tcp/40010]}", ports: [] },
+	{ name: "var/lib/althing", settings: "", ports: [] },
+])("warns the node in $name of the service's ports $ports", async ({ name, settings, ports }) => {
+	for (const file of [...SERVICE, "etc/althing/passphrase", `${name}/node.yaml`]) {
+		await mkdir(dirname(join(root, file)), { recursive: true });
+		await writeFile(join(root, file), `organization: {name: A}\n${settings}`, { mode: 0o600 });
+	}
+	const checks = await checkServicePorts(join(root, name));
+	expect(checks.map(({ detail }) => /\d+/.exec(detail)?.[0])).toEqual(ports);
+});
 
 it("refuses an exact validation before it reads the file, and offers --epsilon", async () => {
 	const call = vi.fn(async () => ({ rules: { privacyFloor: { requireDifferentialPrivacy: true } } }));
