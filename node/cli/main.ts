@@ -44,7 +44,7 @@ import { registerTrain } from "./commands/train.ts";
 import { registerTrainer } from "./commands/trainer.ts";
 import { registerTune } from "./commands/tune.ts";
 import { registerVertical } from "./commands/vertical.ts";
-import { completeCommands } from "./common/commandLine.ts";
+import { explainSuggestedCommands } from "./common/commandLine.ts";
 import { everyCommand } from "./common/commandTree.ts";
 import { exitCodeOf, exitCodes } from "./common/exitCodes.ts";
 import { namedModels, takingJobNames } from "./common/names.ts";
@@ -121,8 +121,8 @@ export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Co
 /** Runs one command line. @returns the exit code, as `exitCodes.ts` documents */
 export async function main(args: readonly string[], testnet?: LaunchTestnet): Promise<number> {
 	// Usage errors occur before options are parsed, but must still honor `--json`.
-	const out = createOutput(args.includes("--json"), process, (text): string =>
-		completeCommands(
+	const out = createOutput(args.includes("--json"), process, (text): string | undefined =>
+		explainSuggestedCommands(
 			text,
 			program.commands.map((command) => command.name()),
 		),

@@ -4,7 +4,6 @@ import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { AmendmentPreview } from "../../api/federation/membership.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Bind } from "../common/session.ts";
@@ -48,7 +47,7 @@ export function registerFederationRules(federation: Command, bind: Bind): void {
 			out.result(proposed, ({ requestId, approvalsNeeded }) =>
 				approvalsNeeded === 1
 					? "Approved. The rules take effect with the next charter version."
-					: keepAsWritten(`Proposed. The other members review it with: althing inbox ${shortId(requestId)}`),
+					: `Proposed. The other members review it with: althing inbox ${shortId(requestId)}`,
 			);
 		},
 	);

@@ -2,7 +2,7 @@
 import { userInfo } from "node:os";
 import { basename, resolve } from "node:path";
 import { quoteForShell } from "../../../src/shell.ts";
-import { controlsService, findDefaultDataDirectory, isRoot } from "./service.ts";
+import { findDefaultDataDirectory, isRoot } from "./service.ts";
 import { hasSudoUser } from "./sudoUser.ts";
 
 /** The global options that select a node, and the data directory that results. */
@@ -15,7 +15,6 @@ interface Selection {
 
 const isStartedAsRoot = isRoot();
 let selection: Selection | undefined;
-const keptTexts = new Set<string>();
 
 export function recordSelection(selected: Selection): void {
 	selection = selected;
@@ -41,9 +40,15 @@ function listSelectingOptions(): string[] {
 	return Object.entries({
 		"--data-dir": isFound ? undefined : dataDirectory,
 		"--socket": socket && resolve(socket),
-		"--url": url,
+		"--url": url && removeSecrets(url),
 		"--token-file": tokenFile && resolve(tokenFile),
 	}).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
+}
+
+/** Removes a URL's login, query and fragment. A dashboard link has its sign-in code there. */
+function removeSecrets(url: string): string | undefined {
+	const parsed = URL.parse(url);
+	return parsed ? `${parsed.origin}${parsed.pathname.replace(/\/$/, "")}` : undefined;
 }
 
 /** Returns a command for the node that the running command addresses. */
@@ -57,37 +62,20 @@ export function formatCommand(args: readonly string[]): string {
  */
 export function formatCorrectedCommand(args: readonly string[], added: readonly string[] = []): string {
 	const end = args.includes("--") ? args.indexOf("--") : args.length;
-	return keepAsWritten([formatProgram(), ...args.toSpliced(end, 0, ...added).map(quoteForShell)].join(" "));
-}
-
-/** Exempts a text from {@link completeCommands}: a command for another machine, or code under review. Returns it. */
-export function keepAsWritten(text: string): string {
-	if (text.includes("althing ")) keptTexts.add(text);
-	return text;
+	return [formatProgram(), ...args.toSpliced(end, 0, ...added).map(quoteForShell)].join(" ");
 }
 
 /**
- * Adds `sudo` and the options that select the node to each command in a text. The node writes many of these texts, and
- * cannot know how it was addressed. Only the names of commands are looked for, so the wording around them is free.
+ * Returns a note on how to run the commands that a message suggests, or undefined if it needs none. The node writes many
+ * messages, and cannot know how it was addressed. They are never rewritten, because they also quote other people's text
+ * and commands for other machines. A wrong match therefore only adds a true line.
  * @param names the program's top-level commands
  */
-export function completeCommands(text: string, names: readonly string[]): string {
-	const pattern = new RegExp(
-		`(?<![\\w/.-])(sudo |npx )?althing(?= (?:${names.join("|")})\\b([^\`\\n]*))`,
-		"g",
-	);
-	return text.replace(pattern, (typed, prefix: string | undefined, rest: string, start: number) => {
-		// A message with sudo is about the service, whichever node this command addresses.
-		const isForOtherNode = prefix === "sudo " && !controlsService(selection?.dataDirectory ?? "");
-		if (isForOtherNode || isKept(text, start)) return typed;
-		const options = rest.includes(" --data-dir ") ? [] : listSelectingOptions();
-		return [formatProgram(), ...options.map(quoteForShell)].join(" ");
-	});
-}
-
-function isKept(text: string, position: number): boolean {
-	return [...keptTexts].some((kept) => {
-		const start = text.lastIndexOf(kept, position);
-		return start >= 0 && position < start + kept.length;
-	});
+export function explainSuggestedCommands(message: string, names: readonly string[]): string | undefined {
+	if (!new RegExp(`(?<![\\w/.-]|sudo |npx )althing (?:${names.join("|")})\\b`).test(message))
+		return undefined;
+	const start = formatCommand([]);
+	return start === "althing"
+		? undefined
+		: `To run a suggested command on this node, replace \`althing\` with: ${start}`;
 }

@@ -35,38 +35,47 @@ export interface Streams {
 	readonly stderr: { write(text: string): unknown; readonly isTTY?: boolean };
 }
 
-/**
- * @param adapt rewrites the messages that a person reads on a terminal. What a program or a file gets is unchanged.
- */
-export function createOutput(json: boolean, streams: Streams, adapt = (text: string) => text): Output {
-	const [stdout, stderr] = [streams.stdout, streams.stderr].map((stream) => ({
-		isTTY: stream.isTTY,
-		write: (text: string) => stream.write(stream.isTTY && !json ? adapt(text) : text),
-	})) as [Streams["stderr"], Streams["stderr"]];
+/** @param explain returns a note that follows a message on a terminal. A program or a file never gets it. */
+export function createOutput(
+	json: boolean,
+	{ stdout, stderr }: Streams,
+	explain?: (message: string) => string | undefined,
+): Output {
 	const mayColor = process.env.NO_COLOR === undefined && process.env.TERM !== "dumb";
 	const colors = createColors(!json && mayColor && stdout.isTTY === true);
 	const errorColors = createColors(mayColor && stderr.isTTY === true);
+	let isExplained = false;
+	/** @param isLast whether to repeat the note, which may have scrolled out of sight */
+	const print = (stream: Streams["stderr"], message: string, isLast = false) => {
+		stream.write(`${message}\n`);
+		if (json || !stream.isTTY || !stderr.isTTY || (isExplained && !isLast)) return;
+		const note = explain?.(message);
+		if (note === undefined) return;
+		stderr.write(`${printable(note)}\n`);
+		isExplained = true;
+	};
 	return {
 		json,
 		colors,
-		result: (value, human) => stdout.write(`${json ? jsonText(value, "\t") : human(value)}\n`),
-		line: (value, human) => stdout.write(`${json ? jsonText(value) : human(value)}\n`),
+		result: (value, human) => print(stdout, json ? jsonText(value, "\t") : human(value), true),
+		line: (value, human) => print(stdout, json ? jsonText(value) : human(value)),
 		write: async (text) => {
-			if (stdout.write(text) === false)
-				await new Promise<void>((resolve) => streams.stdout.once?.("drain", resolve));
+			if (stdout.write(text) === false) await new Promise<void>((resolve) => stdout.once?.("drain", resolve));
 		},
 		note: (text) => {
-			if (!json) stderr.write(`${text}\n`);
+			if (!json) print(stderr, text);
 		},
-		alwaysNote: (text) => void stderr.write(`${text}\n`),
+		alwaysNote: (text) => print(stderr, text),
 		error: (error) => {
 			const { code, message, facts } = describe(error);
 			if (json) {
 				const type = `urn:althing:problem:${code}`;
 				stdout.write(`${jsonText({ type, title: "Error", detail: message, code, facts }, "\t")}\n`);
 			} else {
-				stderr.write(
-					`${errorColors.red("error:")} ${message.split("\n").map(printable).join("\n")} ${errorColors.dim(`(${printable(code)})`)}\n`,
+				print(
+					stderr,
+					`${errorColors.red("error:")} ${message.split("\n").map(printable).join("\n")} ${errorColors.dim(`(${printable(code)})`)}`,
+					true,
 				);
 			}
 		},

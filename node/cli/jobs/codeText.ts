@@ -2,7 +2,6 @@
 
 import { type CodeLine, linesOfDifference, linesOfFile, rowsOf } from "../../../src/jobs/codeLines.ts";
 import type { CodeReview } from "../../api/jobs/trainers.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { table } from "../common/text.ts";
 
@@ -30,6 +29,6 @@ export function codeText(
 	const rows = files.map(({ path, change, sizeBytes }) => [path, change, sizeBytes]);
 	return [
 		`Code of trainer ${trainer}, version ${code.slice(0, 12)}, ${compared}:\n${table(["FILE", "CHANGE", "BYTES"], rows, "", colors.bold)}`,
-		...blocks.map(keepAsWritten),
+		...blocks,
 	].join("\n\n");
 }

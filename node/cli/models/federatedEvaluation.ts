@@ -6,7 +6,6 @@ import type { JsonObject } from "../../api/common.ts";
 import type { FederatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -179,9 +178,7 @@ async function proposeOnFile(
 		return { ...job, warnings: job.warnings ?? [] };
 	});
 	await completeGrounds(node, out, dataset!, { prompt: false });
-	out.note(
-		keepAsWritten(`Each other member takes part with: althing job approve ${id.slice(0, 12)} --file FILE`),
-	);
+	out.note(`Each other member takes part with: althing job approve ${id.slice(0, 12)} --file FILE`);
 	return id;
 }
 
@@ -194,7 +191,7 @@ function refuseFederatedFile(file: string): AlthingError {
 			`Here, run: althing data add NAME ${quotePath(file)} --schema SCHEMA`,
 			"Each other member does the same with its own file.",
 			"If one lacks the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",
-			keepAsWritten("That member then runs: althing data add NAME FILE --schema-from YOUR_ORGANIZATION"),
+			"That member then runs: althing data add NAME FILE --schema-from YOUR_ORGANIZATION",
 			"Then repeat this command with --data NAME.",
 		].join("\n"),
 	);

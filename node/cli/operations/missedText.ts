@@ -4,7 +4,6 @@ import { quoteForShell } from "../../../src/shell.ts";
 import type { MissedJob, RecoveryView } from "../../api/data/recovery.ts";
 import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import { describeJob, explainUnattributed } from "../../recovery/unattributedText.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
@@ -19,9 +18,7 @@ export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors"
 		[...parts, unattributedText(view)].filter(Boolean).join("\n\n");
 	if (stage === "none") return withUnattributed(NO_SUCCESSOR);
 	if (request !== undefined)
-		return withUnattributed(
-			printable(`No member has reported: ${request.detail}. ${keepAsWritten(request.remedy)}`),
-		);
+		return withUnattributed(printable(`No member has reported: ${request.detail}. ${request.remedy}`));
 
 	const silent = stage === "collected" ? "not reported" : "not reported yet";
 	const reports = members.map(({ organization, reported, remark }) =>

@@ -6,7 +6,6 @@ import { type Restored, restore } from "../../backup/restore.ts";
 import { readPassphrase } from "../../keystore/passphrase.ts";
 import { listIncompleteReports } from "../../recovery/reportGaps.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { askingOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
@@ -59,7 +58,7 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 			[
 				"",
 				"Tell each other member to run:",
-				keepAsWritten(`  althing federation approve ${request.id}`),
+				`  althing federation approve ${request.id}`,
 				"If you stop waiting with Ctrl-C, the node goes on. `althing budget missed` shows how far it is.",
 			].join("\n"),
 		);

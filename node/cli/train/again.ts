@@ -8,7 +8,6 @@ import type { TrainChoices, TrainingProgress } from "../../api/jobs/trainings.ts
 import type { RpcClient } from "../../rpc/client.ts";
 import { misuse } from "../../training/requests.ts";
 import { nothingSpent, withCost } from "../../training/spending.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 import { type FormatFlags, statedByFlags } from "../data/formatOptions.ts";
@@ -71,9 +70,7 @@ export async function trainAgain(
 			if (delivery !== undefined) out.note(describeDelivery(choices.data, delivery));
 			if (federation)
 				out.note(
-					keepAsWritten(
-						`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
-					),
+					`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
 				);
 			// A node that trains alone may be a temporary one, which ends with this command.
 			const started = await followInterruptibly(follower, progress, options, federation === true);

@@ -7,7 +7,6 @@ import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JointProgress, Proposed } from "../../api/jobs/jointTraining.ts";
 import type { StartedTraining } from "../../api/jobs/trainings.ts";
 import { balanceOf } from "../../training/balance.ts";
-import { keepAsWritten } from "../common/commandLine.ts";
 import { printable, shortId } from "../common/text.ts";
 import { isPassing } from "../jobs/watch.ts";
 import { type Follower, refusalsIn } from "./result/following.ts";
@@ -48,7 +47,7 @@ function describeProposal({ earlier, name, dataset, measurement, isMeasured, tra
 			: `This was already proposed as job ${name} (${id}), and is not paid for again. To train once more, use --data ${dataset}.`,
 		...(isMeasured && training !== measurement
 			? []
-			: [keepAsWritten(`Each other member approves it once: althing job approve ${name} --file FILE`)]),
+			: [`Each other member approves it once: althing job approve ${name} --file FILE`]),
 	];
 	return lines.join("\n");
 }

@@ -112,7 +112,7 @@ describe.skipIf(process.geteuid?.() !== 0)("althing setup for the service", { ti
 			expect(await readNetwork()).toMatchObject({ listen, announce: [`/ip4/127.0.0.1/tcp/${port}`] });
 			expect(JSON.parse((await run(...setup)).stdout)).toMatchObject({ changed: false });
 			const { screen } = await machine.converse([...own, "data", "ls"], []);
-			expect(screen).toContain(`althing ${own.join(" ")} data add`);
+			expect(screen).toContain(`with: althing ${own.join(" ")}`);
 		} finally {
 			await run("stop");
 		}

@@ -3,11 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import {
-	completeCommands,
-	formatCorrectedCommand,
-	keepAsWritten,
-} from "../../../../node/cli/common/commandLine.ts";
+import { explainSuggestedCommands, formatCommand } from "../../../../node/cli/common/commandLine.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import { createSession, type GlobalOptions } from "../../../../node/cli/common/session.ts";
 
@@ -25,43 +21,53 @@ afterEach(() => {
 	rmSync(root, { recursive: true });
 });
 
-function print(options: GlobalOptions, text: string, isTTY = true): string {
-	let printed = "";
-	const stream = { isTTY, write: (chunk: string) => (printed += chunk) };
+function open(options: GlobalOptions, isTTY = true) {
+	const printed: string[] = [];
+	const stream = { isTTY, write: (chunk: string) => printed.push(chunk.trimEnd()) };
 	const out = createOutput(options.json === true, { stdout: stream, stderr: stream }, (message) =>
-		completeCommands(message, ["job", "init", "setup", "start"]),
+		explainSuggestedCommands(message, ["job", "init", "setup", "start"]),
 	);
 	createSession(options, out);
+	return { out, printed };
+}
+
+/** Checks that the text is printed unchanged, and returns the start of a command that the note gives. */
+function readAdvice(options: GlobalOptions, text: string, isTTY = true): string | undefined {
+	const { out, printed } = open(options, isTTY);
 	out.alwaysNote(text);
-	return printed.trimEnd();
+	expect(printed[0]).toBe(text);
+	return printed[1]?.split("with: ")[1];
 }
 
 it.each([
-	[{}, "althing"],
+	[{}, undefined],
 	[{ dataDir: "/srv/a $& b" }, "althing --data-dir '/srv/a $& b'"],
 	[{ url: "https://node.test", tokenFile: "/t" }, "althing --url https://node.test --token-file /t"],
+	[{ url: "https://ann:secret@node.test/a/?secret#secret" }, "althing --url https://node.test/a"],
 	[{ socket: "/run/a.sock" }, "althing --socket /run/a.sock"],
-])("repeats the options %j", (options, program) => {
-	expect(print(options, "Run `althing job ls`, or: althing job watch 1 && althing start")).toBe(
-		`Run \`${program} job ls\`, or: ${program} job watch 1 && ${program} start`,
-	);
+])("names the options %j, and changes no text", (options, start) => {
+	expect(readAdvice(options, "purpose: the althing job of May. Run `althing job ls`.")).toBe(start);
 });
 
-it.each([
-	"Let the user althing read /var/lib/althing start.",
-	"althing init --data-dir /srv/b",
-	"For the service, run `sudo althing setup`.",
-	keepAsWritten("Each other member runs: althing job approve 1"),
-	formatCorrectedCommand(["job", "show", "--data-dir=/srv/a"]),
-])("leaves %j alone", (text) => {
-	expect(print({ dataDir: "/srv/a" }, text)).toBe(text);
+it("adds nothing to a text without an incomplete command", () => {
+	const options = { dataDir: "/srv/a" };
+	expect(readAdvice(options, "Let the user althing read /var/lib/althing start.")).toBeUndefined();
+	expect(readAdvice(options, "For the service, run `sudo althing setup`.")).toBeUndefined();
+	expect(readAdvice(options, formatCommand(["start"]))).toBeUndefined();
 });
 
-it("changes nothing for a program, or if the shell's variable selects the node", () => {
-	expect(print({ dataDir: "/srv/a" }, "althing start", false)).toBe("althing start");
-	expect(print({ dataDir: "/srv/a", json: true }, "althing start")).toBe("althing start");
+it("adds nothing for a program, or if the shell's variable selects the node", () => {
+	expect(readAdvice({ dataDir: "/srv/a" }, "althing start", false)).toBeUndefined();
+	expect(readAdvice({ dataDir: "/srv/a", json: true }, "althing start")).toBeUndefined();
 	vi.stubEnv("ALTHING_DATA_DIR", "/srv/a");
-	expect(print({}, "althing start")).toBe("althing start");
+	expect(readAdvice({}, "althing start")).toBeUndefined();
+});
+
+it("repeats the note only at the end", () => {
+	const { out, printed } = open({ dataDir: "/srv/a" });
+	for (const text of ["althing job ls", "althing init"]) out.note(text);
+	out.error(new Error("althing start"));
+	expect(printed.map((line) => line.includes("/srv/a"))).toEqual([false, true, false, false, true]);
 });
 
 it.skipIf(!IS_ROOT)("adds sudo exactly if the user has typed it", () => {
@@ -73,10 +79,9 @@ it.skipIf(!IS_ROOT)("adds sudo exactly if the user has typed it", () => {
 		mkdirSync(dirname(join(root, file)), { recursive: true });
 		writeFileSync(join(root, file), "");
 	}
-	const text = "althing job ls; sudo althing start";
-	expect(print({}, text)).toBe("althing job ls; althing start");
+	expect(readAdvice({}, "althing start")).toBeUndefined();
 	vi.stubEnv("SUDO_COMMAND", "/usr/bin/althing status");
-	expect(print({}, text)).toBe("sudo althing job ls; sudo althing start");
+	expect(readAdvice({}, "althing start")).toBe("sudo althing");
 	vi.stubEnv("ALTHING_DATA_DIR", "/srv/a");
-	expect(print({}, "althing start")).toBe("sudo althing --data-dir /srv/a start");
+	expect(readAdvice({}, "althing start")).toBe("sudo althing --data-dir /srv/a");
 });
