@@ -264,6 +264,12 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{ name: "generated", minutes: 4, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{
+		name: "simulator",
+		minutes: 1,
+		tests: ["simulator/**"],
+		sources: ["node/{daemon,federation,jobs,store}", "test/simulator", "testnet/simulate"],
+	},
+	{
 		name: "robustness",
 		minutes: 4,
 		tests: ["daemon/{clear,cohortTree*,fastTurnedOff,normBound,reputation,selection*}"],

@@ -1,6 +1,6 @@
 /**
- * An in-memory network for tests and simulations, with seeded latency, loss and partitions in virtual or real
- * time. It passes the same contract tests as libp2p (`test/node/network/contract.ts`). It encrypts nothing
+ * An in-memory network for tests and simulations, with seeded latency, loss, partitions and broken links in virtual
+ * or real time. It passes the same contract tests as libp2p (`test/node/network/contract.ts`). It encrypts nothing
  * and must not carry real data.
  *
  * ```ts
@@ -24,6 +24,7 @@ import {
 	type RequestHandler,
 	type RequestOptions,
 } from "../../node/network/port.ts";
+import { type LinkCondition, namePair, Routes } from "./routes.ts";
 
 /** A simulation's source of time. */
 export interface SimulationClock {
@@ -161,7 +162,12 @@ export interface WorldOptions {
 	readonly lossRate?: number;
 	readonly maxBlobBytes?: number;
 	readonly acknowledgeMs?: number;
+	/** Supplies the condition of every direct link, instead of `setLink`. Call `changed` when an answer changes. */
+	readonly findLink?: (a: PeerId, b: PeerId) => LinkCondition;
 }
+
+const OPEN: LinkCondition = { state: "open" };
+const DOWN: LinkCondition = { state: "down" };
 
 /** The simulated nodes and the links between them. */
 export class SimulatedWorld {
@@ -173,6 +179,11 @@ export class SimulatedWorld {
 	readonly #bytesPerSecond: number;
 	readonly #nodes = new Map<PeerId, SimulatedNetwork>();
 	readonly #side = new Map<PeerId, number>();
+	readonly #links = new Map<string, LinkCondition>();
+	readonly #findLink: (a: PeerId, b: PeerId) => LinkCondition;
+	/** The packets that wait on a stalled link. */
+	readonly #stalled: (() => void)[] = [];
+	readonly routes = new Routes((a, b) => this.findDirectLink(a, b));
 	lossRate: number;
 
 	constructor(options: WorldOptions) {
@@ -183,14 +194,18 @@ export class SimulatedWorld {
 		this.#random = seededGeneratorForTests(options.seed);
 		this.#latencyMs = options.latencyMs ?? [0, 0];
 		this.#bytesPerSecond = options.bytesPerSecond ?? Number.POSITIVE_INFINITY;
+		this.#findLink = options.findLink ?? ((a, b) => this.#links.get(namePair(a, b)) ?? OPEN);
 	}
 
-	/** Adds a node, which may have left earlier. */
-	join(self: PeerId, membership: SimulatedMembership): SimulatedNetwork {
+	/**
+	 * Adds a node, which may have left earlier.
+	 * @param clock runs this node's handlers and timeouts
+	 */
+	join(self: PeerId, membership: SimulatedMembership, clock = this.clock): SimulatedNetwork {
 		if (this.#nodes.has(self)) {
 			throw new AlthingError("network.already_joined", `${self} is already in the simulated world.`);
 		}
-		const node = new SimulatedNetwork(this, self, membership);
+		const node = new SimulatedNetwork(this, self, membership, clock);
 		this.#nodes.set(self, node);
 		this.changed();
 		return node;
@@ -214,9 +229,37 @@ export class SimulatedWorld {
 		this.partition();
 	}
 
+	/** Breaks, stalls, slows or repairs the direct link of one pair. */
+	setLink(a: PeerId, b: PeerId, condition: LinkCondition): void {
+		this.#links.set(namePair(a, b), condition);
+		this.changed();
+	}
+
 	/** Makes every node recheck its connections. Call this after a membership change. */
 	changed(): void {
-		for (const node of this.#nodes.values()) node.recheck();
+		do for (const node of this.#nodes.values()) node.recheck();
+		while (this.routes.dropBroken());
+		for (const retry of this.#stalled.splice(0)) retry();
+	}
+
+	/** Closes a pair's link, and opens it again through a third node or directly. */
+	reroute(from: PeerId, to: PeerId, via?: PeerId): void {
+		this.routes.reroute(from, to, via, () => this.changed());
+		this.changed();
+	}
+
+	findDirectLink(a: PeerId, b: PeerId): LinkCondition {
+		if (a === b || !this.#nodes.has(a) || !this.#nodes.has(b)) return DOWN;
+		return (this.#side.get(a) ?? 0) === (this.#side.get(b) ?? 0) ? this.#findLink(a, b) : DOWN;
+	}
+
+	/** Calls `arrive` on the receiver's clock after the delay, or later if the link is stalled by then. */
+	transmit(from: PeerId, to: SimulatedNetwork, delayMs: number, arrive: () => void): void {
+		to.clock.after(delayMs, () => {
+			const isStalled = this.routes.findLegs(from, to.self)?.some(({ state }) => state === "stalled");
+			if (isStalled) this.#stalled.push(() => this.transmit(from, to, 0, arrive));
+			else arrive();
+		});
 	}
 
 	nodes(): Iterable<SimulatedNetwork> {
@@ -225,19 +268,33 @@ export class SimulatedWorld {
 
 	/** Returns the destination node if it is reachable. */
 	reach(from: PeerId, to: PeerId): SimulatedNetwork | undefined {
-		if (!this.#nodes.has(from) || from === to) return undefined;
-		if ((this.#side.get(from) ?? 0) !== (this.#side.get(to) ?? 0)) return undefined;
-		return this.#nodes.get(to);
+		return this.routes.findLegs(from, to) && this.#nodes.get(to);
 	}
 
-	delayMs(sizeBytes: number): number {
+	/** Draws a packet's time on its way, and counts it for a member that carries the link. */
+	drawDelayMs(from: PeerId, to: PeerId, sizeBytes: number): number {
+		const detour = this.routes.findDetour(from, to);
+		if (detour !== undefined) detour.sizeBytes += sizeBytes;
 		const [least, most] = this.#latencyMs;
-		return least + (most - least) * this.#random() + (sizeBytes / this.#bytesPerSecond) * 1000;
+		let delayMs = 0;
+		for (const { latencyMs = 0, bytesPerSecond = this.#bytesPerSecond } of this.routes.findLegs(from, to) ?? [
+			OPEN,
+		])
+			delayMs += least + (most - least) * this.#random() + (sizeBytes / bytesPerSecond) * 1000 + latencyMs;
+		return delayMs;
 	}
 
 	loses(): boolean {
 		return this.lossRate > 0 && this.#random() < this.lossRate;
 	}
+}
+
+interface Announcement {
+	readonly author: PeerId;
+	readonly topic: string;
+	readonly body: Uint8Array;
+	/** The nodes that it has been sent to over an open link. */
+	readonly reached: Set<SimulatedNetwork>;
 }
 
 interface Counters {
@@ -249,20 +306,32 @@ interface Counters {
 
 export class SimulatedNetwork implements Network {
 	readonly self: PeerId;
+	readonly clock: SimulationClock;
+	/** Links through a third member. */
+	readonly detours = {
+		linkThrough: (peer: PeerId, via: PeerId): Promise<void> => this.#linkThrough(peer, via),
+		linkDirectly: (peer: PeerId): Promise<boolean> => this.#linkDirectly(peer),
+		carried: () =>
+			this.#world.routes
+				.listDetours()
+				.flatMap(({ pair, via, sizeBytes }) => (via === this.self ? { pair, sizeBytes } : [])),
+	};
 	readonly #world: SimulatedWorld;
 	readonly #membership: SimulatedMembership;
 	readonly #sizes: PayloadLimits;
 	readonly #handlers = new Handlers();
 	readonly #observers = new Set<(peer: PeerId, connected: boolean) => void>();
 	readonly #connected = new Set<PeerId>();
+	readonly #heard = new WeakSet<Announcement>();
 	readonly #counters = new Map<PeerId, Counters>();
-	/** Packets in transit, in one FIFO queue per peer and channel. */
-	readonly #lanes = new Map<string, { arrive: (() => void) | undefined }[]>();
+	/** Packets in transit, in one FIFO queue per receiver and channel. */
+	readonly #lanes = new WeakMap<SimulatedNetwork, Map<string, { arrive: (() => void) | undefined }[]>>();
 	/** Callbacks that fail the pending requests to each peer. */
 	readonly #pending = new Map<PeerId, Set<() => void>>();
 
-	constructor(world: SimulatedWorld, self: PeerId, membership: SimulatedMembership) {
+	constructor(world: SimulatedWorld, self: PeerId, membership: SimulatedMembership, clock: SimulationClock) {
 		this.#world = world;
+		this.clock = clock;
 		this.#sizes = new PayloadLimits({
 			maxBlobBytes: world.maxBlobBytes,
 			maxJobBlobBytes: MAX_JOB_PAYLOAD_BYTES,
@@ -342,13 +411,7 @@ export class SimulatedNetwork implements Network {
 		if (body.length > MAX_ANNOUNCEMENT_BYTES) {
 			throw tooLarge("announcement", body.length, MAX_ANNOUNCEMENT_BYTES);
 		}
-		for (const node of this.#world.nodes()) {
-			if (this.#world.reach(this.self, node.self) === undefined || this.#world.loses()) continue;
-			const copied = body.slice();
-			this.#world.clock.after(this.#world.delayMs(body.length), () => {
-				if (this.#world.reach(this.self, node.self) === node) node.#announced(this.self, topic, copied);
-			});
-		}
+		this.#spread({ author: this.self, topic, body: body.slice(), reached: new Set([this]) });
 	}
 
 	onAnnouncement(topic: string, handler: AnnouncementHandler): () => void {
@@ -362,6 +425,7 @@ export class SimulatedNetwork implements Network {
 			peer,
 			connected: this.#connected.has(peer),
 			addresses: [],
+			...this.#describeDetour(peer),
 			...this.#count(peer),
 		}));
 	}
@@ -388,23 +452,82 @@ export class SimulatedNetwork implements Network {
 		}
 	}
 
+	#describeDetour(peer: PeerId): { via?: PeerId } {
+		const via = this.#world.routes.findDetour(this.self, peer)?.via;
+		return via === undefined ? {} : { via };
+	}
+
+	async #linkThrough(peer: PeerId, via: PeerId): Promise<void> {
+		const world = this.#world;
+		await this.#awaitDial(via);
+		const [carrier, remote] = [world.reach(this.self, via), world.reach(via, peer)];
+		if (carrier === undefined || remote === undefined || peer === this.self) throw unreachable(peer);
+		const legs = [world.findDirectLink(this.self, via), ...(world.routes.findLegs(via, peer) ?? [])];
+		const isAllowed = [this, carrier, remote].every((node) =>
+			[this.self, via, peer].every(
+				(other) => other === node.self || node.#membership.classify(other) === "member",
+			),
+		);
+		if (!isAllowed || world.routes.findDetour(this.self, via) || legs.some(({ state }) => state !== "open"))
+			throw unreachable(peer);
+		world.reroute(this.self, peer, via);
+		if (world.routes.findDetour(this.self, peer) === undefined) throw unreachable(peer);
+	}
+
+	async #linkDirectly(peer: PeerId): Promise<boolean> {
+		await this.#awaitDial(peer);
+		if (this.#world.findDirectLink(this.self, peer).state !== "open") return false;
+		if (this.#world.routes.findDetour(this.self, peer)) this.#world.reroute(this.self, peer);
+		return true;
+	}
+
+	/** A dial and its handshake take about four one-way delays. */
+	#awaitDial(peer: PeerId): Promise<void> {
+		return new Promise((resolve) =>
+			this.clock.after(4 * this.#world.drawDelayMs(this.self, peer, 0), resolve),
+		);
+	}
+
+	/** Passes an announcement to the reachable nodes that it is not on its way to yet. Their subscribers pass it on. */
+	#spread(announcement: Announcement): void {
+		const { author, topic, body, reached } = announcement;
+		const world = this.#world;
+		for (const node of world.nodes()) {
+			const legs = world.routes.findLegs(this.self, node.self);
+			if (reached.has(node) || legs === undefined) continue;
+			if (legs.every(({ state }) => state === "open")) reached.add(node);
+			if (world.loses()) continue;
+			world.transmit(this.self, node, world.drawDelayMs(this.self, node.self, body.length), () => {
+				const isRefused = [author, this.self].some((peer) => node.#membership.classify(peer) !== "member");
+				if (world.reach(this.self, node.self) !== node || isRefused || node.#heard.has(announcement)) return;
+				node.#heard.add(announcement);
+				node.#seen(this.self, body.length);
+				const handlers = [...node.#handlers.announced(topic)];
+				if (handlers.length > 0) node.#spread(announcement);
+				for (const handler of handlers) handler(author, body.slice());
+			});
+		}
+	}
+
 	/** Calls `arrive` in `delayMs`, but not before the arrivals that were sent earlier on the lane. */
-	#inOrder(lane: string, delayMs: number, arrive: () => void): void {
-		const queue = this.#lanes.get(lane) ?? [];
-		this.#lanes.set(lane, queue);
+	#inOrder(remote: SimulatedNetwork, lane: string, delayMs: number, arrive: () => void): void {
+		const lanes = this.#lanes.get(remote) ?? new Map();
+		this.#lanes.set(remote, lanes);
+		const queue: { arrive: (() => void) | undefined }[] = lanes.get(lane) ?? [];
+		lanes.set(lane, queue);
 		const entry: { arrive: (() => void) | undefined } = { arrive: undefined };
 		queue.push(entry);
-		this.#world.clock.after(delayMs, () => {
+		this.#world.transmit(this.self, remote, delayMs, () => {
 			entry.arrive = arrive;
 			while (queue[0]?.arrive !== undefined) queue.shift()?.arrive?.();
-			if (queue.length === 0 && this.#lanes.get(lane) === queue) this.#lanes.delete(lane);
+			if (queue.length === 0 && lanes.get(lane) === queue) lanes.delete(lane);
 		});
 	}
 
 	#tell(peer: PeerId, connected: boolean): void {
 		if (connected) this.#connected.add(peer);
 		else this.#connected.delete(peer);
-		this.#world.clock.after(0, () => {
+		this.clock.after(0, () => {
 			for (const observer of this.#observers) observer(peer, connected);
 		});
 	}
@@ -421,7 +544,7 @@ export class SimulatedNetwork implements Network {
 			answer: (sizeBytes: number, settle: () => T) => void,
 		) => void,
 	): Promise<T> {
-		const { clock } = this.#world;
+		const { clock } = this;
 		const remote = this.#world.reach(this.self, to);
 		const sentMs = clock.nowMs();
 		return new Promise((resolve, reject) => {
@@ -436,7 +559,15 @@ export class SimulatedNetwork implements Network {
 				settled();
 				reject(unreachable(to));
 			};
-			const cancelTimeout = clock.after(timeoutMs, () => {
+			const sizeBytes = sizeOf(packet);
+			// As with libp2p, a payload that keeps moving has no deadline.
+			const rates =
+				this.#world.routes.findLegs(this.self, to)?.map(({ bytesPerSecond }) => bytesPerSecond) ?? [];
+			const payloadMs = rates.reduce(
+				(sum: number, rate) => sum + (rate ? (1000 * (packet.blob?.length ?? 0)) / rate : 0),
+				0,
+			);
+			const cancelTimeout = clock.after(timeoutMs + payloadMs, () => {
 				settled();
 				reject(new AlthingError("network.timeout", `${to} did not answer in time.`));
 			});
@@ -446,12 +577,11 @@ export class SimulatedNetwork implements Network {
 				return;
 			}
 			const received = copy(packet);
-			const sizeBytes = sizeOf(packet);
 			this.#count(to).bytesOut += sizeBytes;
 			// Losses are drawn when the packet is sent, so that a run is reproducible from its seed.
 			const losesThere = this.#world.loses();
 			const losesBack = this.#world.loses();
-			this.#inOrder(`${to}|${lane}`, this.#world.delayMs(sizeBytes), () => {
+			this.#inOrder(remote, lane, this.#world.drawDelayMs(this.self, to, sizeBytes), () => {
 				if (losesThere || this.#world.reach(this.self, to) !== remote) {
 					lost();
 					return;
@@ -459,7 +589,7 @@ export class SimulatedNetwork implements Network {
 				remote.#seen(this.self, sizeBytes);
 				deliver(remote, received, (answerBytes, settle) => {
 					remote.#count(this.self).bytesOut += answerBytes;
-					clock.after(this.#world.delayMs(answerBytes), () => {
+					this.#world.transmit(to, this, this.#world.drawDelayMs(to, this.self, answerBytes), () => {
 						if (losesBack || this.#world.reach(to, this.self) !== this) {
 							lost();
 							return;
@@ -528,16 +658,10 @@ export class SimulatedNetwork implements Network {
 		}
 	}
 
-	#announced(from: PeerId, topic: string, body: Uint8Array): void {
-		if (this.#membership.classify(from) !== "member") return;
-		this.#seen(from, body.length);
-		for (const handler of this.#handlers.announced(topic)) handler(from, body);
-	}
-
 	#seen(peer: PeerId, sizeBytes: number): void {
 		const counters = this.#count(peer);
 		counters.bytesIn += sizeBytes;
-		counters.lastSeenMs = this.#world.clock.nowMs();
+		counters.lastSeenMs = this.clock.nowMs();
 	}
 
 	#count(peer: PeerId): Counters {

@@ -1,0 +1,48 @@
+/** Prepares a process for simulations. It is loaded with `--import`, before any of the product's modules. */
+import { enableCompileCache, registerHooks, syncBuiltinESMExports } from "node:module";
+import { join } from "node:path";
+import { simulateAsyncFiles } from "./disk/asyncFiles.ts";
+import { simulateSyncFiles } from "./disk/syncFiles.ts";
+import { orderNativeWork } from "./system/nativeWork.ts";
+import { simulateProcessObject } from "./system/processObject.ts";
+import { simulateRandomness } from "./system/randomness.ts";
+import { simulateSockets } from "./system/sockets.ts";
+import { simulateThreads, THREAD_QUERY, wrapWorkerScript } from "./system/threads.ts";
+import { simulateClocks, simulateTimers } from "./system/timers.ts";
+
+/** Modules that are replaced, and for which importers. */
+const REPLACED = [
+	{ module: /\/libp2p\/index\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./network/libp2p.ts" },
+	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
+];
+
+enableCompileCache(join(import.meta.dirname, "../../../reports/compiled"));
+process.env.ORT_DISABLE_TELEMETRY = "1";
+simulateTimers();
+simulateClocks();
+simulateRandomness();
+simulateProcessObject();
+simulateThreads();
+simulateSockets();
+simulateSyncFiles();
+simulateAsyncFiles();
+orderNativeWork();
+syncBuiltinESMExports();
+
+registerHooks({
+	resolve(specifier, context, next) {
+		const replaced = REPLACED.find(
+			({ module, importer }) => module.test(specifier) && importer.test(context.parentURL ?? ""),
+		);
+		return next(replaced === undefined ? specifier : new URL(replaced.by, import.meta.url).href, context);
+	},
+	// With this hook, Node.js also reads modules synchronously, so that `import()` ends within its event.
+	load(url, context, next) {
+		const loaded = next(url, context);
+		if (!url.endsWith(THREAD_QUERY)) return loaded;
+		return {
+			format: "module",
+			source: wrapWorkerScript(Buffer.from(loaded.source as Uint8Array).toString()),
+		};
+	},
+});

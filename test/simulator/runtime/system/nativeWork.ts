@@ -1,0 +1,50 @@
+/** Makes work on native threads end in a fixed order, and in no simulated time. */
+import crypto from "node:crypto";
+import { createRequire } from "node:module";
+import zlib from "node:zlib";
+import { currentProcess, intercept } from "./process.ts";
+import { awaitNative } from "./scheduler.ts";
+
+/** Replaces a function that calls back by its synchronous form. */
+function runInEvent<Target extends object>(
+	target: Target,
+	name: keyof Target,
+	work: (...given: never[]) => unknown,
+) {
+	intercept(target, name, (process, ...given) => {
+		const done = given.pop();
+		process.later(0, () => work(...(given as never[]))).then((result) => done(null, result), done);
+	});
+}
+
+/** DuckDB has no synchronous calls. The clock waits for each one, and an event then hands over its result. */
+function awaitDuckDb(): void {
+	const require = createRequire(import.meta.url);
+	const addon = require("@duckdb/node-bindings");
+	const bindings: Record<string, unknown> = {};
+	for (const name of Object.getOwnPropertyNames(addon)) {
+		const value = addon[name];
+		bindings[name] = value;
+		if (typeof value !== "function") continue;
+		bindings[name] = (...given: unknown[]) => {
+			const result = value.apply(addon, given);
+			const process = result instanceof Promise ? currentProcess() : undefined;
+			if (process === undefined) return result;
+			awaitNative(result).catch(() => {});
+			return process.later(0, () => result);
+		};
+	}
+	(require.cache[require.resolve("@duckdb/node-bindings")] as NodeJS.Module).exports = bindings;
+}
+
+export function orderNativeWork(): void {
+	runInEvent(zlib, "zstdCompress", zlib.zstdCompressSync);
+	runInEvent(zlib, "zstdDecompress", zlib.zstdDecompressSync);
+	runInEvent(crypto, "argon2", crypto.argon2Sync);
+	awaitDuckDb();
+	// A module that is being loaded is shared, so it must finish even if the process that asked for it ends.
+	for (const name of ["compile", "instantiate"] as const) {
+		const real = WebAssembly[name] as (...given: unknown[]) => Promise<unknown>;
+		intercept(WebAssembly, name, (_, ...given) => awaitNative(real(...given)));
+	}
+}
