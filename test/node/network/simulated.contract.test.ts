@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { realClock, SimulatedWorld, VirtualClock } from "../../../testnet/simulate/network.ts";
 import { codeOf, MAX_BLOB_BYTES, networkContract } from "./contract.ts";
+import { detourContract } from "./detourContract.ts";
 import { bytes, peerOf, string, TestMembership } from "./fixtures.ts";
 
 const NAMES = ["a", "b", "c"] as const;
@@ -30,6 +31,18 @@ networkContract("simulated", async () => {
 			c = world.join(peerOf("c"), memberships.c);
 			return c;
 		},
+	};
+});
+
+detourContract("simulated", async (names) => {
+	const world = new SimulatedWorld({ clock: realClock, seed: 1, latencyMs: [0, 3] });
+	const memberships = names.map(() => new TestMembership(names));
+	for (const membership of memberships) membership.onChange(() => world.changed());
+	return {
+		members: memberships.map((membership, index) => world.join(peerOf(names[index] as string), membership)),
+		memberships,
+		cut: (one, other) => world.setLink(one.self, other.self, { state: "down" }),
+		repair: (one, other) => world.setLink(one.self, other.self, { state: "open" }),
 	};
 });
 

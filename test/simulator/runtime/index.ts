@@ -12,10 +12,11 @@
  * });
  * ```
  */
-import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { found } from "./founding.ts";
+import { addTables } from "./samples.ts";
 import { Simulation } from "./simulation.ts";
 import type { Limits } from "./system/scheduler.ts";
 
@@ -28,6 +29,7 @@ const FOUNDED_AT_MS = Date.parse("2027-01-15T12:00:00Z");
 const BEGINS_AT_MS = FOUNDED_AT_MS + 3_600_000;
 const DEFAULT_LIMITS: Limits = { maximumMs: 2 * 86_400_000, maximumEvents: 5_000_000 };
 const DEFAULT_LATENCY_MS = [5, 25] as const;
+const RESERVE_FILE = "disk.reserve";
 
 /** The settings that differ from the product's defaults, so that no person has to approve each step. */
 export const DEFAULT_CONFIG = { policy: { autoApproveJobs: true, autoApproveMembers: true } };
@@ -38,6 +40,8 @@ export interface ScenarioOptions extends Partial<Limits> {
 	readonly members: number;
 	/** The charter's rules. Each distinct value of `members` and `rules` is founded once per process. */
 	readonly rules?: Record<string, unknown>;
+	/** Whether each member begins with its table registered, as after `addTables`. That saves registering it each time. */
+	readonly hasTables?: boolean;
 	/** Returns a member's node.yaml, without its organization. Default: {@link DEFAULT_CONFIG}. */
 	readonly config?: (index: number) => object;
 	/** The range of every link's one-way latency. */
@@ -83,7 +87,7 @@ async function playScenario<Result>(
 	script: (simulation: Simulation) => Promise<Result>,
 ): Promise<Outcome<Result>> {
 	const { members, rules = chooseDefaultRules(members), config = () => DEFAULT_CONFIG } = options;
-	const saved = members === 0 ? undefined : await foundOnce(members, rules);
+	const saved = members === 0 ? undefined : await foundOnce(members, rules, options.hasTables === true);
 	const before = process.cpuUsage();
 	const simulation = createSimulation(`${options.seed}`, BEGINS_AT_MS, options.latencyMs, saved);
 	const limits = { ...DEFAULT_LIMITS, ...options };
@@ -114,8 +118,12 @@ function createSimulation(
 	return new Simulation({ seed, folder: live, epochMs, latencyMs });
 }
 
-async function foundOnce(members: number, rules: Record<string, unknown>): Promise<string> {
-	const key = JSON.stringify([members, rules]);
+async function foundOnce(
+	members: number,
+	rules: Record<string, unknown>,
+	hasTables: boolean,
+): Promise<string> {
+	const key = JSON.stringify([members, rules, hasTables]);
 	const known = founded.get(key);
 	if (known !== undefined) return known;
 
@@ -127,6 +135,7 @@ async function foundOnce(members: number, rules: Record<string, unknown>): Promi
 			await site.start();
 		}
 		await found(simulation, sites, rules);
+		if (hasTables) await addTables(sites);
 		await Promise.all(sites.map((site) => site.stop()));
 	}, DEFAULT_LIMITS);
 	const saved = join(root, `founded-${founded.size}`);
@@ -135,7 +144,13 @@ async function foundOnce(members: number, rules: Record<string, unknown>): Promi
 	return saved;
 }
 
-/** With a filter, Node.js keeps the modes of folders. */
+/** Copies a reserve of disk space as a sparse file, since only its size matters. */
 function copyFolder(from: string, to: string): void {
-	cpSync(from, to, { recursive: true, preserveTimestamps: true, filter: () => true });
+	function filter(source: string, target: string): boolean {
+		if (basename(source) !== RESERVE_FILE) return true;
+		writeFileSync(target, "", { mode: 0o600 });
+		truncateSync(target, statSync(source).size);
+		return false;
+	}
+	cpSync(from, to, { recursive: true, preserveTimestamps: true, filter });
 }

@@ -13,6 +13,7 @@ import { simulateClocks, simulateTimers } from "./system/timers.ts";
 /** Modules that are replaced, and for which importers. */
 const REPLACED = [
 	{ module: /\/libp2p\/index\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./network/libp2p.ts" },
+	{ module: /\/selfTests\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./selfTests.ts" },
 	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
 ];
 

@@ -10,7 +10,9 @@ import type { CASE_NAMES } from "./names.ts";
 type Three = [Site, Site, Site];
 
 function withThree(seed: number, script: (simulation: Simulation, ...sites: Three) => Promise<void>) {
-	return simulate({ seed, members: 3 }, (simulation) => script(simulation, ...(simulation.sites as Three)));
+	return simulate({ seed, members: 3, hasTables: true }, (simulation) =>
+		script(simulation, ...(simulation.sites as Three)),
+	);
 }
 
 function withMachine(script: (site: Site, path: string) => Promise<void>) {
@@ -51,7 +53,6 @@ function awaitPacket(simulation: Simulation, site: Site, prefix: string, count =
 
 function trainThroughCrash(seed: number) {
 	return withThree(seed, async (simulation, first, second) => {
-		await addTables(simulation.sites);
 		const job = await submit(first);
 		await awaitPacket(simulation, second, "training/", 20);
 		second.crash();
@@ -123,7 +124,6 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 
 	"a node that exits on a disk error starts again": () =>
 		withThree(1, async (simulation, first, second) => {
-			await addTables(simulation.sites);
 			second.disk.failingWrites = Number.POSITIVE_INFINITY;
 			const job = await submit(first, buildCount());
 			await simulation.until(() => !second.isRunning, 60_000);
@@ -163,7 +163,6 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 
 	"slow links and slow workers take simulated time": () =>
 		withThree(1, async (simulation, first, second, third) => {
-			await addTables(simulation.sites);
 			for (const site of simulation.sites) site.contributionMs = 120_000;
 			for (const site of [second, third]) simulation.network.slow(first, site, { latencyMs: 700 });
 			const job = await submit(first, buildTraining({ rounds: 2 }));
