@@ -72,7 +72,14 @@ export function servicesOf(
 	const { datasets, budgets, models, privacy, tuning, forecastThread, approvals, curves } = parts.data;
 	const { federation, federationCommands, keys, keyUses: openings, recovery } = parts.membership;
 	const status = async () => statusOf(node, federation, jobs);
-	const resources = new Resources({ directory, pool, budgets, federation, threads: config.training.threads });
+	const resources = new Resources({
+		directory,
+		space: store.space,
+		pool,
+		budgets,
+		federation,
+		threads: config.training.threads,
+	});
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
 	const registers = new Registers({ store, datasets, jobs, trainers, curves, policy: config.policy });
 	const approvalService = new Approvals({
@@ -261,6 +268,7 @@ async function examined(
 	]);
 	return examineNode({
 		directory,
+		isDiskFull: node.space.isFull,
 		config,
 		federation,
 		budgetTime: budgets.time,

@@ -135,5 +135,6 @@ function ownAbsence(
 
 	if (state === "expired") return "aborted";
 	if (state === "aborted" || state === "failed") return state;
+	if (withdrawals.lacksDisk(jobId)) return "disk_full";
 	return withdrawals.has(jobId) ? "withdrawn" : undefined;
 }

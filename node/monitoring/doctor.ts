@@ -11,6 +11,7 @@ import {
 	protectionOf,
 } from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
+import { FREE_SPACE_REMEDY } from "../api/diskFull.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 import type { ScheduleView } from "../api/jobs/schedules.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
@@ -44,6 +45,7 @@ interface AccountStanding {
 
 export async function examineNode(node: {
 	readonly directory: string;
+	readonly isDiskFull?: boolean;
 	readonly config: NodeConfig;
 	readonly federation: Federation;
 	readonly budgetTime: BudgetTime;
@@ -66,7 +68,7 @@ export async function examineNode(node: {
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
-		await disk(node.directory),
+		await disk(node.directory, node.isDiskFull),
 		clock(),
 		...(await membersClocks(node.federation)),
 		...budgetClock(node.budgetTime),
@@ -87,11 +89,11 @@ export async function examineNode(node: {
 	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
 }
 
-async function disk(directory: string): Promise<Check> {
-	const { state, freeBytes } = await diskOf(directory);
-	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}`;
+async function disk(directory: string, isFull = false): Promise<Check> {
+	const { state, freeBytes } = await diskOf(directory, isFull);
+	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}${isFull ? ", but writes fail and jobs are paused" : ""}`;
 	if (state === "ok") return { name: "disk", state, detail };
-	return { name: "disk", state, detail, remedy: "free space or move the data directory to a larger disk" };
+	return { name: "disk", state, detail, remedy: FREE_SPACE_REMEDY };
 }
 
 /** The wall and monotonic clocks at startup. If they diverge, the wall clock was set manually. */

@@ -6,6 +6,7 @@ import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 import { measureDisk } from "../store/freeSpace.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
@@ -22,6 +23,7 @@ const ASK_AGAIN_MS = 3_000;
 
 export interface ResourceParts {
 	readonly directory: string;
+	readonly space?: Pick<DiskSpace, "isFull">;
 	readonly threads: number;
 	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
 	readonly budgets: Pick<Budgets, "time">;
@@ -30,9 +32,14 @@ export interface ResourceParts {
 	};
 }
 
-/** Returns the size and free space of a directory's file system, excluding space reserved for root. */
-export async function diskOf(directory: string): Promise<NodeResources["disk"]> {
+/**
+ * Returns the size and free space of a directory's file system, excluding space reserved for root.
+ * @param isFull whether writes fail. Free space does not show that for a quota
+ */
+export async function diskOf(directory: string, isFull = false): Promise<NodeResources["disk"]> {
 	const { freeBytes, sizeBytes } = await measureDisk(directory);
+	if (isFull) return { state: "failed", freeBytes, sizeBytes };
+
 	const low = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
 	return { state: freeBytes < COMFORTABLE_DISK_BYTES ? low : "ok", freeBytes, sizeBytes };
 }
@@ -48,8 +55,8 @@ export class Resources {
 
 	/** Waits up to two seconds for a member that is connected and does not answer. */
 	async read(): Promise<NodeResources> {
-		const { directory, threads, pool } = this.#parts;
-		const [disk, members] = await Promise.all([diskOf(directory), this.#memberClocks()]);
+		const { directory, space, threads, pool } = this.#parts;
+		const [disk, members] = await Promise.all([diskOf(directory, space?.isFull), this.#memberClocks()]);
 		const { running, waiting } = pool.load();
 		const { user, system } = process.cpuUsage();
 		return {

@@ -1,7 +1,15 @@
 /** A member's data directory is a small tmpfs, which another program fills. Each test continues from the one before it. */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import {
+	appendFileSync,
+	closeSync,
+	mkdtempSync,
+	openSync,
+	readFileSync,
+	rmSync,
+	truncateSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
@@ -79,7 +87,10 @@ describe.skipIf(!canMount)("a node on a full disk", () => {
 		);
 		expect((await althing("status")).stdout).toContain("The disk is full");
 		const { checks } = await small.call("node.doctor", {});
-		expect(checks.find(({ name }) => name === "disk")).toMatchObject({ state: "failed" });
+		expect(checks.find(({ name }) => name === "disk")).toMatchObject({
+			state: "failed",
+			detail: expect.stringContaining("jobs are paused"),
+		});
 	}
 
 	it("pauses its job", SLOW, async () => {
@@ -97,6 +108,21 @@ describe.skipIf(!canMount)("a node on a full disk", () => {
 			await small.start();
 		}
 		await expectPaused();
+	});
+
+	it("still answers when its journal waits for space", SLOW, async () => {
+		truncateSync(join(small.directory, "disk.reserve"), 2 * 2 ** 20);
+		clearInterval(filling);
+		startFilling();
+
+		// Each call is logged, and the first whose entry does not fit stays unanswered for now.
+		const codes: string[] = [];
+		await vi.waitFor(() => {
+			small.call("job.resume", { job: paused }).catch(({ code }) => codes.push(code));
+			expect(codes).toContain("store.disk_full");
+		}, PATIENTLY);
+		await expectPaused();
+		expect((await althing("disk", "show")).code).toBe(0);
 	});
 
 	it("removes the ended job's data, and not the paused job's", SLOW, async () => {

@@ -3,7 +3,8 @@
  * connected, so the others could not tell it from a slow one.
  *
  * A member speaks only for itself and only to participants, so a false answer achieves no more than silence would.
- * An answer has no reason or error code, because those can depend on records.
+ * An answer has no reason or error code, because those can depend on records. The exception is a full disk, which only
+ * the operator can remedy.
  */
 import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -20,10 +21,11 @@ const PEERS_PER_POLL = 64;
 const JOBS_PER_QUESTION = 256;
 const MAX_BODY_BYTES = 64 * JOBS_PER_QUESTION;
 
-const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed"]);
+const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed", "disk_full"]);
 /**
  * `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. A member that
  * has `removed` an ended job's data cannot help another to catch up.
+ * At a member that reports `disk_full`, the job is paused until there is space.
  */
 export type Absence = z.infer<typeof absenceSchema>;
 
@@ -60,10 +62,13 @@ export class Absences {
 			const absences = await Promise.all(jobIds.map((jobId) => ownAbsence(jobId, from)));
 
 			const { versions } = this.#network;
-			const readsRemoved =
-				versions === undefined ||
-				lackedBy<Capability>(versions.of(from) ?? {}, ["removed-jobs"]).length === 0;
-			const told = absences.map((absence) => (absence === "removed" && !readsRemoved ? "failed" : absence));
+			const lacks = (capability: Capability) =>
+				versions !== undefined && lackedBy(versions.of(from) ?? {}, [capability]).length > 0;
+			const told = absences.map((absence) => {
+				if (absence === "removed" && lacks("removed-jobs")) return "failed";
+				if (absence === "disk_full" && lacks("edition-5")) return "failed";
+				return absence;
+			});
 			return { body: encodeCanonical(told.map((absence) => absence ?? null)) };
 		});
 	}

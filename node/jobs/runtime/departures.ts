@@ -25,6 +25,7 @@ const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
 	failed: (names) => `The job has failed at ${names}.`,
 	withdrawn: (names) => `${names} declined or failed to contribute to this round.`,
 	removed: (names) => `${names} ended the job and removed its data.`,
+	disk_full: (names) => `The job is paused at ${names} for lack of disk space.`,
 };
 
 export class Departures {
@@ -66,15 +67,21 @@ export class Departures {
 		const { participants = [], participation } = job;
 		if (this.#absences.of(job).size === 0) return undefined;
 
-		const out = this.#absent(job, ["aborted", "failed", "withdrawn", "removed"]).filter((peer) =>
+		const out = this.#absent(job, ["aborted", "failed", "withdrawn", "removed", "disk_full"]).filter((peer) =>
 			participants.includes(peer),
 		);
 		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
 		const lacked = this.#lacked(
 			job,
-			hasEnoughInputs ? this.#absent(job, ["aborted", "failed", "removed"]) : out,
+			hasEnoughInputs ? this.#absent(job, ["aborted", "failed", "removed", "disk_full"]) : out,
 		);
 		if (lacked.length === 0) return undefined;
+
+		if (lacked.every((peer) => this.#absences.of(job).get(peer) === "disk_full"))
+			return {
+				cause: { code: "disk_full", members: [...lacked] },
+				message: `${this.#explain(job, lacked)} It continues automatically once space is freed there, for example with \`althing disk free --older-than 0\`.`,
+			};
 
 		const errors = lacked.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
 		const advice =

@@ -18,7 +18,7 @@ function pausedAt({ peer }: Member, text: string): object {
 
 it("pauses a job, tells its partners, outlasts crashes, and resumes when there is space", async () => {
 	const members = await startMembers();
-	const [full] = members;
+	const [full, partner] = members;
 	const { space } = full.options.store;
 	faults.set("contribute", { error: ENOSPC, peer: full.peer });
 	const job = await full.submit("fixed");
@@ -30,6 +30,7 @@ it("pauses a job, tells its partners, outlasts crashes, and resumes when there i
 		await full.start({ startup: { isAfterCrash: true, haltsJobs: false } });
 		await full.checkUntil(job, pausedAt(full, "althing disk free"));
 	}
+	await partner.checkUntil(job, pausedAt(full, "The job is paused at Site 0"));
 
 	await space.check();
 	await full.checkUntil(job, { state: "completed" });
