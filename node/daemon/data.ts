@@ -41,7 +41,7 @@ import { createWorkerPool, type WorkerPool } from "../workers/workerPool.ts";
 import type { NodeEntries } from "./auditEntries.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import { secretFilesOf } from "./secretFiles.ts";
-import { keepEmptyingCopies } from "./unusedCopies.ts";
+import { ServiceCopies } from "./unusedCopies.ts";
 
 const COPIES_FOLDER = defineDataFile("copies", "discard");
 
@@ -53,6 +53,7 @@ interface DataParts extends Part {
 	readonly shelved: JournalState["shelved"];
 	readonly budgets: Budgets;
 	readonly datasets: Datasets;
+	readonly serviceCopies: ServiceCopies;
 	readonly approvals: StandingApprovals;
 	readonly jointRuns: JointRuns;
 	readonly fileApprovals: FileApprovals;
@@ -114,7 +115,7 @@ export async function openData(
 	const stopRenewals = keepRenewing(budgets, node.report);
 	const stopClockWarnings = warnWhileRenewalIsPaused(() => budgets.time, node.log);
 	const datasets = await openDatasets(node, store, budgets);
-	const stopEmptyingCopies = await keepEmptyingCopies(node, datasets);
+	const serviceCopies = await ServiceCopies.open(node, datasets);
 	const { ray } = node.config.data;
 	const cluster = ray && new Cluster({ ...ray, keyFile: resolve(node.directory, ray.keyFile) });
 	datasets.streams.folders.useExecutor(cluster);
@@ -143,6 +144,7 @@ export async function openData(
 		shelved: state.shelved,
 		budgets,
 		datasets,
+		serviceCopies,
 		approvals: await StandingApprovals.open({ self: node.self.peer, audit: store.audit, datasets, budgets }),
 		jointRuns,
 		fileApprovals: new FileApprovals({
@@ -166,7 +168,7 @@ export async function openData(
 			await accountant.stop();
 			await forecastThread.stop();
 			stopClockWarnings();
-			stopEmptyingCopies();
+			serviceCopies.stop();
 			await stopRenewals();
 			await stopBudgetClock();
 		},

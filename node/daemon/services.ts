@@ -81,7 +81,16 @@ export function servicesOf(
 		threads: config.training.threads,
 	});
 	const forecasts = new Forecasts({ store, datasets, jobs, thread: forecastThread });
-	const registers = new Registers({ store, datasets, jobs, trainers, curves, policy: config.policy });
+	const { serviceCopies } = parts.data;
+	const registers = new Registers({
+		store,
+		datasets,
+		jobs,
+		trainers,
+		curves,
+		serviceCopies,
+		policy: config.policy,
+	});
 	const approvalService = new Approvals({
 		self: self.peer,
 		approvals,

@@ -19,7 +19,14 @@ import {
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Output } from "./output.ts";
 import { isRoot, locateService } from "./service.ts";
-import { checkOriginal, deleteCopies, locateCopy, locateOriginal, updateCopies } from "./serviceCopies.ts";
+import {
+	checkOriginal,
+	deleteCopies,
+	locateCopy,
+	locateOriginal,
+	releaseCopies,
+	updateCopies,
+} from "./serviceCopies.ts";
 import { printable } from "./text.ts";
 
 /** The parameters that name something for the node to read. `file` may hold them too. */
@@ -77,7 +84,9 @@ export class ServiceAccess {
 	/** Deletes each copy that no dataset uses, also if an earlier command, the dashboard or the node has left it. */
 	async deleteUnusedCopies(): Promise<void> {
 		// A command that runs the node itself has given up root's rights.
-		const copies = isRoot() ? listCopies() : [];
+		if (!isRoot()) return;
+		releaseCopies();
+		const copies = listCopies();
 		if (copies.length === 0) return;
 		// Another command may register its copy and end while the node's answer is on its way.
 		const held = listHeldCopies();

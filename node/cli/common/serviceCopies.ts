@@ -53,6 +53,11 @@ export async function updateCopies(path: string): Promise<void> {
 	for (const copy of listWithCatalogs(locateCopy(path))) if (!copies.includes(copy)) rmSync(copy);
 }
 
+/** Ends this command's hold. Otherwise another process that gets the same id would seem to need the copies. */
+export function releaseCopies(): void {
+	rmSync(join(locateService().heldCopies, String(process.pid)), { force: true });
+}
+
 function requireCopyable(path: string): void {
 	const named = basename(path) === IMAGE_TABLE ? dirname(path) : path;
 	const refuse = (reason: string) =>

@@ -22,6 +22,11 @@ export interface ErasuresOptions {
 	readonly jobs: Pick<AllJobs, "abort" | "abortable" | "check" | "list" | "show" | "submit" | "using">;
 	readonly trainers: Pick<Trainers, "eraseLogs">;
 	readonly curves: Pick<SiteCurves, "erase">;
+	/** The system service's copies of data files. Both methods throw AlthingError `compliance.copy_remains`. */
+	readonly serviceCopies?: {
+		requireUnshared(erased: readonly string[]): Promise<void>;
+		requireEmptied(): Promise<void>;
+	};
 }
 
 /** A retraining that passed every check and is about to be proposed. Without `start` it starts from random parameters. */
@@ -82,7 +87,7 @@ export class Erasures {
 	 * Withdraws a dataset and stops its jobs. Safe to repeat after a crash. The source data and models are not
 	 * deleted.
 	 * @param shared also withdraw datasets of the same account that hold other records
-	 * @throws AlthingError `compliance.shared_budget`, before anything is changed
+	 * @throws AlthingError `compliance.shared_budget`, before anything is changed, or `compliance.copy_remains`
 	 */
 	async erase(
 		dataset: string,
@@ -90,10 +95,11 @@ export class Erasures {
 		context: CallContext,
 		shared = false,
 	): Promise<Erased> {
-		const { store, datasets, trainers, curves } = this.#options;
+		const { store, datasets, trainers, curves, serviceCopies } = this.#options;
 		const history = await completedDescent(store);
 		const removed = await this.#inAccountOf(dataset, history);
 		if (!shared) this.#requireCopies(dataset, removed);
+		await serviceCopies?.requireUnshared([dataset, ...removed]);
 		for (const name of removed) {
 			const { content, addedAt } = datasets.get(name) ?? {};
 			if (content !== undefined) await this.#withdrawn.put(`${name}/${addedAt}`, { content });
@@ -106,6 +112,8 @@ export class Erasures {
 		// Any trainer may have read the same file, whatever dataset it is registered for.
 		await trainers.eraseLogs();
 		await curves.erase(stopped);
+		// The registers and the dashboard take the entry below to mean that the erasure is complete.
+		await serviceCopies?.requireEmptied();
 		// Logged last, so that every read of these records has an earlier entry.
 		await store.audit.append({
 			type: "erasure.ordered",

@@ -118,7 +118,7 @@ export const registerMethods = [
 			stopped: z.array(z.string()),
 			jobs: z.array(affectedJobSchema),
 		}),
-		errors: ["data.not_found", "compliance.shared_budget", ...NO_OPEN_REQUEST],
+		errors: ["data.not_found", "compliance.shared_budget", "compliance.copy_remains", ...NO_OPEN_REQUEST],
 		timeoutMs,
 		handler: (context, params) =>
 			context.services.registers.erase(params.dataset, params.reference, context, params.shared),

@@ -1091,7 +1091,7 @@ error of the class that is named here.
     \code{reference}: text.
     \code{shared}: TRUE or FALSE.
     Roles: admin, privacy_officer.
-    Errors: \code{data.not_found}, \code{compliance.shared_budget}, \code{compliance.request_not_found}, \code{compliance.already_closed}.}
+    Errors: \code{data.not_found}, \code{compliance.shared_budget}, \code{compliance.copy_remains}, \code{compliance.request_not_found}, \code{compliance.already_closed}.}
   \item{\code{node$erasure$retrain(job, start = NULL)}}{Propose a job again without the withdrawn records; `start` is a model hash or `random`.
     \code{job}: text.
     \code{start}: text or "random".

@@ -53,8 +53,15 @@ describe.skipIf(process.geteuid?.() !== 0)("the service's copies", { timeout: 24
 		expect([copy, locateCopy("later.csv")].map(existsSync)).toEqual([true, true]);
 
 		await rm(machine.at("home/later.csv"));
+		expect((await machine.json("data", "ls")).stderr).toContain("later.csv is gone");
+		const hold = `run/althing-copies/${process.pid}`;
+		await machine.write(hold, `${copy}\0`);
+		expect(await machine.json(...socket, "compliance", "erase", "patients")).toMatchObject({
+			code: "compliance.copy_remains",
+		});
+		await rm(machine.at(hold));
 		const erased = await machine.json("compliance", "erase", "patients");
-		expect(erased).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("later.csv is gone") });
+		expect(erased).toMatchObject({ exitCode: 0 });
 		expect([copy, locateCopy("later.csv")].map(existsSync)).toEqual([false, false]);
 		expect(existsSync(machine.at("home/patients.csv"))).toBe(true);
 	});

@@ -1,6 +1,15 @@
 /** Root's client of the system service, against a scripted node. */
 
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+	chmodSync,
+	chownSync,
+	mkdirSync,
+	mkdtempSync,
+	readdirSync,
+	readFileSync,
+	rmSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -9,7 +18,7 @@ import { locateCopy } from "../../../node/cli/common/serviceCopies.ts";
 import { readMappingFile } from "../../../node/cli/data/mappingFile.ts";
 import { borrowNodeRights } from "../../../node/cli/data/nodePaths.ts";
 import { exportCharter } from "../../../node/cli/operations/charterExport.ts";
-import { keepEmptyingCopies } from "../../../node/daemon/unusedCopies.ts";
+import { ServiceCopies } from "../../../node/daemon/unusedCopies.ts";
 import { schemaFrom } from "../../../node/data/declarations.ts";
 import { listCopies } from "../../../node/lifecycle/serviceCopies.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
@@ -95,6 +104,12 @@ describe.skipIf(process.geteuid?.() !== 0)("root's client of the service", () =>
 		expect(await runCommand(["data.match", { path }])).toEqual(["new.csv"]);
 	});
 
+	it("leaves no hold behind for a later process with the same id", async () => {
+		const { root, write, runCommand } = createService();
+		await runCommand(["data.add", { path: write("home/new.csv") }]);
+		expect(readdirSync(join(root, "run/althing-copies"))).toEqual([]);
+	});
+
 	it("keeps a copy that another command is reading", async () => {
 		const { write, runCommand } = createService();
 		const path = write("home/new.csv");
@@ -122,8 +137,9 @@ describe.skipIf(process.geteuid?.() !== 0)("root's client of the service", () =>
 		const datasets = {
 			paths: async () => ({ datasets: [{ name: "ward", paths: [locateCopy(kept)] }] }),
 			onRemoved() {},
+			latest: () => undefined,
 		};
-		await keepEmptyingCopies({ directory: join(root, "var/lib/althing"), log: console as never }, datasets);
+		await ServiceCopies.open({ directory: join(root, "var/lib/althing"), log: console as never }, datasets);
 		expect(readCopies()).toEqual(["records", "records", ""]);
 		rmSync(list);
 		await vi.runAllTimersAsync();

@@ -5176,7 +5176,7 @@ class ErasureMethods(Group):
         """Withdraw a dataset: unregister it, stop its jobs, and mark dependent models and results for retraining.
 
         Roles: admin, privacy_officer.
-        Errors: data.not_found, compliance.shared_budget, compliance.request_not_found, compliance.already_closed.
+        Errors: data.not_found, compliance.shared_budget, compliance.copy_remains, compliance.request_not_found, compliance.already_closed.
         """
         return self._call("erasure.order", {"dataset": dataset, "reference": reference, "shared": shared})
 
