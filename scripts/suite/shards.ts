@@ -20,8 +20,8 @@ export const INSTALL_MINUTES = {
 	containers: 1.2,
 	nfpm: 2.5,
 	grype: 0.3,
-	actionlint: 0.4,
 	ansible: 0.4,
+	actionlint: 0.4,
 } as const;
 
 export type Need = keyof typeof INSTALL_MINUTES;
