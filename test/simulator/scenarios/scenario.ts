@@ -1,0 +1,83 @@
+/**
+ * A scenario is plain JSON: a federation and a list of steps. Sites are numbered from 0. A step that has lost its
+ * precondition is skipped, so any sublist of the steps is a scenario too.
+ */
+import type { UnsyncedFate } from "../runtime/disk/disk.ts";
+import type { Cut } from "../runtime/network/wires.ts";
+
+export interface Scenario {
+	/** Decides keys, noise, latencies and the order of events. */
+	readonly seed: number;
+	/** The number of members at the start, each with the file `patients.csv` registered as `patients`. */
+	readonly members: number;
+	/** Two members always have sums of two. */
+	readonly charter: "default" | "sumsOfTwo";
+	/** Whether the scenario founds the federation itself, instead of starting from a copy. */
+	readonly isFresh?: boolean;
+	/** The sites that do not approve jobs automatically. */
+	readonly manual?: readonly number[];
+	readonly steps: readonly Step[];
+}
+
+/** Steps begin in order. Each waits for all that it names, counted from the beginning of the previous step. */
+export interface Wait {
+	/** First waits until the earlier actions have returned and their jobs have ended, or for a few minutes at most. */
+	readonly afterQuiet?: boolean;
+	/** Then waits for this many packets of jobs, or until no job is running. */
+	readonly afterPackets?: number;
+	readonly afterMs?: number;
+}
+
+export type Step = Wait & (Action | Fault);
+
+/** A job without `epsilon` is exact. `label` is how later steps refer to it. */
+export interface JobStep {
+	readonly site: number;
+	readonly label: number;
+	readonly dataset: string;
+	readonly epsilon?: number;
+	readonly waitsForAll?: boolean;
+}
+
+/** What a person does at a site. */
+export type Action =
+	| ({ readonly kind: "train"; readonly rounds: number } & JobStep)
+	| ({ readonly kind: "query" | "study" } & JobStep)
+	/** `althing train FILE --federation`, which every partner approves with its own `patients.csv`. */
+	| {
+			readonly kind: "trainFile";
+			readonly site: number;
+			readonly label: number;
+			readonly epsilon: number;
+			readonly ignore?: string;
+	  }
+	| { readonly kind: "approve" | "reject" | "abort"; readonly site: number; readonly label: number }
+	/** Every running site registers a file under this name. Equal file names at one site mean equal records. */
+	| { readonly kind: "register"; readonly dataset: string; readonly file: string }
+	/** Sets the limit of the budget that `patients.csv` is charged to. */
+	| { readonly kind: "limit"; readonly site: number; readonly epsilon: number }
+	/** `restore` replaces the disk by the last good backup, has the partners approve, and unfreezes. */
+	| { readonly kind: "backUp" | "restore" | "freeDisk" | "leave"; readonly site: number }
+	/** `site` invites a new site, which takes the next number. */
+	| { readonly kind: "join"; readonly site: number }
+	| { readonly kind: "remove"; readonly site: number; readonly other: number };
+
+/** What goes wrong. It is repaired after `forMs`, or never if that is absent. */
+export type Fault = { readonly site: number; readonly forMs?: number } & (
+	| { readonly kind: "kill" | "stop" | "pause" | "loseDisk" }
+	| { readonly kind: "powerCut"; readonly unsynced: UnsyncedFate }
+	| { readonly kind: "cut"; readonly other: number; readonly how: Cut; readonly isOneWay?: boolean }
+	/** Separates `site` and `others` from the rest. */
+	| { readonly kind: "partition"; readonly others: readonly number[]; readonly how: Cut }
+	| { readonly kind: "flap"; readonly other: number; readonly downMs: number; readonly upMs: number }
+	| { readonly kind: "slowLink"; readonly other: number; readonly latencyMs: number }
+	| { readonly kind: "slowSite"; readonly contributionMs: number }
+	| { readonly kind: "clock"; readonly offsetMs: number }
+	| { readonly kind: "fullDisk"; readonly freeBytes: number }
+	/** Every write fails while it lasts. */
+	| { readonly kind: "ioError" }
+	/** `position`, from 0 to 1, chooses among the files of the store. It is never repaired. */
+	| { readonly kind: "flipBit"; readonly position: number }
+);
+
+export type StepKind = Step["kind"];
