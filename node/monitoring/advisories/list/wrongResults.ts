@@ -928,4 +928,16 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		requires: [["statistics"]],
 		unchecked: "The node does not record the encoding that such a file names.",
 	},
+	{
+		id: "ALT-141",
+		severity: "medium",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["294ce6c8"],
+		subject: "a backup of a node whose disk had damaged a file",
+		fault: "it was reported as good, although a restore could fail or lack a model",
+		remedy:
+			"Make a new backup, and [verify](../how-to/backup-and-upgrade.md#verify-a-backup) those that you keep.",
+		unchecked: "The node cannot read its earlier backups.",
+	},
 ];
