@@ -1,16 +1,29 @@
 /** Runs a script in a process that is prepared for simulations. A test's own process cannot be, since it is shared. */
 import { execFile } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
+export const SIMULATOR_FLAGS = [
+	"--disable-warning=ExperimentalWarning",
+	"--import",
+	join(import.meta.dirname, "prepare.ts"),
+];
+
+/** Names a folder from {@link createRoot}, through which successive processes share their founded federations. */
+export const ROOT_VARIABLE = "ALTHING_SIMULATOR_ROOT";
+
+/** Creates a folder for the sites' disks, in memory if possible. It is removed when this process exits. */
+export function createRoot(): string {
+	const root = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "althing-simulator-"));
+	process.on("exit", () => rmSync(root, { recursive: true, force: true, maxRetries: 3 }));
+	return root;
+}
+
 /** Resolves with the lines of JSON that the script prints. Rejects if it exits with an error. */
 export async function runSimulator<Line>(script: string, ...args: string[]): Promise<Line[]> {
-	const flags = [
-		"--disable-warning=ExperimentalWarning",
-		"--import",
-		join(import.meta.dirname, "prepare.ts"),
-	];
-	const { stdout } = await promisify(execFile)(process.execPath, [...flags, script, ...args], {
+	const { stdout } = await promisify(execFile)(process.execPath, [...SIMULATOR_FLAGS, script, ...args], {
 		maxBuffer: 2 ** 28,
 	});
 	return stdout.split("\n").flatMap((line) => (line === "" ? [] : [JSON.parse(line)]));

@@ -12,9 +12,10 @@
  * });
  * ```
  */
-import { cpSync, existsSync, mkdtempSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { hash } from "node:crypto";
+import { cpSync, existsSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
+import { createRoot, ROOT_VARIABLE } from "./command.ts";
 import { found } from "./founding.ts";
 import { addTables } from "./samples.ts";
 import { Simulation } from "./simulation.ts";
@@ -58,11 +59,8 @@ export interface Outcome<Result> {
 	readonly cpuMs: number;
 }
 
-const root = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "althing-simulator-"));
-process.on("exit", () => rmSync(root, { recursive: true, force: true }));
+const root = process.env[ROOT_VARIABLE] ?? createRoot();
 const live = join(root, "live");
-/** The folders of founded federations, by their members and rules. */
-const founded = new Map<string, string>();
 let isBusy = false;
 
 /**
@@ -124,8 +122,8 @@ async function foundOnce(
 	hasTables: boolean,
 ): Promise<string> {
 	const key = JSON.stringify([members, rules, hasTables]);
-	const known = founded.get(key);
-	if (known !== undefined) return known;
+	const saved = join(root, `founded-${hash("sha256", key).slice(0, 16)}`);
+	if (existsSync(saved)) return saved;
 
 	const simulation = createSimulation(key, FOUNDED_AT_MS);
 	await simulation.play(async () => {
@@ -138,9 +136,7 @@ async function foundOnce(
 		if (hasTables) await addTables(sites);
 		await Promise.all(sites.map((site) => site.stop()));
 	}, DEFAULT_LIMITS);
-	const saved = join(root, `founded-${founded.size}`);
-	copyFolder(live, saved);
-	founded.set(key, saved);
+	renameSync(live, saved);
 	return saved;
 }
 

@@ -46,6 +46,8 @@ export class Site implements NetworkHost {
 	peer = "";
 	/** How each run of the node has ended. A crash or kill is `SIGKILL`. */
 	readonly exits: { readonly atMs: number; readonly exit: Exit }[] = [];
+	/** Is called when a run of the node has ended, outside any simulated process. */
+	onExit: (exit: Exit) => void = () => {};
 	readonly #output: string[] = [];
 	#daemon: SimulatedProcess | undefined;
 	#hasPower = true;
@@ -125,6 +127,7 @@ export class Site implements NetworkHost {
 		daemon.onEnd((exit) => {
 			this.exits.push({ atMs: this.system.scheduler.nowMs, exit });
 			if (this.#hasPower) this.#closeLinks();
+			this.onExit(exit);
 		});
 		this.#hasPower = true;
 		this.#closeLinks();

@@ -85,6 +85,8 @@ export interface Run {
 	readonly history: History;
 	/** Ends a fault that still holds, and starts the node if the fault had stopped it. */
 	repair(fault: FaultRecord): Promise<void>;
+	/** Counts an event for the report, by a name such as `cause/approval`. */
+	count(name: string): void;
 	/** Returns a site's number in the scenario. */
 	findIndex(site: Site): number;
 }

@@ -10,8 +10,10 @@ export interface Scenario {
 	readonly seed: number;
 	/** The number of members at the start, each with the file `patients.csv` registered as `patients`. */
 	readonly members: number;
-	/** Two members always have sums of two. */
+	/** `sumsOfTwo` needs 60% of the members in a sum instead of 80%. Two members always have sums of two. */
 	readonly charter: "default" | "sumsOfTwo";
+	/** Whether the charter also allows jobs without differential privacy. */
+	readonly allowsExact?: boolean;
 	/** Whether the scenario founds the federation itself, instead of starting from a copy. */
 	readonly isFresh?: boolean;
 	/** The sites that do not approve jobs automatically. */
@@ -23,7 +25,7 @@ export interface Scenario {
 export interface Wait {
 	/** First waits until the earlier actions have returned and their jobs have ended, or for a few minutes at most. */
 	readonly afterQuiet?: boolean;
-	/** Then waits for this many packets of jobs, or until no job is running. */
+	/** Then waits for this many packets of jobs, or until the jobs fall silent. */
 	readonly afterPackets?: number;
 	readonly afterMs?: number;
 }

@@ -1,0 +1,153 @@
+/** `npm run simulate`: plays scenarios, and exits with 1 if one fails. See ../README.md. */
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { Command, InvalidArgumentError } from "commander";
+import { generateScenario } from "./generate.ts";
+import { STEP_KINDS } from "./kinds.ts";
+import { compareRuns, describeReport, listFailureNames, type Report } from "./report.ts";
+import { Runner } from "./runner.ts";
+import type { Scenario, StepKind } from "./scenario.ts";
+import { shrinkScenario } from "./shrink.ts";
+import { Summary } from "./summary.ts";
+
+const FOLDER = "reports/simulator";
+
+interface Flags {
+	readonly seeds: readonly [number, number];
+	readonly seed?: number;
+	readonly file?: string;
+	readonly summarize?: string[];
+	readonly with?: StepKind[];
+	readonly without?: StepKind[];
+	readonly members?: number;
+	readonly minutes?: number;
+	readonly workers: number;
+	readonly report: string;
+	readonly replay: boolean;
+	readonly shrink?: true | string;
+	readonly shrinkRuns: number;
+}
+
+const flags = new Command("npm run simulate --")
+	.option("--seeds <first..last>", "play a range of seeds, and print a summary", parseRange, [1, 100])
+	.option("--seed <number>", "play one seed, and print its story", parseNumber)
+	.option("--file <json>", "play a saved scenario, and print its story")
+	.option("--summarize <jsonl...>", "print the summary of earlier reports")
+	.option("--with <kinds>", `give every scenario these steps: ${STEP_KINDS.join(", ")}`, parseKinds)
+	.option("--without <kinds>", "leave out these steps", parseKinds)
+	.option("--members <number>", "the size of every federation, from 2 to 7", parseMembers)
+	.option("--minutes <number>", "begin no scenario after this time", parseNumber)
+	.option("--workers <number>", "the number of processes", parseNumber, 1)
+	.option("--report <jsonl>", "the file that gets one line for each scenario", `${FOLDER}/report.jsonl`)
+	.option("--no-replay", "do not play failing seeds a second time")
+	.option(
+		"--shrink [check/code]",
+		`shrink the first scenario of each failure, or of this one, into ${FOLDER}`,
+	)
+	.option("--shrink-runs <number>", "the most runs for shrinking one scenario", parseNumber, 40)
+	.parse()
+	.opts<Flags>();
+
+// Exiting removes the runners' folders, which a signal's default action would not.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
+const summary = new Summary();
+const shrunkFailures = new Set<string>();
+
+if (flags.summarize !== undefined) summarizeFiles(flags.summarize);
+else if (flags.file !== undefined) await playOne(JSON.parse(readFileSync(flags.file, "utf8")));
+else if (flags.seed !== undefined) await playOne(generateScenario(flags.seed, flags));
+else await playRange();
+process.exitCode = summary.failed > 0 ? 1 : 0;
+
+function summarizeFiles(files: readonly string[]): void {
+	for (const file of files)
+		for (const line of readFileSync(file, "utf8").split("\n")) if (line !== "") summary.add(JSON.parse(line));
+	console.log(`${summary.describeCoverage()}\n\n${summary.describeOutcome()}`);
+}
+
+async function playOne(scenario: Scenario): Promise<void> {
+	const runner = new Runner();
+	const report = await runner.play(scenario);
+	summary.add(report);
+	console.log(`${describeReport(report)}\nDigest ${report.digest}, ${report.cpuMs} ms of CPU time.`);
+	await shrinkNewFailures(runner, scenario, report);
+	await runner.close();
+}
+
+async function playRange(): Promise<void> {
+	const deadlineMs = Date.now() + 60_000 * (flags.minutes ?? Number.POSITIVE_INFINITY);
+	let [nextSeed, lastSeed] = flags.seeds;
+	mkdirSync(dirname(flags.report), { recursive: true });
+	writeFileSync(flags.report, "");
+
+	async function work(runner: Runner): Promise<void> {
+		while (nextSeed <= lastSeed && Date.now() < deadlineMs) {
+			const scenario = generateScenario(nextSeed++, flags);
+			let report = await runner.play(scenario);
+			const names = listFailureNames(report);
+			if (names.length > 0) console.log(`${names.join(", ")}: ${describeReplay(scenario.seed)}`);
+			if (names.length > 0 && flags.replay)
+				report = { ...report, replay: compareRuns(report, await runner.play(scenario)) };
+			appendFileSync(flags.report, `${JSON.stringify(report)}\n`);
+			summary.add(report);
+			await shrinkNewFailures(runner, scenario, report);
+		}
+		await runner.close();
+	}
+	const runners = Array.from({ length: flags.workers }, () => new Runner());
+	await Promise.all(runners.map(work));
+	const seconds = runners.reduce((sum, { cpuMs }) => sum + cpuMs / 1000, 0);
+	console.log(`\n${summary.describeCoverage()}\n\n${summary.describeOutcome()}`);
+	console.log(`With loading, founding, replays and shrinking, the CPU time was ${seconds.toFixed(0)} s.`);
+}
+
+async function shrinkNewFailures(runner: Runner, scenario: Scenario, report: Report): Promise<void> {
+	for (const name of listFailureNames(report)) {
+		if ((flags.shrink !== true && flags.shrink !== name) || shrunkFailures.has(name)) continue;
+		shrunkFailures.add(name);
+		let smallest = report;
+		async function stillFails(candidate: Scenario): Promise<boolean> {
+			const played = await runner.play(candidate);
+			const isSame = listFailureNames(played).includes(name);
+			if (isSame) smallest = played;
+			return isSame;
+		}
+		const shrunk = await shrinkScenario(scenario, stillFails, flags.shrinkRuns);
+		const file = `${FOLDER}/${name.replaceAll(/\W/g, "-")}-${scenario.seed}.json`;
+		mkdirSync(FOLDER, { recursive: true });
+		writeFileSync(file, `${JSON.stringify(shrunk, undefined, "\t")}\n`);
+		console.log(
+			`\nShrunk from ${scenario.steps.length} to ${shrunk.steps.length} steps.\n${describeReport(smallest)}`,
+		);
+		console.log(`Replay it with: npm run simulate -- --file ${file}\n`);
+	}
+}
+
+/** The restrictions are part of what a seed means. */
+function describeReplay(seed: number): string {
+	const names = (["with", "without", "members"] as const).filter((name) => flags[name] !== undefined);
+	return [`npm run simulate -- --seed ${seed}`, ...names.map((name) => `--${name} ${flags[name]}`)].join(" ");
+}
+
+function parseNumber(text: string): number {
+	if (!/^\d+(\.\d+)?$/.test(text)) throw new InvalidArgumentError("Give a number.");
+	return Number(text);
+}
+
+function parseMembers(text: string): number {
+	if (!/^[2-7]$/.test(text)) throw new InvalidArgumentError("Give a number from 2 to 7.");
+	return Number(text);
+}
+
+function parseRange(text: string): [number, number] {
+	const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(text) ?? [];
+	if (first === undefined) throw new InvalidArgumentError("Give a range such as 1..100.");
+	return [Number(first), Number(last)];
+}
+
+function parseKinds(text: string): StepKind[] {
+	const kinds = text.split(",") as StepKind[];
+	if (!kinds.every((kind) => STEP_KINDS.includes(kind)))
+		throw new InvalidArgumentError(`Choose among ${STEP_KINDS.join(",")}.`);
+	return kinds;
+}
