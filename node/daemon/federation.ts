@@ -165,6 +165,7 @@ class FederatedJobs {
 			charterByHash: (hash) => federation.charterByHash(hash),
 			unconfirmed: () => federation.unconfirmed,
 			holdsJobs: () => federation.holdsJobs,
+			brokenLinks: () => federation.brokenLinks(),
 			beacons: keyUses.beacons,
 			offersOf: (peer) => this.#offers.offersOf(peer),
 		});

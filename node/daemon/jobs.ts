@@ -41,6 +41,7 @@ type JobScope = Pick<
 	| "charterByHash"
 	| "unconfirmed"
 	| "holdsJobs"
+	| "brokenLinks"
 	| "beacons"
 	| "offersOf"
 >;

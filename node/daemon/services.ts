@@ -320,6 +320,7 @@ function peersOf({ chain, network }: Federation): PeerView[] {
 			...(member === undefined ? {} : { organization: member.organization }),
 			member: member !== undefined,
 			connected: state.connected,
+			...(state.via !== undefined && { via: state.via }),
 			...(state.rttMs === undefined ? {} : { rttMs: state.rttMs }),
 			...(state.lastSeenMs === undefined
 				? {}

@@ -15,6 +15,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 	const { chain, network, unconfirmed } = federation;
 	const { queued, uses } = jobs.load();
 	const pausedRenewal = node.later.budgets && pausedRenewalText(node.later.budgets.time);
+	const [brokenLinks, carriedLinks] = [federation.brokenLinks(), federation.carriedLinks()];
 	const commit = runningCommit();
 	return {
 		peer: node.self.peer,
@@ -38,6 +39,8 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 		...(pausedRenewal && { pausedRenewal }),
 		...(node.space.isFull && { diskFull: DISK_FULL_NOTICE }),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
+		...(brokenLinks.length > 0 && { brokenLinks }),
+		...(carriedLinks.length > 0 && { carriedLinks }),
 		runningJobs: jobs.running,
 		queuedJobs: [...queued],
 		work: [...uses],

@@ -22,7 +22,7 @@ import {
 import type { AppliedRequest } from "../../protocols/threshold/index.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JoinParams, PendingRequest as PendingView } from "../api/federation/membership.ts";
-import type { BrokenLink } from "../api/operations/links.ts";
+import type { BrokenLink, CarriedLinkView } from "../api/operations/links.ts";
 import {
 	createLibp2pNetwork,
 	type Libp2pNetwork,
@@ -176,6 +176,11 @@ export class Federation {
 	/** Returns the pairs of running members that have no direct link. */
 	brokenLinks(): BrokenLink[] {
 		return this.#isMember ? (this.#links?.broken() ?? []) : [];
+	}
+
+	/** Returns the links that this node relays for other members. */
+	carriedLinks(): CarriedLinkView[] {
+		return this.#isMember ? (this.#links?.carried() ?? []) : [];
 	}
 
 	/** Returns the requests that await an answer. */

@@ -36,6 +36,7 @@ import type { StandingShares } from "./standingShares.ts";
 import { heldView, withPartResults } from "./status/heldViews.ts";
 import { judgeDraft, ownRefusal } from "./status/jobCheck.ts";
 import { showsMetrics } from "./status/jobViews.ts";
+import { withBrokenLinks } from "./status/linkNotices.ts";
 import { schemaFitOf } from "./status/schemaFit.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 
@@ -241,7 +242,7 @@ export class Jobs implements Omit<JobService, "check"> {
 		const job = await this.open(params.job);
 		const status = await this.#parts.reports.status(job, context?.caller);
 		const held = heldView(job, this.#parts);
-		return { ...status, ...(held && { held }) };
+		return withBrokenLinks({ ...status, ...(held && { held }) }, this.#options.brokenLinks?.() ?? []);
 	}
 
 	async rounds(params: { job: string; first: number }): ReturnType<JobService["rounds"]> {

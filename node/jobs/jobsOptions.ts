@@ -6,6 +6,7 @@ import type { Charter } from "../../protocols/federation/index.ts";
 import type { OfferList } from "../../protocols/offers/offerList.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
+import type { BrokenLink } from "../api/operations/links.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { StartingModels } from "../models/startingModels.ts";
@@ -51,6 +52,8 @@ export interface JobsOptions extends JobProgressOptions {
 	readonly unconfirmed?: () => string | undefined;
 	/** Whether every job needs a person's approval until then. */
 	readonly holdsJobs?: () => boolean;
+	/** Returns the pairs of members that have no direct link; absent for single-organization jobs. */
+	readonly brokenLinks?: () => readonly BrokenLink[];
 	/** Beacons from the federation's key; absent for single-organization jobs. */
 	readonly beacons?: JobBeacons | undefined;
 	/** Returns a member's published schemas, if they are known; absent for single-organization jobs. */

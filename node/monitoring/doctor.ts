@@ -22,7 +22,7 @@ import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
 import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
-import { candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
+import { brokenLinkChecks, candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
 import { policyChecks } from "./policyCheck.ts";
 import { clockChecks } from "./reach/clock.ts";
 import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
@@ -205,6 +205,7 @@ function federation(node: Federation): Check[] {
 			? { name: "protection", state: "ok", detail: protectionOf(chain.head) }
 			: { name: "protection", state: "warning", detail: UNCONFIRMED, remedy: HOW_TO_CONFIRM },
 		...memberChecks(electorate, status.peers, (peer) => node.organizations().get(peer) ?? peer),
+		...brokenLinkChecks(node.brokenLinks()),
 		...relayChecks(status),
 		...versionChecks(node),
 		{

@@ -1,9 +1,10 @@
 /** The checks of `althing doctor` on whether this node reaches the members, and why not. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
+import type { BrokenLink } from "../api/operations/links.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { Candidacy } from "../federation/candidacy.ts";
-import { failureText, groupFailures } from "../network/diagnosis/failureText.ts";
+import { failureText, groupFailures, limitLinks } from "../network/diagnosis/failureText.ts";
 import type { NetworkStatus } from "../network/libp2p/network.ts";
 import type { PeerState } from "../network/port.ts";
 
@@ -73,4 +74,15 @@ export function relayChecks({ relays, peers }: Pick<NetworkStatus, "relays" | "p
 			const remedy = "Your network needs no change. Contact the relay's operator.";
 			return { ...check, detail: `${address} was reached, but ${refusal}`, remedy };
 		});
+}
+
+/** Warns of each pair of running members without a direct link, whether or not this node is one of them. */
+export function brokenLinkChecks(links: readonly BrokenLink[]): Check[] {
+	const { shown, rest } = limitLinks(links);
+	const checks = shown.map((brokenLink): Check => {
+		const names = brokenLink.pair.map(({ organization }) => organization).sort();
+		const { message: detail, remedy } = brokenLink;
+		return { name: `link between ${names.join(" and ")}`, state: "warning", detail, remedy, brokenLink };
+	});
+	return rest === undefined ? checks : [...checks, { name: "links", state: "warning", detail: rest }];
 }

@@ -5,6 +5,7 @@ import { STEPS } from "../../../protocols/wait.ts";
 import { derivation } from "../../../src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
+import { brokenLink } from "../operations/links.ts";
 import { jobCause } from "./jobCause.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
 import { trainingPlan } from "./trainingPlan.ts";
@@ -37,6 +38,8 @@ const jobNow = z.object({
 export const jobStatus = jobSummary.extend({
 	/** Absent once the job has ended for this organization. */
 	now: jobNow.optional(),
+	/** The pairs of the job's members that have no direct link. Absent if there are none. */
+	brokenLinks: z.array(brokenLink).optional(),
 	held: jobDetail.shape.held,
 });
 

@@ -3,7 +3,8 @@
 import { z } from "zod";
 import { count, peerId } from "../common.ts";
 
-const member = z.object({ peer: peerId, organization: z.string() });
+// In this order, the generated Python client keeps the released name of its type for `{ peer, organization }`.
+const member = z.object({ organization: z.string(), peer: peerId });
 
 export const brokenLink = z.object({
 	code: z.literal("link_broken"),
@@ -19,3 +20,4 @@ export const carriedLink = z.object({ pair: z.array(member), sizeBytes: count })
 
 /** Two running members that have no direct link. */
 export type BrokenLink = z.infer<typeof brokenLink>;
+export type CarriedLinkView = z.infer<typeof carriedLink>;

@@ -4,6 +4,7 @@ import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { count, peerId, time, upgradeNeeded } from "../common.ts";
 import type { Expiry } from "./expiries.ts";
+import { brokenLink, carriedLink } from "./links.ts";
 import { linkFailure, type ReachReport } from "./reach.ts";
 import type { NodeResources } from "./resources.ts";
 
@@ -34,6 +35,10 @@ export const nodeStatus = z.object({
 	/** Present while the disk is full, with the remedy. */
 	diskFull: z.string().optional(),
 	connectedPeers: count,
+	/** The pairs of running members that have no direct link. Absent if there are none. */
+	brokenLinks: z.array(brokenLink).optional(),
+	/** The links that this node relays for other members. Absent if there are none. */
+	carriedLinks: z.array(carriedLink).optional(),
 	runningJobs: count,
 	/** The queued jobs, in order. */
 	queuedJobs: z.array(z.string()),
@@ -59,6 +64,8 @@ export const doctorReport = z.object({
 			detail: z.string(),
 			/** How to fix a warning or failure. */
 			remedy: z.string().optional(),
+			/** The facts of a check that reports two members without a direct link. */
+			brokenLink: brokenLink.optional(),
 		}),
 	),
 });
@@ -68,6 +75,8 @@ export const peerView = z.object({
 	organization: z.string().optional(),
 	member: z.boolean(),
 	connected: z.boolean(),
+	/** The member that relays the connection, because the direct link is broken. */
+	via: peerId.optional(),
 	rttMs: z.number().nonnegative().optional(),
 	lastSeenAt: time.optional(),
 	addresses: z.array(z.string()),

@@ -2,7 +2,7 @@
 import { type Command, Option } from "commander";
 import type { NodeStatus } from "../../api/operations/node.ts";
 import { commitText } from "../../build.ts";
-import { failureNote, groupFailures } from "../../network/diagnosis/failureText.ts";
+import { failureNote, groupFailures, listLinkNotes } from "../../network/diagnosis/failureText.ts";
 import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
 import { repeated } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
@@ -171,6 +171,9 @@ export function registerNode(program: Command, bind: Bind): void {
 
 	bind(program.command("peers").description("list peers and their connections"), async ({ client, out }) => {
 		const answer = await (await client()).call("peer.list", {});
+		const { brokenLinks } = await (await client()).call("node.status", {});
+		const nameOf = (id: string) =>
+			answer.peers.find(({ peer }) => peer === id)?.organization ?? shortPeer(id);
 		out.result(answer, ({ peers }) =>
 			[
 				table(
@@ -179,7 +182,7 @@ export function registerNode(program: Command, bind: Bind): void {
 						peer.organization,
 						shortPeer(peer.peer),
 						peer.member,
-						peer.connected,
+						peer.via === undefined ? peer.connected : `through ${nameOf(peer.via)}`,
 						peer.software,
 						peer.build,
 						figure(peer.rttMs),
@@ -195,6 +198,7 @@ export function registerNode(program: Command, bind: Bind): void {
 				...groupFailures(peers.map((peer) => ({ ...peer, name: peer.organization ?? peer.peer }))).map(
 					({ names, failure }) => printable(failureNote(names, failure)),
 				),
+				...listLinkNotes(brokenLinks).map((note) => printable(note)),
 				...upgradeNotes(
 					peers.map(({ organization, peer, upgrade }) => ({ name: organization ?? peer, upgrade })),
 				),
@@ -223,6 +227,11 @@ function statusText(status: NodeStatus): string {
 		...(status.pausedRenewal ? [["warning", status.pausedRenewal] as const] : []),
 		...(status.diskFull ? [["warning", status.diskFull] as const] : []),
 		["connected peers", status.connectedPeers],
+		...listLinkNotes(status.brokenLinks).map((note) => ["warning", note] as const),
+		...(status.carriedLinks ?? []).map(({ pair, sizeBytes }) => {
+			const names = pair.map(({ organization }) => organization).sort();
+			return ["relaying", `${bytesText(sizeBytes)} so far between ${names.join(" and ")}`] as const;
+		}),
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],
 		["job tasks", status.work.reduce((sum, { outstanding }) => sum + outstanding, 0)],

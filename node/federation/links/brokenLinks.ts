@@ -58,13 +58,16 @@ export function findBrokenPairs({ self, members, own, longMissing, linked }: Kno
 	return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, pair]) => pair);
 }
 
+/** Attributes a pair that rests on the word of one other member. */
 export function describeBrokenLink(
 	{ pair, via, reportedBy }: BrokenPair,
+	self: PeerId,
 	nameOf: (peer: PeerId) => string,
 ): BrokenLink {
 	const name = (peer: PeerId) => ({ peer, organization: nameOf(peer) });
 	const [first, second] = pair.map(nameOf).sort();
-	const source = reportedBy.length === 1 ? `, according to ${nameOf(reportedBy[0] as PeerId)}` : "";
+	const isHearsay = reportedBy.length === 1 && reportedBy[0] !== self;
+	const source = isHearsay ? `, according to ${nameOf(reportedBy[0] as PeerId)}` : "";
 	const repair = `Run \`althing doctor\` at ${first} or ${second}, which names the obstacle and restores the link once it is removed.`;
 	const facts = { code: "link_broken" as const, pair: pair.map(name), reportedBy: [...reportedBy] };
 	if (via === undefined)

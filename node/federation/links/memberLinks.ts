@@ -1,6 +1,6 @@
 /** Keeps this node linked to every member that some member can reach, and knows which pairs have no direct link. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { BrokenLink } from "../../api/operations/links.ts";
+import type { BrokenLink, CarriedLinkView } from "../../api/operations/links.ts";
 import type { Network } from "../../network/port.ts";
 import { describeBrokenLink, findBrokenPairs } from "./brokenLinks.ts";
 import { DetourPolicy, sharesLinks } from "./detourPolicy.ts";
@@ -84,7 +84,19 @@ export class MemberLinks {
 				}),
 			),
 		});
-		return pairs.map((pair) => describeBrokenLink(pair, (peer) => names.get(peer) ?? peer));
+		return pairs.map((pair) => describeBrokenLink(pair, network.self, (peer) => names.get(peer) ?? peer));
+	}
+
+	/** Returns the pairs that this node relays for. Each end of a pair may have opened a circuit. */
+	carried(): CarriedLinkView[] {
+		const { network, members } = this.#deps;
+		const byPair = Map.groupBy(network.detours?.carried() ?? [], ({ pair }) => pair.toSorted().join());
+		return [...byPair.values()].map((circuits) => ({
+			pair: members().flatMap(({ peer, organization }) =>
+				circuits[0]?.pair.includes(peer) ? [{ peer, organization }] : [],
+			),
+			sizeBytes: circuits.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
+		}));
 	}
 
 	#ownReport(missingMs: number): LinkReport {

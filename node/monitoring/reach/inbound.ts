@@ -44,7 +44,7 @@ export class InboundTest {
 	async testMember(peer: PeerId): Promise<InboundResult> {
 		const network = this.#network;
 		if (!this.#isMember) return { inbound: "unknown", untested: "not_member" };
-		const connections = network.connectionsTo(peer);
+		const connections = network.configuredConnectionsTo(peer);
 		const isRelayedLink = connections.some(({ remoteAddr }) => isRelayed(remoteAddr.toString()));
 		const undialed = isRelayedLink && network.addresses().some(isRelayed) ? "relay" : "failed";
 		if (network.listenAddresses.length === 0) return { inbound: undialed };

@@ -41,3 +41,27 @@ export function groupFailures(
 	}
 	return [...groups.values()];
 }
+
+/** A large federation can have thousands of broken links, and a status would be unreadable with them all. */
+const SHOWN_LINKS = 10;
+
+interface NamedLink {
+	readonly via?: object | undefined;
+	readonly message: string;
+	readonly remedy: string;
+}
+
+/** Returns the links to show, starting with those that nobody relays, and a sentence on the rest if there are any. */
+export function limitLinks<Link extends NamedLink>(links: readonly Link[]): { shown: Link[]; rest?: string } {
+	const shown = links.toSorted((a, b) => Number("via" in a) - Number("via" in b)).slice(0, SHOWN_LINKS);
+	const hidden = links.length - shown.length;
+	if (hidden === 0) return { shown };
+	const pairs = hidden === 1 ? "1 more pair has" : `${hidden} more pairs have`;
+	return { shown, rest: `${pairs} no direct link, and \`althing status --json\` lists them all.` };
+}
+
+/** Returns a note with its remedy for each pair of members that has no direct link. */
+export function listLinkNotes(links: readonly NamedLink[] = []): string[] {
+	const { shown, rest } = limitLinks(links);
+	return [...shown.map(({ message, remedy }) => `${message} ${remedy}`), ...(rest ? [rest] : [])];
+}

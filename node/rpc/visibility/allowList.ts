@@ -21,6 +21,7 @@ const COST = "epsilon delta";
 const MESSAGE = "code message";
 const RANGE = "deliveries{ first last }";
 const UPGRADE = "upgrade{ who to }";
+const BROKEN_LINK = `${MESSAGE} pair{ ${MEMBER} } via{ ${MEMBER} } reportedBy remedy`;
 const SIGNATURE = "signature{ statement signature publicKey }";
 const REVIEW = "differences{ key before after risk } warnings refusal";
 const PENDING = `requestId kind subject sponsor replaces memberName reason organization requestedAt expiresAt approvals rejections
@@ -101,7 +102,7 @@ const AFFECTED_JOB = "job name state how through model heldBy exportedFiles retr
 /** The methods that auditors may call, and data scientists may not. */
 const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	// dataChecks.ts names files and quotes errors only for the operator.
-	"node.doctor": "healthy checks{ name state detail remedy }",
+	"node.doctor": `healthy checks{ name state detail remedy brokenLink{ ${BROKEN_LINK} } }`,
 	"node.resources": `disk{ state freeBytes sizeBytes } clock{ state now aheadMs members{ peer aheadMs } hasJumped }
 		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum }`,
 	"node.expiries": "expiries{ rule name detail remedy endsAt }",
@@ -167,8 +168,9 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	...AUDITOR_FIELDS,
 	"node.status": `${MEMBER} version commit{ hash modified } startedAt dataDirectory addresses backend ready
 		federation{ id name charterVersion unconfirmed } pausedRenewal diskFull connectedPeers runningJobs queuedJobs
+		brokenLinks{ ${BROKEN_LINK} } carriedLinks{ pair{ ${MEMBER} } sizeBytes }
 		work{ job outstanding tasks threadSeconds longestWaitSeconds }`,
-	"peer.list": `peers{ ${MEMBER} member connected rttMs lastSeenAt addresses bytesIn bytesOut software build
+	"peer.list": `peers{ ${MEMBER} member connected via rttMs lastSeenAt addresses bytesIn bytesOut software build
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice
 		obstacle{ code host port proxy status issuer validFrom validTo skewSeconds } } }`,
 	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
@@ -232,7 +234,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"job.figures": "figures{ title caption svg section }",
 	"job.report": "name mediaType base64 warning",
 	"job.status": `${JOB} ${HELD} now{ step message cause{ code members needed } round seconds coordinator
-		members{ ${MEMBER} connected awaited part } }`,
+		members{ ${MEMBER} connected awaited part } } brokenLinks{ ${BROKEN_LINK} }`,
 	"job.rounds": `${ROUNDS} ownFigures`,
 	"job.abort": JOB,
 	"job.resume": JOB,

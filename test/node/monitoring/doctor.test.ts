@@ -30,6 +30,7 @@ async function examined(
 		config: { training: { backend: "onnx" }, policy: {} } as NodeConfig,
 		federation: {
 			chain: founder?.machine.chain,
+			brokenLinks: () => [],
 			network: {
 				status,
 				peers: () => peers,

@@ -1,5 +1,5 @@
 /** The Peers page: connections to the other members, and whether a quorum is reachable. */
-import { failureText, groupFailures } from "../../../node/network/diagnosis/failureText.ts";
+import { failureText, groupFailures, listLinkNotes } from "../../../node/network/diagnosis/failureText.ts";
 import {
 	type Column,
 	Empty,
@@ -98,6 +98,7 @@ function Reach({
 
 function Links({ members }: Federation) {
 	const known = useQuery("peer.list", {}, LIVE);
+	const brokenLinks = useQuery("node.status", {}, LIVE).data?.brokenLinks;
 	const clocks = useQuery("node.resources", {}, LIVE).data?.clock.members;
 	const aheadMs = (link: Link) => clocks?.find(({ peer }) => peer === link.peer)?.aheadMs;
 	const clock: Column<Link> = {
@@ -111,6 +112,11 @@ function Links({ members }: Federation) {
 	return (
 		<Section title="Connections" description="Traffic is counted since this node started.">
 			<Failures peers={known.data?.peers ?? []} />
+			{listLinkNotes(brokenLinks).map((note) => (
+				<Notice key={note} tone="warning">
+					<Sentence text={note} />
+				</Notice>
+			))}
 			<Loaded query={known}>
 				{({ peers }) => (
 					<Table
@@ -198,7 +204,8 @@ function Release({ software, build, lacks = [], lackedHere = [] }: Link) {
 	);
 }
 
-function LinkState({ connected, upgrade }: Link) {
+function LinkState({ connected, via, upgrade }: Link) {
+	if (via !== undefined) return <Status tone="warning">Relayed</Status>;
 	if (connected) return <Status tone="good">Connected</Status>;
 	return (
 		<>

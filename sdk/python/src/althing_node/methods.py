@@ -31,6 +31,25 @@ class NodeStatusFederation(TypedDict):
     unconfirmed: NotRequired[str]
 
 
+class NodeStatusBrokenLinksPair(TypedDict):
+    organization: str
+    peer: str
+
+
+class NodeStatusBrokenLinks(TypedDict):
+    code: Literal["link_broken"]
+    pair: List[NodeStatusBrokenLinksPair]
+    via: NotRequired[NodeStatusBrokenLinksPair]
+    reportedBy: List[str]
+    message: str
+    remedy: str
+
+
+class NodeStatusCarriedLinks(TypedDict):
+    pair: List[NodeStatusBrokenLinksPair]
+    sizeBytes: int
+
+
 class NodeStatusWork(TypedDict):
     job: str
     outstanding: int
@@ -51,7 +70,10 @@ class NodeStatus(TypedDict):
     ready: bool
     federation: NodeStatusFederation | None
     pausedRenewal: NotRequired[str]
+    diskFull: NotRequired[str]
     connectedPeers: int
+    brokenLinks: NotRequired[List[NodeStatusBrokenLinks]]
+    carriedLinks: NotRequired[List[NodeStatusCarriedLinks]]
     runningJobs: int
     queuedJobs: List[str]
     work: List[NodeStatusWork]
@@ -62,6 +84,7 @@ class DoctorReportChecks(TypedDict):
     state: Literal["ok", "warning", "failed"]
     detail: str
     remedy: NotRequired[str]
+    brokenLink: NotRequired[NodeStatusBrokenLinks]
 
 
 class DoctorReport(TypedDict):
@@ -188,6 +211,7 @@ class PeerView(TypedDict):
     organization: NotRequired[str]
     member: bool
     connected: bool
+    via: NotRequired[str]
     rttMs: NotRequired[float]
     lastSeenAt: NotRequired[str]
     addresses: List[str]
@@ -1503,7 +1527,7 @@ class JobReportResult(TypedDict):
 
 
 class JobStatusResultNowCause(TypedDict):
-    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "queue", "no_contribution", "trainer", "consent", "working"]
+    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
     members: List[str]
     needed: NotRequired[int]
 
@@ -1549,6 +1573,7 @@ class JobStatusResult(TypedDict):
     progress: NotRequired[SubmittedJobProgress]
     reason: NotRequired[str]
     now: NotRequired[JobStatusResultNow]
+    brokenLinks: NotRequired[List[NodeStatusBrokenLinks]]
     held: NotRequired[JobDetailHeld]
 
 

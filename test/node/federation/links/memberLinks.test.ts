@@ -33,6 +33,8 @@ describe("a broken link", () => {
 			},
 		]);
 
+		expect(mesh.nodes.get("a")?.broken()[0]?.message).toBe(mesh.nodes.get("c")?.broken()[0]?.message);
+
 		mesh.repair("ab");
 		await mesh.pass(65);
 		expect(mesh.path("ab")).toBe("direct");
