@@ -83,7 +83,7 @@ describe("errors name line, column, key and what is allowed", () => {
 			[4, 5, "network.relay.zebra"],
 			[5, 1, "xyzzy"],
 		]);
-		expect(found[0]!.message).toBe('unknown key "zebra"; allowed keys: serve, use');
+		expect(found[0]!.message).toBe('unknown key "zebra"; allowed keys: serve, forward, use');
 	});
 
 	test("a value that is not allowed", () => {
