@@ -7,6 +7,9 @@ import { promisify } from "node:util";
 
 export const SIMULATOR_FLAGS = [
 	"--disable-warning=ExperimentalWarning",
+	// With the default heap sizes, collecting garbage takes much of the CPU time.
+	"--max-semi-space-size=64",
+	"--initial-old-space-size=512",
 	"--import",
 	join(import.meta.dirname, "prepare.ts"),
 ];

@@ -3,7 +3,8 @@
  * falls before a job, into one, or after the last. Most steps concern one site, since faults matter when they combine.
  */
 import { RandomStream } from "../runtime/system/randomness.ts";
-import { CHANCES, FAULT_CHANCES, JOB_CHANCES, STEP_KINDS } from "./kinds.ts";
+import type { JobRecord } from "./history.ts";
+import { CHANCES, FAULT_CHANCES, JOB_CHANCES, STEP_KINDS, THEMES } from "./kinds.ts";
 import type { Action, Fault, Scenario, Step, StepKind, Wait } from "./scenario.ts";
 
 export interface Restrictions {
@@ -16,6 +17,7 @@ export interface Restrictions {
 const MEMBER_WEIGHTS = { 2: 10, 3: 60, 4: 21, 5: 7, 6: 1, 7: 1 };
 const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 400_000];
 const PERMANENT_CHANCE = 0.3;
+const THEME_CHANCE = 0.5;
 const FOCUS_CHANCE = 0.7;
 /** The kinds whose effect shows only over several jobs. */
 const LASTING: readonly StepKind[] = ["limit", "restore", "register"];
@@ -51,7 +53,7 @@ class Generator {
 		const members = this.#members;
 		const jobKinds = this.#kinds.filter((kind) => kind in JOB_CHANCES);
 		const isLasting = this.#kinds.some((kind) => LASTING.includes(kind));
-		const slots = this.#placeKinds(this.#pick(isLasting ? [2, 2, 3, 3] : [1, 1, 1, 2]));
+		const slots = this.#placeKinds(this.#pick(isLasting ? [2, 2, 3] : [1, 1, 1, 2]));
 		const decisions = this.#kinds.filter((kind) => kind === "approve" || kind === "reject");
 		const manual = decisions.length > 0 ? [this.#pickSite()] : [];
 		const hasExact = this.#chance(0.2);
@@ -67,12 +69,14 @@ class Generator {
 			const job = this.#createJob(this.#pick(jobKinds), label, hasExact && this.#chance(0.7));
 			steps.push({ ...job, ...(slot > 1 && isConcurrent ? this.#chooseMoment() : { afterQuiet: true }) });
 			for (const site of manual)
-				if (this.#chance(0.9))
+				if (site !== job.site && this.#chance(0.9))
 					steps.push({ kind: this.#pick(decisions), site, label, afterMs: this.#pick([0, 0, 500, 20_000]) });
 			for (const kind of kinds) steps.push({ ...this.#createStep(kind, label), ...this.#chooseMoment() });
 		}
 
-		const charter = members === 2 || (members <= 4 && this.#chance(0.25)) ? "sumsOfTwo" : "default";
+		// With the default charter, a sum among four needs all of them, as it does among three.
+		const charter =
+			members === 2 || (members <= 4 && this.#chance(members === 3 ? 0.2 : 0.6)) ? "sumsOfTwo" : "default";
 		// Each distinct charter has to be founded, so the rare ones have no variant that refuses exact jobs.
 		const allowsExact = members > 4 || charter !== "default" || (hasExact && this.#chance(0.95));
 		const isFresh = members <= 3 && this.#chance(0.015);
@@ -80,10 +84,17 @@ class Generator {
 	}
 
 	#chooseKinds({ with: required = [], without = [] }: Restrictions): StepKind[] {
+		const members = this.#members;
 		const allowed = STEP_KINDS.filter((kind) => !without.includes(kind));
 		const jobKinds = allowed.filter((kind) => kind in JOB_CHANCES);
 		if (jobKinds.length === 0) throw new Error("A scenario needs at least one kind of job.");
-		const kinds = allowed.filter((kind) => this.#chance(CHANCES[kind]) || required.includes(kind));
+		const theme = this.#chance(THEME_CHANCE) ? this.#pick(THEMES) : undefined;
+		function findChance(kind: StepKind): number {
+			if (kind === "trainFile" && members > 3) return 0;
+			const isHalved = theme !== undefined && !(kind in JOB_CHANCES);
+			return theme?.[kind] ?? CHANCES[kind] * (isHalved ? 0.5 : 1);
+		}
+		const kinds = allowed.filter((kind) => this.#chance(findChance(kind)) || required.includes(kind));
 		if (!kinds.some((kind) => kind in JOB_CHANCES)) kinds.push(this.#pick(jobKinds.slice(0, 2)));
 		// A person who trains on a file tends to do so again.
 		return kinds.filter(
@@ -119,7 +130,7 @@ class Generator {
 		return { afterPackets: 1 + this.#random.below(pairs * this.#pick([5, 15, 30, 45])) };
 	}
 
-	#createJob(kind: StepKind, label: number, isExact: boolean): Action {
+	#createJob(kind: StepKind, label: number, isExact: boolean): JobRecord["step"] {
 		const site = this.#random.below(this.#members);
 		const epsilon = this.#epsilon;
 		if (kind === "trainFile")
@@ -192,7 +203,7 @@ class Generator {
 			case "slowLink":
 				return { kind, ...span, other, latencyMs: this.#pick([150, 600, 2500]) };
 			case "slowSite":
-				return { kind, ...span, contributionMs: this.#pick([3000, 20_000, 100_000, 400_000]) };
+				return { kind, ...span, contributionMs: this.#pick([3000, 20_000, 100_000, 400_000, 400_000]) };
 			case "clock":
 				return {
 					kind,

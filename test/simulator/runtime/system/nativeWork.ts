@@ -40,7 +40,10 @@ function awaitDuckDb(): void {
 export function orderNativeWork(): void {
 	runInEvent(zlib, "zstdCompress", zlib.zstdCompressSync);
 	runInEvent(zlib, "zstdDecompress", zlib.zstdDecompressSync);
-	runInEvent(crypto, "argon2", crypto.argon2Sync);
+	// Commands such as `restore` choose the real cost, which would exceed that of a whole scenario.
+	runInEvent(crypto, "argon2", (...[algorithm, options]: Parameters<typeof crypto.argon2Sync>) =>
+		crypto.argon2Sync(algorithm, { ...options, memory: 8 * options.parallelism, passes: 1 }),
+	);
 	awaitDuckDb();
 	// A module that is being loaded is shared, so it must finish even if the process that asked for it ends.
 	for (const name of ["compile", "instantiate"] as const) {
