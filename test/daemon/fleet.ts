@@ -70,6 +70,8 @@ export interface NodeSettings {
 	readonly preload?: string;
 	/** The `althing.mjs` to run, instead of this checkout's. */
 	readonly program?: string;
+	/** A command that replaces itself with the one in its arguments, such as `nsenter`. */
+	readonly launcher?: readonly string[];
 }
 
 export class FleetNode {
@@ -89,16 +91,18 @@ export class FleetNode {
 	#port = 0;
 	#preload: string | undefined;
 	#program: string | undefined;
+	readonly #launcher: readonly string[];
 
 	constructor(
 		directory: string,
 		organization: string,
-		settings: Pick<NodeSettings, "preload" | "program"> = {},
+		settings: Pick<NodeSettings, "preload" | "program" | "launcher"> = {},
 	) {
 		this.directory = directory;
 		this.organization = organization;
 		this.#preload = settings.preload;
 		this.#program = settings.program;
+		this.#launcher = settings.launcher ?? [];
 		this.passphraseFile = join(directory, "..", "passphrase");
 	}
 
@@ -165,8 +169,8 @@ export class FleetNode {
 	}
 
 	/** Starts the process and resolves once it serves its admin RPC; rejects with its output when it ends instead. */
-	async start(): Promise<void> {
-		const ended = this.launch();
+	async start(options: { preload?: string | undefined } = {}): Promise<void> {
+		const ended = this.launch(options);
 		const running = this.untilLogged((line) => line.msg === "althing is running");
 		const first = await Promise.race([running.then(() => undefined), ended]);
 		if (first !== undefined)
@@ -175,18 +179,19 @@ export class FleetNode {
 			endpoint: { socketPath: join(this.directory, "rpc.sock") },
 			token: (await readFile(join(this.directory, "admin.token"), "utf8")).trim(),
 		});
-		this.#following = new AbortController();
 		this.events.length = 0;
-		void this.#follow(this.#client, this.#following.signal);
+		void this.#follow(this.#client);
 	}
 
 	/** Starts the process only; for nodes that are expected to refuse. */
 	launch(options: { passphraseFile?: string; preload?: string | undefined } = {}): Promise<Ended> {
 		const { preload = this.#preload } = options;
 		this.#log.length = 0;
+		const [command, ...prefix] = [...this.#launcher, process.execPath];
 		const child = spawn(
-			process.execPath,
+			command,
 			[
+				...prefix,
 				this.#program ?? (preload === undefined ? builtProgram("althing.mjs") : PROGRAM_FROM_SOURCE),
 				"--data-dir",
 				this.directory,
@@ -223,11 +228,13 @@ export class FleetNode {
 
 	/** Freezes the process for the time of `act`. Its links stay up, so the others wait for it. */
 	async frozenWhile<T>(act: () => Promise<T>): Promise<T> {
+		// A client gives up on an event stream that is silent for a minute.
+		this.#following.abort();
 		this.#child?.kill("SIGSTOP");
 		try {
 			return await act();
 		} finally {
-			this.#child?.kill("SIGCONT");
+			if (this.#child?.kill("SIGCONT")) void this.#follow(this.client);
 		}
 	}
 
@@ -365,9 +372,12 @@ export class FleetNode {
 		return { status: response.statusCode ?? 0, body };
 	}
 
-	async #follow(client: RpcClient, signal: AbortSignal): Promise<void> {
+	/** Collects the events that follow the last one in {@link events}. */
+	async #follow(client: RpcClient): Promise<void> {
+		this.#following = new AbortController();
+		const { signal } = this.#following;
 		try {
-			for await (const event of client.events({ after: 0, signal })) {
+			for await (const event of client.events({ after: this.events.at(-1)?.id ?? 0, signal })) {
 				this.events.push(event);
 				this.#notify(event);
 			}

@@ -5,7 +5,8 @@ import { stringify } from "yaml";
 import type { JobDetail } from "../../../node/api/jobs/jobs.ts";
 import type { RpcClient } from "../../../node/rpc/client.ts";
 import { digitsJob, digitsSlice } from "../fleet.ts";
-import { FirewalledNetwork, PROXY, type Running, reasonToSkip } from "./network.ts";
+import { type Running, reasonToSkip } from "../routedNetwork.ts";
+import { FIREWALL_PROGRAMS, FirewalledNetwork, PROXY } from "./network.ts";
 import { installAlthing, Operator, saveTranscript } from "./operator.ts";
 
 const NAMES = ["A", "B", "C", "D"];
@@ -96,7 +97,7 @@ it("the manual gives the commands that the operators type", async () => {
 	for (const command of Object.values(MANUAL)) expect(page).toContain(command);
 });
 
-const skipped = reasonToSkip();
+const skipped = reasonToSkip(FIREWALL_PROGRAMS);
 
 describe.skipIf(skipped)(`behind a proxy${skipped ? ` (skipped: ${skipped})` : ""}`, () => {
 	beforeAll(async () => {

@@ -1,17 +1,19 @@
-/** An operator's shell on one machine of the firewalled network. What is typed goes into a transcript. */
+/** An operator's shell on one machine of a network of namespaces. What is typed goes into a transcript. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";
 import { parse, stringify } from "yaml";
 import { createRpcClient, type RpcClient } from "../../../node/rpc/client.ts";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
-import type { FirewalledNetwork, Running } from "./network.ts";
+import type { RoutedNetwork, Running } from "../routedNetwork.ts";
+
+export const PASSPHRASE = "a passphrase for tests";
 
 const REPORTS = join(import.meta.dirname, "../../../reports");
 const transcript: string[] = [];
 
 /** Puts the built `althing` on every machine's path. */
-export async function installAlthing({ directory }: FirewalledNetwork): Promise<void> {
+export async function installAlthing({ directory }: RoutedNetwork): Promise<void> {
 	const script = `#!/bin/sh\nNODE_COMPILE_CACHE='${REPORTS}/compiled' exec '${process.execPath}' '${builtProgram("althing.mjs")}' "$@"\n`;
 	await mkdir(join(directory, "bin"));
 	await writeFile(join(directory, "bin/althing"), script, { mode: 0o755 });
@@ -24,13 +26,13 @@ export function saveTranscript(logs: readonly string[], file = "firewall.txt"): 
 
 export class Operator {
 	readonly machine: string;
-	readonly #network: FirewalledNetwork;
+	readonly #network: RoutedNetwork;
 	readonly #environment: Record<string, string>;
 
-	constructor(network: FirewalledNetwork, machine: string) {
+	constructor(network: RoutedNetwork, machine: string) {
 		this.machine = machine;
 		this.#network = network;
-		this.#environment = { ALTHING_DATA_DIR: this.path("data"), ALTHING_PASSPHRASE: "a passphrase for tests" };
+		this.#environment = { ALTHING_DATA_DIR: this.path("data"), ALTHING_PASSPHRASE: PASSPHRASE };
 	}
 
 	path(file: string): string {

@@ -12,7 +12,8 @@ import { appendFile, copyFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import type { ReachReport } from "../../../node/api/operations/reach.ts";
-import { FirewalledNetwork, PROXY, type Running, reasonToSkip } from "./network.ts";
+import { type Running, reasonToSkip } from "../routedNetwork.ts";
+import { FIREWALL_PROGRAMS, FirewalledNetwork, PROXY } from "./network.ts";
 import { installAlthing, Operator, saveTranscript } from "./operator.ts";
 
 const HUB = "hub.example.org";
@@ -98,7 +99,7 @@ async function invite(operator: Operator): Promise<void> {
 	await copyFile(hub.path(file), operator.path("ticket"));
 }
 
-const skipped = reasonToSkip();
+const skipped = reasonToSkip(FIREWALL_PROGRAMS);
 
 describe.skipIf(skipped)(`the firewall request${skipped ? ` (skipped: ${skipped})` : ""}`, () => {
 	beforeAll(async () => {
