@@ -191,7 +191,10 @@ export const SHARDS: readonly Shard[] = [
 		name: "network",
 		minutes: 6,
 		tests: ["daemon/firewall/*", "node/{network,outbound,relay}/**"],
-		sources: ["node/{federation/dialBack.ts,monitoring/reach,network,outbound,relay}"],
+		sources: [
+			"node/{federation/dialBack.ts,monitoring/reach,network,outbound,relay}",
+			"test/daemon/routedNetwork.ts",
+		],
 		needs: ["namespaces"],
 	},
 	{
@@ -318,6 +321,17 @@ export const SHARDS: readonly Shard[] = [
 		minutes: 6,
 		tests: ["years/**"],
 		sources: ["node/{budget,monitoring,schedules,threshold}", "test/years"],
+	},
+	{
+		name: "accidents",
+		minutes: 5,
+		tests: ["daemon/accidents/*"],
+		sources: [
+			"node/{federation/links,jobs/runs/training,machineDriver.ts,network}",
+			"protocols/{aggregation/fast,aggregation/sum,training}",
+			"test/daemon/{fleet,routedNetwork}.ts",
+		],
+		needs: ["namespaces"],
 	},
 	{ name: "operations", minutes: 6, tests: ["{daemon,node}/**"], sources: ["node"] },
 	{ name: "protocols", minutes: 4, tests: ["{crypto,protocols}/**"], sources: ["crypto", "protocols"] },

@@ -74,25 +74,6 @@ describe("a node killed without warning", () => {
 		expect(finished.map(({ history }) => history.length)).toEqual([ROUNDS, ROUNDS, ROUNDS]);
 	});
 
-	it("is replaced by the next in line under a certified term when it coordinates", {
-		timeout: TEST_MS,
-	}, async () => {
-		const job = await submitted();
-		await reached(fleet.node(0), job, 2);
-		const coordinator = await coordinatorOf(job);
-		const witness = fleet.nodes.find((node) => node !== coordinator) as FleetNode;
-		await coordinator.kill();
-		const change = await witness.untilEvent(
-			"job.coordinator",
-			(event) =>
-				event.job === job && event.data.coordinator !== coordinator.peer && event.data.certified === true,
-		);
-		expect(change.data.term).toBeGreaterThan(0);
-		await reached(witness, job, 5);
-		await coordinator.start();
-		await expectSameModel(job);
-	});
-
 	it("goes on from the last agreed round when all were killed", { timeout: TEST_MS }, async () => {
 		const job = await submitted();
 		await reached(fleet.node(0), job, 4);
@@ -213,11 +194,4 @@ it("gets models and history back that its disk has damaged", { timeout: TEST_MS 
 	const again = () => node.modelHash(completed).catch(() => undefined);
 	expect(await node.until("the completed job's model", again)).toBe(before);
 	await expectSameModel(running);
-});
-
-it("trains two jobs at once to the end", { timeout: TEST_MS }, async () => {
-	const [first, second] = await Promise.all([submitted(3, "first"), submitted(3, "second")]);
-	await expectSameModel(first);
-	await expectSameModel(second);
-	expect(await fleet.node(0).modelHash(first)).not.toBe(await fleet.node(0).modelHash(second));
 });
