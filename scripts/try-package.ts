@@ -163,5 +163,6 @@ try {
 	}
 	await allOf(trials);
 } finally {
-	await rm(folder, { recursive: true, force: true });
+	// Podman's clean-up processes may still write for a moment.
+	await rm(folder, { recursive: true, force: true, maxRetries: 5 });
 }

@@ -7,14 +7,14 @@ const LIMITS = ["--ulimit=nofile=8192:8192", "--ulimit=nproc=4096:4096"];
 
 export class Podman {
 	readonly #options: readonly string[];
-	readonly #layers: string;
 
 	constructor(folder: string) {
-		this.#layers = join(folder, "storage/overlay");
 		this.#options = [
 			`--root=${join(folder, "storage")}`,
 			`--runroot=${join(folder, "run")}`,
 			`--tmpdir=${join(folder, "libpod")}`,
+			// Otherwise Podman mounts its layers' folder on itself, and a late clean-up process may leave it mounted.
+			"--storage-opt=overlay.skip_mount_home=true",
 			// runc is the usual Kubernetes runtime. crun does not support machines with both cgroup versions.
 			"--runtime=runc",
 			"--cgroup-manager=cgroupfs",
@@ -61,7 +61,5 @@ export class Podman {
 	/** Removes all containers, so that the folder can be deleted. */
 	async close(): Promise<void> {
 		await this.call("rm", "--all", "--force", "--time=0");
-		// Podman mounts this folder on itself, and may leave it mounted after a container that was still running.
-		await run("umount", ["--lazy", this.#layers]).catch(() => undefined);
 	}
 }
