@@ -8,8 +8,7 @@ import { requireCharter } from "../node/jobs/admission/charterFloor.ts";
 import { cohortTreeOf } from "../node/jobs/admission/cohortTree.ts";
 import { participationOf } from "../node/jobs/admission/selection.ts";
 import { cohortShapes } from "../protocols/aggregation/cohort/cohortShapes.ts";
-import { smallestRoster } from "../protocols/aggregation/index.ts";
-import { quorum } from "../protocols/decision/index.ts";
+import { countNeeded } from "../protocols/aggregation/index.ts";
 import { rulesSchema } from "../protocols/federation/charter/rules.ts";
 import { type Charter, corruptionOf } from "../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../src/catalog/specification.ts";
@@ -138,22 +137,18 @@ export function mayBeDown(spec: ResolvedSpecification, job: FoundedFor, members:
 	if (localMetrics) return members > 2 ? 1 : 0;
 	if (schedule === "none") return 0;
 	const charter = charterFor(members, job);
-	const corruption = corruptionOf(charter);
 	const tree = cohortTreeOf(spec, charter, members);
-	const { minimumSurvivors } = participationOf(spec, charter, members);
+	const { corruption, minimumSurvivors } = participationOf(spec, charter, members);
 	const sums =
 		tree === undefined
 			? [{ members, corruption, minimumSurvivors }]
-			: cohortShapes({ ...tree, members, corruption });
+			: cohortShapes({ ...tree, members, corruption: corruptionOf(charter) });
 	const robustness = job.training?.robustness;
 	const spare = sums.map((sum) => {
-		const needed = Math.max(
-			quorum({ members: new Array<string>(sum.members).fill(""), corruption: sum.corruption }),
-			smallestRoster(sum.minimumSurvivors),
-			sum.minimumSurvivors + leftOutBy(robustness),
-			buffer?.(members)?.capacity ?? 0,
-		);
-		return sum.members - needed;
+		const electorate = { members: new Array<string>(sum.members).fill(""), corruption: sum.corruption };
+		const needs = countNeeded({ electorate, minimumSurvivors: sum.minimumSurvivors + leftOutBy(robustness) });
+		// A buffer that cannot be filled delays every round by several timeouts.
+		return sum.members - Math.max(needs.members, buffer?.(members)?.capacity ?? 0);
 	});
 	return Math.max(0, Math.min(...spare));
 }

@@ -134,7 +134,7 @@ function ownAbsence(
 	if (!concerned?.includes(asker)) return undefined;
 
 	if (state === "expired") return "aborted";
-	if (state === "aborted" || state === "failed") return state;
+	if (state === "aborted" || state === "failed" || state === "queued") return state;
 	if (withdrawals.lacksDisk(jobId)) return "disk_full";
 	return withdrawals.has(jobId) ? "withdrawn" : undefined;
 }

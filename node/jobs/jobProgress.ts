@@ -376,6 +376,11 @@ export class JobProgress {
 		return { cause: { code, members: [self] }, message };
 	}
 
+	/** Names the participants that a running job needs, and at which it is queued. The job's state stays as it is. */
+	queuedElsewhere(job: JobRuntime): Hindrance | undefined {
+		return this.#parts.departures.queueNotice(job);
+	}
+
 	/** Lets a job continue without absent members, makes it wait for them, or fails it if they are gone for good. */
 	async applyDepartures(job: JobRuntime): Promise<void> {
 		const { states, departures } = this.#parts;

@@ -47,7 +47,7 @@ interface Parts
 		| "notes"
 	> {
 	readonly decisions: JobDecisions;
-	readonly progress: Pick<JobProgress, "shortfall" | "ownHindrance">;
+	readonly progress: Pick<JobProgress, "shortfall" | "ownHindrance" | "queuedElsewhere">;
 }
 
 export class JobReports {
@@ -214,7 +214,10 @@ export class JobReports {
 			isLeftToPerson: this.#parts.decisions.isLeftToPerson(job),
 			wait,
 			queue: this.#parts.slots.queue,
-			shortfall: this.#parts.progress.shortfall(job) ?? this.#parts.progress.ownHindrance(job),
+			shortfall:
+				this.#parts.progress.shortfall(job) ??
+				this.#parts.progress.ownHindrance(job) ??
+				this.#parts.progress.queuedElsewhere(job),
 			nowMs: this.#parts.clock.nowMs(),
 		};
 		const now = jobNow(job, known);

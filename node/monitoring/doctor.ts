@@ -4,12 +4,7 @@
  */
 
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
-import {
-	type Charter,
-	electorateOf,
-	minimumSurvivorsOf,
-	protectionOf,
-} from "../../protocols/federation/index.ts";
+import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
 import { FREE_SPACE_REMEDY } from "../api/diskFull.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
@@ -20,6 +15,8 @@ import type { NodeConfig } from "../config/schema.ts";
 import { HOW_TO_CONFIRM, UNCONFIRMED } from "../federation/confirmation.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime } from "../federation/memberClocks.ts";
+import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
+import { supportAmong } from "../jobs/admission/upgrades.ts";
 import { keyChecks } from "../threshold/keyCheck.ts";
 import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { brokenLinkChecks, candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
@@ -194,7 +191,8 @@ function federation(node: Federation): Check[] {
 	const electorate = electorateOf(chain.head);
 	const q = quorum(electorate);
 	const n = electorate.members.length;
-	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a sum of all members needs ${Math.min(n, minimumSurvivorsOf(chain.head, n))}`;
+	const needed = countUsuallyNeeded(chain.head, supportAmong(chain.head, network)("edition-5"));
+	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a sum of all members needs ${needed}`;
 	return [
 		decisions(
 			`${chain.head.federation}, charter version ${chain.head.version}; ${bound}`,

@@ -187,6 +187,8 @@ export interface JobParticipants {
 	 */
 	readonly publicBytes?: number | undefined;
 	readonly minimumSurvivors: number;
+	/** The smallest roster of a session, if it is larger than `minimumSurvivors`. */
+	readonly minimumRoster?: number | undefined;
 	/** The number of coordinates in the aggregated vector. */
 	readonly length: number;
 	readonly modulusBits: ModulusBits;

@@ -4,8 +4,7 @@
  */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
-import { type AggregationTaskResult, lacksKeyHolders } from "../aggregation/index.ts";
-import type { AssignedCohort } from "../aggregation/sum/treeProtocol.ts";
+import { type AggregationTaskResult, lacksKeyHolders, type SumTerms } from "../aggregation/index.ts";
 import type { Machine, PersistedStep } from "../contract.ts";
 import { EffectCollector } from "../effects.ts";
 import type { Wait } from "../wait.ts";
@@ -30,7 +29,7 @@ import { CatchUp } from "./recovery/catchUp.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import type { RoundResult } from "./result.ts";
 import { COMPARISON_TIMER, ResultComparison } from "./resultComparison.ts";
-import { cohortsOf, quorumOf } from "./roundRules.ts";
+import { quorumOf } from "./roundRules.ts";
 import { Consent } from "./rounds/consent.ts";
 import { RoundLifecycle } from "./rounds/lifecycle.ts";
 import { OpenRounds } from "./rounds/openRounds.ts";
@@ -151,9 +150,9 @@ export class TrainingJob
 		return last && { ...last, attempt: this.#rounds.openedIn(last) };
 	}
 
-	/** Undefined unless the job sums over a cohort tree. */
-	get cohorts(): readonly AssignedCohort[] | undefined {
-		return cohortsOf(this.#options);
+	/** The terms from which `findShortfall` tells whom the round in flight needs. */
+	get sums(): readonly SumTerms[] {
+		return (this.#rounds.get(this.roundInFlight)?.rules ?? this.#rounds.rulesFor(this.#chain.head)).sums;
 	}
 
 	/** Whether the job is waiting for this organization's consent ({@link agree}). */

@@ -16,6 +16,7 @@ import {
 	type BufferRules,
 	graphSeedOf,
 	type SessionRules,
+	type SumTerms,
 } from "../aggregation/index.ts";
 import type { AssignedCohort, TreeProtocol, TreeRound } from "../aggregation/sum/treeProtocol.ts";
 import { type Electorate, type QuorumRule, quorumOfAll, quorumOfMostCohorts } from "../decision/index.ts";
@@ -62,6 +63,15 @@ export class RoundRules {
 
 	get minimumSurvivors(): number {
 		return this.#options.minimumSurvivors;
+	}
+
+	/** The terms of the round's sum, or of each cohort's. A repeated sum also needs its survivors or consent (RND-7). */
+	get sums(): readonly SumTerms[] {
+		const { electorate, minimumSurvivors, minimumRoster } = this.#options;
+		const { excluded } = this.#checkpoint;
+		const isLast = isFinal(this.#options, this.#checkpoint);
+		const sums = cohortsOf(this.#options) ?? [{ electorate, minimumSurvivors, minimumRoster }];
+		return sums.map((sum) => ({ ...sum, excluded, ...(isLast && { minimumSurvivors: 0 }) }));
 	}
 
 	leaderOf(iteration: number): PeerId {
@@ -170,6 +180,7 @@ export class RoundRules {
 			publicBytes,
 			screening: rules && rulesWithout(rules, excluded.length),
 			minimumSurvivors: this.requiredSurvivors?.length ?? this.#options.minimumSurvivors,
+			minimumRoster: this.#options.minimumRoster,
 			...this.#graphOf(selected),
 			length,
 			modulusBits,
@@ -222,7 +233,7 @@ function evaluationOptions(options: TrainingJobOptions): TrainingJobOptions {
 const dealt = new WeakMap<Uint8Array, AssignedCohort[]>();
 
 /** @throws AlthingError `hierarchy.bad_size`, `aggregation.no_parameters` */
-export function cohortsOf(options: TrainingJobOptions): AssignedCohort[] | undefined {
+function cohortsOf(options: TrainingJobOptions): AssignedCohort[] | undefined {
 	const { tree, electorate, seed } = options;
 	if (tree === undefined) return undefined;
 	const cohorts =

@@ -63,13 +63,13 @@ describe("the sizes of a testnet", async () => {
 			const running = nodes - mayBeDown(spec, founded, nodes);
 			const fraction = rulesFor(nodes, founded).minimumSurvivorFraction as number;
 			const asked = traitsOf(spec).contributors(nodes);
-			expect(running).toBeGreaterThanOrEqual(Math.max(3, nodes / 2 + 0.5, fraction * asked - 1e-9));
+			expect(running).toBeGreaterThanOrEqual(Math.max(2, nodes / 2 + 0.5, fraction * asked - 1e-9));
 			expect(running).toBeLessThanOrEqual(nodes);
 		}
 	});
 
 	it.each([
-		["spambase-boosted-trees.yaml", 3, 0],
+		["spambase-boosted-trees.yaml", 3, 1],
 		["spambase-boosted-trees.yaml", 4, 1],
 		["digits-8x8.yaml", 5, 1],
 		["digits-8x8.yaml", 20, 4],

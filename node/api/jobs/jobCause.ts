@@ -8,8 +8,9 @@ export const JOB_CAUSES = {
 	approval: "The members have yet to accept or reject the job.",
 	members_unreachable: "The job cannot continue without some of the members, which are not connected.",
 	members_stopped:
-		"The job cannot continue without some of the members, at which it is stopped or has no contribution.",
+		"The job cannot continue without some of the members. At least one of them has stopped it or has no contribution, and the rest are not connected or are excluded.",
 	members_gone: "The members have left the federation or aborted the job, which therefore fails shortly.",
+	members_excluded: "The members violated the protocol, and too few others remain for a sum.",
 	queue: "The job waits for a free slot at the members.",
 	no_contribution: "This node cannot contribute to the round, for example because its budget is spent.",
 	disk_full:

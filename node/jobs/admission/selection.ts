@@ -12,6 +12,7 @@ import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
+import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
 import {
 	type Characteristics,
 	characteristicOf,
@@ -29,7 +30,7 @@ import {
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
-import { corruptionIn, isPair, runsSumsOfTwo } from "./sumProtection.ts";
+import { corruptionIn, isPair, runsSumsOfTwo, runsWithTwo } from "./sumProtection.ts";
 
 /** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
 export function declaredFor(
@@ -52,9 +53,11 @@ export function charterMinimumOf(
 
 /** Returns the minimum number of participants that the charter and the job's aggregation require. */
 export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter): number {
-	const { sums, fixedSet } = traitsOf(spec);
-	const stated = fixedSet ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
-	const adding = isPair(charter) ? PAIR : MIN_ADDING;
+	const { sums, fixedSet, selection, alignment } = traitsOf(spec);
+	// Version 0.4.0 starts other jobs with fewer participants than their sums need, and they then fail.
+	const stated = fixedSet || isEdition5(spec as WithEdition) ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
+	const suitsPair = sums === "synchronous" && (selection ?? alignment) === undefined;
+	const adding = isPair(charter) || (suitsPair && runsWithTwo(spec, charter)) ? PAIR : MIN_ADDING;
 	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, stated);
 }
 

@@ -6,9 +6,12 @@
 
 import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { countNeeded, type SumTerms } from "../../../protocols/aggregation/index.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
+import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
 import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
 import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
 
@@ -64,6 +67,40 @@ export function requireSumProtection(spec: ResolvedSpecification, charter: Chart
 /** Whether a job runs with sums of two. One that asks for them where f is above 0 runs with the safe minimum. */
 export function runsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
 	return corruptionOf(charter) === 0 && hasSumsOfTwo(spec, traitsOf(spec));
+}
+
+/** Whether two participants of a larger federation can run a job's rounds. Version 0.4.0 refuses a roster of two. */
+export function runsWithTwo(spec: ResolvedSpecification, charter: Charter): boolean {
+	return runsSumsOfTwo(spec, charter) && isEdition5(spec as WithEdition);
+}
+
+/** Returns the terms of a job's sums among these participants. */
+export function deriveSumTerms(
+	spec: ResolvedSpecification,
+	charter: Charter,
+	members: readonly PeerId[],
+	minimumSurvivors: number,
+): SumTerms {
+	const electorate = { members, corruption: corruptionIn(spec, charter, members.length) };
+	return { electorate, minimumSurvivors, ...limitRoster(members.length, runsWithTwo(spec, charter)) };
+}
+
+/**
+ * Returns how many members a round needs if all take part in a new job that sets no key of its aggregation.
+ * @param areAllUpgraded whether such a job would get the current edition
+ */
+export function countUsuallyNeeded(charter: Charter, areAllUpgraded: boolean): number {
+	const members = charter.members.map(({ peer }) => peer);
+	if (members.length <= PAIR) return members.length;
+
+	const minimumSurvivors = minimumSurvivorsOf(charter, members.length);
+	const corruption = minimumSurvivors === PAIR ? 0 : Math.max(1, corruptionOf(charter));
+	const terms = { electorate: { members, corruption }, minimumSurvivors };
+	return countNeeded({ ...terms, ...limitRoster(members.length, areAllUpgraded) }).members;
+}
+
+function limitRoster(participants: number, mayHaveTwo: boolean): Pick<SumTerms, "minimumRoster"> {
+	return mayHaveTwo ? {} : { minimumRoster: Math.min(MIN_ADDING, participants) };
 }
 
 function needsProtection(spec: ResolvedSpecification, charter: Charter): boolean {

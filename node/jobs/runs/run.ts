@@ -7,7 +7,7 @@
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import type { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import type { LeaderTiming } from "../../../protocols/aggregation/index.ts";
+import type { LeaderTiming, Shortfall } from "../../../protocols/aggregation/index.ts";
 import type { JobStart } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
 import type { Charter } from "../../../protocols/federation/index.ts";
@@ -86,6 +86,12 @@ export interface Run {
 	outOfReach?(): OutOfReach | undefined;
 	/** Replaces {@link RunKind.lacks} if the answer depends on the run's state, unless it returns undefined. */
 	lacks?(gone: readonly PeerId[]): readonly PeerId[] | undefined;
+	/**
+	 * Returns whom the current round lacks, including the participants that are not connected.
+	 * @param stopped the participants that are connected, but do not run the job
+	 * @param idle those that vote, but have no input
+	 */
+	findShortfall?(stopped: readonly PeerId[], idle: readonly PeerId[]): Shortfall | undefined;
 	/** Stops waiting for former members. Only for a protocol that does not pass over absent participants. */
 	leaveOut?(departed: readonly PeerId[]): void;
 	/** Whether the run is halted until {@link agree} is called. */
@@ -112,10 +118,12 @@ export interface Run {
 	stop(): Promise<void>;
 }
 
-/** Too few participants are connected for a run to continue. */
+/** Too few participants are available for a run to continue. */
 export interface OutOfReach {
 	/** The participants that are not connected. */
 	readonly away: readonly PeerId[];
+	/** Set if the run lacks these participants whoever is connected, because they were excluded from its sums. */
+	readonly excluded?: readonly PeerId[];
 	/** How many participants the run needs, including this node. */
 	readonly needed: number;
 	readonly reason: string;
@@ -307,24 +315,22 @@ export async function storedFor(
 type Links = Pick<RunSurroundings, "network" | "self">;
 
 /** Returns the participants that are not connected to this node. */
-function awayAmong(participants: readonly PeerId[], { network, self }: Links): PeerId[] {
+export function awayAmong(participants: readonly PeerId[], { network, self }: Links): PeerId[] {
 	const linked = new Set(network.peers().flatMap(({ peer, connected }) => (connected ? [peer] : [])));
 	return participants.filter((peer) => peer !== self.peer && !linked.has(peer));
 }
 
-/** Returns who is missing if fewer than `needed` of the participants are connected, counting this node. */
-export function checkReach(
-	participants: readonly PeerId[],
-	links: Links,
-	needed = participants.length,
-): OutOfReach | undefined {
+/** Returns who is missing from a run that needs all of these participants. */
+export function checkReach(participants: readonly PeerId[], links: Links): OutOfReach | undefined {
 	const away = awayAmong(participants, links);
-	const connected = participants.length - away.length;
-	if (connected >= needed) return undefined;
+	if (away.length === 0) return undefined;
+	const needed = participants.length;
+	return { away, needed, reason: describeReach(needed - away.length, needed, needed) };
+}
 
-	const wanted = needed === participants.length ? "all" : needed;
-	const reason = `${connected} of ${participants.length} participants are connected, and ${wanted} are needed; the job resumes automatically`;
-	return { away, needed, reason };
+export function describeReach(connected: number, participants: number, needed: number): string {
+	const wanted = needed === participants ? "all" : needed;
+	return `${connected} of ${participants} participants are connected, and ${wanted} are needed; the job resumes automatically`;
 }
 
 /** Returns the network channel and journal record kind of a started job. */

@@ -21,11 +21,11 @@ const PEERS_PER_POLL = 64;
 const JOBS_PER_QUESTION = 256;
 const MAX_BODY_BYTES = 64 * JOBS_PER_QUESTION;
 
-const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed", "disk_full"]);
+const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed", "disk_full", "queued"]);
 /**
  * `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. A member that
  * has `removed` an ended job's data cannot help another to catch up.
- * At a member that reports `disk_full`, the job is paused until there is space.
+ * At a member that reports `disk_full`, the job is paused until there is space. A `queued` job waits for a slot there.
  */
 export type Absence = z.infer<typeof absenceSchema>;
 
@@ -61,15 +61,13 @@ export class Absences {
 			const jobIds = questionSchema.parse(decodeCanonical(body, MAX_BODY_BYTES));
 			const absences = await Promise.all(jobIds.map((jobId) => ownAbsence(jobId, from)));
 
-			const { versions } = this.#network;
-			const lacks = (capability: Capability) =>
-				versions !== undefined && lackedBy(versions.of(from) ?? {}, [capability]).length > 0;
 			const told = absences.map((absence) => {
-				if (absence === "removed" && lacks("removed-jobs")) return "failed";
-				if (absence === "disk_full" && lacks("edition-5")) return "failed";
-				return absence;
+				if (absence === "removed" && !this.#announces(from, "removed-jobs")) return "failed";
+				if (absence === "disk_full" && !this.#announces(from, "edition-5")) return "failed";
+				if (absence === "queued" && !this.#announces(from, "edition-5")) return null;
+				return absence ?? null;
 			});
-			return { body: encodeCanonical(told.map((absence) => absence ?? null)) };
+			return { body: encodeCanonical(told) };
 		});
 	}
 
@@ -102,11 +100,15 @@ export class Absences {
 		);
 	}
 
-	#nextPeers(): PeerId[] {
+	#announces(peer: PeerId, capability: Capability): boolean {
 		const { versions } = this.#network;
-		const canAnswer = (peer: PeerId) =>
-			versions === undefined || lackedBy<Capability>(versions.of(peer) ?? {}, [METHOD]).length === 0;
-		const peers = this.#network.peers().filter(({ peer, connected }) => connected && canAnswer(peer));
+		return versions === undefined || lackedBy<Capability>(versions.of(peer) ?? {}, [capability]).length === 0;
+	}
+
+	#nextPeers(): PeerId[] {
+		const peers = this.#network
+			.peers()
+			.filter(({ peer, connected }) => connected && this.#announces(peer, METHOD));
 
 		const turns = Math.ceil(peers.length / PEERS_PER_POLL);
 		const turn = this.#turn++ % turns;

@@ -6,6 +6,7 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import type { Shortfall } from "../../../protocols/aggregation/index.ts";
 import { memberOf } from "../../../protocols/federation/index.ts";
 import type { Hindrance } from "../../api/jobs/jobCause.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
@@ -20,12 +21,17 @@ import type { TrainerErrors } from "./trainerErrors.ts";
  */
 const GRACE_MS = 20_000;
 
-const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
+/** A participant with one of these absences does not vote either. */
+const STOPPED: readonly Absence[] = ["aborted", "failed", "removed", "disk_full"];
+
+const ABSENCE_TEXT: Readonly<Record<Absence | "unavailable", (names: string) => string>> = {
 	aborted: (names) => `${names} aborted the job.`,
 	failed: (names) => `The job has failed at ${names}.`,
 	withdrawn: (names) => `${names} declined or failed to contribute to this round.`,
 	removed: (names) => `${names} ended the job and removed its data.`,
 	disk_full: (names) => `The job is paused at ${names} for lack of disk space.`,
+	queued: (names) => `The job is in the queue at ${names}.`,
+	unavailable: (names) => `The round also lacks ${names}, whose node is not connected or was excluded.`,
 };
 
 export class Departures {
@@ -64,22 +70,14 @@ export class Departures {
 
 	/** Explains a job that needs members who have stopped, but can come back. */
 	absenceNotice(job: JobRuntime): Hindrance | undefined {
-		const { participants = [], participation } = job;
 		if (this.#absences.of(job).size === 0) return undefined;
+		const shortfall = this.#findShortfall(job, this.#absent(job, STOPPED));
+		if (shortfall === undefined) return undefined;
 
-		const out = this.#absent(job, ["aborted", "failed", "withdrawn", "removed", "disk_full"]).filter((peer) =>
-			participants.includes(peer),
-		);
-		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
-		const lacked = this.#lacked(
-			job,
-			hasEnoughInputs ? this.#absent(job, ["aborted", "failed", "removed", "disk_full"]) : out,
-		);
-		if (lacked.length === 0) return undefined;
-
+		const { lacked, needed } = shortfall;
 		if (lacked.every((peer) => this.#absences.of(job).get(peer) === "disk_full"))
 			return {
-				cause: { code: "disk_full", members: [...lacked] },
+				cause: { code: "disk_full", members: [...lacked], ...(needed && { needed }) },
 				message: `${this.#explain(job, lacked)} It continues automatically once space is freed there, for example with \`althing disk free --older-than 0\`.`,
 			};
 
@@ -89,9 +87,48 @@ export class Departures {
 				? `${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`
 				: "The other participants cannot continue alone. Ask for the reason, which `althing job show` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.";
 		return {
-			cause: { code: "members_stopped", members: [...lacked] },
+			cause: { code: "members_stopped", members: [...lacked], ...(needed && { needed }) },
 			message: `${this.#explain(job, lacked)} ${advice}`,
 		};
+	}
+
+	/** Explains a job that needs participants at which it waits for a slot. */
+	queueNotice(job: JobRuntime): Hindrance | undefined {
+		const queued = [...this.#absences.of(job)].flatMap(([peer, kind]) => (kind === "queued" ? peer : []));
+		if (queued.length === 0) return undefined;
+		const shortfall = this.#findShortfall(job, this.#absent(job, [...STOPPED, "queued"]));
+		if (shortfall === undefined) return undefined;
+
+		const { lacked, needed } = shortfall;
+		return {
+			cause: {
+				code: "queue",
+				members: lacked.filter((peer) => queued.includes(peer)),
+				...(needed && { needed }),
+			},
+			message: `${this.#explain(job, lacked)} It continues when another job ends there, or is aborted.`,
+		};
+	}
+
+	/** Returns whom a job lacks, unless that is due to lost connections alone. */
+	#findShortfall(
+		job: JobRuntime,
+		stopped: readonly PeerId[],
+	): (Partial<Shortfall> & Pick<Shortfall, "lacked">) | undefined {
+		const { run, participants = [], participation } = job;
+		const idle = this.#absent(job, ["withdrawn"]);
+		if (run?.findShortfall !== undefined) {
+			const shortfall = run.findShortfall(stopped, idle);
+			const reported =
+				shortfall?.lacked.filter((peer) => stopped.includes(peer) || idle.includes(peer)) ?? [];
+			const isConnectionFirst = job.outOfReach() !== undefined && this.#lacked(job, reported).length === 0;
+			return reported.length === 0 || isConnectionFirst ? undefined : shortfall;
+		}
+
+		const out = participants.filter((peer) => stopped.includes(peer) || idle.includes(peer));
+		const hasEnoughInputs = participants.length - out.length >= (participation?.minimumSurvivors ?? 0);
+		const lacked = this.#lacked(job, hasEnoughInputs ? stopped : out);
+		return lacked.length === 0 ? undefined : { lacked };
 	}
 
 	/** Returns the job's error once it has lacked a member for {@link GRACE_MS} without progress. */
@@ -145,7 +182,7 @@ export class Departures {
 	#explain(job: JobRuntime, lacked: readonly PeerId[]): string {
 		const absences = this.#absences.of(job);
 		const groups = Map.groupBy(lacked, (peer) =>
-			job.departed.includes(peer) ? undefined : absences.get(peer),
+			job.departed.includes(peer) ? undefined : (absences.get(peer) ?? "unavailable"),
 		);
 		const sentences = [...groups].map(([absence, peers]) => {
 			if (absence === undefined) return formerMembersText(job, peers);
@@ -155,7 +192,7 @@ export class Departures {
 	}
 
 	/** Returns the absent members that a job cannot do without; by default, among those that are gone for good. */
-	#lacked(job: JobRuntime, absent = this.#goneForGood(job)): readonly PeerId[] {
+	#lacked(job: JobRuntime, absent: readonly PeerId[] = this.#goneForGood(job)): readonly PeerId[] {
 		const { agreement, run, spec, charter } = job;
 		// A job that closed without this organization is not its concern.
 		if (absent.length === 0 || !(job.participates || agreement.isOpen)) return [];

@@ -51,7 +51,7 @@ const OWED: Readonly<Record<Step, string>> = {
 	beacon: "draw the round's beacon from the federation's key",
 	result: "compute the round's result",
 	catch_up: "catch up with the others",
-	consent: "consent to continuing after a lost sum",
+	consent: "get consent to continuing after a lost sum, which `althing job continue` gives",
 	training: "train on its own records",
 	exchange: "send a model",
 	computation: "perform the next step of the computation",
@@ -178,7 +178,9 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return working("preparation", [self], "This node is planning the job, to start or resume it.");
 	const outOfReach = job.outOfReach();
 	if (outOfReach !== undefined) {
-		const { away, needed, reason } = outOfReach;
+		const { away, excluded, needed, reason } = outOfReach;
+		if (excluded !== undefined)
+			return withCause(working("quorum", excluded, `${reason}.`), "members_excluded", needed);
 		return withCause(
 			waiting("quorum", away, `reconnect: ${reason}`, job, known),
 			"members_unreachable",
@@ -187,7 +189,12 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 	}
 
 	const found = inRound(wait, job, known);
-	return job.awaitsAgreement ? { ...found, cause: { code: "consent", members: [self] } } : found;
+	if (job.awaitsAgreement) return { ...found, cause: { code: "consent", members: [self] } };
+
+	// These steps have no deadline after which they continue without a participant.
+	const isEndless = found.step === "beacon" || found.step === "exchange";
+	const areAway = found.awaited.length > 0 && found.awaited.every((peer) => !known.connected.has(peer));
+	return isEndless && areAway ? withCause(found, "members_unreachable") : found;
 }
 
 function inRound(wait: Wait | undefined, job: JobRuntime, known: Known): Finding {

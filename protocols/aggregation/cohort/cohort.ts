@@ -13,16 +13,12 @@ import {
 } from "../../../crypto/primitives/merkle.ts";
 import { subsetProof, verifySubset } from "../../../crypto/primitives/merkleSubset.ts";
 import type { PeerId } from "../../contract.ts";
-import type { Electorate } from "../../decision/index.ts";
 import { decodeMembers, encodeMembers } from "../../memberSet.ts";
 import { type Advert, type Bundle, EDGE_BYTES, type InputMeta } from "../wire/messages.ts";
 import { DOMAIN, sessionId } from "../wire/sessionId.ts";
 import { canonical, isAuthentic, statementHash } from "../wire/statements.ts";
 import { type Admission, admissionFlaw } from "./admission.ts";
 import type { CohortGraph } from "./cohortGraph.ts";
-
-/** With two members, a single share is the secret itself. */
-const SMALLEST_ROSTER = 3;
 
 /** A node's view of a session once the roster is fixed. */
 export interface Roster {
@@ -54,19 +50,6 @@ export interface Sharing {
 export interface TreePart {
 	readonly root: Uint8Array;
 	readonly proof: readonly Uint8Array[];
-}
-
-/**
- * Returns the minimum roster size. Only an electorate of two has rosters of two, whose masks hide nothing from the partner.
- * @param voters the size of the electorate
- */
-export function smallestRoster(minimumSurvivors: number, voters = SMALLEST_ROSTER): number {
-	return Math.max(Math.min(SMALLEST_ROSTER, voters), minimumSurvivors);
-}
-
-/** Returns the minimum roster size of a session. */
-export function rosterMinimumOf(config: { minimumSurvivors: number; electorate: Electorate }): number {
-	return smallestRoster(config.minimumSurvivors, config.electorate.members.length);
 }
 
 /** Returns why an advert is invalid, or undefined. */

@@ -1,7 +1,8 @@
 /** The sizes and corruption bounds of a job's cohorts. Admission derives the job's noise and guarantee from them. */
+
+import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_COMPLETE_COHORT } from "../wire/limits.ts";
-import { smallestRoster } from "./cohort.ts";
 import { type CohortParameters, cohortParameters, corruptionAmong } from "./cohortParameters.ts";
 
 /** The maximum number of cohorts, whose certificates must fit in one message. */
@@ -57,7 +58,7 @@ function shapeOf(members: number, corruption: number, toleratedDropout: number):
 		throw badSize(
 			`a cohort of ${members} may have ${corruption} corrupt members, and its minimum of ${minimumSurvivors} survivors must be at least twice as many; make cohorts larger or tolerate less dropout`,
 		);
-	if (minimumSurvivors < smallestRoster(minimumSurvivors))
+	if (minimumSurvivors <= PAIR)
 		throw badSize(
 			`a cohort of ${members} may shrink to ${minimumSurvivors}, which is too few for a session; make cohorts larger or tolerate less dropout`,
 		);

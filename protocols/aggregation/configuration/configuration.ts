@@ -44,6 +44,8 @@ export interface AggregationConfig {
 	readonly idleSeats?: IdleSeats | undefined;
 	/** Smallest survivor set whose sum may be released; at least 2. */
 	readonly minimumSurvivors: number;
+	/** The smallest roster, if it is larger than `minimumSurvivors`. In a roster of two, each holds the other's secrets. */
+	readonly minimumRoster?: number | undefined;
 	/** The graph parameters for the eligible members, from `cohortParameters`. */
 	readonly cohort: CohortParameters;
 	/** A 32-byte seed, derived from a beacon (`graphSeedOf`), that orders the members of a sparse cohort. */

@@ -26,11 +26,11 @@ import {
 	neighbourhoodOf,
 	partOfTree,
 	type Roster,
-	rosterMinimumOf,
 	rosterOf,
 	type Sharing,
 	shareSetHashOf,
 } from "../cohort/cohort.ts";
+import { countNeeded } from "../cohort/roundNeeds.ts";
 import { soundOpenedShare } from "../participant/contributor.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -108,7 +108,7 @@ export class Collection {
 
 	/** Whether enough adverts have arrived for a roster. */
 	get rosterPossible(): boolean {
-		return this.#adverts.size >= rosterMinimumOf(this.#context.config);
+		return this.#adverts.size >= countNeeded(this.#context.config).roster;
 	}
 
 	/**
@@ -130,7 +130,7 @@ export class Collection {
 		const { capacity = this.#adverts.size } = config.buffer ?? {};
 		const taken = fillBuffer([...this.#adverts.values()], sidPre, capacity, config.idleSeats);
 		const adverts = new Map(taken.map((advert) => [advert.author, advert]));
-		const { roster, tree } = rosterOf(adverts, graph, sidPre, rosterMinimumOf(config));
+		const { roster, tree } = rosterOf(adverts, graph, sidPre, countNeeded(config).roster);
 		this.#rosterTree = tree;
 		this.roster = roster;
 		this.#without.bundle = new Set(roster.members);

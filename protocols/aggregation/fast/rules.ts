@@ -10,7 +10,9 @@
 import { type FastSet, MAX_FAST_MEMBERS } from "../../../crypto/aggregation/fastSums.ts";
 import { type Electorate, quorum } from "../../decision/electorate.ts";
 import type { Own } from "../../decision/rules.ts";
-import { smallestRoster } from "../cohort/cohort.ts";
+
+/** With two members, a single share would be the seed itself. */
+const MIN_FAST_MEMBERS = 3;
 
 /**
  * t, the number of shares that rebuild a self seed: a majority of the session as in a full one, but more than f and at
@@ -29,7 +31,7 @@ export function shareThreshold(electorate: Electorate, memberCount: number): num
  */
 export function canRunFast(electorate: Electorate, memberCount: number): boolean {
 	return (
-		memberCount >= smallestRoster(quorum(electorate)) &&
+		memberCount >= Math.max(MIN_FAST_MEMBERS, quorum(electorate)) &&
 		memberCount <= Math.min(electorate.members.length, MAX_FAST_MEMBERS) &&
 		shareThreshold(electorate, memberCount) > electorate.corruption
 	);

@@ -10,11 +10,11 @@ import {
 	bundleFlaw,
 	bundleLeaf,
 	cohortTree,
-	rosterMinimumOf,
 	rosterOf,
 	type Sharing,
 	shareSetHashOf,
 } from "../cohort/cohort.ts";
+import { countNeeded } from "../cohort/roundNeeds.ts";
 import type { Context } from "../runtime/context.ts";
 import type { MessageOf, Proposal } from "../wire/messages.ts";
 
@@ -40,7 +40,7 @@ export function observedSharing(
 ): Sharing | undefined {
 	const adverts = new Map(shown.adverts.map((advert) => [advert.author, advert]));
 	const cohort = decodeMembers(graph.members, members);
-	const minimumSize = rosterMinimumOf(config);
+	const minimumSize = countNeeded(config).roster;
 	if (cohort === undefined || adverts.size < minimumSize) return undefined;
 	if (shown.adverts.some((advert) => advertFlaw(advert, sidPre, admission) !== undefined)) return undefined;
 	const { roster } = rosterOf(adverts, graph, sidPre, minimumSize);

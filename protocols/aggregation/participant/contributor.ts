@@ -32,12 +32,12 @@ import {
 	provesPart,
 	type Roster,
 	rosterMates,
-	rosterMinimumOf,
 	type Sharing,
 	shareSetHashOf,
 	shownRoster,
 	TAG_BYTES,
 } from "../cohort/cohort.ts";
+import { countNeeded } from "../cohort/roundNeeds.ts";
 import { validatedNorm } from "../configuration/validationRules.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
@@ -260,7 +260,7 @@ export class Contributor {
 	#checkedRoster(message: MessageOf<"roster">, out: Outbox): Roster | undefined {
 		const { config, sidPre, coordinator, graph, self, admission } = this.#context;
 		try {
-			const roster = shownRoster(message, self, graph, sidPre, admission, rosterMinimumOf(config));
+			const roster = shownRoster(message, self, graph, sidPre, admission, countNeeded(config).roster);
 			if (equalBytes(roster.rosterRoot, message.header.rosterRoot)) return roster;
 			out.fault(
 				coordinator,

@@ -6,7 +6,7 @@ import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packedSize } from "../../../crypto/masking/ringPacking.ts";
 import type { Outgoing, PeerId } from "../../contract.ts";
-import { smallestRoster } from "../cohort/cohort.ts";
+import { countNeeded } from "../cohort/roundNeeds.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import { revealsProjections } from "../configuration/validationRules.ts";
 import { type FastConfig, scatters } from "../fast/context.ts";
@@ -131,7 +131,7 @@ export class FastPath {
 	/** Whether a full session could not replace a failed fast one, so that only a later iteration can have a sum. */
 	leavesTooFew(linked: ReadonlySet<PeerId>): boolean {
 		const able = [...linked].filter((peer) => !this.#spent.has(peer));
-		return this.#state === "left" && able.length < smallestRoster(this.#config.minimumSurvivors);
+		return this.#state === "left" && able.length < countNeeded(this.#config).roster;
 	}
 
 	/** @throws AlthingError `aggregation.bad_held_session` */

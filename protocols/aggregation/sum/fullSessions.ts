@@ -4,7 +4,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
 import { ReplyQuota } from "../../replyQuota.ts";
-import { smallestRoster } from "../cohort/cohort.ts";
+import { countNeeded } from "../cohort/roundNeeds.ts";
 import { type AggregationEffects, AggregationSession } from "../session.ts";
 import { type AggregationMessage, encodeMessage } from "../wire/messages.ts";
 import { type Attempts, relayLocal, type SumCollector } from "./attempts.ts";
@@ -103,10 +103,7 @@ export class FullSessions {
 	canSum(iteration: number): boolean {
 		const { rulesOf, electorate } = this.#options;
 		if (rulesOf === undefined) return false;
-		return (
-			this.#decision.alive.size >=
-			smallestRoster(rulesOf(iteration).minimumSurvivors, electorate.members.length)
-		);
+		return this.#decision.alive.size >= countNeeded({ ...rulesOf(iteration), electorate }).roster;
 	}
 
 	/** In buffered rounds, offers the input that was ready before the session started. */

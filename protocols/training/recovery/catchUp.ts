@@ -197,7 +197,24 @@ export class CatchUp {
 		if (state === undefined || !equalBytes(sha256(state), content.stateHash)) return "wrong";
 		if (!this.#wants(content)) return undefined;
 		this.fetch.keepOnly(undefined);
-		return { content, state, proof: this.proofOf(resultHash(content)) };
+
+		const hash = resultHash(content);
+		const proof = this.proofOf(hash);
+		if (proof !== undefined || !this.#losesTie(content)) return { content, state, proof };
+		this.#vouching.decline(hash);
+		return undefined;
+	}
+
+	/**
+	 * With f = 0, one voice suffices, so two nodes that voided a round differently would swap their results for ever. The
+	 * smaller hash wins. With a larger f, a corrupt voice could use such a rule to keep the honest ones apart.
+	 */
+	#losesTie(content: RoundResult): boolean {
+		const { head } = this.#standing();
+		const isVoidRival = content.outcome === "void" && content.round + 1 === head.round;
+		return (
+			this.#electorate.corruption === 0 && isVoidRival && toHex(resultHash(content)) > toHex(head.previous)
+		);
 	}
 
 	#wants(content: RoundResult): boolean {

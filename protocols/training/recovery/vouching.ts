@@ -33,6 +33,8 @@ export class Vouching {
 	/** This node's own position. The choice and the counts start anew when it changes. */
 	#own = "";
 	#chosen: Wanted | undefined;
+	/** The hex hashes of the rivals that have lost against the head. */
+	readonly #declined = new Set<string>();
 	/** The number of polls since the first choice. */
 	#polls = 0;
 	#keptUntilPoll = 0;
@@ -57,6 +59,12 @@ export class Vouching {
 		return total;
 	}
 
+	/** Stops choosing a rival of the head, until the head changes. */
+	decline(hash: Uint8Array): void {
+		this.#declined.add(toHex(hash));
+		this.#chosen = undefined;
+	}
+
 	poll(): void {
 		if (this.#chosen !== undefined) this.#polls++;
 	}
@@ -68,6 +76,7 @@ export class Vouching {
 		if (own !== this.#own) {
 			this.#own = own;
 			this.#chosen = undefined;
+			this.#declined.clear();
 			this.#polls = 0;
 			this.#keptUntilPoll = 0;
 		}
@@ -93,6 +102,7 @@ export class Vouching {
 			const isRival = mayReplace && round === head.round && !equalBytes(from, head.previous);
 			if (round <= head.round && !isRival) continue;
 			const key = toHex(from);
+			if (isRival && this.#declined.has(key)) continue;
 			const result = named.get(key) ?? { hash: from, holders: [] };
 			result.holders.push(peer);
 			named.set(key, result);

@@ -57,38 +57,36 @@ const modelName = z.strictObject({
 		.describe("The model's hash, as shown on its model card."),
 });
 
-export const evaluationJobSchema = queryJobSchema
-	.omit({ query: true, followedBy: true, edition: true })
-	.extend({
-		model: modelName.extend({ kind: z.literal("trained") }),
-		evaluation: z.strictObject({
-			against: modelName.optional().describe("A second model to compare it with."),
-			by: groupsSchema
-				.optional()
-				.describe("Also reports the metrics by group, for up to 64 categories or bins of one column."),
-			sites: z
-				.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
-				.max(MAX_PARTICIPANTS)
-				.refine((sites) => new Set(sites).size === sites.length, "must list each member only once")
-				.default([])
-				.describe(
-					"Peer IDs of the members whose individual metrics and record count are revealed, with noise, to every participant.",
-				),
-			comparisons: z
-				.enum(["full", "basic"])
-				.optional()
-				.describe(
-					"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`, unless a member runs an older version.",
-				),
-			testedFit: z.literal(true).optional().meta({
-				readOnly: true,
-				description:
-					"The node sets it if a model was fitted to all records, so that a second fit without the test sets is evaluated in its place.",
-			}),
-			privacy: evaluationPrivacySchema,
-			maximumRecordsPerSite: statedRecordCap(),
+export const evaluationJobSchema = queryJobSchema.omit({ query: true, followedBy: true }).extend({
+	model: modelName.extend({ kind: z.literal("trained") }),
+	evaluation: z.strictObject({
+		against: modelName.optional().describe("A second model to compare it with."),
+		by: groupsSchema
+			.optional()
+			.describe("Also reports the metrics by group, for up to 64 categories or bins of one column."),
+		sites: z
+			.array(z.string().max(128).refine(isPeerId, "must be a peer ID"))
+			.max(MAX_PARTICIPANTS)
+			.refine((sites) => new Set(sites).size === sites.length, "must list each member only once")
+			.default([])
+			.describe(
+				"Peer IDs of the members whose individual metrics and record count are revealed, with noise, to every participant.",
+			),
+		comparisons: z
+			.enum(["full", "basic"])
+			.optional()
+			.describe(
+				"With `full`, the second model, the groups and the sites are also compared by AUC or R². With `basic`, they are compared only by accuracy and its rates, or by the mean error. The default is `full`, unless a member runs an older version.",
+			),
+		testedFit: z.literal(true).optional().meta({
+			readOnly: true,
+			description:
+				"The node sets it if a model was fitted to all records, so that a second fit without the test sets is evaluated in its place.",
 		}),
-	});
+		privacy: evaluationPrivacySchema,
+		maximumRecordsPerSite: statedRecordCap(),
+	}),
+});
 
 type EvaluationJob = z.infer<typeof evaluationJobSchema>;
 export type ResolvedEvaluationJob = EvaluationJob & { data: { description: DatasetSchema } };
@@ -98,7 +96,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	modelKinds: ["trained"],
 	schema: evaluationJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, unitContradiction(spec.evaluation.privacy), where),
-	proposed: ({ evaluation: { comparisons, ...evaluation }, ...spec }, allSupport) => {
+	proposed: ({ evaluation: { comparisons, ...evaluation }, edition: _, ...spec }, allSupport) => {
 		const compares = (evaluation.against ?? evaluation.by ?? evaluation.sites[0]) !== undefined;
 		const isFull =
 			compares && (comparisons === undefined ? allSupport("full-comparisons") : comparisons === "full");

@@ -1,14 +1,9 @@
-/** Explains why a job with a fixed set of participants waits, or why it has no result. */
+/** Explains why a job with a fixed set of participants has no result. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
 import type { TrainingJob } from "../../../../protocols/training/index.ts";
 import { organizationOf } from "../jobEvents.ts";
-
-/** @param away the participants that are not connected */
-export function waitReason(charter: Charter, away: readonly PeerId[]): string {
-	return `every sum needs all participants, and the job resumes automatically with ${namesOf(charter, away)}`;
-}
 
 /**
  * Returns the error of a job that is done, or undefined if it has its result.

@@ -1,25 +1,14 @@
-/** How many participants a round of secure aggregation needs. */
+/** Applies the protocol's rule of whom a round needs to a job, and puts its answer into words. */
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import type { AssignedCohort } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
-import { quorum } from "../../../../protocols/decision/index.ts";
-import type { Charter } from "../../../../protocols/federation/index.ts";
+import { findShortfall, type Shortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
 import type { ResolvedSpecification } from "../../../../src/catalog/specification.ts";
+import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { participationOf } from "../../admission/selection.ts";
-import { corruptionIn } from "../../admission/sumProtection.ts";
-import type { Lineup } from "../run.ts";
-
-/** Returns the number that can both decide a sum and fill it. */
-export function neededForRound(
-	spec: ResolvedSpecification,
-	charter: Charter,
-	participants: readonly PeerId[],
-	minimumSurvivors: number,
-): number {
-	const corruption = corruptionIn(spec, charter, participants.length);
-	return Math.max(quorum({ members: participants, corruption }), minimumSurvivors);
-}
+import { deriveSumTerms } from "../../admission/sumProtection.ts";
+import { organizationOf } from "../jobEvents.ts";
+import { awayAmong, describeReach, type Lineup, type OutOfReach, type RunSurroundings } from "../run.ts";
 
 /** See `RunKind.lacks`. */
 export function lackedForRounds(
@@ -30,9 +19,7 @@ export function lackedForRounds(
 		const { minimumSurvivors, cohorts } = participationOf(spec, charter, participants.length);
 		// Only the run knows who is in which cohort.
 		if (cohorts !== undefined) return [];
-		return participants.length - gone.length < neededForRound(spec, charter, participants, minimumSurvivors)
-			? gone
-			: [];
+		return findShortfall([deriveSumTerms(spec, charter, participants, minimumSurvivors)], gone)?.lacked ?? [];
 	} catch (error) {
 		// These participants cannot be planned for, which the job reports when it opens its run.
 		if (error instanceof AlthingError) return [];
@@ -40,14 +27,37 @@ export function lackedForRounds(
 	}
 }
 
-/** See `Run.lacks`. A round over a cohort tree needs the sums of more than half of the cohorts. */
-export function lackedForCohorts(
-	gone: readonly PeerId[],
-	cohorts: readonly AssignedCohort[],
-): readonly PeerId[] {
-	const summing = cohorts.filter(
-		({ electorate, minimumSurvivors }) =>
-			electorate.members.filter((peer) => !gone.includes(peer)).length >= minimumSurvivors,
-	);
-	return 2 * summing.length > cohorts.length ? [] : gone;
+/** @param shortfall of a round whose connected participants all work */
+export function explainShortfall(
+	spec: ResolvedSpecification,
+	node: RunSurroundings,
+	sums: readonly SumTerms[],
+	{ lacked, needed }: Shortfall,
+): OutOfReach {
+	const namesOf = (peers: readonly PeerId[]) =>
+		peers.map((peer) => organizationOf(node.charter, peer)).join(", ");
+	const excluded = findShortfall(sums, [])?.lacked;
+	if (excluded !== undefined) {
+		const reason = `${namesOf(excluded)} provably violated the protocol and can no longer contribute, and too few participants remain for a sum. Abort the job, and find the cause before you submit it again`;
+		return { away: [], excluded, needed, reason };
+	}
+
+	const away = awayAmong(lacked, node);
+	if (traitsOf(spec).fixedSet) {
+		const reason = `every sum needs all participants, and the job resumes automatically with ${namesOf(away)}`;
+		return { away, needed, reason };
+	}
+
+	const participants = sums.flatMap(({ electorate }) => electorate.members);
+	const connected = participants.length - awayAmong(participants, node).length;
+	if (connected >= needed) {
+		const reason = `too few of the ${connected} connected participants can contribute to a sum; the job resumes automatically`;
+		return { away, needed, reason };
+	}
+
+	const reach = describeReach(connected, participants.length, needed);
+	const withoutRosterLimit = sums.map((sum) => ({ ...sum, minimumRoster: undefined }));
+	if (findShortfall(withoutRosterLimit, away) !== undefined) return { away, needed, reason: reach };
+	const reason = `${reach}. Its sums may hold two contributions, but it was submitted for version 0.4.0, which exchanges keys among three. A job that is submitted after all members have upgraded continues with two`;
+	return { away, needed, reason };
 }

@@ -13,7 +13,7 @@ import { DEFAULT_PHASE_TIMEOUT_MS } from "../../../../src/jobs/keys/commonKeys.t
 import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
 import { cohortTreeOf } from "../../admission/cohortTree.ts";
 import { selectionFor } from "../../admission/selection.ts";
-import { corruptionIn } from "../../admission/sumProtection.ts";
+import { deriveSumTerms } from "../../admission/sumProtection.ts";
 import { isTransient } from "../failures.ts";
 import type { Generation, RunSurroundings, StartedJob } from "../run.ts";
 import { timeoutsOf } from "./timeouts.ts";
@@ -34,10 +34,9 @@ export function participantsOf(
 ): JobParticipants & ReturnType<typeof selectionFor> {
 	return {
 		configHash: plan.hash,
-		electorate: { members, corruption: corruptionIn(spec, charter, members.length) },
+		...deriveSumTerms(spec, charter, members, participation.minimumSurvivors),
 		joined: inOrderOfJoining(start),
 		...selectionFor(spec, start, participation),
-		minimumSurvivors: participation.minimumSurvivors,
 		length: plan.length,
 		modulusBits: plan.modulusBits,
 		...(plan.publicBytes === undefined ? {} : { publicBytes: plan.publicBytes }),

@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
 import { hashInTurns, hashOf } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { findShortfall, type Shortfall } from "../../../../protocols/aggregation/index.ts";
 import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
@@ -38,8 +39,8 @@ import type { LocalWork } from "../../tasks/localWork.ts";
 import type { ChargedJob } from "../../tasks/roundCharges.ts";
 import { JobChannel } from "../jobChannel.ts";
 import {
+	awayAmong,
 	channelOf,
-	checkReach,
 	type Generation,
 	type OutOfReach,
 	paymentOf,
@@ -52,9 +53,9 @@ import {
 	storedFor,
 } from "../run.ts";
 import { settlementOf } from "../settlement.ts";
-import { failureOf, outOfRounds, waitReason } from "./fixedSet.ts";
+import { failureOf, outOfRounds } from "./fixedSet.ts";
 import { RoundBlobs } from "./roundBlobs.ts";
-import { lackedForCohorts, lackedForRounds, neededForRound } from "./roundMinimum.ts";
+import { explainShortfall, lackedForRounds } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
 import { decodeWithin, maximumStateBytes, StateSource } from "./stateSource.ts";
 import { trainingEvent } from "./trainingEvents.ts";
@@ -209,20 +210,21 @@ class TrainingRun implements Run {
 		this.#channel.step(() => this.#machine.heardOf(from));
 	}
 
-	/** Returns the reason if too few participants are connected for a round to finish. */
 	outOfReach(): OutOfReach | undefined {
-		if (this.#machine.done) return undefined;
-		const { charter } = this.#node;
-		const { participants, participation } = this.#plannedFor(this.generation);
-		const needed = neededForRound(this.#started.spec, charter, participants, participation.minimumSurvivors);
-		const found = checkReach(participants, this.#node, needed);
-		if (found === undefined || !traitsOf(this.#started.spec).fixedSet) return found;
-		return { ...found, reason: waitReason(charter, found.away) };
+		const shortfall = this.findShortfall([], []);
+		if (shortfall === undefined) return undefined;
+		return explainShortfall(this.#started.spec, this.#node, this.#machine.sums, shortfall);
 	}
 
-	lacks(gone: readonly PeerId[]): readonly PeerId[] | undefined {
-		const { cohorts } = this.#machine;
-		return cohorts && lackedForCohorts(gone, cohorts);
+	lacks(gone: readonly PeerId[]): readonly PeerId[] {
+		const lacked = findShortfall(this.#machine.sums, gone)?.lacked ?? [];
+		return lacked.filter((peer) => gone.includes(peer));
+	}
+
+	findShortfall(stopped: readonly PeerId[], idle: readonly PeerId[]): Shortfall | undefined {
+		if (this.#machine.done) return undefined;
+		const away = awayAmong(this.#plannedFor(this.generation).participants, this.#node);
+		return findShortfall(this.#machine.sums, [...away, ...stopped], idle);
 	}
 
 	held(hash: string): Uint8Array | undefined {

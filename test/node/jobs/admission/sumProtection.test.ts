@@ -2,7 +2,13 @@
 
 import { describe, expect, test } from "vitest";
 import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
-import { withSumProtection } from "../../../../node/jobs/admission/sumProtection.ts";
+import { minParticipantsOf } from "../../../../node/jobs/admission/selection.ts";
+import {
+	countUsuallyNeeded,
+	deriveSumTerms,
+	withSumProtection,
+} from "../../../../node/jobs/admission/sumProtection.ts";
+import { countNeeded } from "../../../../protocols/aggregation/index.ts";
 import { capabilitiesOf, disclosureOf } from "../../../../src/catalog/techniques.ts";
 import { ASSUMPTIONS } from "../../../../src/jobs/disclosure.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../src/techniques/training/job/jobSpec.ts";
@@ -50,6 +56,41 @@ describe("a new job", () => {
 		const { stated, who } = proposed(3, TWO_OF_THREE);
 		expect(who).toMatchObject({ corruption: 0, minimumSurvivors: 2 });
 		expect(disclosureOf(stated).items[0]).toMatchObject({ id: "own_totals", protection: { epsilon: 4 } });
+	});
+});
+
+describe("the members that a job needs", () => {
+	const current = (job = spec()) => ({ ...job, edition: 5 as const });
+
+	// Spec: RND-13
+	test.each([
+		[2, PAIR, true, 2],
+		[3, {}, true, 3],
+		[3, TWO_OF_THREE, true, 2],
+		[3, TWO_OF_THREE, false, 3],
+		[4, {}, true, 4],
+		[4, TWO_OF_THREE, true, 3],
+		[5, TWO_OF_THREE, true, 4],
+	])(
+		"are the same for its rounds and for doctor: %i with %o, upgraded %s",
+		(members, rules, isCurrent, needed) => {
+			const own = charter(rules, keys.slice(0, members));
+			const { stated, who } = proposed(members, rules, isCurrent ? current() : spec());
+			const peers = own.members.map(({ peer }) => peer);
+			expect(countNeeded(deriveSumTerms(stated, own, peers, who.minimumSurvivors)).members).toBe(needed);
+			expect(countUsuallyNeeded(own, isCurrent)).toBe(needed);
+		},
+	);
+
+	// Spec: RND-13
+	test("to start are as many as its sums need, unless it is for version 0.4.0", () => {
+		const neededToStart = (members: number, rules: object, job: ReturnType<typeof spec>) =>
+			minParticipantsOf(proposed(members, rules, job).stated, charter(rules, keys.slice(0, members)));
+		const lenient = { ...TWO_OF_THREE, minimumCohort: 2 };
+		const ofAll = spec({ aggregation: { minimumSurvivors: 4 } });
+
+		expect([current(), spec()].map((job) => neededToStart(3, lenient, job))).toEqual([2, 3]);
+		expect([current(ofAll), ofAll].map((job) => neededToStart(4, {}, job))).toEqual([4, 3]);
 	});
 });
 

@@ -1,9 +1,10 @@
 /** Jobs whose member is expelled: before the start, in the queue, while running and while a node is down. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { lackedForCohorts, lackedForRounds } from "../../../../node/jobs/runs/training/roundMinimum.ts";
+import { lackedForRounds } from "../../../../node/jobs/runs/training/roundMinimum.ts";
 import { RecordKeeping } from "../../../../node/jobs/state/recordKeeping.ts";
 import { assignCohorts } from "../../../../protocols/aggregation/hierarchy/index.ts";
+import { findShortfall } from "../../../../protocols/aggregation/index.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
 import { digitsJob } from "../../../src/techniques/training/federation.ts";
@@ -144,6 +145,6 @@ it("needs the sums of most cohorts of a tree, however many participants remain",
 	const seed = new Uint8Array(32);
 	const cohorts = assignCohorts({ members, corruption: 0, cohortSize: 4, toleratedDropout: 0.25, seed });
 	const [first, second] = cohorts.map(({ electorate }) => electorate.members) as [string[], string[]];
-	expect(lackedForCohorts([first[0]!, second[0]!], cohorts)).toEqual([]);
-	expect(lackedForCohorts(first.slice(0, 2), cohorts)).toEqual(first.slice(0, 2));
+	expect(findShortfall(cohorts, [first[0]!, second[0]!])).toBeUndefined();
+	expect(findShortfall(cohorts, first.slice(0, 2))?.lacked).toEqual(first.slice(0, 2));
 });

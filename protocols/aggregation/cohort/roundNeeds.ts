@@ -1,0 +1,85 @@
+/**
+ * Whom a round of secure aggregation needs (specification, RND-13). The protocol, admission, a job's status and
+ * `althing doctor` all take the answer from here, so that they cannot disagree.
+ */
+import type { PeerId } from "../../contract.ts";
+import { type Electorate, quorum } from "../../decision/index.ts";
+
+/** The terms of one sum. */
+export interface SumTerms {
+	readonly electorate: Electorate;
+	/** 0 in a job's last decision, which has no sum. */
+	readonly minimumSurvivors: number;
+	/** The smallest roster, if the job asks for more than `minimumSurvivors`. */
+	readonly minimumRoster?: number | undefined;
+	/** The participants that vote, but are no longer invited to contribute. */
+	readonly excluded?: readonly PeerId[] | undefined;
+}
+
+/** Numbers of participants. Each includes the node that asks. */
+export interface RoundNeeds {
+	/** Those that decide the round. */
+	readonly voters: number;
+	/** Those that exchange keys. */
+	readonly roster: number;
+	/** Those whose inputs are in the sum. */
+	readonly contributors: number;
+	/** Those that must be present if all of them can contribute. */
+	readonly members: number;
+}
+
+export interface Shortfall {
+	/** The participants that are absent, idle or excluded, of which the round needs at least one. */
+	readonly lacked: readonly PeerId[];
+	/** The number of participants that a round needs. */
+	readonly needed: number;
+}
+
+/** @throws AlthingError `decision.electorate` */
+export function countNeeded({ electorate, minimumSurvivors, minimumRoster = 0 }: SumTerms): RoundNeeds {
+	const voters = quorum(electorate);
+	const roster = minimumSurvivors === 0 ? 0 : Math.max(minimumSurvivors, minimumRoster);
+	return { voters, roster, contributors: minimumSurvivors, members: Math.max(voters, roster) };
+}
+
+/**
+ * Returns whom a round lacks, or undefined if it can finish.
+ * @param sums the round's sum, or one for each cohort of a tree, of which more than half must finish
+ * @param absent the participants that send nothing
+ * @param idle the participants that exchange keys and vote, but have no input
+ * @throws AlthingError `decision.electorate`
+ */
+export function findShortfall(
+	sums: readonly SumTerms[],
+	absent: readonly PeerId[],
+	idle: readonly PeerId[] = [],
+): Shortfall | undefined {
+	const majority = Math.floor(sums.length / 2) + 1;
+	const lackedBySum = sums.map((sum) => findLacked(sum, new Set(absent), new Set(idle)));
+	if (lackedBySum.filter((lacked) => lacked === undefined).length >= majority) return undefined;
+
+	const smallest = sums.map((sum) => countNeeded(sum).members).toSorted((a, b) => a - b);
+	return {
+		lacked: lackedBySum.flatMap((lacked) => lacked ?? []),
+		needed: smallest.slice(0, majority).reduce((total, count) => total + count),
+	};
+}
+
+function findLacked(
+	sum: SumTerms,
+	absent: ReadonlySet<PeerId>,
+	idle: ReadonlySet<PeerId>,
+): PeerId[] | undefined {
+	const { members } = sum.electorate;
+	const needs = countNeeded(sum);
+	const excluded = new Set(sum.excluded);
+
+	const voters = members.filter((peer) => !absent.has(peer));
+	const roster = voters.filter((peer) => !excluded.has(peer));
+	const contributors = roster.filter((peer) => !idle.has(peer));
+	const allBut = (present: readonly PeerId[]) => members.filter((peer) => !present.includes(peer));
+
+	if (contributors.length < needs.contributors) return allBut(contributors);
+	if (roster.length < needs.roster) return allBut(roster);
+	return voters.length < needs.voters ? allBut(voters) : undefined;
+}
