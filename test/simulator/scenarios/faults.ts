@@ -6,6 +6,7 @@ import type { FaultRecord, History } from "./history.ts";
 import type { Fault } from "./scenario.ts";
 
 const RESTART_MS = 5000;
+const FILL_MS = 1000;
 const MAXIMUM_RESTARTS = 5;
 /** The faults that keep a node from running. */
 const DOWNING: readonly Fault["kind"][] = ["kill", "stop", "pause", "powerCut", "loseDisk"];
@@ -95,6 +96,20 @@ export class Faults {
 		if ([...DOWNING, "ioError", "fullDisk"].includes(kind)) await this.start(this.#simulation.sites[site]!);
 	}
 
+	#fillDisk({ disk }: Site, freeBytes: number, keepsFilling: boolean): () => void {
+		const enlarge = assign(disk, "capacityBytes", disk.usedBytes + freeBytes);
+		let cancel = () => {};
+		const fill = () => {
+			disk.capacityBytes = Math.min(disk.capacityBytes, disk.usedBytes + freeBytes);
+			cancel = this.#simulation.after(FILL_MS, fill);
+		};
+		if (keepsFilling) fill();
+		return () => {
+			cancel();
+			enlarge();
+		};
+	}
+
 	#listLinks(step: Fault, site: Site): [Site, Site][] {
 		const { sites } = this.#simulation;
 		if ("other" in step) return [[site, sites[step.other]!]];
@@ -130,7 +145,7 @@ export class Faults {
 			case "clock":
 				return assign(site, "clockOffsetMs", step.offsetMs);
 			case "fullDisk":
-				return assign(site.disk, "capacityBytes", site.disk.usedBytes + step.freeBytes);
+				return this.#fillDisk(site, step.freeBytes, step.keepsFilling === true);
 			case "ioError":
 				return assign(site.disk, "failingWrites", Number.POSITIVE_INFINITY);
 			case "flipBit": {

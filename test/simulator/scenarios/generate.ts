@@ -211,7 +211,12 @@ class Generator {
 					offsetMs: this.#pick([-1, 1]) * this.#pick([5000, 90_000, 600_000, 7_200_000]),
 				};
 			case "fullDisk":
-				return { kind, ...span, freeBytes: this.#pick([0, 0, 8192, 65_536, 2 ** 20]) };
+				return {
+					kind,
+					...span,
+					freeBytes: this.#pick([0, 0, 8192, 65_536, 2 ** 20]),
+					keepsFilling: this.#chance(0.5),
+				};
 			default:
 				return { kind, ...span };
 		}

@@ -51,7 +51,7 @@ export type Action =
 			readonly site: number;
 			readonly label: number;
 			readonly epsilon: number;
-			readonly ignore?: string;
+			readonly ignore?: string | undefined;
 	  }
 	| { readonly kind: "approve" | "reject" | "abort"; readonly site: number; readonly label: number }
 	/** Every running site registers a file under this name. Equal file names at one site mean equal records. */
@@ -75,7 +75,8 @@ export type Fault = { readonly site: number; readonly forMs?: number } & (
 	| { readonly kind: "slowLink"; readonly other: number; readonly latencyMs: number }
 	| { readonly kind: "slowSite"; readonly contributionMs: number }
 	| { readonly kind: "clock"; readonly offsetMs: number }
-	| { readonly kind: "fullDisk"; readonly freeBytes: number }
+	/** With `keepsFilling`, another program takes whatever the node frees, such as its reserve. */
+	| { readonly kind: "fullDisk"; readonly freeBytes: number; readonly keepsFilling?: boolean }
 	/** Every write fails while it lasts. */
 	| { readonly kind: "ioError" }
 	/** `position`, from 0 to 1, chooses among the files of the store. It is never repaired. */

@@ -2,7 +2,15 @@
 import type { Scenario, Step } from "./scenario.ts";
 
 /** The optional keys of a step. Without `forMs`, a fault is permanent. */
-const OPTIONAL_KEYS = ["afterMs", "afterPackets", "forMs", "waitsForAll", "isOneWay", "ignore"];
+const OPTIONAL_KEYS = [
+	"afterMs",
+	"afterPackets",
+	"forMs",
+	"waitsForAll",
+	"isOneWay",
+	"ignore",
+	"keepsFilling",
+];
 
 /**
  * Returns the smallest scenario found, which is the given one if no other fails.
