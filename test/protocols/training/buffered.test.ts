@@ -126,7 +126,7 @@ describe("buffered rounds", () => {
 	});
 
 	test("take a restarted site again whose last contribution was summed while it was down", () => {
-		const job = buffered({ members: 3, corruption: 0, minimumSurvivors: 2, rounds: 4 }, 6, () => 500);
+		const job = buffered({ members: 3, corruption: 0, minimumSurvivors: 3, rounds: 4 }, 6, () => 500);
 		const site = (job.coordinator + 2) % 3;
 		job.onSend(
 			"propose",
