@@ -30,16 +30,6 @@ function alter<Name extends Method>(
 	};
 }
 
-/** Takes whatever the third site frees, as another program would. Otherwise its reserve is enough for a tiny job. */
-function keepFull({ simulation, history }: Run): void {
-	const isFull = () => history.faults.every(({ endedAtMs }) => endedAtMs === undefined);
-	const take = () => {
-		if (history.faults.length > 0 && isFull()) simulation.sites[2]!.disk.leaveFree(0);
-		if (isFull()) simulation.after(1000, take);
-	};
-	take();
-}
-
 function build(members: number, ...steps: Step[]): Scenario {
 	return { seed: 1, members, charter: "default", steps };
 }
@@ -68,8 +58,8 @@ const BROKEN_LINK = build(
 );
 const FULL_DISK = build(
 	3,
-	{ ...TRAIN, rounds: 8 },
-	{ kind: "fullDisk", site: 2, freeBytes: 0, afterPackets: 60 },
+	{ ...TRAIN, rounds: 5 },
+	{ kind: "fullDisk", site: 2, freeBytes: 0, keepsFilling: true, afterPackets: 60 },
 );
 
 export const CASES: Record<string, Case> = {
@@ -77,7 +67,7 @@ export const CASES: Record<string, Case> = {
 	"a restore passes": { scenario: RESTORE },
 	"an absent member passes": { scenario: ABSENCE },
 	"a broken link passes": { scenario: BROKEN_LINK },
-	"a full disk passes": { scenario: FULL_DISK, tamper: keepFull },
+	"a full disk passes": { scenario: FULL_DISK },
 
 	"a ledger that lacks a round fails": {
 		scenario: RESTART,
@@ -147,7 +137,6 @@ export const CASES: Record<string, Case> = {
 	"a printed command that is refused fails": {
 		scenario: FULL_DISK,
 		tamper: (run) => {
-			keepFull(run);
 			alter(run, 2, "job.status", ({ now }) => {
 				if (now) now.message = now.message.replace("--older-than", "--before");
 			});

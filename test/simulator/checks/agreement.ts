@@ -33,11 +33,14 @@ export const agreement: Check = {
 				const current = await sightings.look(site, true);
 				// A damaged store may lack anything, but must not show a wrong result.
 				if (!isUp(site) || world.listFaults(site, "flipBit").length > 0) continue;
-				violations.push(
-					...findLostFacts(witness, site, [...sightings.all.values()], current),
-					...(await findLostActions(witness, site)),
-					...(await verifyRecords(site)),
-				);
+				violations.push(...(await verifyRecords(site)));
+				const refusal = await findListingRefusal(witness, site);
+				if (refusal !== undefined) violations.push(refusal);
+				else
+					violations.push(
+						...findLostFacts(witness, site, [...sightings.all.values()], current),
+						...(await findLostActions(witness, site)),
+					);
 			}
 			return [
 				...violations,
@@ -57,6 +60,21 @@ async function repairAll({ run, world }: Witness): Promise<void> {
 		const isLost = world.isErased(site, 0) || world.listHolding(site, "loseDisk", "flipBit").length > 0;
 		// A start that fails shows among the site's exits.
 		if (!site.isRunning && !isLost) await site.start().catch(() => {});
+	}
+}
+
+async function findListingRefusal({ traffic }: Witness, site: Site): Promise<Violation | undefined> {
+	try {
+		await site.call("job.list", {});
+		return undefined;
+	} catch (error) {
+		const { code, message } = Object(error);
+		const standing = (await ask(site, "federation.show", {}))?.standing;
+		// A node without a federation and without jobs refuses by design.
+		const hasJobs = [...traffic.jobs.values()].some(({ answers }) => answers.has(site.peer));
+		if (code === "federation.not_member" && !hasJobs) return undefined;
+		const name = standing === "former" ? "former_member_cannot_list" : "unreadable";
+		return { code: `agreement.${name}`, message: `${site.name} cannot list its jobs: ${message} (${code})` };
 	}
 }
 

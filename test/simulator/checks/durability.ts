@@ -21,10 +21,10 @@ export async function findLostActions({ run, world }: Witness, site: Site): Prom
 		violations.push({ code: `agreement.lost_${kind}`, message: `${site.name} has lost ${what}.` });
 
 	const [listed, registered] = [await ask(site, "job.list", {}), await ask(site, "data.list", {})];
-	if (listed === undefined || registered === undefined)
-		return [{ code: "agreement.unreadable", message: `${site.name} cannot list its jobs or datasets.` }];
+	if (registered === undefined)
+		return [{ code: "agreement.unreadable", message: `${site.name} cannot list its datasets.` }];
 	for (const { id, step, atMs, decisions } of run.history.jobs) {
-		const job = listed.jobs.find((one) => one.id === id);
+		const job = listed?.jobs.find((one) => one.id === id);
 		if (job === undefined && isKept({ site: step.site, atMs }))
 			lose("job", `${nameJob(id)}, which it submitted`);
 		for (const { kind } of decisions.filter((one) => one.isAcknowledged && isKept(one))) {

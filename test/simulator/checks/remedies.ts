@@ -8,6 +8,7 @@ import { ask, isUp } from "./observe/world.ts";
 import { isAutomatic, mayLackBudget } from "./outlook.ts";
 
 const AMPLE_EPSILON = 1000;
+const COMMAND_MS = 10_000;
 
 export class Operator {
 	readonly violations: Violation[] = [];
@@ -78,6 +79,12 @@ export class Operator {
 
 	/** Tiny jobs free too little, so the disk is then enlarged, which the status also suggests. */
 	async #freeSpace(job: OpenJob, site: Site): Promise<void> {
+		const { run, world } = this.#witness;
+		// The manual says that the command waits for other space if freeing the node's reserve gains nothing.
+		for (const fault of world.listHolding(site, "fullDisk"))
+			if (fault.step.kind === "fullDisk" && fault.step.keepsFilling)
+				run.simulation.after(COMMAND_MS, () => this.#repair([fault]));
+
 		const printed = /`althing (disk free[^`]*)`/.exec(job.now.message)?.[1];
 		if (printed !== undefined) await this.#command(job, site, ...printed.split(" "), "--yes");
 		else if (this.#isNew(`unprinted ${job.id}`))
@@ -85,7 +92,7 @@ export class Operator {
 				code: "explanation.no_remedy",
 				message: `${describeStatus(job)} It prints no command.`,
 			});
-		await this.#repair(this.#witness.world.listHolding(site, "fullDisk"));
+		await this.#repair(world.listHolding(site, "fullDisk"));
 	}
 
 	/** Resumes the job at a member that has stopped it, raises that member's limit, or else gives the job up. */
