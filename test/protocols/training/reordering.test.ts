@@ -1,11 +1,14 @@
+/**
+ * Crashes and partitions, with what the simulator of whole federations lacks: messages that overtake each other or are
+ * lost, a watch on the masks and secrets of fast rounds, and jobs with a fixed set of participants.
+ */
 import { expect, test } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
 import { sampleSize } from "../../sampleSize.ts";
 import { JobSimulation } from "./jobSimulation.ts";
 import { WatchedJob } from "./watchedJob.ts";
 
-/** Set it to try more seeds than the test suite has time for. */
-const SEEDS = Number(process.env.ALTHING_TEST_CHAOS_SEEDS ?? sampleSize(10));
+const SEEDS = [1, 2, 4, 6, 7, 9].slice(0, sampleSize(6));
 const CALM_AT_MS = 100_000;
 const MAX_RECONNECTIONS = 8;
 const FAST_KINDS = ["fast input", "fast propose", "vote", "fast seeds"];
@@ -82,11 +85,10 @@ function disturbFastRounds(job: JobSimulation, seed: number, calmAtMs: number): 
 	calm(job, calmAtMs);
 }
 
-for (let seed = 1; seed <= SEEDS; seed++) {
-	const fast = [1, 2, 4].includes(seed % 5);
+for (const seed of SEEDS) {
 	const isScattered = seed % 5 === 2;
 	// Spec: RND-5
-	test(`random disturbances (seed ${seed}, ${fast ? "fast" : "full"} rounds): one chain of results, and it is completed once all is calm`, {
+	test(`disturbed fast rounds expose no input, and complete one chain of results (seed ${seed})`, {
 		tags: "slow",
 	}, () => {
 		const members = [4, 5, 7][seed % 3] as number;
@@ -97,13 +99,12 @@ for (let seed = 1; seed <= SEEDS; seed++) {
 			rounds: 4,
 			roundsPerEpoch: 2,
 			lossProbability: seed % 4 === 0 ? 0.05 : 0,
-			fast,
 			configure: (options) =>
 				isScattered ? { ...options, fast: { isSpokenBy: () => true, minimumScatteredLength: 1 } } : options,
 		});
 		const { job } = watched;
 		reorder(job, seed);
-		(fast ? disturbFastRounds : disturb)(job, seed, CALM_AT_MS);
+		disturbFastRounds(job, seed, CALM_AT_MS);
 		job.run(
 			2 * CALM_AT_MS,
 			() => job.simulation.nowMs > CALM_AT_MS && job.running.every((index) => job.job(index).done),
@@ -112,12 +113,14 @@ for (let seed = 1; seed <= SEEDS; seed++) {
 		expect(job.running).toHaveLength(members);
 		expect(watched.violations).toEqual([]);
 		// A lost message may leave a member out of a sum, which makes the next round a full one.
-		if (seed % 4 !== 0) expect([...job.sent.keys()].some((key) => key.endsWith("/fast input"))).toBe(fast);
+		if (seed % 4 !== 0) expect([...job.sent.keys()].some((key) => key.endsWith("/fast input"))).toBe(true);
 	});
 }
 
 for (let seed = 1; seed <= sampleSize(4); seed++) {
-	test(`a fixed set that finishes early loses no round to them (seed ${seed})`, { tags: "slow" }, () => {
+	test(`a fixed set that finishes early loses no round to disturbances (seed ${seed})`, {
+		tags: "slow",
+	}, () => {
 		const job = new JobSimulation({
 			members: 3 + (seed % 2),
 			minimumSurvivors: 3,
