@@ -14,7 +14,7 @@ export interface Restrictions {
 	readonly members?: number;
 }
 
-const MEMBER_WEIGHTS = { 2: 10, 3: 60, 4: 21, 5: 7, 6: 1, 7: 1 };
+const MEMBER_WEIGHTS = { 2: 10, 3: 67, 4: 17, 5: 4, 6: 1, 7: 1 };
 const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 400_000];
 const PERMANENT_CHANCE = 0.3;
 const THEME_CHANCE = 0.5;
@@ -203,7 +203,11 @@ class Generator {
 			case "slowLink":
 				return { kind, ...span, other, latencyMs: this.#pick([150, 600, 2500]) };
 			case "slowSite":
-				return { kind, ...span, contributionMs: this.#pick([3000, 20_000, 100_000, 400_000, 400_000]) };
+				return {
+					kind,
+					...span,
+					contributionMs: this.#pick([3000, 20_000, 20_000, 100_000, 100_000, 400_000]),
+				};
 			case "clock":
 				return {
 					kind,

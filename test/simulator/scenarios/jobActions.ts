@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Site } from "../runtime/index.ts";
 import { buildCount, buildTraining, generateTable, register } from "../runtime/samples.ts";
 import type { JobRecord } from "./history.ts";
+import { JOB_CHANCES } from "./kinds.ts";
 import { listAwakeSites, MAIN_FILE, runCommand, type Stage, skip, waitFor } from "./stage.ts";
 
 type Submission = JobRecord["step"];
@@ -84,8 +85,10 @@ export async function trainOnFile(
 export async function decide(stage: Stage, site: Site, kind: Decision, label: number): Promise<void> {
 	const { history, simulation } = stage;
 	const findJob = () => history.jobs.find(({ step }) => step.label === label);
-	const submission = history.actions.find(({ step }) => "label" in step && step.label === label);
-	if (submission === undefined || submission.step.kind === kind) skip("The job is not in the scenario.");
+	const submission = history.actions.find(
+		({ step }) => step.kind in JOB_CHANCES && "label" in step && step.label === label,
+	);
+	if (submission === undefined) skip("The job is not in the scenario.");
 	await waitFor(
 		stage,
 		"the submission",

@@ -40,10 +40,7 @@ const flags = new Command("npm run simulate --")
 	.option("--workers <number>", "the number of processes", parseNumber, 1)
 	.option("--report <jsonl>", "the file that gets one line for each scenario", `${FOLDER}/report.jsonl`)
 	.option("--no-replay", "do not play failing seeds a second time")
-	.option(
-		"--shrink [check/code]",
-		`shrink the first scenario of each failure, or of this one, into ${FOLDER}`,
-	)
+	.option("--shrink [code]", `shrink the first scenario of each failure, or of this one, into ${FOLDER}`)
 	.option("--shrink-runs <number>", "the most runs for shrinking one scenario", parseNumber, 40)
 	.parse()
 	.opts<Flags>();

@@ -9,7 +9,7 @@ export function observeCalls(site: Site, count: Count): void {
 	site.call = async (method, params, options) => {
 		try {
 			const result = await call(method, params, options);
-			const cause = Object(result).cause?.code;
+			const cause = Object(result).now?.cause?.code;
 			if (cause !== undefined) count(`cause/${cause}`);
 			return result;
 		} catch (error) {

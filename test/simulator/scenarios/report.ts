@@ -23,7 +23,7 @@ export interface Report {
 }
 
 export function nameFailure({ check, code }: Failure): string {
-	return `${check}/${code}`;
+	return code.startsWith(`${check}.`) ? code : `${check}.${code}`;
 }
 
 export function listFailureNames({ failures }: Report): string[] {
