@@ -47,7 +47,7 @@ export class Level {
 	readonly #values = new Map<string, Uint8Array>();
 	#log: number | undefined;
 	#unlock = () => {};
-	/** After a failed write, the log may end in a partial batch, so all later writes fail too. */
+	/** After a failed write, the log may end in a partial batch, so writes fail until it is reopened. */
 	#failure: Error | undefined;
 
 	constructor(directory: string) {
@@ -69,6 +69,7 @@ export class Level {
 			};
 			fs.ftruncateSync(this.#log, this.#replay(fs.readFileSync(this.#path)));
 			fs.fsyncSync(this.#log);
+			this.#failure = undefined;
 		});
 	}
 
@@ -106,8 +107,9 @@ export class Level {
 		return this.batch([], { sync: true });
 	}
 
-	iterator({ gte, lt }: { gte: Uint8Array; lt?: Uint8Array }) {
-		const [from, to] = [toKey(gte), lt && toKey(lt)];
+	iterator(range: ({ gte: Uint8Array } | { gt: Uint8Array }) & { lt?: Uint8Array }) {
+		const from = "gt" in range ? `${toKey(range.gt)}\0` : toKey(range.gte);
+		const to = range.lt && toKey(range.lt);
 		const keys = [...this.#values.keys()]
 			.filter((key) => key >= from && (to === undefined || key < to))
 			.sort();
