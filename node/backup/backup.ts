@@ -34,6 +34,8 @@ export interface BackupMade {
 	readonly isVerified: boolean;
 	/** The number of its journal records, if it is verified. */
 	readonly journalRecords?: number;
+	/** If it is verified, the ids of the completed jobs whose models the node had already lost. */
+	readonly lostModels?: readonly string[];
 	/** Whether the node's audit log will record the backup. An unverified one must not end the alert `backup.old`. */
 	readonly isLogged: boolean;
 	/** The entries of the data directory that the node did not write, such as certificates. They are not copied. */
@@ -118,7 +120,7 @@ export async function backUp(
 	return {
 		...made,
 		isVerified,
-		...(checked && { journalRecords: checked.records }),
+		...(checked && { journalRecords: checked.records, lostModels: checked.lostModels }),
 		isLogged: isVerified && (await leaveBackupNote(dataDirectory, made)),
 		otherFiles: otherFilesAmong(entries),
 	};

@@ -18,6 +18,8 @@ export interface BackupVerified {
 	/** ISO 8601 time of the backup. */
 	readonly takenAt: string;
 	readonly journalRecords: number;
+	/** The ids of the completed jobs whose models the backup lacks. */
+	readonly lostModels: readonly string[];
 }
 
 /**
@@ -48,7 +50,7 @@ export async function verifyBackup(options: {
 	const { takenAt } = manifest;
 	if (manifest.isVerified === false && dataDirectory !== undefined && (await isCopyOf(dataDirectory, backup)))
 		await leaveBackupNote(dataDirectory, { takenAt, sizeBytes: await measureFolder(backup) });
-	return { directory: backup, takenAt, journalRecords: checked.records };
+	return { directory: backup, takenAt, journalRecords: checked.records, lostModels: checked.lostModels };
 }
 
 async function isCopyOf(dataDirectory: string, backup: string): Promise<boolean> {

@@ -17,7 +17,7 @@ const removalSchema = z.strictObject({
 	run: z.strictObject({ round: z.int(), view: z.string(), answer: z.string().optional() }).optional(),
 });
 export type Removal = z.infer<typeof removalSchema>;
-const REMOVED_JOBS = defineCollection("removed-jobs", removalSchema, "keep");
+export const REMOVED_JOBS = defineCollection("removed-jobs", removalSchema, "keep");
 
 /** By job id. */
 export function removedJobs(store: Pick<Store, "collection">): Collection<Removal> {

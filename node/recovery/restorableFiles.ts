@@ -15,12 +15,13 @@ import {
 import { CHANGE_KIND, decodeChange, STORE_FOLDER } from "../store/index.ts";
 import type { ArchivedRecord } from "../store/journalArchive.ts";
 import { verifyBlobs, verifyJournal } from "../store/verification.ts";
+import { FinalModels } from "./finalModels.ts";
 
 const REPLACE_THE_NODE =
 	'Keep your earlier backups, check the disk, and follow "Respond to a damaged node" in docs/how-to/backup-and-upgrade.md.';
 
 export interface CheckOptions {
-	/** The name of the store's folder. A backup has another than a data directory. */
+	/** The name of the store's folder. It differs between a backup and a data directory. */
 	readonly storeFolder?: string;
 	/** The number of journal records that the caller knows to be durable. */
 	readonly writtenRecords?: number;
@@ -40,9 +41,15 @@ export async function checkRestorableFiles(
 ): Promise<CheckedFiles> {
 	const store = { directory: join(directory, storeFolder), key };
 	const registrations = new Map<string, Registration>();
+	const models = new FinalModels();
 	const take = (records: readonly ArchivedRecord[]) => {
 		signal?.throwIfAborted();
-		for (const { kind, body } of records) if (kind === CHANGE_KIND) noteRegistration(registrations, body);
+		for (const { kind, body } of records) {
+			if (kind !== CHANGE_KIND) continue;
+			const change = decodeChange(body);
+			noteRegistration(registrations, change);
+			models.note(change);
+		}
 	};
 	const { records, activeFile, archiveBytes } = await verifyJournal(store, take, writtenRecords).catch(
 		(cause: unknown) => {
@@ -67,12 +74,14 @@ export async function checkRestorableFiles(
 	}
 
 	if (archiveBytes > 0) await addDigest(`${storeFolder}/journal.archive`, archiveBytes);
+	const blobs = new Set<string>();
 	for await (const blob of verifyBlobs(store)) {
 		const path = `${storeFolder}/${blob.path}`;
 		const remedy =
 			"It holds a model or a round's data. Copy the file of that name from an earlier backup over it, or delete it to accept the loss. Then back up again.";
 		if (!blob.isIntact) throw damagedSource(directory, path, remedy);
 		await addDigest(path);
+		blobs.add(basename(path));
 	}
 
 	for (const { files, isDataset } of registrations.values())
@@ -86,7 +95,8 @@ export async function checkRestorableFiles(
 				throw damagedSource(directory, path, remedy);
 			await addDigest(path);
 		}
-	return { records, journal: Buffer.from(activeFile).toString("base64"), archiveBytes, digests };
+	const journal = Buffer.from(activeFile).toString("base64");
+	return { records, journal, archiveBytes, digests, lostModels: models.listLost(blobs) };
 }
 
 /** @param path relative to the directory */
@@ -110,8 +120,10 @@ interface Registration {
 	readonly isDataset: boolean;
 }
 
-function noteRegistration(registrations: Map<string, Registration>, change: Uint8Array): void {
-	const { collection, key, value } = decodeChange(change);
+function noteRegistration(
+	registrations: Map<string, Registration>,
+	{ collection, key, value }: ReturnType<typeof decodeChange>,
+): void {
 	const isDataset = collection === DATASETS.name;
 	if (isDataset || collection === DELIVERIES.name)
 		registrations.set(`${collection}/${key}`, { files: findEmbeddings(value), isDataset });

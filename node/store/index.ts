@@ -14,6 +14,8 @@ export type { Choose, Condense, JournalState } from "./journalSummary.ts";
 export { CHANGE_KIND, decodeChange } from "./reconcile.ts";
 export * from "./records.ts";
 export {
+	JOBS,
+	MODELS,
 	openStore,
 	rewriteStore,
 	STORE_FOLDER,

@@ -64,10 +64,10 @@ import {
 
 export const STORE_FOLDER = defineDataFile("store", "keep");
 
-const JOBS = defineCollection("jobs", trainingJobSchema, "keep");
+export const JOBS = defineCollection("jobs", trainingJobSchema, "keep");
 const BUDGETS = defineCollection("budgets", privacyBudgetSchema, "keep");
 const MECHANISM_EXECUTIONS = defineCollection("mechanism-executions", mechanismExecutionSchema, "keep");
-const MODELS = defineCollection("models", modelSchema, "keep");
+export const MODELS = defineCollection("models", modelSchema, "keep");
 const JOB_RECORDS = {
 	subject: "Participation",
 	advice:

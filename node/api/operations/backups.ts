@@ -11,5 +11,6 @@ export const checkedFiles = z.object({
 	digests: z
 		.record(z.string(), z.string())
 		.describe("The SHA-256 of that part and of each verified file, by its path in the data directory."),
+	lostModels: z.array(z.string()).describe("The ids of the completed jobs whose model's file is missing."),
 });
 export type CheckedFiles = z.infer<typeof checkedFiles>;

@@ -8,7 +8,7 @@ import { type BackupMade, backUp } from "../../backup/backup.ts";
 import { readManifest } from "../../backup/manifest.ts";
 import { checkWithPassphrase, verifyBackup } from "../../backup/verification.ts";
 import type { Session } from "../common/session.ts";
-import { bytesText, printable, timeText } from "../common/text.ts";
+import { bytesText, printable, shortId, timeText } from "../common/text.ts";
 import { findPassphraseFile, isPassphraseGiven, readNodePassphrase } from "./storedPassphrase.ts";
 
 export interface BackupOptions {
@@ -23,18 +23,27 @@ export async function backUpNode(session: Session, to: string, options: BackupOp
 		// A mistyped directory is refused before the prompt.
 		await readManifest(backup);
 		const { passphrase } = await readNodePassphrase(dataDirectory, options.passphraseFile);
-		return out.result(
-			await verifyBackup({ backup, passphrase, dataDirectory }),
+		const verified = await verifyBackup({ backup, passphrase, dataDirectory });
+		out.result(
+			verified,
 			({ takenAt, journalRecords }) =>
 				`${backup} holds a backup as of ${timeText(takenAt)}, and this passphrase unlocks it.\n${describeVerified(journalRecords)}`,
 		);
+		return warnOfLostModels(session, verified.lostModels);
 	}
 
 	const made = await backUp(dataDirectory, to, { verify: () => checkNode(session, options.passphraseFile) });
 	out.result(made, describeBackup);
-	if (made.isVerified) return;
+	if (made.isVerified) return warnOfLostModels(session, made.lostModels);
 	out.alwaysNote(
 		`warning: This backup is not verified, because neither a running node nor a passphrase gave the key. It may be damaged, and the audit log does not count it. Keep your earlier backups until this command succeeds:\n  althing backup ${printable(quotePath(made.directory))} --verify-only`,
+	);
+}
+
+function warnOfLostModels({ out }: Session, jobs: readonly string[] = []): void {
+	if (jobs.length === 0) return;
+	out.alwaysNote(
+		`warning: The backup lacks the models of these jobs, because their files are missing: ${jobs.map((job) => shortId(job)).join(", ")}. Keep the earlier backups, which may have them.`,
 	);
 }
 

@@ -1,7 +1,7 @@
 /** A backup is reported as good only if a restore can read all of it. */
 import { appendFile, copyFile, mkdtemp, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { WEAK_PASSPHRASE_COST_FOR_TESTS as cost } from "../../../crypto/primitives/passphraseEncryption.ts";
 import type { RecordKind } from "../../../node/api/restoreRules.ts";
@@ -9,6 +9,7 @@ import { backUp } from "../../../node/backup/backup.ts";
 import { restore } from "../../../node/backup/restore.ts";
 import { checkWithPassphrase, verifyBackup } from "../../../node/backup/verification.ts";
 import { createKeystore } from "../../../node/keystore/keystore.ts";
+import { removedJobs } from "../../../node/models/removedJobs.ts";
 import { BackupChecks } from "../../../node/recovery/backupChecks.ts";
 import { openStore, type Store, summariseJournal } from "../../../node/store/index.ts";
 import { journalIn } from "../../../node/store/store.ts";
@@ -84,6 +85,35 @@ it.each(DAMAGE)("makes no backup of a node with %s", async (_, locate, damage) =
 			facts: { path },
 		});
 	expect([await readdir(base), await listNotes()]).toEqual([["node"], []]);
+});
+
+it("names the completed jobs whose models are lost, unless they were removed", async () => {
+	const createdAt = "2027-01-01T00:00:00.000Z";
+	const job = {
+		name: "",
+		technique: "any",
+		privacyParameters: {},
+		dataSet: {},
+		modelConfig: {},
+		createdBy: "",
+	};
+	for (const id of ["kept", "lost", "running", "removed"]) {
+		const parametersHash = id === "kept" ? basename(blob) : "0".repeat(64);
+		await store.models.put(id, {
+			id,
+			jobId: id,
+			round: 1,
+			parametersHash,
+			architecture: {},
+			metrics: {},
+			createdAt,
+		});
+		await store.jobs.put(id, { ...job, id, createdAt, status: id === "running" ? id : "completed" });
+	}
+	await removedJobs(store).put("removed", { removedAt: createdAt, models: [], participants: [] });
+
+	expect(await backUp(data, backup, { verify: askNode })).toMatchObject({ lostModels: ["lost"] });
+	expect(await verifyBackup({ backup, passphrase })).toMatchObject({ lostModels: ["lost"] });
 });
 
 it("notices that a running node's journal has lost its last record", async () => {

@@ -323,6 +323,7 @@ class BackupCheckResult(TypedDict):
     journal: str
     archiveBytes: int
     digests: dict[str, str]
+    lostModels: list[str]
 
 
 class FederationViewMembers(TypedDict):
