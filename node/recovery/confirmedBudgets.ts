@@ -1,5 +1,6 @@
 /** The budget service of a node that may be a successor, where lifting the restore's freeze confirms the catch-up. */
 import { AlthingError } from "../../crypto/error.ts";
+import { quoteForShell } from "../../src/shell.ts";
 import { actorOf, type CallContext } from "../api/call.ts";
 import type { BudgetUnfreezing, UnfrozenAccount } from "../api/data/budget.ts";
 import type { RecoveryView } from "../api/data/recovery.ts";
@@ -50,7 +51,7 @@ export class ConfirmedBudgets extends NamedBudgets {
 		if (!isComplete && force !== true)
 			throw new AlthingError(
 				"budget.reports_missing",
-				`The budget stays frozen, because ${whatIsMissing(view)}. This node may have spent more than its ledger shows. ${remedy} the limits by what is missing and pass --force.`,
+				`The budget stays frozen, because ${whatIsMissing(view)}. This node may have spent more than its ledger shows. ${remedy} the limits by what is missing and run \`althing budget unfreeze ${quoteForShell(id)} --force\`.`,
 				{ account: id },
 			);
 
