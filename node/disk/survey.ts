@@ -24,7 +24,7 @@ export interface SurveySources {
 	readonly directory: string;
 	readonly store: Store;
 	readonly models: StoredModels;
-	readonly jobs: Pick<AllJobs, "runtimeOf" | "status">;
+	readonly jobs: Pick<AllJobs, "runtimeOf" | "isSetAside" | "status">;
 	/** Returns every job that a runner knows. */
 	readonly listJobs: () => Promise<readonly JobSummary[]>;
 	readonly schedules: () => Promise<readonly { readonly name: string; readonly spec: object }[]>;
@@ -138,7 +138,7 @@ async function jobsOf({ store, jobs, listJobs }: SurveySources): Promise<Map<str
 		const job = await jobs
 			.runtimeOf(id)
 			.catch((error) => (hasCode(error, "job.unreadable") ? undefined : Promise.reject(error)));
-		if (job !== undefined && (await isResumable(job, store.audit))) resumable.add(id);
+		if (job === undefined ? jobs.isSetAside(id) : await isResumable(job, store.audit)) resumable.add(id);
 	}
 
 	return new Map(

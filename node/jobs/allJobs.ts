@@ -133,6 +133,11 @@ export class AllJobs implements JobService {
 		return jobs?.open(jobId);
 	}
 
+	/** Whether the job with this whole id failed to open at startup. A later start may open it. */
+	isSetAside(jobId: string): boolean {
+		return this.#each(({ known }) => [known.has(jobId) && !known.isReadable(jobId)]).includes(true);
+	}
+
 	/** Returns the specification of the job with this whole id, without opening it. Undefined if it cannot be read. */
 	async specOf(jobId: string): Promise<ResolvedSpecification | undefined> {
 		const [jobs] = this.#each((one) => (one.known.isReadable(jobId) ? [one] : []));
@@ -205,6 +210,11 @@ export class AllJobs implements JobService {
 
 	get running(): number {
 		return this.#each((jobs) => [jobs.known.running]).reduce((sum, count) => sum + count, 0);
+	}
+
+	/** Whether any job is paused for lack of disk space. */
+	get waitsForDisk(): boolean {
+		return this.#each((jobs) => [jobs.waitsForDisk]).includes(true);
 	}
 
 	/** Returns each job's use of the worker threads, and the queued jobs. */

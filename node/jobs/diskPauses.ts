@@ -73,6 +73,12 @@ export class DiskPauses {
 		return true;
 	}
 
+	/** Whether any job is paused for lack of space. It may need more than the node itself does. */
+	get hasPausedJobs(): boolean {
+		const { known, states, withdrawals } = this.#parts;
+		return known.all().some(({ jobId }) => states.isRunning(jobId) && withdrawals.lacksDisk(jobId));
+	}
+
 	/** Whether a job is paused, and there is space for it again. */
 	async canContinue(job: JobRuntime): Promise<boolean> {
 		const { store, nowMs } = this.#options;

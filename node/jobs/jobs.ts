@@ -91,6 +91,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		return { uses: this.#parts.work.uses.all(), queued: this.#parts.slots.queue };
 	}
 
+	get waitsForDisk(): boolean {
+		return this.#parts.diskPauses.hasPausedJobs;
+	}
+
 	/** Returns the state with this hash (hex) from a running job's memory, even if it is missing on disk. */
 	state(hash: string): Uint8Array | undefined {
 		for (const { run } of this.known.all()) {

@@ -3,8 +3,10 @@ import { expect, it, vi } from "vitest";
 import { Disk } from "../../../node/disk/disk.ts";
 import { markRemoved, type RemovalParts } from "../../../node/disk/removal.ts";
 import { surveyDisk } from "../../../node/disk/survey.ts";
+import { AllJobs } from "../../../node/jobs/allJobs.ts";
 import { LOCAL_STATES } from "../../../node/jobs/tasks/localStates.ts";
 import { Models, type ModelsOptions } from "../../../node/models/models.ts";
+import { removedJobs } from "../../../node/models/removedJobs.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { faults } from "../jobs/containment/faultyTechnique.ts";
 import { type Member, startMembers } from "../jobs/containment/member.ts";
@@ -21,7 +23,7 @@ function listParts({ jobs, options: { store } }: Member): RemovalParts {
 		directory: store.directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
-		jobs: { runtimeOf: (jobId) => jobs.open(jobId), status: (params) => jobs.status(params) },
+		jobs: new AllJobs(jobs, () => undefined, { has: () => false } as never, removedJobs(store)),
 		curves: { remove: async () => {} },
 		listJobs: () => jobs.list(),
 		schedules: async () => [],
@@ -59,24 +61,32 @@ it("keeps the answer of a closed job, also when it is closed again and after a r
 	}
 });
 
-it("keeps a failed job until it is aborted, because it can be resumed", async () => {
-	const [site] = await startMembers();
-	faults.set("apply", { error: new Error("a bug") });
-	const job = await site.submit();
-	await site.until(job, "failed");
-	await storeRoundState(site.options.store, job);
-	const disk = new Disk(listParts(site));
-	const byAge = { endedBefore: "2999-01-01T00:00:00.000Z", dryRun: false };
+it.each(["a failed job", "a job that this build cannot open"])(
+	"keeps %s until it is aborted",
+	async (which) => {
+		const [site] = await startMembers();
+		faults.set("apply", { error: new Error("a bug") });
+		const job = await site.submit();
+		await site.until(job, "failed");
+		await storeRoundState(site.options.store, job);
+		if (which !== "a failed job") {
+			faults.set("resolved", { error: new Error("a bug") });
+			await site.start();
+			await expect(site.jobs.show({ job })).rejects.toMatchObject({ code: "job.unreadable" });
+		}
+		const disk = new Disk(listParts(site));
+		const byAge = { endedBefore: "2999-01-01T00:00:00.000Z", dryRun: false };
 
-	const kept = [{ id: job, reason: expect.stringContaining("althing job abort") }];
-	expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [], kept, sizeBytes: 0 });
-	await expect(disk.free({ jobs: [job], dryRun: false }, CONTEXT)).rejects.toMatchObject({
-		code: "job.in_use",
-	});
+		const kept = [{ id: job, reason: expect.stringContaining("althing job abort") }];
+		expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [], kept, sizeBytes: 0 });
+		await expect(disk.free({ jobs: [job], dryRun: false }, CONTEXT)).rejects.toMatchObject({
+			code: "job.in_use",
+		});
 
-	await site.jobs.abort({ job });
-	expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [{ id: job }], kept: [] });
-});
+		await site.jobs.abort({ job });
+		expect(await disk.free(byAge, CONTEXT)).toMatchObject({ jobs: [{ id: job }], kept: [] });
+	},
+);
 
 it("tells a participant that still waits, whose job fails once nobody has the data", async () => {
 	const [late, one, other] = await startMembers();

@@ -51,7 +51,7 @@ async function open(): Promise<void> {
 		directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
-		jobs: { runtimeOf: async () => undefined, status: () => expect.unreachable() },
+		jobs: { runtimeOf: async () => undefined, isSetAside: () => false, status: () => expect.unreachable() },
 		curves: {
 			remove(jobId) {
 				removedCurves.push(jobId);
