@@ -12,7 +12,7 @@ export class Repeats {
 	readonly #log: Pick<AuditLog, "append">;
 	readonly #seen = new Map<
 		string,
-		{ readonly counted: Counted; readonly first: Promise<unknown>; times: number }
+		{ readonly counted: Counted; readonly first: Promise<void>; times: number }
 	>();
 
 	constructor(log: Pick<AuditLog, "append">) {
@@ -24,13 +24,14 @@ export class Repeats {
 	 * @param counted must contain nothing that an attacker can choose freely, because each kind costs memory
 	 *   and entries
 	 */
-	async note(counted: Counted): Promise<void> {
+	note(counted: Counted): Promise<void> {
 		const entry = counted(1);
 		const kind = JSON.stringify(entry);
-		const seen = this.#seen.get(kind) ?? { counted, first: this.#log.append(entry), times: -1 };
+		const seen = this.#seen.get(kind) ?? { counted, first: this.#append(entry), times: -1 };
 		seen.times += 1;
 		this.#seen.set(kind, seen);
-		await seen.first;
+		// Not awaited, so that repeats take no memory while the first entry waits for disk space.
+		return seen.first;
 	}
 
 	/** Writes one entry for each kind that has repeated since the last flush, and forgets the other kinds. */
@@ -42,5 +43,12 @@ export class Repeats {
 			seen.times = 0;
 		}
 		await Promise.all(writes);
+	}
+
+	/** A caller may ignore the result, because the journal reports its own failure. */
+	#append(entry: NewEntry): Promise<void> {
+		const written = this.#log.append(entry).then(() => undefined);
+		written.catch(() => undefined);
+		return written;
 	}
 }

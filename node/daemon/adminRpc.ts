@@ -36,7 +36,7 @@ export async function startAdminRpc(node: NodeContext, parts: RunningParts, star
 	});
 	const jointTrainings = await start("joint trainings", () => startJointTrainings(node, parts));
 	const { server, rpc } = await start("rpc services", async () => {
-		const tokens = await openTokenStore({ directory, clock, audit });
+		const tokens = await openTokenStore({ directory, clock, audit, space: node.space });
 		const schedules = startSchedules(node, parts, tokens);
 		const disk = startDisk(node, parts, schedules);
 		// No request arrives before the server listens, and by then `controls` and `integrations` exist.

@@ -44,7 +44,7 @@ import type { LocalParts } from "./data.ts";
 import { Expiries } from "./expiries.ts";
 import type { Membership } from "./federation.ts";
 import { secretFilesOf } from "./secretFiles.ts";
-import { statusOf } from "./status.ts";
+import { isDiskTooFull, statusOf } from "./status.ts";
 
 export interface RunningParts extends LocalParts {
 	readonly membership: Membership;
@@ -74,7 +74,7 @@ export function servicesOf(
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({
 		directory,
-		space: store.space,
+		isDiskFull: () => isDiskTooFull(node, jobs),
 		pool,
 		budgets,
 		federation,
@@ -277,7 +277,7 @@ async function examined(
 	]);
 	return examineNode({
 		directory,
-		isDiskFull: node.space.isFull,
+		isDiskFull: isDiskTooFull(node, parts.jobs),
 		config,
 		federation,
 		budgetTime: budgets.time,

@@ -11,6 +11,11 @@ import type { Part } from "../lifecycle/lifecycle.ts";
 import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
 
+/** Whether writes fail, or a job is paused because too little space is free for it. */
+export function isDiskTooFull({ space }: NodeContext, jobs: AllJobs): boolean {
+	return space.isFull || jobs.waitsForDisk;
+}
+
 export function statusOf(node: NodeContext, federation: Federation, jobs: AllJobs): NodeStatus {
 	const { chain, network, unconfirmed } = federation;
 	const { queued, uses } = jobs.load();
@@ -37,7 +42,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 						...(unconfirmed && { unconfirmed }),
 					},
 		...(pausedRenewal && { pausedRenewal }),
-		...(node.space.isFull && { diskFull: DISK_FULL_NOTICE }),
+		...(isDiskTooFull(node, jobs) && { diskFull: DISK_FULL_NOTICE }),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		...(brokenLinks.length > 0 && { brokenLinks }),
 		...(carriedLinks.length > 0 && { carriedLinks }),

@@ -6,7 +6,6 @@ import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
-import type { DiskSpace } from "../store/diskSpace.ts";
 import { measureDisk } from "../store/freeSpace.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
@@ -23,7 +22,7 @@ const ASK_AGAIN_MS = 3_000;
 
 export interface ResourceParts {
 	readonly directory: string;
-	readonly space?: Pick<DiskSpace, "isFull">;
+	readonly isDiskFull?: () => boolean;
 	readonly threads: number;
 	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
 	readonly budgets: Pick<Budgets, "time">;
@@ -34,7 +33,7 @@ export interface ResourceParts {
 
 /**
  * Returns the size and free space of a directory's file system, excluding space reserved for root.
- * @param isFull whether writes fail. Free space does not show that for a quota
+ * @param isFull whether writes fail or a job lacks space. The free space does not show an exhausted quota
  */
 export async function diskOf(directory: string, isFull = false): Promise<NodeResources["disk"]> {
 	const { freeBytes, sizeBytes } = await measureDisk(directory);
@@ -55,8 +54,8 @@ export class Resources {
 
 	/** Waits up to two seconds for a member that is connected and does not answer. */
 	async read(): Promise<NodeResources> {
-		const { directory, space, threads, pool } = this.#parts;
-		const [disk, members] = await Promise.all([diskOf(directory, space?.isFull), this.#memberClocks()]);
+		const { directory, isDiskFull, threads, pool } = this.#parts;
+		const [disk, members] = await Promise.all([diskOf(directory, isDiskFull?.()), this.#memberClocks()]);
 		const { running, waiting } = pool.load();
 		const { user, system } = process.cpuUsage();
 		return {

@@ -10,11 +10,11 @@ import type { Repeats } from "../audit/repeats.ts";
 import type { DiskSpace } from "../store/diskSpace.ts";
 
 /**
- * Read-only methods that clients poll. Their calls are counted in batches; every other call gets its own
- * entry.
+ * Read-only methods that clients poll, or that must work on a full disk. Their calls are counted in batches; every
+ * other call gets its own entry.
  */
 const POLLED =
-	/(^|\.)(charter|checks|clock|doctor|entries|events|exhaustion|expiries|list|log|pending|predict|resources|show|status|tree|witnesses)$|^budget\.report$|^peer\.test$|^job\.(check|curve|rounds)$/;
+	/(^|\.)(charter|checks|clock|doctor|entries|events|exhaustion|expiries|list|log|pending|predict|resources|show|status|tree|witnesses)$|^backup\.check$|^budget\.report$|^peer\.test$|^job\.(check|curve|rounds)$/;
 
 /** The methods with which an operator deals with a full disk. They may spend all of its reserve. */
 const REMEDIES: readonly string[] = ["disk.free", "job.abort", "node.stop"];

@@ -22,6 +22,7 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { isTokenEnding } from "../api/endingSoon.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
 import { ADMIN_TOKEN_FILE, TOKENS_FILE } from "../api/paths.ts";
+import type { DiskSpace } from "../store/diskSpace.ts";
 import { replaceFile } from "../store/durableFiles.ts";
 import { tokenEntries } from "./auditEntries.ts";
 
@@ -75,11 +76,18 @@ export async function openTokenStore(options: {
 	directory: string;
 	clock: Clock;
 	audit?: Pick<AuditLog, "append">;
+	space?: DiskSpace;
 }): Promise<TokenStore> {
-	const { directory, clock, audit } = options;
+	const { directory, clock, audit, space } = options;
 	const path = join(directory, TOKENS_FILE);
 	let records = await readRecords(path);
 	const inTurn = oneAtATime();
+
+	/** Uses the disk's reserve, because the audit log already has the change, and a revocation is urgent. */
+	function save(file: string, text: string): Promise<void> {
+		const write = () => replaceFile(file, text);
+		return space?.persist(write) ?? write();
+	}
 
 	/**
 	 * Applies changes one at a time. Memory is updated after the disk, so a failed write grants and revokes
@@ -92,7 +100,7 @@ export async function openTokenStore(options: {
 			const { next: changed, result } = step(records);
 			const next = withoutOldest(changed);
 			await Promise.all(tokenEntries(records, changed).map((entry) => audit?.append(entry)));
-			await replaceFile(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
+			await save(path, `${JSON.stringify({ version: 1, tokens: next }, null, "\t")}\n`);
 			records = next;
 			return result;
 		});
@@ -193,7 +201,7 @@ export async function openTokenStore(options: {
 		if (made.view.name !== OWNER_TOKEN_NAME) return made;
 		// After a crash here, the file holds a revoked token, and the next start replaces it.
 		const file = join(directory, ADMIN_TOKEN_FILE);
-		await replaceFile(file, `${made.token}\n`);
+		await save(file, `${made.token}\n`);
 		return { file, view: made.view };
 	}
 
@@ -222,7 +230,7 @@ export async function openTokenStore(options: {
 			if (old.name === OWNER_TOKEN_NAME && stateOf(old) === "live") await revoke(old.id);
 		}
 		const { token } = await issue(OWNER_TOKEN_NAME, "admin", null);
-		await replaceFile(adminPath, `${token}\n`);
+		await save(adminPath, `${token}\n`);
 	}
 	await ensureAdminToken();
 

@@ -159,10 +159,12 @@ export class DiskSpace {
 		return (await this.#measure()).freeBytes >= sizeBytes + this.#reserveBytes / 2 && !this.#isFull;
 	}
 
-	/** Resolves once a write has finished, or as soon as writes are waiting for space. */
+	/** Resolves once a write has finished, or as soon as writes are waiting for space. The write may then still fail. */
 	async awaitUnlessStalled(written: Promise<unknown>): Promise<void> {
+		// A race would stay in memory for as long as the write waits.
+		if (this.isStalled) return;
+
 		const { promise: stalled, resolve } = Promise.withResolvers<void>();
-		if (this.isStalled) resolve();
 		this.#stallListeners.add(resolve);
 		await Promise.race([written, stalled]).finally(() => this.#stallListeners.delete(resolve));
 	}

@@ -1,0 +1,21 @@
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { runSimulator } from "./runtime/command.ts";
+
+it("revokes a token, backs up and warns on a full disk, and finishes its training afterward", {
+	tags: ["slow"],
+	timeout: 300_000,
+}, async () => {
+	expect(await runSimulator(join(import.meta.dirname, "fullDisk/main.ts"))).toEqual([
+		{
+			revocation: "revoked",
+			refusal: "store.disk_full",
+			backup: expect.stringContaining("Verified: all"),
+			freeingExit: 0,
+			warnsWhilePaused: [true],
+			end: "completed",
+			warnsAfterward: false,
+			exits: 0,
+		},
+	]);
+});
