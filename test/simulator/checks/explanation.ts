@@ -25,7 +25,9 @@ export const explanation: Check = {
 			let open = await judgeStatuses(witness, violations);
 			const surveyHealth = async () =>
 				judgeHealth(witness, open.length > 0 ? (await surveyJobs(witness)).open : []);
-			violations.push(...(await awaitNone(witness, surveyHealth, LINK_HOLD_MS)));
+			const unhealthy = await awaitNone(witness, surveyHealth, NOTICE_MS);
+			const isHeld = unhealthy.some(({ code }) => code === "explanation.false_pair");
+			violations.push(...(isHeld ? await awaitNone(witness, surveyHealth, LINK_HOLD_MS) : unhealthy));
 
 			for (let isPatient = false; open.length > 0; ) {
 				let hasActed = false;
