@@ -157,7 +157,7 @@ export class JobProgress {
 				await this.setState(job, "waiting", event.reason);
 				return;
 			case "continues":
-				withdrawals.forget(job.jobId, event.round);
+				withdrawals.forgetThroughRound(job.jobId, event.round);
 				if (states.of(job.jobId) === "waiting" && !withdrawals.has(job.jobId))
 					await this.setState(job, "running");
 				// A round can be certified without a participant that the next one needs.
@@ -167,7 +167,7 @@ export class JobProgress {
 				await this.#onWithdrawn(job, event);
 				return;
 			case "rejoined":
-				withdrawals.forget(job.jobId, event.round);
+				withdrawals.forgetThroughRound(job.jobId, event.round);
 				return;
 			case "split":
 				this.#parts.splits.note(job, event.split);
@@ -482,7 +482,7 @@ export class JobProgress {
 	): Promise<void> {
 		const { slots, withdrawals, keeping } = this.#parts;
 		slots.noteProgress(job.jobId, this.#options.nowMs());
-		withdrawals.forget(job.jobId, finished.round);
+		withdrawals.forgetThroughRound(job.jobId, finished.round);
 
 		const spending = await keeping.spendingOf(job);
 		let recorded: Promise<void> | undefined;

@@ -44,12 +44,18 @@ export class Withdrawals {
 		if (known !== undefined) known.failedAttempts++;
 	}
 
+	/** Forgets a withdrawal, because the job was resumed or has ended. */
+	forget(jobId: string): void {
+		this.#byJob.delete(jobId);
+	}
+
 	/**
-	 * Forgets a withdrawal, because the job has moved on, was resumed or has ended.
-	 * @param throughRound keeps a withdrawal from a later round, since rounds overlap
+	 * Forgets a withdrawal, because the run has moved on. A pause for disk space stays: its run is stopping, and only
+	 * that pause makes the job resume.
+	 * @param round keeps a withdrawal from a later round, since rounds overlap
 	 */
-	forget(jobId: string, throughRound = Infinity): void {
-		if ((this.#byJob.get(jobId)?.round ?? 0) <= throughRound) this.#byJob.delete(jobId);
+	forgetThroughRound(jobId: string, round = Infinity): void {
+		if (!this.lacksDisk(jobId) && (this.#byJob.get(jobId)?.round ?? 0) <= round) this.forget(jobId);
 	}
 
 	has(jobId: string): boolean {

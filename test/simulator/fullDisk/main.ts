@@ -22,7 +22,15 @@ const { result } = await simulate({ seed: 1, members: 2, hasTables: true }, asyn
 	realFs.closeSync(realFs.openSync(otherFile, "w"));
 	realFs.truncateSync(otherFile, GiB);
 	const { view: token } = await site.call("token.create", { name: "leaked", role: "auditor" });
-	site.contributionMs = 1000;
+	// The disk fills up in the middle of a round, which the stopping run still finishes.
+	const { timeTask } = site;
+	site.timeTask = (started) => {
+		if (Object(started.task).name === "apply") {
+			site.disk.leaveFree(0);
+			site.timeTask = timeTask;
+		}
+		return timeTask(started);
+	};
 	const { id: job } = await site.call("job.submit", { spec: TRAINING });
 	await simulation.sleep(3000);
 

@@ -82,9 +82,9 @@ describe("a withdrawal", () => {
 
 	it("is over with its own round, not an earlier one", () => {
 		const withdrawals = withdrawnFor(error);
-		withdrawals.forget("job", 3);
+		withdrawals.forgetThroughRound("job", 3);
 		expect(withdrawals.failure("job", PHASES, 60_000)).toBe(error);
-		withdrawals.forget("job", 4);
+		withdrawals.forgetThroughRound("job", 4);
 		expect(withdrawals.failure("job", PHASES, 60_000)).toBeUndefined();
 	});
 
