@@ -323,7 +323,7 @@ class BackupCheckResult(TypedDict):
     journal: str
     archiveBytes: int
     digests: dict[str, str]
-    lostModels: list[str]
+    lostModels: List[str]
 
 
 class FederationViewMembers(TypedDict):
@@ -1528,7 +1528,7 @@ class JobReportResult(TypedDict):
 
 
 class JobStatusResultNowCause(TypedDict):
-    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
+    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "members_excluded", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
     members: List[str]
     needed: NotRequired[int]
 
