@@ -200,21 +200,19 @@ export class CatchUp {
 
 		const hash = resultHash(content);
 		const proof = this.proofOf(hash);
-		if (proof !== undefined || !this.#losesTie(content)) return { content, state, proof };
-		this.#vouching.decline(hash);
-		return undefined;
+		const mustWait = proof === undefined && this.#losesTie(content);
+		if (mustWait && this.#vouching.defer(hash, this.#electorate.members.length)) return undefined;
+		return { content, state, proof };
 	}
 
 	/**
-	 * With f = 0, one voice suffices, so two nodes that voided a round differently would swap their results for ever. The
-	 * smaller hash wins. With a larger f, a corrupt voice could use such a rule to keep the honest ones apart.
+	 * Two groups of f + 1 that voided a round differently could swap their results for ever, so the group with the smaller
+	 * hash waits for the other. It cannot refuse for good, because it may be too small for the other to believe.
 	 */
 	#losesTie(content: RoundResult): boolean {
 		const { head } = this.#standing();
 		const isVoidRival = content.outcome === "void" && content.round + 1 === head.round;
-		return (
-			this.#electorate.corruption === 0 && isVoidRival && toHex(resultHash(content)) > toHex(head.previous)
-		);
+		return isVoidRival && toHex(resultHash(content)) > toHex(head.previous);
 	}
 
 	#wants(content: RoundResult): boolean {

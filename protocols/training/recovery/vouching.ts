@@ -33,8 +33,8 @@ export class Vouching {
 	/** This node's own position. The choice and the counts start anew when it changes. */
 	#own = "";
 	#chosen: Wanted | undefined;
-	/** The hex hashes of the rivals that have lost against the head. */
-	readonly #declined = new Set<string>();
+	/** For each rival that has been deferred, by hex hash, the number of polls until it may be chosen again. */
+	readonly #deferred = new Map<string, number>();
 	/** The number of polls since the first choice. */
 	#polls = 0;
 	#keptUntilPoll = 0;
@@ -59,14 +59,22 @@ export class Vouching {
 		return total;
 	}
 
-	/** Stops choosing a rival of the head, until the head changes. */
-	decline(hash: Uint8Array): void {
-		this.#declined.add(toHex(hash));
+	/**
+	 * Sets a fetched rival aside, once for each head, so that its holders have time to fetch the head instead. They need
+	 * a poll for each participant to learn of it, about as long as this node to fetch it, and as many polls to report back.
+	 * @returns false if the rival has been deferred before
+	 */
+	defer(hash: Uint8Array, participants: number): boolean {
+		const key = toHex(hash);
+		if (this.#deferred.has(key)) return false;
+		this.#deferred.set(key, 2 * (participants + this.#polls));
 		this.#chosen = undefined;
+		return true;
 	}
 
 	poll(): void {
 		if (this.#chosen !== undefined) this.#polls++;
+		for (const [key, polls] of this.#deferred) this.#deferred.set(key, Math.max(0, polls - 1));
 	}
 
 	/** @param corruption f, the number of participants that may be corrupt */
@@ -76,7 +84,7 @@ export class Vouching {
 		if (own !== this.#own) {
 			this.#own = own;
 			this.#chosen = undefined;
-			this.#declined.clear();
+			this.#deferred.clear();
 			this.#polls = 0;
 			this.#keptUntilPoll = 0;
 		}
@@ -102,7 +110,7 @@ export class Vouching {
 			const isRival = mayReplace && round === head.round && !equalBytes(from, head.previous);
 			if (round <= head.round && !isRival) continue;
 			const key = toHex(from);
-			if (isRival && this.#declined.has(key)) continue;
+			if (isRival && (this.#deferred.get(key) ?? 0) > 0) continue;
 			const result = named.get(key) ?? { hash: from, holders: [] };
 			result.holders.push(peer);
 			named.set(key, result);
