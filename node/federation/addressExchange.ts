@@ -1,6 +1,7 @@
 /**
- * Asks linked members for the addresses of those that are not linked. The charter lists only announced addresses, and
- * the DHT forgets a peer that answers one ping late, as a founder does while it admits many newcomers.
+ * Asks linked members for the addresses of those that are not linked, or only through another member. The charter lists
+ * only announced addresses, and the DHT forgets a peer that answers one ping late, as a founder does while it admits many
+ * newcomers.
  */
 import { randomInt } from "node:crypto";
 import { z } from "zod";
@@ -64,9 +65,11 @@ export class AddressExchange {
 	async #takeTurn(): Promise<void> {
 		this.#timer = undefined;
 		const peers = this.#isStopped ? [] : this.#network.peers();
-		const drawn = (count: number, isLinked: boolean) =>
+		const drawn = (count: number, isDirect: boolean) =>
 			sample(
-				peers.flatMap(({ peer, connected }) => (connected === isLinked ? peer : [])),
+				peers.flatMap(({ peer, connected, via }) =>
+					(connected && via === undefined) === isDirect ? peer : [],
+				),
 				count,
 			);
 		const wanted = drawn(MAX_WANTED, false);

@@ -38,7 +38,7 @@ describe("the exchange of addresses", () => {
 	afterEach(() => void vi.useRealTimers());
 
 	/** Members that are linked to the first of them only, and never dial. */
-	function star(names: readonly string[]) {
+	function star(names: readonly string[], areRelayed = false) {
 		vi.useFakeTimers();
 		const handlers = new Map<string, RequestHandler>();
 		const peers = names.map(peerOf);
@@ -57,8 +57,14 @@ describe("the exchange of addresses", () => {
 					peers
 						.filter((peer) => peer !== self)
 						.map((peer) => {
-							const connected = place === 0 || peer === peers[0];
-							return { peer, connected, addresses: learned.get(peer) ?? [] } as never;
+							const isDirect = place === 0 || peer === peers[0];
+							const via = areRelayed && !isDirect ? peers[0] : undefined;
+							return {
+								peer,
+								connected: isDirect || areRelayed,
+								via,
+								addresses: learned.get(peer) ?? [],
+							} as never;
 						}),
 				request,
 			});
@@ -67,6 +73,12 @@ describe("the exchange of addresses", () => {
 		for (const { exchange } of members) exchange.hurry();
 		return { members, handlers };
 	}
+
+	it("goes on while a link is relayed, since a new address may restore the direct one", async () => {
+		const [, a] = star(["inviter", "a", "b"], true).members;
+		await vi.advanceTimersByTimeAsync(1_000);
+		expect(a?.learned.get(peerOf("b"))).toEqual(["/dns4/b/tcp/4001"]);
+	});
 
 	it("tells newcomers of one another through their inviter", async () => {
 		const [inviter, a, b] = star(["inviter", "a", "b"]).members;
