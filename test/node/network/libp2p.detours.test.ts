@@ -4,7 +4,7 @@ import type { Libp2pNetwork, NetworkOptions } from "../../../node/network/libp2p
 import { codeOf, pattern } from "./contract.ts";
 import { bothSee, detourContract, pathOf } from "./detourContract.ts";
 import { startFirewalled } from "./firewalled.ts";
-import { bytes, until } from "./fixtures.ts";
+import { bytes, connected, startNode, TestMembership, until } from "./fixtures.ts";
 
 detourContract("libp2p", startFirewalled);
 
@@ -64,6 +64,35 @@ describe("a member that relays", () => {
 			expect(pathOf(a, b)).toBe("direct");
 		},
 	);
+
+	it("does not connect a member that uses it as a permanent relay to one that does not", async () => {
+		// Otherwise the ordinary dials of that member would open circuits, which the other end takes for a broken link.
+		const names = ["a", "b", "c"];
+		const c = await startNode("c", new TestMembership(names), { relay: { serve: true } });
+		const a = await startNode("a", new TestMembership(names), { listen: [], relay: { use: c.addresses() } });
+		const b = await startNode("b", new TestMembership(names), { listen: [] });
+		await until(() => a.relays.states()[0]?.reserved === true, "a reservation");
+		b.learn(c.self, c.addresses());
+		await connected(c, [a.self, b.self]);
+		await a.linkNow(b.self);
+		expect(c.detours.carried()).toEqual([]);
+
+		b.learn(a.self, a.addresses());
+		await b.linkNow(a.self);
+		await bothSee(a, b, "direct");
+	});
+
+	it("closes the circuits of a member that is removed, and opens no new one for it", async () => {
+		const { world, a, b, c } = await three();
+		world.cut(a, b);
+		await a.detours.linkThrough(b.self, c.self);
+		await bothSee(a, b, c.self);
+		world.memberships[2]?.set("a", "stranger");
+		await bothSee(a, b, "down");
+		expect(c.detours.carried()).toEqual([]);
+		expect(await codeOf(a.detours.linkThrough(b.self, c.self))).toBe("network.unreachable");
+		expect(await codeOf(b.detours.linkThrough(a.self, c.self))).toBe("network.unreachable");
+	});
 
 	it("holds no more circuits than its limit", async () => {
 		const { a, b, c } = await three({ limits: { forwardedCircuits: 1 } });

@@ -108,8 +108,10 @@ export class Forwarding {
 
 		const destination = peerIdFromMultihash(Digest.decode(hop.request.peer.id));
 		const pair = [hop.connection.remotePeer.toString(), destination.toString()] as const;
-		if (server.reservations.has(destination) || !this.#admits(pair, hop.connection))
-			return await handle(hop, options);
+		// A member with a reservation tries this relay in every ordinary dial, and the other end would take such a circuit
+		// for a broken link. That end can dial it through the reservation instead.
+		const isReserved = [hop.connection.remotePeer, destination].some((end) => server.reservations.has(end));
+		if (isReserved || !this.#admits(pair, hop.connection)) return await handle(hop, options);
 
 		let near: Stream | undefined;
 		const unwrap = (): Stream => {
