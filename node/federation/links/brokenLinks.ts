@@ -1,4 +1,4 @@
-/** Derives from the members' reports which pairs have no direct link, and words them. */
+/** Derives from the members' reports which pairs have no direct link, and describes them. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { BrokenLink } from "../../api/operations/links.ts";
 import type { LinkReport } from "./linkReports.ts";
@@ -8,14 +8,18 @@ interface BrokenPair {
 	readonly pair: readonly [PeerId, PeerId];
 	readonly via: PeerId | undefined;
 	readonly reportedBy: readonly PeerId[];
+	/** If this node is one of the two and has no link to the other: the member whose report shows that the other runs. */
+	readonly witness?: PeerId | undefined;
 }
 
 interface LinkedMember {
 	readonly report: LinkReport | undefined;
+	/** The members that it does not reach, or has only just reached again. */
+	readonly missed: readonly PeerId[];
 	/** Whether its release sends reports. */
 	readonly reports: boolean;
-	/** Whether it would by now have reported a member that it does not reach. */
-	readonly isWitness: boolean;
+	/** Whether it has been linked here for long enough to have reached the others, or to have reported them. */
+	readonly isSettled: boolean;
 }
 
 interface KnownLinks {
@@ -28,39 +32,43 @@ interface KnownLinks {
 }
 
 /**
- * A member that is merely down is in no pair: a missing link counts only if both ends are known to be running. A report
- * can add only pairs that include its sender, and none that includes this node, which knows its own links.
+ * A member that is down or starting is in no pair: a missing link counts only if both ends are known to be running. A
+ * report can add only pairs that include its sender. A missing link of this node also needs a witness, which could lie
+ * that the other end is running.
  */
 export function findBrokenPairs({ self, members, own, longMissing, linked }: KnownLinks): BrokenPair[] {
 	const found = new Map<string, BrokenPair>();
-	const add = (reporter: PeerId, peer: PeerId, via?: PeerId): void => {
+	const add = (reporter: PeerId, peer: PeerId, via?: PeerId, witness?: PeerId): void => {
 		const named = via === undefined ? [reporter, peer] : [reporter, peer, via];
 		if (new Set(named).size < named.length || !named.every((one) => members.has(one))) return;
 		const pair = [reporter, peer].sort() as [PeerId, PeerId];
 		const earlier = found.get(pair.join());
 		const reportedBy = [...new Set([...(earlier?.reportedBy ?? []), reporter])].sort();
-		found.set(pair.join(), { pair, via: earlier?.via ?? via, reportedBy });
+		found.set(pair.join(), { pair, via: earlier?.via ?? via, reportedBy, witness });
 	};
 
 	const missingAt = new Map([...linked].map(([peer, { report }]) => [peer, new Set(report?.missing)]));
 	for (const { peer, via } of own.relayed) add(self, peer, via);
-	for (const peer of longMissing)
-		if ([...linked].some(([other, { isWitness }]) => isWitness && !missingAt.get(other)?.has(peer)))
-			add(self, peer);
+	const witnesses = [...linked].filter(([, { reports, isSettled }]) => reports && isSettled);
+	for (const peer of longMissing) {
+		const [witness] = witnesses.find(([, { missed }]) => !missed.includes(peer)) ?? [];
+		if (witness !== undefined) add(self, peer, undefined, witness);
+	}
 
-	for (const [reporter, { report }] of linked) {
+	for (const [reporter, { report, isSettled }] of linked) {
 		for (const { peer, via } of report?.relayed ?? []) if (peer !== self) add(reporter, peer, via);
+		if (!isSettled) continue;
 		for (const peer of report?.missing ?? []) {
 			const other = linked.get(peer);
-			if (other !== undefined && (!other.reports || missingAt.get(peer)?.has(reporter))) add(reporter, peer);
+			if (other?.isSettled && (!other.reports || missingAt.get(peer)?.has(reporter))) add(reporter, peer);
 		}
 	}
 	return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, pair]) => pair);
 }
 
-/** Attributes a pair that rests on the word of one other member. */
+/** Returns the facts and sentences for a pair. If they rely on a single other member, the message names that member. */
 export function describeBrokenLink(
-	{ pair, via, reportedBy }: BrokenPair,
+	{ pair, via, reportedBy, witness }: BrokenPair,
 	self: PeerId,
 	nameOf: (peer: PeerId) => string,
 ): BrokenLink {
@@ -68,12 +76,14 @@ export function describeBrokenLink(
 	const [first, second] = pair.map(nameOf).sort();
 	const isHearsay = reportedBy.length === 1 && reportedBy[0] !== self;
 	const source = isHearsay ? `, according to ${nameOf(reportedBy[0] as PeerId)}` : "";
-	const repair = `Run \`althing doctor\` at ${first} or ${second}, which names the obstacle and restores the link once it is removed.`;
+	const other = nameOf(pair[0] === self ? pair[1] : pair[0]);
+	const evidence = witness === undefined ? "" : ` According to ${nameOf(witness)}, ${other} is running.`;
+	const repair = `Run \`althing doctor\` at ${first} or ${second} to find out what blocks the link, and again after the repair to restore it.`;
 	const facts = { code: "link_broken" as const, pair: pair.map(name), reportedBy: [...reportedBy] };
 	if (via === undefined)
 		return {
 			...facts,
-			message: `${first} and ${second} have no link to each other${source}, and no member relays between them.`,
+			message: `${first} and ${second} have no link to each other${source}, and no member relays between them.${evidence}`,
 			remedy: `${repair} Until then, a member that reaches both can relay, if it runs version 0.5.0 or later without \`network.relay.forward: false\`.`,
 		};
 	return {

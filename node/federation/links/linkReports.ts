@@ -31,10 +31,17 @@ interface ReportsDeps {
 	readonly onFault: (peer: PeerId, code: string) => void;
 }
 
+interface Received {
+	readonly report: LinkReport;
+	readonly atMs: number;
+	/** The peers that its sender has most recently stopped reporting as missing. */
+	readonly returned: { readonly peers: readonly PeerId[]; readonly atMs: number } | undefined;
+}
+
 export class LinkReports {
 	readonly stop: () => void;
 	readonly #deps: ReportsDeps;
-	readonly #received = new Map<PeerId, { readonly report: LinkReport; readonly atMs: number }>();
+	readonly #received = new Map<PeerId, Received>();
 	/** What each member may still hold. Without `text`, it is not known to hold the last report. */
 	readonly #sent = new Map<PeerId, { readonly text?: string; readonly atMs: number }>();
 
@@ -47,6 +54,13 @@ export class LinkReports {
 	of(peer: PeerId): LinkReport | undefined {
 		const received = this.#received.get(peer);
 		return received && this.#deps.nowMs() - received.atMs < REPORT_LIFETIME_MS ? received.report : undefined;
+	}
+
+	/** Returns the peers that a member reports as missing, and those that it has reached again within the given time. */
+	listMissed(peer: PeerId, withinMs: number): PeerId[] {
+		const returned = this.#received.get(peer)?.returned;
+		const isRecent = returned !== undefined && this.#deps.nowMs() - returned.atMs < withinMs;
+		return [...(this.of(peer)?.missing ?? []), ...(isRecent ? returned.peers : [])];
 	}
 
 	/** Drops the report of a member whose link is lost, and notes that it will need this node's again. */
@@ -87,7 +101,10 @@ export class LinkReports {
 			this.#deps.onFault(from, error.code);
 			return;
 		}
-		this.#received.set(from, { report, atMs: this.#deps.nowMs() });
+		const atMs = this.#deps.nowMs();
+		const last = this.#received.get(from);
+		const peers = [...new Set(last?.report.missing).difference(new Set(report.missing))];
+		this.#received.set(from, { report, atMs, returned: peers.length > 0 ? { peers, atMs } : last?.returned });
 		this.#deps.onReport();
 	}
 }

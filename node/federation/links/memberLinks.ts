@@ -14,7 +14,8 @@ const REVIEW_MS = 2_000;
  * to 45 s to notice that a peer has gone silent.
  */
 const SILENT_PEER_MS = 60_000;
-const NEW_WITNESS_MS = 2 * MISSING_MS;
+/** The time that a member gets after its return to link to the others, and to report those that it cannot reach. */
+const SETTLE_MS = 2 * MISSING_MS;
 
 interface MemberLinksDeps {
 	readonly network: Pick<
@@ -77,11 +78,15 @@ export class MemberLinks {
 			own: this.#ownReport(MISSING_MS),
 			longMissing: this.#ownReport(SILENT_PEER_MS).missing,
 			linked: new Map(
-				linked.map(([peer, { sinceMs }]) => {
-					const reports = sharesLinks(network, peer);
-					const isWitness = reports && nowMs() - sinceMs >= NEW_WITNESS_MS;
-					return [peer, { report: this.#reports.of(peer), reports, isWitness }];
-				}),
+				linked.map(([peer, { sinceMs }]) => [
+					peer,
+					{
+						report: this.#reports.of(peer),
+						missed: this.#reports.listMissed(peer, SETTLE_MS),
+						reports: sharesLinks(network, peer),
+						isSettled: nowMs() - sinceMs >= SETTLE_MS,
+					},
+				]),
 			),
 		});
 		return pairs.map((pair) => describeBrokenLink(pair, network.self, (peer) => names.get(peer) ?? peer));

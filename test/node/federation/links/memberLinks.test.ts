@@ -153,6 +153,30 @@ describe("a member that is down", () => {
 		expect(mesh.asked).toEqual([]);
 	});
 
+	it("is in no pair while it starts again and reaches one member before the other", async () => {
+		const mesh = new Mesh("abc");
+		mesh.refusing.add("c");
+		mesh.cut("ab", "bc");
+		await mesh.pass(600);
+		mesh.repair("bc");
+		for (let second = 0; second < 9; second += 1) {
+			await mesh.pass(1);
+			expect(everywhere(mesh)).toEqual(thrice([]));
+		}
+		await mesh.pass(15);
+		expect(everywhere(mesh)).toEqual(thrice(["ab"]));
+	});
+
+	it("is in a pair if another member conceals that it is down, and the message names that member", async () => {
+		const mesh = new Mesh("abc");
+		mesh.nodes.get("c")?.stop();
+		mesh.cut("ab", "bc");
+		await mesh.pass(61);
+		expect(mesh.nodes.get("a")?.broken()[0]?.message).toBe(
+			"a and b have no link to each other, and no member relays between them. According to c, b is running.",
+		);
+	});
+
 	it("is not taken for a flapping link, however often it restarts", async () => {
 		const mesh = new Mesh("abc");
 		for (let turn = 0; turn < 6; turn += 1) {
