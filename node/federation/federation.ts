@@ -21,8 +21,8 @@ import {
 } from "../../protocols/federation/index.ts";
 import type { AppliedRequest } from "../../protocols/threshold/index.ts";
 import type { JsonObject } from "../api/common.ts";
+import type { BrokenLink, CarriedLinkView } from "../api/federation/links.ts";
 import type { JoinParams, PendingRequest as PendingView } from "../api/federation/membership.ts";
-import type { BrokenLink, CarriedLinkView } from "../api/operations/links.ts";
 import {
 	createLibp2pNetwork,
 	type Libp2pNetwork,

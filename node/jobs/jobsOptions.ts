@@ -6,7 +6,7 @@ import type { Charter } from "../../protocols/federation/index.ts";
 import type { OfferList } from "../../protocols/offers/offerList.ts";
 import type { Characteristics } from "../../src/jobs/keys/selectionChoice.ts";
 import type { BackendName } from "../../src/learning/trainer.ts";
-import type { BrokenLink } from "../api/operations/links.ts";
+import type { BrokenLink } from "../api/federation/links.ts";
 import type { Datasets } from "../data/datasets.ts";
 import type { EvaluatedModels } from "../models/evaluatedModels.ts";
 import type { StartingModels } from "../models/startingModels.ts";

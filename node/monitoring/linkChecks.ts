@@ -1,7 +1,7 @@
 /** The checks of `althing doctor` on whether this node reaches the members, and why not. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
-import type { BrokenLink } from "../api/operations/links.ts";
+import type { BrokenLink } from "../api/federation/links.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
 import type { Candidacy } from "../federation/candidacy.ts";
 import { failureText, groupFailures, limitLinks } from "../network/diagnosis/failureText.ts";

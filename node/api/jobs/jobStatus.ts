@@ -5,7 +5,7 @@ import { STEPS } from "../../../protocols/wait.ts";
 import { derivation } from "../../../src/audit/entryTypes/facts.ts";
 import { jsonObject, peerId } from "../common.ts";
 import { schemaFit } from "../data/offers.ts";
-import { brokenLink } from "../operations/links.ts";
+import { brokenLink } from "../federation/links.ts";
 import { jobCause } from "./jobCause.ts";
 import { jobDetail, jobSummary, unitFields } from "./jobs.ts";
 import { trainingPlan } from "./trainingPlan.ts";

@@ -3,8 +3,8 @@
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { count, peerId, time, upgradeNeeded } from "../common.ts";
+import { brokenLink, carriedLink } from "../federation/links.ts";
 import type { Expiry } from "./expiries.ts";
-import { brokenLink, carriedLink } from "./links.ts";
 import { linkFailure, type ReachReport } from "./reach.ts";
 import type { NodeResources } from "./resources.ts";
 

@@ -1,6 +1,6 @@
 /** Derives from the members' reports which pairs have no direct link, and describes them. */
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { BrokenLink } from "../../api/operations/links.ts";
+import type { BrokenLink } from "../../api/federation/links.ts";
 import type { LinkReport } from "./linkReports.ts";
 
 interface BrokenPair {
