@@ -316,6 +316,8 @@ export class SimulatedNetwork implements Network {
 				.listDetours()
 				.flatMap(({ pair, via, sizeBytes }) => (via === this.self ? { pair, sizeBytes } : [])),
 	};
+	/** Whether this node relays for other members, as `network.relay.forward` decides. */
+	forwards = true;
 	readonly #world: SimulatedWorld;
 	readonly #membership: SimulatedMembership;
 	readonly #sizes: PayloadLimits;
@@ -461,7 +463,7 @@ export class SimulatedNetwork implements Network {
 		const world = this.#world;
 		await this.#awaitDial(via);
 		const [carrier, remote] = [world.reach(this.self, via), world.reach(via, peer)];
-		if (carrier === undefined || remote === undefined || peer === this.self) throw unreachable(peer);
+		if (!carrier?.forwards || remote === undefined || peer === this.self) throw unreachable(peer);
 		const legs = [world.findDirectLink(this.self, via), ...(world.routes.findLegs(via, peer) ?? [])];
 		const isAllowed = [this, carrier, remote].every((node) =>
 			[this.self, via, peer].every(

@@ -11,6 +11,8 @@ export const JOB_CAUSES = {
 		"The job cannot continue without some of the members. At least one of them has stopped it or has no contribution, and the rest are not connected or are excluded.",
 	members_gone: "The members have left the federation or aborted the job, which therefore fails shortly.",
 	members_excluded: "The members violated the protocol, and too few others remain for a sum.",
+	link_broken:
+		"The members are running, but pairs of them have no link and nobody relays, which can stall the job. `brokenLinks` lists the pairs.",
 	queue: "The job waits for a free slot at the members.",
 	no_contribution: "This node cannot contribute to the round, for example because its budget is spent.",
 	disk_full:

@@ -1,8 +1,10 @@
 /** Adds the broken links among a job's members to its status. */
+
+import type { BrokenLink } from "../../api/federation/links.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
-import type { BrokenLink } from "../../api/operations/links.ts";
 import { listLinkNotes } from "../../network/diagnosis/failureText.ts";
 
+/** Only a link that nobody relays can stall a job. It becomes the cause of a wait unless another cause is known. */
 export function withBrokenLinks(status: JobStatus, known: readonly BrokenLink[]): JobStatus {
 	const { now } = status;
 	if (now === undefined) return status;
@@ -10,6 +12,14 @@ export function withBrokenLinks(status: JobStatus, known: readonly BrokenLink[])
 	const brokenLinks = known.filter(({ pair }) => pair.every(({ peer }) => involved.has(peer)));
 	if (brokenLinks.length === 0) return status;
 
+	const apart = new Set(brokenLinks.flatMap(({ pair, via }) => (via ? [] : pair.map(({ peer }) => peer))));
+	const { code, members } = now.cause;
+	const isExplained =
+		code === "working" || (code === "members_unreachable" && members.every((peer) => apart.has(peer)));
+	const cause =
+		apart.size > 0 && isExplained
+			? { ...now.cause, code: "link_broken" as const, members: [...apart] }
+			: now.cause;
 	const message = [now.message, ...listLinkNotes(brokenLinks)].join(" ");
-	return { ...status, brokenLinks, now: { ...now, message } };
+	return { ...status, brokenLinks, now: { ...now, cause, message } };
 }

@@ -23,6 +23,27 @@ it("names a relayed pair of the job's members, but not as the cause of a wait", 
 	expect(now?.message).toMatch(/^Waiting\. A and B have no direct link, .* Run `althing doctor` at A or B/);
 });
 
+it.each<[JobCause, JobCause]>([
+	[
+		{ code: "working", members: ["c"] },
+		{ code: "link_broken", members: ["a", "b"] },
+	],
+	[
+		{ code: "members_unreachable", members: ["b"] },
+		{ code: "link_broken", members: ["a", "b"] },
+	],
+	[
+		{ code: "members_unreachable", members: ["b", "c"] },
+		{ code: "members_unreachable", members: ["b", "c"] },
+	],
+	[
+		{ code: "approval", members: ["b"] },
+		{ code: "approval", members: ["b"] },
+	],
+])("a pair that nobody relays turns the cause %j into %j", (before, after) => {
+	expect(withBrokenLinks(statusWith(before), [link("a", "b")]).now?.cause).toEqual(after);
+});
+
 it("doctor shows ten pairs, those without a relay first, and counts the rest", () => {
 	const relayed = Array.from({ length: 10 }, (_, index) => link("a", `m${index}`, "c"));
 	expect(brokenLinkChecks(relayed)).toHaveLength(10);

@@ -12,8 +12,8 @@ export function judgeCause(witness: Witness, job: OpenJob): Violation[] {
 		{ code: `explanation.${code}`, message: `${describeStatus(job)} ${remark}` },
 	];
 	const { code, members } = job.now.cause;
-	// A link between two others that nobody relays has no code of its own. health.ts judges the named pairs.
-	if (code === "working" && job.status.brokenLinks?.some(({ via }) => via === undefined)) return [];
+	// health.ts judges the named pairs.
+	if (code === "link_broken") return [];
 	if (code === "working") return fail("working", "The job cannot advance.");
 	if (code === "members_gone") return fail("never_fails", "It has not failed.");
 	if (members.length === 0) return fail("nobody_named", "It names no member.");

@@ -4,10 +4,21 @@ import { constants, existsSync, readFileSync } from "node:fs";
 import { open, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { admit, DEFAULT_CONFIG, type Simulation, type Site, simulate } from "../runtime/index.ts";
-import { addTables, awaitEnd, buildCount, buildTraining, generateTable } from "../runtime/samples.ts";
+import {
+	addTables,
+	awaitEnd,
+	buildCount,
+	buildTraining,
+	DATASET,
+	generateTable,
+} from "../runtime/samples.ts";
 import type { CASE_NAMES } from "./names.ts";
 
 type Three = [Site, Site, Site];
+
+function allowStudies(): object {
+	return { policy: { ...DEFAULT_CONFIG.policy, techniques: ["federated_learning", "query", "study"] } };
+}
 
 function withThree(seed: number, script: (simulation: Simulation, ...sites: Three) => Promise<void>) {
 	return simulate({ seed, members: 3, hasTables: true }, (simulation) =>
@@ -40,6 +51,12 @@ function train(members: number) {
 
 async function countLinks(site: Site): Promise<number> {
 	return (await site.call("node.status", {})).connectedPeers;
+}
+
+/** Returns the member that relays each broken link that a site knows of, or undefined if none does. */
+async function listRelays(site: Site): Promise<(string | undefined)[]> {
+	const { brokenLinks = [] } = await site.call("node.status", {});
+	return brokenLinks.map(({ via }) => via?.peer);
 }
 
 /** Resolves when a site sends on a channel for the given time. */
@@ -159,6 +176,69 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 			const states = [findState()];
 			for (const pauseMs of [5000, 1500]) states.push(await simulation.sleep(pauseMs).then(findState));
 			assert.deepEqual(states, ["down", "open", "down"]);
+		}),
+
+	"every kind of job runs over a relayed link": () =>
+		simulate({ seed: 1, members: 3, hasTables: true, config: allowStudies }, async (simulation) => {
+			const [first, second, third] = simulation.sites as Three;
+			simulation.network.cut(first, second, { isOneWay: true });
+			const privacy = { mechanism: "distributed_gaussian", epsilon: 0.5, delta: 1e-7 };
+			const analyses = [{ kind: "table_one", columns: ["age"] }];
+			const study = { name: "study", technique: "study", data: { set: DATASET }, privacy, analyses };
+			for (const spec of [buildTraining(), buildCount(), study])
+				await expectCompleted(simulation, await submit(first, spec), 600_000);
+			for (const site of simulation.sites) assert.deepEqual(await listRelays(site), [third.peer]);
+
+			simulation.network.mendAll();
+			await simulation.sleep(70_000);
+			for (const site of simulation.sites) assert.deepEqual(await listRelays(site), []);
+		}),
+
+	"a job names a link that nobody relays, and both remedies work": async () => {
+		for (const remedy of ["relay", "repair"]) {
+			const config = () => ({ ...DEFAULT_CONFIG, network: { relay: { forward: false } } });
+			await simulate({ seed: 1, members: 3, hasTables: true, config }, async (simulation) => {
+				const [first, second, third] = simulation.sites as Three;
+				const job = await submit(first);
+				await awaitPacket(simulation, second, "training/");
+				simulation.network.cut(first, second);
+				await simulation.sleep(120_000);
+				for (const site of simulation.sites) {
+					const { code, members } = (await site.call("job.status", { job })).now?.cause ?? {};
+					assert.deepEqual([code, members?.toSorted()], ["link_broken", [first.peer, second.peer].sort()]);
+				}
+
+				if (remedy === "repair") {
+					simulation.network.mendAll();
+				} else {
+					await third.stop();
+					third.configure(DEFAULT_CONFIG);
+					await third.start();
+				}
+				await expectCompleted(simulation, job, 300_000);
+			});
+		}
+	},
+
+	"no pair is named while a member is paused, down or returning": () =>
+		withThree(2, async (simulation, first, second, third) => {
+			async function expectNoPair(seconds: number): Promise<void> {
+				for (let passed = 0; passed < seconds; passed += 2) {
+					await simulation.sleep(2000);
+					for (const site of [first, third]) assert.deepEqual(await listRelays(site), []);
+				}
+			}
+			await expectNoPair(30);
+			for (const seconds of [40, 130]) {
+				second.pause();
+				await expectNoPair(seconds);
+				second.resume();
+				await expectNoPair(40);
+				second.crash();
+				await expectNoPair(seconds);
+				await second.start();
+				await expectNoPair(40);
+			}
 		}),
 
 	"slow links and slow workers take simulated time": () =>

@@ -55,7 +55,16 @@ class NodeNetwork implements Network, Endpoint {
 		this.#internet = internet;
 		internet.closeEndpoints(this.host);
 		this.#network = internet.world.join(this.self, options.membership, process);
-		this.detours = this.#network.detours;
+		this.#network.forwards = options.relay?.forward !== false;
+		const { detours } = this.#network;
+		this.detours = {
+			...detours,
+			linkDirectly: (peer) => {
+				const other = internet.hosts.get(peer);
+				if (other !== undefined) internet.wires.dialNow(this.host, other);
+				return detours.linkDirectly(peer);
+			},
+		};
 		internet.hosts.set(this.self, this.host);
 		internet.endpoints.set(this.self, this);
 		this.#unfollow = options.membership.onChange(() => internet.refresh());

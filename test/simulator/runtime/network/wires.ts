@@ -110,12 +110,13 @@ export class Wires {
 		this.#set(wire, "open");
 	}
 
-	/** Makes a site drop all packets, or answer again. */
+	/** Makes a site drop all packets, or answer again. It then finds its lost links closed, and dials at once. */
 	setSilent(site: Named, isSilent: boolean): void {
 		this.#sites.add(site.name);
 		if (isSilent) this.#silent.add(site.name);
 		else this.#silent.delete(site.name);
 		for (const other of this.#sites) if (other !== site.name) this.#follow(site.name, other);
+		if (!isSilent) this.dialAll(site);
 	}
 
 	/** A node that starts dials all others. */
