@@ -36,6 +36,24 @@ const NAMED_SCHEMAS = [
 	privacySchemas,
 ];
 
+/** Released names of types that now have another name. They remain as aliases; see test/released/pythonTypes.test.ts. */
+const FORMER_NAMES = {
+	AuditVerifyResultFlaw: "SubmittedJobCannotRun",
+	DatasetDetailFormats: "DatasetDetailDeliveriesFormats",
+	FederationJoinResult: "JoinOutcome",
+	JobKeysResultKeysWarnings: "SubmittedJobCannotRun",
+	JobSubmitResult: "SubmittedJob",
+	JobSubmitResultDisclosure: "SubmittedJobDisclosure",
+	JobSubmitResultDisclosureItems: "SubmittedJobDisclosureItems",
+	ModelEvaluateResultComparisonMeasures: "ModelEvaluateResultPerformanceGroupsComparisonMeasures",
+	ModelEvaluateResultComparisonMeasuresAuc:
+		"ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance",
+	Predictions: "ModelPredictResult",
+	ProcessingStateStatement: "DataAddStatement",
+	ScheduleAddResultYearlyLimit: "JobDetailLimit",
+	TrainProposeResult: "TrainStartResultProposed",
+};
+
 /** The subset of JSON Schema that zod emits for the registry. */
 interface JsonSchema {
 	readonly type?: string;
@@ -175,6 +193,7 @@ export function pythonMethods(): string {
 		area,
 		text: `class ${capitalized(area)}Methods(Group):\n${of.map((method) => methodText(method, types)).join("\n\n")}`,
 	}));
+	const aliases = Object.entries(FORMER_NAMES).map(([former, name]) => `${former} = ${name}`);
 	const attributes = groups.map(({ area }) => `        self.${area} = ${capitalized(area)}Methods(call)`);
 	return `"""The admin RPC's methods. Made by \`npm run docs\` from the node's own registry; not to be edited."""
 
@@ -198,6 +217,10 @@ class Group:
 
 
 ${types.texts.join("\n\n\n")}
+
+
+# Names from earlier releases.
+${aliases.join("\n")}
 
 
 ${groups.map(({ text }) => text).join("\n\n\n")}

@@ -172,18 +172,18 @@ const trainingStep = z.discriminatedUnion("kind", [
 	z.object({ kind: z.literal("grounds"), dataset: z.string() }),
 	/** Warnings about rows. With `isQuestion`, they weaken the guarantee or the model, and it asks whether to train anyway. */
 	z.object({ kind: z.literal("rows"), warnings: texts, isQuestion: z.boolean() }),
+	/** The budget is about to be charged for a part of `spent`. */
+	z.object({
+		kind: z.literal("charge"),
+		part: z.enum(["description", "size", "training"]),
+		columns: count.optional(),
+	}),
 	/** Asks whether to publish these columns to the members. With `isExact`, they were read without noise. */
 	z.object({
 		kind: z.literal("proposal"),
 		columns: outline.shape.columns,
 		isExact: z.boolean(),
 		warnings: texts,
-	}),
-	/** The budget is about to be charged for a part of `spent`. */
-	z.object({
-		kind: z.literal("charge"),
-		part: z.enum(["description", "size", "training"]),
-		columns: count.optional(),
 	}),
 ]);
 

@@ -1528,7 +1528,7 @@ class JobReportResult(TypedDict):
 
 
 class JobStatusResultNowCause(TypedDict):
-    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "members_excluded", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
+    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "members_excluded", "link_broken", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
     members: List[str]
     needed: NotRequired[int]
 
@@ -2777,16 +2777,16 @@ class TrainStartResultPausedStep5(TypedDict):
 
 
 class TrainStartResultPausedStep6(TypedDict):
+    kind: Literal["charge"]
+    part: Literal["description", "size", "training"]
+    columns: NotRequired[int]
+
+
+class TrainStartResultPausedStep7(TypedDict):
     kind: Literal["proposal"]
     columns: List[InboxShowResultFacts]
     isExact: bool
     warnings: List[str]
-
-
-class TrainStartResultPausedStep7(TypedDict):
-    kind: Literal["charge"]
-    part: Literal["description", "size", "training"]
-    columns: NotRequired[int]
 
 
 class TrainStartResultPaused(TypedDict):
@@ -3882,6 +3882,22 @@ class SessionListResultSessions(TypedDict):
 
 class SessionListResult(TypedDict):
     sessions: List[SessionListResultSessions]
+
+
+# Names from earlier releases.
+AuditVerifyResultFlaw = SubmittedJobCannotRun
+DatasetDetailFormats = DatasetDetailDeliveriesFormats
+FederationJoinResult = JoinOutcome
+JobKeysResultKeysWarnings = SubmittedJobCannotRun
+JobSubmitResult = SubmittedJob
+JobSubmitResultDisclosure = SubmittedJobDisclosure
+JobSubmitResultDisclosureItems = SubmittedJobDisclosureItems
+ModelEvaluateResultComparisonMeasures = ModelEvaluateResultPerformanceGroupsComparisonMeasures
+ModelEvaluateResultComparisonMeasuresAuc = ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance
+Predictions = ModelPredictResult
+ProcessingStateStatement = DataAddStatement
+ScheduleAddResultYearlyLimit = JobDetailLimit
+TrainProposeResult = TrainStartResultProposed
 
 
 class NodeMethods(Group):
