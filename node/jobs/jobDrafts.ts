@@ -14,7 +14,7 @@ import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
-import { runsSumsOfTwo, withSumProtection } from "./admission/sumProtection.ts";
+import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded, supportAmong } from "./admission/upgrades.ts";
 import { requireWaitable } from "./admission/waiting.ts";
 import { coarseSumNotices, widened } from "./admission/widening.ts";
@@ -95,8 +95,8 @@ export class JobDrafts {
 		requirePublicSchema(spec.data.description, own?.description);
 		const proposed = await evaluatedModels.withDerivation(spec);
 		const guarded = withSumProtection(resolveSpecification(proposed, own?.description), charter);
-		// A query needs an edition only to continue with two participants.
-		const needsEdition = guarded.technique === "query" && runsSumsOfTwo(guarded, charter);
+		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
+		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
 		const asked = needsEdition ? stampEdition(guarded, supportAmong(charter, network)) : guarded;
 		const who = this.#parts.decisions.expected(asked, charter);
 		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
