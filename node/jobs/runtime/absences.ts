@@ -29,6 +29,9 @@ const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed", "disk
  */
 export type Absence = z.infer<typeof absenceSchema>;
 
+/** These end without anyone resuming the job, so they say nothing about a member that has since disconnected. */
+const TEMPORARY: readonly Absence[] = ["withdrawn", "disk_full", "queued"];
+
 export const questionSchema = z.array(z.string().length(32)).max(JOBS_PER_QUESTION);
 /** One entry for each job id of the question. */
 export const answerSchema = z.array(absenceSchema.nullable()).max(JOBS_PER_QUESTION);
@@ -92,12 +95,20 @@ export class Absences {
 			this.#watched.set(jobId, isStalled ? known : { round: run?.round, absences: new Map() });
 			if (isStalled) for (const peer of participants) questions.get(peer)?.push(jobId);
 		}
+		this.#forgetDisconnected();
 
 		await Promise.all(
 			[...questions].map(async ([peer, jobIds]) => {
 				while (jobIds.length > 0) await this.#ask(peer, jobIds.splice(0, JOBS_PER_QUESTION));
 			}),
 		);
+	}
+
+	#forgetDisconnected(): void {
+		const linked = new Set(this.#network.peers().flatMap(({ peer, connected }) => (connected ? peer : [])));
+		for (const { absences } of this.#watched.values())
+			for (const [peer, absence] of absences)
+				if (TEMPORARY.includes(absence) && !linked.has(peer)) absences.delete(peer);
 	}
 
 	#announces(peer: PeerId, capability: Capability): boolean {

@@ -24,14 +24,13 @@ const GRACE_MS = 20_000;
 /** A participant with one of these absences does not vote either. */
 const STOPPED: readonly Absence[] = ["aborted", "failed", "removed", "disk_full"];
 
-const ABSENCE_TEXT: Readonly<Record<Absence | "unavailable", (names: string) => string>> = {
+const ABSENCE_TEXT: Readonly<Record<Absence, (names: string) => string>> = {
 	aborted: (names) => `${names} aborted the job.`,
 	failed: (names) => `The job has failed at ${names}.`,
 	withdrawn: (names) => `${names} declined or failed to contribute to this round.`,
 	removed: (names) => `${names} ended the job and removed its data.`,
 	disk_full: (names) => `The job is paused at ${names} for lack of disk space.`,
 	queued: (names) => `The job is in the queue at ${names}.`,
-	unavailable: (names) => `The round also lacks ${names}, whose node is not connected or was excluded.`,
 };
 
 export class Departures {
@@ -61,7 +60,11 @@ export class Departures {
 		if (lacked.length > 0)
 			return {
 				cause: { code: "members_gone", members: [...lacked] },
-				message: `${this.#explain(job, lacked)} Unless the remaining members can finish the job, it fails shortly and must be proposed again.`,
+				message: this.#explain(
+					job,
+					lacked,
+					"Unless the remaining members can finish the job, it fails shortly and must be proposed again.",
+				),
 			};
 
 		const message = this.#ownDelay(job);
@@ -75,27 +78,30 @@ export class Departures {
 		if (shortfall === undefined) return undefined;
 
 		const { lacked, needed } = shortfall;
-		if (lacked.every((peer) => this.#absences.of(job).get(peer) === "disk_full"))
-			return {
-				cause: { code: "disk_full", members: [...lacked], ...(needed && { needed }) },
-				message: `${this.#explain(job, lacked)} It continues automatically once space is freed there, for example with \`althing disk free --older-than 0\`.`,
-			};
-
-		const errors = lacked.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
-		const advice =
-			errors.length === lacked.length
-				? `${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`
-				: "The other participants cannot continue alone. Ask for the reason, which `althing job show` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.";
+		const absences = this.#absences.of(job);
+		const code = lacked.every((peer) => absences.get(peer) === "disk_full") ? "disk_full" : "members_stopped";
+		const reported = lacked.filter((peer) => this.#hasKnownReason(job, peer));
 		return {
-			cause: { code: "members_stopped", members: [...lacked], ...(needed && { needed }) },
-			message: `${this.#explain(job, lacked)} ${advice}`,
+			cause: { code, members: [...lacked], ...(needed && { needed }) },
+			message: this.#explain(job, lacked, this.#advise(job, reported)),
 		};
+	}
+
+	/** Returns the remedy for participants that have stopped a job or have no input. */
+	#advise(job: JobRuntime, stopped: readonly PeerId[]): string {
+		if (stopped.every((peer) => this.#absences.of(job).get(peer) === "disk_full"))
+			return "It continues automatically once space is freed there, for example with `althing disk free --older-than 0`.";
+
+		const errors = stopped.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
+		if (errors.length === stopped.length)
+			return `${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`;
+		return "The other participants cannot continue alone. Ask for the reason, which `althing job show` gives there, and have the job resumed there; or abort it. A job that waits for budget there continues once the limit is raised.";
 	}
 
 	/** Explains a job that needs participants at which it waits for a slot. */
 	queueNotice(job: JobRuntime): Hindrance | undefined {
 		const queued = [...this.#absences.of(job)].flatMap(([peer, kind]) => (kind === "queued" ? peer : []));
-		if (queued.length === 0) return undefined;
+		if (queued.length === 0 || job.awaitsAgreement) return undefined;
 		const shortfall = this.#findShortfall(job, this.#absent(job, [...STOPPED, "queued"]));
 		if (shortfall === undefined) return undefined;
 
@@ -106,11 +112,11 @@ export class Departures {
 				members: lacked.filter((peer) => queued.includes(peer)),
 				...(needed && { needed }),
 			},
-			message: `${this.#explain(job, lacked)} It continues when another job ends there, or is aborted.`,
+			message: this.#explain(job, lacked, "It continues when another job ends there, or is aborted."),
 		};
 	}
 
-	/** Returns whom a job lacks, unless that is due to lost connections alone. */
+	/** Returns whom a job lacks, unless lost connections or exclusions alone stop it. */
 	#findShortfall(
 		job: JobRuntime,
 		stopped: readonly PeerId[],
@@ -121,7 +127,10 @@ export class Departures {
 			const shortfall = run.findShortfall(stopped, idle);
 			const reported =
 				shortfall?.lacked.filter((peer) => stopped.includes(peer) || idle.includes(peer)) ?? [];
-			const isConnectionFirst = job.outOfReach() !== undefined && this.#lacked(job, reported).length === 0;
+			const outOfReach = job.outOfReach();
+			// An excluded participant reports that it has no input, but nothing that it does can help.
+			if (outOfReach?.excluded !== undefined) return undefined;
+			const isConnectionFirst = outOfReach !== undefined && this.#lacked(job, reported).length === 0;
 			return reported.length === 0 || isConnectionFirst ? undefined : shortfall;
 		}
 
@@ -174,21 +183,34 @@ export class Departures {
 	#memberGone(job: JobRuntime, lacked: readonly PeerId[]): AlthingError {
 		return new AlthingError(
 			"job.member_gone",
-			`${this.#explain(job, lacked)} The job cannot continue with the remaining members. Propose it again.`,
+			this.#explain(job, lacked, "The job cannot continue with the remaining members. Propose it again."),
 			{ job: job.jobId },
 		);
 	}
 
-	#explain(job: JobRuntime, lacked: readonly PeerId[]): string {
+	/** Whether a participant is a former member, or has reported an absence. */
+	#hasKnownReason(job: JobRuntime, peer: PeerId): boolean {
+		return job.departed.includes(peer) || this.#absences.of(job).has(peer);
+	}
+
+	/** @param advice the remedy for the participants with a known reason */
+	#explain(job: JobRuntime, lacked: readonly PeerId[], advice: string): string {
+		const namesOf = (peers: readonly PeerId[]) =>
+			peers.map((peer) => organizationOf(job.charter, peer)).join(", ");
 		const absences = this.#absences.of(job);
-		const groups = Map.groupBy(lacked, (peer) =>
-			job.departed.includes(peer) ? undefined : (absences.get(peer) ?? "unavailable"),
+		const groups = Map.groupBy(
+			lacked.filter((peer) => this.#hasKnownReason(job, peer)),
+			(peer) => (job.departed.includes(peer) ? undefined : absences.get(peer)),
 		);
-		const sentences = [...groups].map(([absence, peers]) => {
-			if (absence === undefined) return formerMembersText(job, peers);
-			return ABSENCE_TEXT[absence](peers.map((peer) => organizationOf(job.charter, peer)).join(", "));
-		});
-		return sentences.join(" ");
+		const reasons = [...groups].map(([absence, peers]) =>
+			absence === undefined ? formerMembersText(job, peers) : ABSENCE_TEXT[absence](namesOf(peers)),
+		);
+		const explanation = [...reasons, advice].join(" ");
+
+		const others = lacked.filter((peer) => !this.#hasKnownReason(job, peer));
+		if (others.length === 0) return explanation;
+		const which = others.length === 1 ? "which is" : "which are";
+		return `${explanation} The round also lacks ${namesOf(others)}, ${which} disconnected or excluded.`;
 	}
 
 	/** Returns the absent members that a job cannot do without; by default, among those that are gone for good. */

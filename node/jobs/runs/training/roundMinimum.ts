@@ -57,7 +57,10 @@ export function explainShortfall(
 
 	const reach = describeReach(connected, participants.length, needed);
 	const withoutRosterLimit = sums.map((sum) => ({ ...sum, minimumRoster: undefined }));
-	if (findShortfall(withoutRosterLimit, away) !== undefined) return { away, needed, reason: reach };
+	// Split learning has no edition, so an upgrade would not help it.
+	const canHaveTwo = spec.technique !== "vertical_learning";
+	if (!canHaveTwo || findShortfall(withoutRosterLimit, away) !== undefined)
+		return { away, needed, reason: reach };
 	const reason = `${reach}. Its sums may hold two contributions, but it was submitted for version 0.4.0, which exchanges keys among three. A job that is submitted after all members have upgraded continues with two`;
 	return { away, needed, reason };
 }
