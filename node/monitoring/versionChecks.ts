@@ -37,7 +37,10 @@ export function versionChecks({ chain, network, upgradeNotice }: Federation): Ch
 		...upgradeNotes(peers).map(
 			isBehind
 				? check("failed", UPGRADE)
-				: check("warning", "ask them to upgrade; rounds continue without them while a quorum is connected"),
+				: check(
+						"warning",
+						"ask them to upgrade; a job continues without them only if enough participants remain",
+					),
 		),
 		...(unread.length === 0
 			? []

@@ -75,7 +75,9 @@ function Reach({
 	return (
 		<>
 			{spare < 0 && (
-				<Notice tone="bad">No quorum. Rounds and decisions wait for {counted(-spare, "more member")}.</Notice>
+				<Notice tone="bad">
+					No quorum. Decisions wait for {counted(-spare, "more member")}, and a job may need more.
+				</Notice>
 			)}
 			<div class="stats">
 				<Stat label="Federation" value={name} detail={`Charter version ${charterVersion}`} />
@@ -88,7 +90,7 @@ function Reach({
 				<Stat
 					label="Spare members"
 					value={Math.max(0, spare)}
-					detail="Can go offline without losing the quorum"
+					detail="Can go offline without losing the quorum. A job may need them"
 				/>
 			</div>
 			{unconfirmed ? <UnconfirmedNotice /> : <p>{protection}</p>}
