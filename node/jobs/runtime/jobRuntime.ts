@@ -51,6 +51,7 @@ import {
 } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
 import { EarlyMessages } from "./earlyMessages.ts";
+import { checkKeyHolders } from "./startBeacons.ts";
 
 /** The node's services that a job uses. */
 export interface JobSurroundings
@@ -128,6 +129,8 @@ export class JobRuntime {
 	#stopped: Promise<unknown> = Promise.resolve();
 	/** Incremented on each start and stop, which cancels any run that is still opening. */
 	#turn = 0;
+	/** The turn that waits for the start's beacon, if any. */
+	#drawingTurn: number | undefined;
 	/** The run records read at startup, if any; undefined once a run has opened. */
 	#records: readonly Uint8Array[] | undefined;
 	/** The job's starts, by generation. */
@@ -363,7 +366,7 @@ export class JobRuntime {
 
 	/** Returns why no round can complete with the current connections, if none can. */
 	outOfReach(): OutOfReach | undefined {
-		return this.#run?.outOfReach?.();
+		return this.#drawingTurn === this.#turn ? checkKeyHolders(this.#around) : this.#run?.outOfReach?.();
 	}
 
 	get awaitsAgreement(): boolean {
@@ -530,7 +533,7 @@ export class JobRuntime {
 			isOfOldRelease: this.agreement.startedByOldRelease,
 			...first,
 			later,
-			seed: await this.#around.startBeacon(start),
+			seed: await this.#drawSeed(start, turn),
 			beaconKey: start.beaconKey,
 			startingParameters: await startingParameters(this),
 			records: this.#records ?? (await recordsOf(channelOf(kind, this.jobId))),
@@ -554,6 +557,15 @@ export class JobRuntime {
 				() => {},
 			);
 		await this.#admitJoined();
+	}
+
+	async #drawSeed(start: JobStart, turn: number): Promise<Uint8Array> {
+		if (start.beaconKey !== undefined && this.#turn === turn) this.#drawingTurn = turn;
+		try {
+			return await this.#around.startBeacon(start);
+		} finally {
+			if (this.#drawingTurn === turn) this.#drawingTurn = undefined;
+		}
 	}
 
 	/** Returns the size that a peer's payloads may have: the largest planned message, with room for its framing. */

@@ -10,6 +10,7 @@ import { type JobStart, startBeacon } from "../../../protocols/agreement/index.t
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
 import type { JobBeacons } from "../../threshold/requests/jobBeacons.ts";
+import { awayAmong, type OutOfReach, type RunSurroundings } from "../runs/run.ts";
 
 const drawnSchema = z.strictObject({ beacon: z.string().regex(/^[0-9a-f]{64}$/) });
 const START_BEACONS = defineCollection("start-beacons", drawnSchema, "discard");
@@ -48,4 +49,17 @@ export class StartBeacons {
 	stop(): void {
 		this.#stopping.abort(new AlthingError("lifecycle.stopping", "The node is stopping."));
 	}
+}
+
+/** Returns the key holders that a start's beacon lacks, if too few are connected to draw it. */
+export function checkKeyHolders(
+	node: Pick<RunSurroundings, "beacons" | "network" | "self">,
+): OutOfReach | undefined {
+	if (node.beacons?.holding === undefined) return undefined;
+	const { holders, threshold: needed } = node.beacons.holding;
+	const away = awayAmong(holders, node);
+	const connected = holders.length - away.length;
+	if (connected >= needed) return undefined;
+	const reason = `${connected} of the ${holders.length} holders of the federation's key are connected, and ${needed} are needed to draw the job's random seed; the job resumes automatically`;
+	return { away, needed, reason };
 }

@@ -1,6 +1,8 @@
 /** A job's live status: who is in the current round, and whom the job is waiting for and why. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
+import { quorum } from "../../../protocols/decision/index.ts";
+import { electorateOf } from "../../../protocols/federation/index.ts";
 import type { Activity, Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { minuteText } from "../../../src/compliance/sentences.ts";
@@ -62,6 +64,8 @@ const DOING: Readonly<Record<Activity, string>> = {
 	transferring: "sending or receiving vectors",
 	aggregating: "working on masks, proofs or the global model",
 };
+/** These steps do not continue without a participant after a deadline. At best, their round is repeated. */
+const ENDLESS_STEPS: readonly JobNow["step"][] = ["beacon", "exchange", "computation"];
 /** Shorter work is no reason for a wait. */
 const MIN_BUSY_MS = 1000;
 
@@ -142,7 +146,7 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	const { departed } = job;
 	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
 	if (job.participants !== undefined) {
-		if (answers.has(self)) return working("start", [], "This organization is joining the job.");
+		if (answers.has(self)) return whileJoining(members, job, known);
 		const joining = waiting("approval", [self], "decide whether to join the running job", job, known);
 		return withCause(joining, "approval");
 	}
@@ -167,6 +171,16 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
 }
 
+/** A quorum of the charter's members decides who joins. */
+function whileJoining(members: readonly PeerId[], job: JobRuntime, known: Known): Finding {
+	const needed = quorum(electorateOf(job.charter));
+	const away = members.filter((peer) => !known.connected.has(peer));
+	if (away.length === 0 || members.length - away.length >= needed)
+		return working("start", [], "This organization is joining the job.");
+	const owed = `reconnect: ${needed} members must agree that this organization joins the job`;
+	return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
+}
+
 function afterStart(job: JobRuntime, known: Known): Finding {
 	const { self, queue, wait } = known;
 	const place = queue.indexOf(job.jobId) + 1;
@@ -174,8 +188,6 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		const message = `This node must first finish another job: this is number ${place} in its queue.`;
 		return withCause(working("queue", [self], message), "queue");
 	}
-	if (job.run === undefined)
-		return working("preparation", [self], "This node is planning the job, to start or resume it.");
 	const outOfReach = job.outOfReach();
 	if (outOfReach !== undefined) {
 		const { away, excluded, needed, reason } = outOfReach;
@@ -187,12 +199,13 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 			needed,
 		);
 	}
+	if (job.run === undefined)
+		return working("preparation", [self], "This node is planning the job, to start or resume it.");
 
 	const found = inRound(wait, job, known);
 	if (job.awaitsAgreement) return { ...found, cause: { code: "consent", members: [self] } };
 
-	// These steps have no deadline after which they continue without a participant.
-	const isEndless = found.step === "beacon" || found.step === "exchange";
+	const isEndless = ENDLESS_STEPS.includes(found.step);
 	const areAway = found.awaited.length > 0 && found.awaited.every((peer) => !known.connected.has(peer));
 	return isEndless && areAway ? withCause(found, "members_unreachable") : found;
 }

@@ -55,6 +55,10 @@ export class KeyBeacons implements JobBeacons {
 		return holders.length >= keyset.threshold ? publicKey(keyset, "beacon") : undefined;
 	}
 
+	get holding(): JobBeacons["holding"] {
+		return this.#options.key()?.keyset;
+	}
+
 	/** Called when the key has a new epoch or is replaced. */
 	keyChanged(): void {
 		this.#note(this.#options.nowMs());

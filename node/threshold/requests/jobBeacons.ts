@@ -19,6 +19,8 @@ export type BeaconOccasion = z.infer<typeof occasionSchema>;
 export interface JobBeacons {
 	/** Returns the beacon public key, or undefined if too few of its holders are among these members. */
 	keyAmong(members: ReadonlySet<PeerId>): Uint8Array | undefined;
+	/** The holders of the key's shares, and how many of them a beacon needs. Undefined without a key. */
+	readonly holding: { readonly holders: readonly PeerId[]; readonly threshold: number } | undefined;
 	/** Whether every running member knows the key by now. */
 	readonly isSettled: boolean;
 	/**

@@ -66,6 +66,29 @@ test("each phase names its cause", () => {
 	]);
 });
 
+test("a wait for members that are not connected is not reported as work", () => {
+	const charter = { ...job.charter, rules: { assumedCorruptFraction: 0.2, maximumMembers: 3 } };
+	const agreement = { isOpen: true, misfits: [] };
+	const joining = { charter, agreement, participants: ["b", "c"], participates: false, run: undefined };
+	const answers = new Map([["a", { accept: true }]]);
+	const connected = new Set(["a"]);
+	const outOfReach = () => ({ away: ["b", "c"], needed: 2, reason: "" });
+
+	expect(
+		[
+			nowAtA({ answers, connected }, joining),
+			nowAtA({ answers, connected: new Set(["a", "b"]) }, joining),
+			nowAtA({ connected }, { run: undefined, outOfReach }),
+			nowAtA({ connected, wait: { step: "computation", awaited: ["b"] } }),
+		].map((now) => now?.cause),
+	).toEqual([
+		{ code: "members_unreachable", members: ["b", "c"], needed: 2 },
+		{ code: "working", members: [] },
+		{ code: "members_unreachable", members: ["b", "c"], needed: 2 },
+		{ code: "members_unreachable", members: ["b"] },
+	]);
+});
+
 test("a link is named only if all awaited transfers share it", () => {
 	expect(messageAtA(["a", "b"], { a: "transferring", b: "transferring" })).toMatch(/share the link of C\.$/);
 	expect(messageAtA(["a", "b"], { a: "transferring", b: "computing" })).not.toContain("link");

@@ -20,6 +20,7 @@ import type { LocalWork } from "../../tasks/localWork.ts";
 import { reportOutput } from "../computationEvents.ts";
 import {
 	channelOf,
+	checkReach,
 	type Generation,
 	type OutOfReach,
 	type Run,
@@ -230,6 +231,7 @@ class AlignedRun implements Run {
 	}
 
 	outOfReach(): OutOfReach | undefined {
+		if (this.#comparison?.done === false) return checkReach(this.#comparison.parties, this.#node);
 		return this.#run?.outOfReach?.();
 	}
 

@@ -127,6 +127,10 @@ export class CommonKeys {
 	}
 
 	/** Whether this organization has its output. */
+	get parties(): readonly PeerId[] {
+		return this.#comparison.parties;
+	}
+
 	get done(): boolean {
 		return this.#machine.done;
 	}
