@@ -37,7 +37,9 @@ export async function testNetwork(subject: ReachSubject): Promise<ReachReport> {
 				const dialed = outbound.testMember(peer);
 				// The outbound test may open the link over which the member is asked.
 				if (!network.isLinked(peer)) await dialed;
-				return { peer, organization, ...(await inbound.testMember(peer)), ...(await dialed) };
+				// Both are awaited at once, because an unhandled rejection would stop the node.
+				const [ofInbound, ofOutbound] = await Promise.all([inbound.testMember(peer), dialed]);
+				return { peer, organization, ...ofInbound, ...ofOutbound };
 			}),
 		),
 	]);

@@ -384,6 +384,14 @@ it("tests a ticket without joining, and finds that a wrong clock makes it look e
 	await expect(testPeers(node, "althing1:x")).rejects.toMatchObject({ code: "federation.bad_ticket" });
 });
 
+it("leaves no rejection unhandled if one direction fails while the other is being tested", async () => {
+	const b = await startMember("b", { a: [] });
+	const a = await startMember("a", { b: b.addresses() });
+	await connected(a, [B]);
+	vi.spyOn(a.prober, "probe").mockRejectedValue(new Error("a fault of the test"));
+	await expect(test(a)).rejects.toThrow("a fault of the test");
+});
+
 it("blames the clock for a certificate only if that is valid at the members' time", () => {
 	const obstacle = {
 		code: "certificate_expired",
