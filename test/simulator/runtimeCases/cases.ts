@@ -188,9 +188,12 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 			for (const spec of [buildTraining(), buildCount(), study])
 				await expectCompleted(simulation, await submit(first, spec), 600_000);
 			for (const site of simulation.sites) assert.deepEqual(await listRelays(site), [third.peer]);
+			assert.match((await first.cli("doctor")).stdout, /Site 1 and Site 2 have no direct link/);
 
+			// As the remedy says, doctor restores the link without the wait for the next attempt.
 			simulation.network.mendAll();
-			await simulation.sleep(70_000);
+			await first.cli("doctor");
+			await simulation.sleep(5000);
 			for (const site of simulation.sites) assert.deepEqual(await listRelays(site), []);
 		}),
 

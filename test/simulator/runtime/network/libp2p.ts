@@ -24,7 +24,7 @@ class NodeNetwork implements Network, Endpoint {
 	readonly process: SimulatedProcess;
 	readonly options: NetworkOptions;
 	readonly versions: PeerVersions;
-	readonly detours: SimulatedNetwork["detours"];
+	readonly detours: SimulatedNetwork["detours"] & { carrierOf(peer: PeerId): PeerId | undefined };
 	readonly prober: Dialing;
 	readonly failures: Dialing;
 	readonly limits = DEFAULT_LIMITS;
@@ -59,6 +59,7 @@ class NodeNetwork implements Network, Endpoint {
 		const { detours } = this.#network;
 		this.detours = {
 			...detours,
+			carrierOf: (peer) => this.#network.peers().find((state) => state.peer === peer)?.via,
 			linkDirectly: (peer) => {
 				const other = internet.hosts.get(peer);
 				if (other !== undefined) internet.wires.dialNow(this.host, other);
@@ -174,6 +175,7 @@ class NodeNetwork implements Network, Endpoint {
 	routesTo = async (peer: PeerId) => this.prober.findAddresses(peer);
 	allAddressesOf = this.routesTo;
 	connectionsTo = (peer: PeerId) => (this.isLinked(peer) ? this.prober.listConnections(peer) : []);
+	configuredConnectionsTo = (peer: PeerId) => (this.detours.carrierOf(peer) ? [] : this.connectionsTo(peer));
 	encryption = () => ["/noise"];
 	learn(): void {}
 
