@@ -103,7 +103,7 @@ it("still dials the last direct address after a relay has worked", async () => {
 	let open = relayed;
 	const dial = async (address: unknown) => {
 		if (String(address) !== open) throw new Error("closed");
-		return { direction: "outbound", remotePeer: peer };
+		return { direction: "outbound", remotePeer: peer, remoteAddr: address };
 	};
 	const dialer = new Dialer({
 		...{ self, membership, bootstrap: [], limits: { layeredDialMs: 1000, redialCapMs: 1000 } },
