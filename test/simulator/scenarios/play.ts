@@ -15,7 +15,7 @@ const MAXIMUM_EVENTS = 1_000_000;
 const JOB_CHANNEL = /^(agreement|training)\//;
 /** Jobs that send nothing for this long, beyond the slowest contribution, have ended or stalled. */
 const SILENCE_MS = 3000;
-const ENDED = ["completed", "failed", "aborted", "rejected"];
+const ENDED = ["completed", "failed", "aborted", "rejected", "missed", "expired"];
 
 export async function playScenario(scenario: Scenario, checks: readonly Check[]): Promise<Report> {
 	const { seed, members, isFresh, manual = [] } = scenario;
