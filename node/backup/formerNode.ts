@@ -11,16 +11,15 @@ import type { JobSummary, RoundView } from "../api/jobs/jobs.ts";
 import { parseConfig } from "../config/loadConfig.ts";
 import { createContext, type NodeContext } from "../daemon/context.ts";
 import { type LocalParts, openData, openTrainers, startWorkers } from "../daemon/data.ts";
-import { openJobs, ownScope } from "../daemon/jobs.ts";
+import { createOfflineScope, openJobs, ownScope } from "../daemon/jobs.ts";
 import { openCheckpoints, startNodeEntries } from "../daemon/storage.ts";
 import { namesIn } from "../federation/roster.ts";
-import { charterWithHash, storedChain } from "../federation/storedChain.ts";
+import { storedChain } from "../federation/storedChain.ts";
 import type { FormerJob } from "../jobs/formerJobs.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import { mayHaveExactResult } from "../jobs/runtime/exactResults.ts";
 import { hasExactResult } from "../jobs/runtime/jobDisclosure.ts";
 import { AGREEMENT, type JobRuntime } from "../jobs/runtime/jobRuntime.ts";
-import { nobodyElse } from "../jobs/singleOrganization.ts";
 import { JobStates } from "../jobs/state/jobStates.ts";
 import { RoundHistory } from "../jobs/state/roundHistory.ts";
 import type { Keystore } from "../keystore/keystore.ts";
@@ -139,14 +138,7 @@ async function readJobs(
 
 	const chain = storedChain(records);
 	const scopes = ending === "restored" ? [ownScope(node)] : [];
-	if (chain !== undefined)
-		scopes.push({
-			of: "federation",
-			network: nobodyElse(node.self.peer),
-			federationId: chain.federationId,
-			charter: () => chain.head,
-			charterByHash: (hash) => charterWithHash(chain, hash),
-		});
+	if (chain !== undefined) scopes.push(createOfflineScope(node.self.peer, chain));
 
 	const jobs: ReadJob[] = [];
 	const unpaid: ChargeRequest[] = [];

@@ -1,6 +1,6 @@
 /**
  * Opens the federation. The network, the threshold key and federated jobs run only while this node is a member, so
- * they start and stop in the federation's `onMember` and `onLeft` callbacks.
+ * they start and stop in the federation's `onMember` and `onLeft` callbacks. A former member can still read its jobs.
  */
 
 import { join } from "node:path";
@@ -22,7 +22,7 @@ import { KeyUses } from "../threshold/requests/keyUses.ts";
 import { SOFTWARE } from "../version.ts";
 import { MiB, type NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
-import { openJobs } from "./jobs.ts";
+import { createOfflineScope, openJobs } from "./jobs.ts";
 import { openRecovery } from "./recovery.ts";
 
 export const KEYS_FOLDER = defineDataFile("keys", {
@@ -38,7 +38,7 @@ export interface Membership extends Part {
 	readonly keyUses: KeyUses;
 	readonly offers: Offers;
 	readonly recovery: Recovery;
-	/** Returns undefined while this node is not a member. */
+	/** Returns undefined until this node has become a member. */
 	readonly federatedJobs: () => Jobs | undefined;
 }
 
@@ -101,6 +101,7 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		onFatal: node.fail,
 	});
 	opened = federation;
+	await jobs.openAsFormerMember(federation);
 	await recovery.follow(federation);
 	const federationCommands: FederationCommands = new FederationCommands(federation, {
 		self: node.self,
@@ -171,14 +172,21 @@ class FederatedJobs {
 		});
 	}
 
+	/** Opens the jobs without a network, if this node had left the federation before it started. */
+	async openAsFormerMember({ chain }: Federation): Promise<void> {
+		const { peer } = this.#node.self;
+		if (chain === undefined || chain.hasMember(peer) || this.current !== undefined) return;
+		this.current = await openJobs(this.#node, this.#local, createOfflineScope(peer, chain));
+	}
+
 	async stop(): Promise<void> {
 		await this.current?.stop();
 		await this.#reconciliation?.stop();
 	}
 
+	/** The new charter has already failed the unfinished jobs. */
 	async leave(): Promise<void> {
-		await this.stop();
-		this.current = undefined;
+		await this.#reconciliation?.stop();
 	}
 }
 

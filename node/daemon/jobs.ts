@@ -2,7 +2,9 @@
 
 import { join } from "node:path";
 import { toHex } from "../../crypto/encoding/cbor.ts";
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { DEFAULT_TIMING } from "../../protocols/aggregation/index.ts";
+import type { CharterChain } from "../../protocols/federation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
@@ -10,6 +12,7 @@ import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
+import { charterWithHash } from "../federation/storedChain.ts";
 import { AllJobs } from "../jobs/allJobs.ts";
 import { Jobs } from "../jobs/jobs.ts";
 import type { JobsOptions } from "../jobs/jobsOptions.ts";
@@ -67,6 +70,17 @@ export function ownScope({ self: { peer }, config }: NodeContext): JobScope {
 		charter: () => charter,
 		// Ignores the hash, which changes when the organization is renamed.
 		charterByHash: () => charter,
+	};
+}
+
+/** Returns the scope in which a node reads a federation's jobs without contacting its members. */
+export function createOfflineScope(self: PeerId, chain: CharterChain): JobScope {
+	return {
+		of: "federation",
+		network: nobodyElse(self),
+		federationId: chain.federationId,
+		charter: () => chain.head,
+		charterByHash: (hash) => charterWithHash(chain, hash),
 	};
 }
 

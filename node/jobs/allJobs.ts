@@ -1,4 +1,4 @@
-/** All jobs of a node: those of its federation, while it is a member, its single-organization jobs, and those from before a restore. */
+/** All jobs of a node: those of its federation, also after it has left, its single-organization jobs, and those from before a restore. */
 
 import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
@@ -109,10 +109,10 @@ export class AllJobs implements JobService {
 		return found;
 	}
 
-	/** @throws AlthingError `federation.not_member` if the node has neither a federation nor jobs of its own */
+	/** @throws AlthingError `federation.not_member` if the node has never had a federation, and has no jobs of its own */
 	async list(): Promise<JobSummary[]> {
 		const own = [...(await this.#own.list()), ...this.#former.list()];
-		const federated = own.length === 0 ? this.#member() : this.#federated();
+		const federated = own.length === 0 ? this.#requireFederated() : this.#federated();
 		const jobs = [...own, ...((await federated?.list()) ?? [])];
 		// A study's part has its time. The newest job must stay the one that was submitted.
 		return jobs.sort((a, b) => {
@@ -173,14 +173,14 @@ export class AllJobs implements JobService {
 	}
 
 	async approve(params: Parameters<JobService["approve"]>[0], context?: CallContext): Promise<JobSummary> {
-		return this.#with(params).approve(params, context);
+		return this.#running(params).approve(params, context);
 	}
 
 	async reject(
 		params: { job: string; reason?: string | undefined },
 		context?: CallContext,
 	): Promise<JobSummary> {
-		return this.#with(params).reject(params, context);
+		return this.#running(params).reject(params, context);
 	}
 
 	async abort(
@@ -191,11 +191,11 @@ export class AllJobs implements JobService {
 	}
 
 	async resume(params: { job: string }): Promise<JobSummary> {
-		return this.#with(params).resume(params);
+		return this.#running(params).resume(params);
 	}
 
 	async continue(params: { job: string }): Promise<JobSummary> {
-		return this.#with(params).continue(params);
+		return this.#running(params).continue(params);
 	}
 
 	/** Fails the jobs under way that may no longer use this organization's records. */
@@ -264,14 +264,19 @@ export class AllJobs implements JobService {
 
 	/** Returns the service that would run this specification. */
 	#taking({ spec }: { readonly spec: JsonObject }): Jobs {
-		return isSingleOrganization(spec) ? this.#own : this.#member();
+		return isSingleOrganization(spec) ? this.#own : requireMember(this.#requireFederated());
 	}
 
 	/** Returns the service that has this job. */
 	#with({ job }: { readonly job: string }): Jobs {
 		if (this.#own.known.has(job)) return this.#own;
 		if (!this.#federated()?.known.has(job)) this.#former.refuse(job);
-		return this.#member();
+		return this.#requireFederated();
+	}
+
+	/** Like {@link #with}, for a decision that only a member can make. */
+	#running(params: { readonly job: string }): Jobs {
+		return requireMember(this.#with(params));
 	}
 
 	/** Returns what can show this job. */
@@ -281,7 +286,7 @@ export class AllJobs implements JobService {
 		throw noSuchJob(job, "several");
 	}
 
-	#member(): Jobs {
+	#requireFederated(): Jobs {
 		const federated = this.#federated();
 		if (federated !== undefined) return federated;
 		throw new AlthingError(
@@ -289,6 +294,14 @@ export class AllJobs implements JobService {
 			"this job needs a federation, and this node is not a member of one. Check with `althing federation show`, or train locally with `technique: differential_privacy`",
 		);
 	}
+}
+
+function requireMember(jobs: Jobs): Jobs {
+	if (jobs.isMember) return jobs;
+	throw new AlthingError(
+		"federation.not_member",
+		"This node is no longer a member of its federation, so it can show the federation's jobs but not run any. To join another federation, run `althing federation abandon` first.",
+	);
 }
 
 /** Whether a specification names a single-organization technique. The technique validates the rest. */

@@ -29,6 +29,7 @@ import { type CurrentRulesOptions, refusalByCurrentRules } from "./runtime/curre
 import type { Departures } from "./runtime/departures.ts";
 import type { JobEvent, JobRuntime } from "./runtime/jobRuntime.ts";
 import type { JobSlots } from "./runtime/jobSlots.ts";
+import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import type { ClosedJobs } from "./state/closedJobs.ts";
@@ -386,6 +387,8 @@ export class JobProgress {
 		const { states, departures } = this.#parts;
 		const { jobId } = job;
 		if (states.hasEnded(jobId)) return;
+		const ownDeparture = detectOwnDeparture(this.#options);
+		if (ownDeparture !== undefined) return job.fail(ownDeparture);
 
 		const { departed } = job;
 		if (departed.length > 0) job.run?.leaveOut?.(departed);

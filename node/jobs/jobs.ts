@@ -32,6 +32,7 @@ import type { Wishes } from "./plannedDraft.ts";
 import type { ProposedTraining } from "./protocols.ts";
 import { jobDisclosure } from "./runtime/jobDisclosure.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
+import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { StandingShares } from "./standingShares.ts";
 import { heldView, withPartResults } from "./status/heldViews.ts";
 import { judgeDraft, ownRefusal } from "./status/jobCheck.ts";
@@ -69,6 +70,11 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	stop(): Promise<void> {
 		return this.#parts.stop();
+	}
+
+	/** False once this node has left the federation or was expelled. */
+	get isMember(): boolean {
+		return detectOwnDeparture(this.#options) === undefined;
 	}
 
 	/** The members that a new job can name. */

@@ -5,6 +5,7 @@ import { traitsOf } from "../../src/catalog/techniques.ts";
 import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { type JobRuntime, specOf } from "./runtime/jobRuntime.ts";
+import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { CrashCounts, MAX_CRASHES } from "./state/crashCounts.ts";
 
@@ -94,10 +95,13 @@ async function belongsHere(
 /** Counts a crash during the job, and returns the reason to halt it, if there is one. */
 async function decideHalt(
 	{ jobId, proposal }: Pick<StoredJob, "jobId" | "proposal">,
-	{ startup, siteStates }: JobsOptions,
+	{ startup, siteStates, self, charter }: JobsOptions,
 	{ states, history }: Parts,
 	crashes: CrashCounts,
 ): Promise<AlthingError | undefined> {
+	const ownDeparture = detectOwnDeparture({ self, charter });
+	if (ownDeparture !== undefined && !states.hasEnded(jobId)) return ownDeparture;
+
 	if (!startup?.isAfterCrash) await crashes.clear(jobId);
 	if (!startup?.isAfterCrash && !startup?.haltsJobs) return undefined;
 

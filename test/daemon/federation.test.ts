@@ -231,7 +231,13 @@ describe("departure", () => {
 			const { peers } = await d.call("peer.list", {});
 			return peers.every(({ connected }) => !connected) || undefined;
 		});
-		await expect(d.call("job.list", {})).rejects.toMatchObject({ code: "federation.not_member" });
+		const listed = await d.call("job.list", {});
+		expect(listed.jobs.map((job) => job.id)).toContain(id);
+		for (const refused of [
+			d.call("job.resume", { job: id }),
+			d.call("job.submit", { spec: digitsJob() }),
+		].map((call) => call.catch(({ code }) => code)))
+			expect(await refused).toBe("federation.not_member");
 		expect((await d.call("federation.show", {})).standing).toBe("former");
 		expect((await d.health("/readyz")).status).toBe(503);
 		const rest = [a, b, c];
@@ -240,6 +246,7 @@ describe("departure", () => {
 		await d.kill();
 		await d.start();
 		expect((await d.call("federation.show", {})).standing).toBe("former");
+		expect(["failed", "completed"]).toContain((await d.call("job.show", { job: id })).state);
 		await expect(d.call("federation.invite", { organization: "x" })).rejects.toMatchObject({
 			code: "federation.not_member",
 		});

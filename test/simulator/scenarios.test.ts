@@ -85,7 +85,7 @@ describe("scenarios", { tags: ["slow"], timeout: TIMEOUT_MS }, () => {
 		await expectPassed(generateScenario(seed, { members: 3 }), `--seed ${seed} --members 3`);
 	});
 
-	it.for(listSeeds(5, 15))("seed %i passes", async (seed) => {
+	it.for(listSeeds(5, 25))("seed %i passes", async (seed) => {
 		await expectPassed(generateScenario(seed), `--seed ${seed}`);
 	});
 

@@ -74,12 +74,19 @@ export class Reconciliation {
 		this.network = {
 			self: network.self,
 			versions: network.versions,
-			send: (to, channel, packet, how) =>
-				this.#countMessage(to, channel).outgoing.send(channel, packet, () =>
+			send: (to, channel, packet, how) => {
+				// A former member keeps its jobs open for reading, and nothing would log their messages.
+				if (this.#stopped.signal.aborted)
+					return Promise.reject(
+						new AlthingError("network.unreachable", "This node has left the network.", { peer: to }),
+					);
+				return this.#countMessage(to, channel).outgoing.send(channel, packet, () =>
 					network.send(to, channel, packet, how),
-				),
+				);
+			},
 			onMessage: (prefix, handler) =>
 				network.onMessage(prefix, (from, channel, packet) => {
+					if (this.#stopped.signal.aborted) return;
 					this.#countMessage(from, channel).receiver.received(packetHash(channel, packet));
 					return handler(from, channel, packet);
 				}),
