@@ -389,8 +389,8 @@ export class JobDecisions {
 		await this.#options.followUps?.noteDecision(job);
 
 		if (holdOf(job).isReleased) return;
-		// If it was rejected or declined meanwhile, other studies may have been released because of that.
-		if (isExactStudy(job.spec)) this.#requireApprovable(job);
+		// The job may have been rejected, aborted or declined meanwhile, and other studies released because of that.
+		if (isExactStudy(job.spec) || !job.agreement.ownResponse?.accept) this.#requireApprovable(job);
 		const keys = keysQueriedOf(job.spec, this.#options.self.peer);
 		requireAllowed(job, this.#recounted(job, verdict));
 		this.#noteDecision(job);
