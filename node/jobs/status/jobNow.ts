@@ -131,9 +131,9 @@ export function awaitedDecisions(job: JobRuntime, answers: Known["answers"]): re
 
 	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
-	return accepted.length < agreement.acceptancesNeeded
-		? members.filter((peer) => !answers.has(peer))
-		: agreement.awaited;
+	// The agreement also awaits nonces, and after a restart the answers that it has forgotten.
+	const awaited = accepted.length < agreement.acceptancesNeeded ? members : agreement.awaited;
+	return awaited.filter((peer) => !answers.has(peer));
 }
 
 function whyAwaited({ spec: { waitFor } }: JobRuntime): string {
@@ -165,10 +165,16 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	}
 
 	const away = accepted.filter((peer) => !connected.has(peer));
-	if (accepted.length - away.length >= needed)
+	if (accepted.length - away.length < needed) {
+		const owed = `reconnect: the job needs ${needed} approving members to start`;
+		return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
+	}
+
+	const lacked = job.agreement.awaited.filter((peer) => !connected.has(peer));
+	if (lacked.length === 0)
 		return working("start", [], "Enough members have approved. They are agreeing on the participants.");
-	const owed = `reconnect: the job needs ${needed} approving members to start`;
-	return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
+	const owed = `reconnect: ${whyAwaited(job)}`;
+	return withCause(waiting("quorum", lacked, owed, job, known), "members_unreachable");
 }
 
 /** A quorum of the charter's members decides who joins. */

@@ -89,6 +89,20 @@ test("a wait for members that are not connected is not reported as work", () => 
 	]);
 });
 
+test("a member that has approved is never awaited for its approval", () => {
+	const proposed = { participants: undefined, participates: false, run: undefined, proposal: {} };
+	const answers = new Map(peers.map((peer) => [peer, { accept: true }]));
+	const findCause = (acceptancesNeeded: number, awaited: string[]) => {
+		const agreement = { isOpen: true, acceptancesNeeded, awaited, responses: [], misfits: [] };
+		return nowAtA({ answers, connected: new Set(["a", "b"]) }, { ...proposed, agreement })?.cause;
+	};
+
+	// After a restart, the agreement lacks the acceptance of C, so nobody has revealed a nonce.
+	expect(findCause(3, ["a", "b"])).toEqual({ code: "members_unreachable", members: ["c"], needed: 3 });
+	expect(findCause(2, ["c"])).toEqual({ code: "members_unreachable", members: ["c"] });
+	expect(findCause(2, ["b"])).toEqual({ code: "working", members: [] });
+});
+
 test("a link is named only if all awaited transfers share it", () => {
 	expect(messageAtA(["a", "b"], { a: "transferring", b: "transferring" })).toMatch(/share the link of C\.$/);
 	expect(messageAtA(["a", "b"], { a: "transferring", b: "computing" })).not.toContain("link");
