@@ -106,7 +106,7 @@ export class Deadlines {
 			(peer) => (this.#options.isSpokenBy(peer) ? "readers" : "older"),
 		);
 		const { round: number, survivors } = chain.head;
-		if (number !== this.#round) this.#patience.forgive(survivors);
+		if (number !== this.#round) this.#patience.forgive(survivors, nowMs);
 		this.#round = number;
 
 		const round = rounds.get(number);

@@ -119,9 +119,16 @@ export class Patience {
 		this.#leaderWaitsUntilMs = nowMs + NOTICE_LASTS_MS;
 	}
 
-	/** Waits for these participants as for any other again, because they have contributed. */
-	forgive(survivors: readonly PeerId[]): void {
-		for (const peer of survivors) this.#lateUntilMs.delete(peer);
+	/**
+	 * Waits for these participants as for any other again, because they have contributed. Their work is timed anew,
+	 * since a notice can last into the next round.
+	 */
+	forgive(survivors: readonly PeerId[], nowMs: number): void {
+		for (const peer of survivors) {
+			this.#lateUntilMs.delete(peer);
+			const busy = this.#busy.get(peer);
+			if (busy !== undefined) this.#busy.set(peer, { ...busy, sinceMs: nowMs });
+		}
 	}
 
 	/** Call it about four times a second. */

@@ -460,3 +460,16 @@ describe("a notice", () => {
 		expect([job.outcomes, notices]).toEqual([["0: 5"], []]);
 	});
 });
+
+test("a member's work is timed anew after it has contributed, but not while it is late", () => {
+	const patience = new Patience("self", {
+		awaitsTraining: true,
+		isSpokenBy: () => true,
+		linkBytes: () => new Map(),
+	});
+	for (const peer of ["prompt", "late"]) patience.note(peer, "computing", 1000);
+	patience.forgive(["prompt"], 4000);
+	for (const peer of ["prompt", "late"]) patience.note(peer, "computing", 5000);
+	expect(patience.busy.get("prompt")?.sinceMs).toBe(4000);
+	expect(patience.busy.get("late")?.sinceMs).toBe(1000);
+});
