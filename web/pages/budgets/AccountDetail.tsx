@@ -225,7 +225,14 @@ export function ChangeLimit({
 	);
 }
 
-export function AccountActions({ balance }: { readonly balance: Balance }) {
+export function AccountActions({
+	balance,
+	onNotice,
+}: {
+	readonly balance: Balance;
+	/** Receives what the node has to say after the account is unfrozen. */
+	readonly onNotice: (notice: string | undefined) => void;
+}) {
 	const { account, frozen } = balance;
 	if (!may("budget.set")) return null;
 	return (
@@ -247,7 +254,7 @@ export function AccountActions({ balance }: { readonly balance: Balance }) {
 				<Confirm
 					label="Unfreeze"
 					title={`Unfreeze ${account}?`}
-					onConfirm={() => call("budget.unfreeze", { account })}
+					onConfirm={async () => onNotice((await call("budget.unfreeze", { account })).notice)}
 				>
 					{frozen && <p>Reason for the freeze: {frozen}</p>}
 				</Confirm>

@@ -1,6 +1,7 @@
 /** The Budgets page. `#/budgets/NAME` shows one account. */
 import type { ComponentChildren } from "preact";
-import { Confirm, Empty, Failure, Loaded, Notice, Page, Stat } from "../../components/index.ts";
+import { useState } from "preact/hooks";
+import { Confirm, Empty, Failure, Loaded, Notice, Page, Stat, Warnings } from "../../components/index.ts";
 import { counted, formatCount, formatTime, MISSING } from "../../format.ts";
 import { href, type Route } from "../../route.ts";
 import { call } from "../../rpc/call.ts";
@@ -17,6 +18,7 @@ export function Budgets({ path: [name] }: Route) {
 		{ windowDays: WINDOW_DAYS },
 		{ on: ["job.state"], everyMs: 60_000 },
 	);
+	const [unfrozen, setUnfrozen] = useState<{ account: string; notice: string | undefined }>();
 	const balances = balancesOf(tree.data?.accounts ?? [], ends.data?.accounts ?? [], Date.now());
 	const noForecast = <Failure error={tree.error ? undefined : ends.error} />;
 	// The forecast loads after the accounts. Until then, a dash would suggest that no budget runs out.
@@ -51,8 +53,13 @@ export function Budgets({ path: [name] }: Route) {
 			title={name}
 			parent={{ title: "Budgets", href: href(["budgets"]) }}
 			description={balance && <StandingOf balance={balance} />}
-			actions={balance && <AccountActions balance={balance} />}
+			actions={
+				balance && (
+					<AccountActions balance={balance} onNotice={(notice) => setUnfrozen({ account: name, notice })} />
+				)
+			}
 		>
+			{unfrozen?.account === name && unfrozen.notice && <Warnings texts={[unfrozen.notice]} />}
 			{noForecast}
 			<Loaded query={tree}>
 				{() =>
