@@ -13,6 +13,8 @@ import { FederationCommands } from "../federation/commands.ts";
 import { serveDialBack } from "../federation/dialBack.ts";
 import { Federation } from "../federation/federation.ts";
 import { serveTime } from "../federation/memberClocks.ts";
+import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
+import { supportAmong } from "../jobs/admission/upgrades.ts";
 import type { Jobs } from "../jobs/jobs.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
 import type { Libp2pNetwork } from "../network/libp2p/index.ts";
@@ -109,6 +111,8 @@ export async function openFederation(node: NodeContext, local: LocalParts): Prom
 		autoApproveJobs: config.policy.autoApproveJobs,
 		nowMs: () => performance.now(),
 		signatureOf: async (version) => keyUses.signatureOf({ kind: "charter", version }),
+		countNeededForRounds: (charter) =>
+			countUsuallyNeeded(charter, supportAmong(charter, federation.network ?? {})("edition-5")),
 	});
 	await local.entries.logEarlierCharter(federation.chain);
 	return {

@@ -42,6 +42,8 @@ import { rulesFileOf } from "./rules/rulesFile.ts";
 interface CommandOptions extends Pick<FederationOptions, "self" | "store" | "autoApproveJobs" | "nowMs"> {
 	/** Returns the federation's threshold signature on a charter version, if it exists yet. */
 	readonly signatureOf: (version: number) => Promise<FederationSignature | undefined>;
+	/** Returns how many members a round with default settings needs under this charter. */
+	readonly countNeededForRounds: (charter: Charter) => number;
 }
 
 type Answered = Parameters<FederationService["reject"]>[0];
@@ -157,6 +159,7 @@ export class FederationCommands implements FederationService {
 			corruption: corruptionOf(head),
 			quorum: q,
 			mayBeDown: head.members.length - q,
+			neededForRounds: this.#options.countNeededForRounds(head),
 			protection: protectionOf(head),
 			...(unconfirmed && { unconfirmed }),
 			pending: this.#federation.pending(),

@@ -202,7 +202,7 @@ function federation(node: Federation): Check[] {
 		node.unconfirmed === undefined
 			? { name: "protection", state: "ok", detail: protectionOf(chain.head) }
 			: { name: "protection", state: "warning", detail: UNCONFIRMED, remedy: HOW_TO_CONFIRM },
-		...memberChecks(electorate, status.peers, (peer) => node.organizations().get(peer) ?? peer),
+		...memberChecks(electorate, needed, status.peers, (peer) => node.organizations().get(peer) ?? peer),
 		...brokenLinkChecks(node.brokenLinks()),
 		...relayChecks(status),
 		...versionChecks(node),

@@ -24,9 +24,13 @@ export function candidacyChecks(candidacy: Candidacy, status: NetworkStatus | un
 	];
 }
 
-/** Returns a summary, which fails without a quorum, and one check for each way in which members are unreachable. */
+/**
+ * Returns a summary, which fails without a quorum, and one check for each way in which members are unreachable.
+ * @param neededForRounds the number of members that a round with default settings needs
+ */
 export function memberChecks(
 	electorate: Electorate,
+	neededForRounds: number,
 	peers: readonly PeerState[],
 	nameOf: (peer: PeerId) => string,
 ): Check[] {
@@ -36,7 +40,12 @@ export function memberChecks(
 		.map(({ peer, failure }) => ({ name: nameOf(peer), failure }));
 	if (missing.length === 0)
 		return [{ name: "peers", state: "ok", detail: `all ${others} other members are connected` }];
-	const hasQuorum = electorate.members.length - missing.length >= quorum(electorate);
+	const reachable = electorate.members.length - missing.length;
+	const hasQuorum = reachable >= quorum(electorate);
+	const rounds =
+		reachable >= neededForRounds
+			? "they may be down; enough members remain for rounds with default settings"
+			: `rounds stop while they are down: with default settings a round needs ${neededForRounds} members, and ${reachable} are reachable. Check the network and contact their operators`;
 	const state = hasQuorum ? "warning" : "failed";
 	return [
 		{
@@ -44,7 +53,7 @@ export function memberChecks(
 			state,
 			detail: `${missing.length} of ${others} other members are not connected: ${missing.map(({ name }) => name).join(", ")}`,
 			remedy: hasQuorum
-				? "they may be down; rounds continue without them if enough participants remain"
+				? rounds
 				: "no quorum: check the network and contact the other members. A member that lost its disk runs `althing restore` with its backup. If it has no backup and the rest are too few for a quorum, run `althing federation abandon` and found a federation anew",
 		},
 		...lostLinkChecks(missing, state),

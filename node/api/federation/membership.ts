@@ -101,6 +101,8 @@ export const federationView = z.object({
 	quorum: count,
 	/** The number of members that can be offline while the rest still form a quorum: n - q. */
 	mayBeDown: count,
+	/** The number of members that a round needs in a job of all members with default settings. It can exceed the quorum. */
+	neededForRounds: count.optional(),
 	/** One sentence on the faults that the federation tolerates, and how to tolerate more. */
 	protection: z.string(),
 	/** A warning, until the operator of a new member has confirmed the charter. `protection` depends on that. */

@@ -111,6 +111,11 @@ export const RULES = {
 		summary: "No quorum has been reachable for 5 minutes.",
 		remedy: "Check this node's network. Run `althing peers` to see which members are offline.",
 	},
+	"rounds.blocked": {
+		severity: "warning",
+		summary: "For 5 minutes, too few members have been reachable for rounds that need more than a quorum.",
+		remedy: "Run `althing federation show` to see which members are offline, and notify their operators.",
+	},
 	"log.unwitnessed": {
 		severity: "warning",
 		summary: "A checkpoint of the audit log has lacked cosignatures for 15 minutes.",

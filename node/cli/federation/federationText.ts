@@ -83,6 +83,16 @@ export function noteMissingQuorum({ members, quorum }: FederationView, out: Outp
 	);
 }
 
+function describeRoundNeeds(view: FederationView, connected: number): string {
+	const { neededForRounds, members, standing } = view;
+	// A node of an earlier release does not report the number.
+	if (neededForRounds === undefined) return "at least a quorum";
+
+	const needs = `${neededForRounds} of ${members.length} with default settings`;
+	if (standing !== "member" || connected >= neededForRounds) return needs;
+	return `${needs}; too few are connected, and rounds stop while the others are down`;
+}
+
 export function federationText(view: FederationView, out: Output): string {
 	const members = view.members.length;
 	const connected = view.members.filter((member) => member.connected || member.self).length;
@@ -96,10 +106,8 @@ export function federationText(view: FederationView, out: Output): string {
 			["members", `${members}, ${connected} connected`],
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
-			[
-				"may be down",
-				view.mayBeDown > 0 ? `${view.mayBeDown} for decisions; a job's rounds may need more members` : 0,
-			],
+			["may be down", view.mayBeDown > 0 ? `${view.mayBeDown} for decisions` : 0],
+			["a round needs", describeRoundNeeds(view, connected)],
 			["protection", view.unconfirmed ?? view.protection],
 			...(view.signature === undefined
 				? []

@@ -174,7 +174,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice
 		obstacle{ code host port proxy status issuer validFrom validTo skewSeconds } } }`,
 	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
-		quorum mayBeDown protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
+		quorum mayBeDown neededForRounds protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
 	"federation.charter": `version charter ${SIGNATURE}`,
 	"federation.rules": "charterVersion file",
 	"federation.preview": `${REVIEW} charterVersion approvalsNeeded`,

@@ -70,7 +70,9 @@ describe("results", () => {
 		const { stdout } = await here("federation", "show");
 		expect(stdout).toContain("Clinic ?[31m");
 		expect(stdout).not.toContain("\u001b");
-		expect(stdout).toMatch(/quorum \(q\): +1 of 1\nmay be down: +0\nprotection: +This federation assumes/);
+		expect(stdout).toMatch(
+			/quorum \(q\): +1 of 1\nmay be down: +0\na round needs: +1 of 1 with default settings\nprotection: +This federation assumes/,
+		);
 	});
 
 	it("come over HTTP with --url and --token-file", async () => {

@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import { signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
 import { FederationCommands } from "../../../node/federation/commands.ts";
 import { Federation, type FederationOptions } from "../../../node/federation/federation.ts";
+import { countUsuallyNeeded } from "../../../node/jobs/admission/sumProtection.ts";
 import { createLogger } from "../../../node/logging/logger.ts";
 import type { Store } from "../../../node/store/index.ts";
 import { seedOf } from "../network/fixtures.ts";
@@ -39,7 +40,11 @@ export async function openFederation(
 	};
 	const federation = await Federation.open(options);
 	onTestFinished(() => federation.stop());
-	const commands = new FederationCommands(federation, { ...options, signatureOf: async () => undefined });
+	const commands = new FederationCommands(federation, {
+		...options,
+		signatureOf: async () => undefined,
+		countNeededForRounds: (charter) => countUsuallyNeeded(charter, true),
+	});
 	return Object.assign(federation, { commands });
 }
 

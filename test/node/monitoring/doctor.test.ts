@@ -98,7 +98,7 @@ test("the doctor explains lost links, and fails without a quorum of members", ()
 	const electorate = { members: ["self", "a", "b", "c"], corruption: 0 };
 	const checks = (...up: string[]) => {
 		const peers = [..."abcx"].map((peer) => ({ peer, connected: up.includes(peer), failure }) as PeerState);
-		return memberChecks(electorate, peers, (peer) => peer.toUpperCase());
+		return memberChecks(electorate, 3, peers, (peer) => peer.toUpperCase());
 	};
 	expect(checks("a", "b").map(({ state }) => state)).toEqual(["warning", "warning"]);
 	// x is no member, so it does not count toward the quorum.
@@ -110,6 +110,16 @@ test("the doctor explains lost links, and fails without a quorum of members", ()
 		},
 		{ name: "link to B, C", detail: "the DNS step failed at /dns4/r: it is unknown", remedy: "Ask." },
 	]);
+});
+
+test.each([
+	[3, /^rounds stop .* needs 3 members, and 2 are reachable/],
+	[2, /enough members remain/],
+])("the doctor warns of one absent member of three if a round needs %d", (needed, remedy) => {
+	const electorate = { members: ["self", "a", "b"], corruption: 0 };
+	const peers = [..."ab"].map((peer) => ({ peer, connected: peer === "a" }) as PeerState);
+	const [summary] = memberChecks(electorate, needed, peers, (peer) => peer);
+	expect(summary).toMatchObject({ state: "warning", remedy: expect.stringMatching(remedy) });
 });
 
 test("the doctor fails for a founder that cannot reach its only relay", () => {

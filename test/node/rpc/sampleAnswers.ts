@@ -37,6 +37,7 @@ const federation: FederationView = {
 	corruption: 0,
 	quorum: 1,
 	mayBeDown: 0,
+	neededForRounds: 1,
 	protection: "This federation assumes no corrupt member.",
 	pending: [pending],
 	rules: rulesSchema.parse({}),

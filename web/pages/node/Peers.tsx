@@ -1,4 +1,4 @@
-/** The Peers page: connections to the other members, and whether a quorum is reachable. */
+/** The Peers page: connections to the other members, and whether enough of them are reachable. */
 import { failureText, groupFailures, listLinkNotes } from "../../../node/network/diagnosis/failureText.ts";
 import {
 	type Column,
@@ -19,6 +19,7 @@ import { may } from "../../rpc/session.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 import { UnconfirmedNotice } from "../charter/Charter.tsx";
 import { formatOffset } from "./parts.tsx";
+import { describeShortfall } from "./reach.ts";
 
 type Federation = ResultOf<"federation.show">;
 type Peer = ResultOf<"peer.list">["peers"][number];
@@ -54,16 +55,8 @@ export function Peers() {
 	);
 }
 
-function Reach({
-	name,
-	charterVersion,
-	members,
-	quorum,
-	corruption,
-	protection,
-	unconfirmed,
-	standing,
-}: Federation) {
+function Reach(view: Federation) {
+	const { name, charterVersion, members, quorum, corruption, protection, unconfirmed, standing } = view;
 	if (standing !== "member")
 		return (
 			<Notice tone="warning">
@@ -71,14 +64,11 @@ function Reach({
 			</Notice>
 		);
 	const reachable = members.filter(({ connected, self }) => connected || self).length;
-	const spare = reachable - quorum;
+	const needed = view.neededForRounds ?? quorum;
+	const shortfall = describeShortfall(view);
 	return (
 		<>
-			{spare < 0 && (
-				<Notice tone="bad">
-					No quorum. Decisions wait for {counted(-spare, "more member")}, and a job may need more.
-				</Notice>
-			)}
+			{shortfall && <Notice tone="bad">{shortfall}</Notice>}
 			<div class="stats">
 				<Stat label="Federation" value={name} detail={`Charter version ${charterVersion}`} />
 				<Stat
@@ -89,8 +79,8 @@ function Reach({
 				<Stat label="Quorum" value={quorum} detail={`Assuming ${counted(corruption, "corrupt member")}`} />
 				<Stat
 					label="Spare members"
-					value={Math.max(0, spare)}
-					detail="Can go offline without losing the quorum. A job may need them"
+					value={Math.max(0, reachable - needed)}
+					detail={`A round with default settings needs ${counted(needed, "member")}`}
 				/>
 			</div>
 			{unconfirmed ? <UnconfirmedNotice /> : <p>{protection}</p>}

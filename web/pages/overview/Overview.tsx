@@ -8,6 +8,7 @@ import type { ResultOf } from "../../rpc/types.ts";
 import { UnconfirmedNotice } from "../charter/Charter.tsx";
 import { isUnderWay } from "../jobs/JobState.tsx";
 import { omittedCount, useJobList } from "../jobs/Jobs.tsx";
+import { describeShortfall } from "../node/reach.ts";
 import { OpenRequests } from "../registers/SubjectRequests.tsx";
 import { WHEN_ASKED } from "../requests/RequestPage.tsx";
 import { FullestBudgets, LatestJobs, Members, ROWS } from "./excerpts.tsx";
@@ -20,14 +21,11 @@ export function Overview() {
 	const jobs = useJobList(ROWS);
 	const { members, quorum = 0, standing, unconfirmed } = federation.data ?? {};
 	const inReach = members?.filter(({ connected }) => connected).length ?? 0;
+	const shortfall = federation.data && describeShortfall(federation.data);
 	return (
 		<Page title="Overview">
 			{unconfirmed && <UnconfirmedNotice />}
-			{standing === "member" && inReach < quorum && (
-				<Notice tone="warning">
-					Too few members are reachable for a quorum. Decisions are paused until more reconnect.
-				</Notice>
-			)}
+			{standing === "member" && shortfall && <Notice tone="warning">{shortfall}</Notice>}
 			<div class="stats">
 				{may("inbox.list") && <WaitingRequests />}
 				{may("request.list") && <OpenRequests />}

@@ -84,6 +84,10 @@ async function federation(rpc: Rpc): Promise<Condition[]> {
 	for (const { peer, organization: subject } of away)
 		found.push({ rule: "member.away", key: peer, subject, labels: { peer }, forMs: AWAY_MS });
 	if (away.length > view.mayBeDown) found.push({ rule: "quorum.lost", key: "", forMs: AWAY_MS });
+	// If a quorum is enough for a round, `quorum.lost` already reports the same event.
+	const { quorum, neededForRounds = quorum } = view;
+	if (neededForRounds > quorum && view.members.length - away.length < neededForRounds)
+		found.push({ rule: "rounds.blocked", key: "", forMs: AWAY_MS });
 	const { logs, signedSize, required } = await rpc.call("audit.witnesses", {});
 	const cosignedSize = logs.find((log) => log.self)?.cosignedSize ?? 0;
 	if (required > 0 && cosignedSize < signedSize)

@@ -382,6 +382,7 @@ class FederationView(TypedDict):
     corruption: int
     quorum: int
     mayBeDown: int
+    neededForRounds: NotRequired[int]
     protection: str
     unconfirmed: NotRequired[str]
     pending: List[PendingRequest]

@@ -23,6 +23,14 @@ const machine = (disk: string, clock = "ok"): Answers => ({
 });
 const key = (status: object): Answers => ({ "keys.show": { ...CALM["keys.show"], ...status } });
 const members = [...CALM["federation.show"].members, { peer: name, organization: name, connected: false }];
+const oneOfThreeAway = (neededForRounds: number): Answers => ({
+	"federation.show": {
+		members: [...members, { peer: "third", connected: true }],
+		quorum: 2,
+		mayBeDown: 1,
+		neededForRounds,
+	},
+});
 const assessed = (drafts: readonly Draft[], expiresAt = "2031-01-01T00:00:00Z"): Answers => ({
 	"compliance.status": assess(written(changed("attestation.filed", { expiresAt }, drafts)), {
 		laws: LAWS,
@@ -47,6 +55,7 @@ describe("a condition", () => {
 		["job.stuck", 30, running(1)],
 		["member.away", 5, { "federation.show": { members, mayBeDown: 1 } }],
 		["quorum.lost", 5, { "federation.show": { members, mayBeDown: 0 } }],
+		["rounds.blocked", 5, oneOfThreeAway(3)],
 		["log.unwitnessed", 15, { "audit.witnesses": { logs: [], required: 1, signedSize: 9 } }],
 		["disk.low", 1, machine("warning")],
 		["disk.full", 0, machine("failed")],
@@ -106,6 +115,17 @@ describe("a condition", () => {
 			"resolved",
 		]);
 		expect(hook.bodies.join()).not.toMatch(/jane/i);
+	});
+
+	it.each([
+		[2, ["member.away"]],
+		[3, ["member.away", "rounds.blocked"]],
+	])("keeps the quorum with one of three members away if a round needs %d", async (needed, rules) => {
+		const site = await openSite();
+		site.set(oneOfThreeAway(needed));
+		await site.firing();
+		await site.pass(5 * MINUTE_MS);
+		expect((await site.firing()).toSorted()).toEqual(rules);
 	});
 
 	it("is not resolved while the inbox fills again after a start", async () => {

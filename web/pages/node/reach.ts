@@ -1,0 +1,19 @@
+/** Whether enough members are reachable for decisions and for rounds. */
+import { counted } from "../../format.ts";
+import type { ResultOf } from "../../rpc/types.ts";
+
+type Federation = Pick<ResultOf<"federation.show">, "members" | "quorum" | "neededForRounds">;
+
+/** Returns what stops because members are unreachable, or undefined if enough are reachable. */
+export function describeShortfall({
+	members,
+	quorum,
+	neededForRounds = quorum,
+}: Federation): string | undefined {
+	const reachable = members.filter(({ connected, self }) => connected || self).length;
+	const rounds = `With default settings, a round needs ${counted(neededForRounds, "member")}, and this node reaches ${reachable}, including itself.`;
+	if (reachable < quorum)
+		return `No quorum. Decisions wait for ${counted(quorum - reachable, "more member")}. ${rounds}`;
+	if (reachable < neededForRounds) return `Rounds stop while the unreachable members are down. ${rounds}`;
+	return undefined;
+}
