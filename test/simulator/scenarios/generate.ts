@@ -75,8 +75,10 @@ class Generator {
 		}
 
 		// With the default charter, a sum among four needs all of them, as it does among three.
+		// A slow site can be left out only if a sum does not need it.
+		const smallSumsChance = members === 4 || this.#kinds.includes("slowSite") ? 0.6 : 0.2;
 		const charter =
-			members === 2 || (members <= 4 && this.#chance(members === 3 ? 0.2 : 0.6)) ? "sumsOfTwo" : "default";
+			members === 2 || (members <= 4 && this.#chance(smallSumsChance)) ? "sumsOfTwo" : "default";
 		// Each distinct charter has to be founded, so the rare ones have no variant that refuses exact jobs.
 		const allowsExact = members > 4 || charter !== "default" || (hasExact && this.#chance(0.95));
 		const isFresh = members <= 3 && this.#chance(0.015);
@@ -206,7 +208,7 @@ class Generator {
 				return {
 					kind,
 					...span,
-					contributionMs: this.#pick([3000, 20_000, 20_000, 100_000, 100_000, 400_000]),
+					contributionMs: this.#pick([3000, 20_000, 20_000, 100_000, 400_000, 400_000]),
 				};
 			case "clock":
 				return {
