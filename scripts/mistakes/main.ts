@@ -3,26 +3,13 @@
  * if that is not what the table says, or if a probe does not pass without a mistake. PATTERN matches "list: name".
  */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { registerHooks } from "node:module";
 import { parseArgs } from "node:util";
 import { importProblem } from "../imports/kernelBoundary.ts";
-import { LISTS, MISTAKES, withMistake } from "./mistakes.ts";
+import { plantEdits } from "./edits.ts";
+import { LISTS, MISTAKES } from "./mistakes.ts";
 import { type Mistake, OUTCOMES } from "./outcomes.ts";
 
 const ROOT = new URL("../../", import.meta.url);
-
-function plant(mistake: Mistake): void {
-	const url = new URL(mistake.file, ROOT);
-	const source = withMistake(readFileSync(url, "utf8"), mistake);
-
-	registerHooks({
-		load: (loading, context, next) => ({
-			...next(loading, context),
-			...(loading === url.href && { source }),
-		}),
-	});
-}
 
 async function probe(name: Mistake["probe"]): Promise<string> {
 	const { PROBES } = await import("./probes.ts");
@@ -71,6 +58,6 @@ if (planted === undefined) {
 	);
 	process.exit((await printTable(chosen)) ? 0 : 1);
 }
-plant(planted);
+plantEdits(planted.name, [planted]);
 console.log(await probe(planted.probe));
 process.exit(0);

@@ -1,12 +1,9 @@
 /** The form of a planted mistake, and the outcomes that it can have. */
+import type { Edit } from "./edits.ts";
 import type { PROBES } from "./probes.ts";
 
-export interface Mistake {
+export interface Mistake extends Edit {
 	readonly name: string;
-	/** The first `right` in this file becomes `wrong`, in which `$&` stands for it. */
-	readonly file: string;
-	readonly right: string | RegExp;
-	readonly wrong: string;
 	readonly probe: keyof typeof PROBES;
 	/** Why the original edit can no longer be made, and what replaces it. */
 	readonly standIn?: string;

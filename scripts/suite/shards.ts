@@ -268,7 +268,7 @@ export const SHARDS: readonly Shard[] = [
 	{ name: "generated", minutes: 4, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{
 		name: "simulator",
-		minutes: 3,
+		minutes: 5,
 		tests: ["simulator/**"],
 		sources: ["node/{daemon,federation,jobs,store}", "test/simulator", "testnet/simulate"],
 	},

@@ -1,14 +1,22 @@
-/** `npm run mistakes` takes minutes, so this only checks that its lists still fit the source. */
-import { readFileSync } from "node:fs";
+/** Planting mistakes and bugs takes minutes, so this only checks that their edits still fit the source. */
 import { expect, it } from "vitest";
 import { findPlace } from "../../scripts/imports/completeness.ts";
-import { MISTAKES, withMistake } from "../../scripts/mistakes/mistakes.ts";
+import { applyEdits } from "../../scripts/mistakes/edits.ts";
+import { MISTAKES } from "../../scripts/mistakes/mistakes.ts";
 import { OUTCOMES } from "../../scripts/mistakes/outcomes.ts";
+import { BUGS } from "../simulator/planted/bugs.ts";
 
 it.each(MISTAKES)("can still plant: $name", (mistake) => {
-	const source = readFileSync(new URL(`../../${mistake.file}`, import.meta.url), "utf8");
-	expect(() => withMistake(source, mistake)).not.toThrow();
-	expect(() => withMistake("", mistake)).toThrow("has changed");
+	expect(() => applyEdits(mistake.name, [mistake])).not.toThrow();
+});
+
+it.each(Object.entries(BUGS))("can still plant the simulator's bug %s", (name, { edits }) => {
+	expect(() => applyEdits(name, edits)).not.toThrow();
+});
+
+it("refuses an edit that no longer applies", () => {
+	const edit = { file: "node/version.ts", right: "absent from the file", wrong: "" };
+	expect(() => applyEdits("stale", [edit])).toThrow("has changed");
 });
 
 it("lists as trusted each file whose mistake the kernel cannot stop", () => {

@@ -17,6 +17,9 @@ export const SIMULATOR_FLAGS = [
 /** Names a folder from {@link createRoot}, through which successive processes share their founded federations. */
 export const ROOT_VARIABLE = "ALTHING_SIMULATOR_ROOT";
 
+/** Names the [bug](../planted/bugs.ts) that a prepared process plants in the product. */
+export const PLANT_VARIABLE = "ALTHING_SIMULATOR_PLANT";
+
 /** Creates a folder for the sites' disks, in memory if possible. It is removed when this process exits. */
 export function createRoot(): string {
 	const root = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "althing-simulator-"));

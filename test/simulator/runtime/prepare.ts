@@ -1,6 +1,9 @@
 /** Prepares a process for simulations. It is loaded with `--import`, before any of the product's modules. */
 import { enableCompileCache, registerHooks, syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
+import { plantEdits } from "../../../scripts/mistakes/edits.ts";
+import { BUGS } from "../planted/bugs.ts";
+import { PLANT_VARIABLE } from "./command.ts";
 import { simulateAsyncFiles } from "./disk/asyncFiles.ts";
 import { simulateSyncFiles } from "./disk/syncFiles.ts";
 import { orderNativeWork } from "./system/nativeWork.ts";
@@ -16,6 +19,9 @@ const REPLACED = [
 	{ module: /\/selfTests\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./selfTests.ts" },
 	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
 ];
+
+const bug = process.env[PLANT_VARIABLE];
+if (bug !== undefined) plantEdits(bug, BUGS[bug]!.edits);
 
 enableCompileCache(join(import.meta.dirname, "../../../reports/compiled"));
 process.env.ORT_DISABLE_TELEMETRY = "1";

@@ -2,6 +2,8 @@
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { Command, InvalidArgumentError } from "commander";
+import { BUGS } from "../planted/bugs.ts";
+import { searchForBug } from "../planted/search.ts";
 import { generateScenario } from "./generate.ts";
 import { STEP_KINDS } from "./kinds.ts";
 import { compareRuns, describeReport, listFailureNames, type Report } from "./report.ts";
@@ -26,6 +28,7 @@ interface Flags {
 	readonly replay: boolean;
 	readonly shrink?: true | string;
 	readonly shrinkRuns: number;
+	readonly plant?: string[];
 }
 
 const flags = new Command("npm run simulate --")
@@ -42,6 +45,7 @@ const flags = new Command("npm run simulate --")
 	.option("--no-replay", "do not play failing seeds a second time")
 	.option("--shrink [code]", `shrink the first scenario of each failure, or of this one, into ${FOLDER}`)
 	.option("--shrink-runs <number>", "the most runs for shrinking one scenario", parseNumber, 40)
+	.option("--plant <bugs>", `plant past bugs in turn: ${Object.keys(BUGS).join(", ")}`, parseBugs)
 	.parse()
 	.opts<Flags>();
 
@@ -53,8 +57,9 @@ const shrunkFailures = new Set<string>();
 if (flags.summarize !== undefined) summarizeFiles(flags.summarize);
 else if (flags.file !== undefined) await playOne(JSON.parse(readFileSync(flags.file, "utf8")));
 else if (flags.seed !== undefined) await playOne(generateScenario(flags.seed, flags));
+else if (flags.plant !== undefined) await searchForBugs(flags.plant);
 else await playRange();
-process.exitCode = summary.failed > 0 ? 1 : 0;
+if (summary.failed > 0) process.exitCode = 1;
 
 function summarizeFiles(files: readonly string[]): void {
 	for (const file of files)
@@ -64,22 +69,55 @@ function summarizeFiles(files: readonly string[]): void {
 
 async function playOne(scenario: Scenario): Promise<void> {
 	const runner = new Runner();
-	const report = await runner.play(scenario);
-	summary.add(report);
-	console.log(`${describeReport(report)}\nDigest ${report.digest}, ${report.cpuMs} ms of CPU time.`);
-	await shrinkNewFailures(runner, scenario, report);
+	for (const bug of flags.plant ?? [undefined]) {
+		const report = await runner.play(scenario, bug);
+		summary.add(report);
+		console.log(`${describeReport(report)}\nDigest ${report.digest}, ${report.cpuMs} ms of CPU time.`);
+		await shrinkNewFailures(runner, scenario, report, bug);
+	}
 	await runner.close();
 }
 
-async function playRange(): Promise<void> {
+/** Fails if a bug is not found. */
+async function searchForBugs(bugs: readonly string[]): Promise<void> {
+	const [runner, control] = [new Runner(), new Runner()];
+	const shrinkRuns = flags.shrink ? flags.shrinkRuns : 0;
+	for (const bug of bugs) {
+		let played = 0;
+		function onPlayed(report: Report): void {
+			played++;
+			console.log(`${bug}, seed ${report.seed}: ${listFailureNames(report).join(", ") || "passes"}`);
+		}
+		const found = await searchForBug(bug, generateRange(), { runner, control, shrinkRuns, onPlayed });
+		const outcome = found ? `found by seed ${found.seed}, and saved as ${save(bug, found)}` : "not found";
+		console.log(`${bug} was ${outcome}. Scenarios played: ${played}.`);
+		if (found === undefined) process.exitCode = 1;
+	}
+	await Promise.all([runner.close(), control.close()]);
+}
+
+/** Yields the scenarios of `--seeds` until `--minutes` have passed. */
+function* generateRange(): Generator<Scenario> {
 	const deadlineMs = Date.now() + 60_000 * (flags.minutes ?? Number.POSITIVE_INFINITY);
-	let [nextSeed, lastSeed] = flags.seeds;
+	const [first, last] = flags.seeds;
+	for (let seed = first; seed <= last && Date.now() < deadlineMs; seed++) yield generateScenario(seed, flags);
+}
+
+/** Returns the file's path. */
+function save(name: string, scenario: Scenario): string {
+	const file = `${FOLDER}/${name}.json`;
+	mkdirSync(FOLDER, { recursive: true });
+	writeFileSync(file, `${JSON.stringify(scenario, undefined, "\t")}\n`);
+	return file;
+}
+
+async function playRange(): Promise<void> {
+	const scenarios = generateRange();
 	mkdirSync(dirname(flags.report), { recursive: true });
 	writeFileSync(flags.report, "");
 
 	async function work(runner: Runner): Promise<void> {
-		while (nextSeed <= lastSeed && Date.now() < deadlineMs) {
-			const scenario = generateScenario(nextSeed++, flags);
+		for (const scenario of scenarios) {
 			let report = await runner.play(scenario);
 			const names = listFailureNames(report);
 			if (names.length > 0) console.log(`${names.join(", ")}: ${describeReplay(scenario.seed)}`);
@@ -98,25 +136,28 @@ async function playRange(): Promise<void> {
 	console.log(`With loading, founding, replays and shrinking, the CPU time was ${seconds.toFixed(0)} s.`);
 }
 
-async function shrinkNewFailures(runner: Runner, scenario: Scenario, report: Report): Promise<void> {
+async function shrinkNewFailures(
+	runner: Runner,
+	scenario: Scenario,
+	report: Report,
+	bug?: string,
+): Promise<void> {
 	for (const name of listFailureNames(report)) {
 		if ((flags.shrink !== true && flags.shrink !== name) || shrunkFailures.has(name)) continue;
 		shrunkFailures.add(name);
 		let smallest = report;
 		async function stillFails(candidate: Scenario): Promise<boolean> {
-			const played = await runner.play(candidate);
+			const played = await runner.play(candidate, bug);
 			const isSame = listFailureNames(played).includes(name);
 			if (isSame) smallest = played;
 			return isSame;
 		}
 		const shrunk = await shrinkScenario(scenario, stillFails, flags.shrinkRuns);
-		const file = `${FOLDER}/${name.replaceAll(/\W/g, "-")}-${scenario.seed}.json`;
-		mkdirSync(FOLDER, { recursive: true });
-		writeFileSync(file, `${JSON.stringify(shrunk, undefined, "\t")}\n`);
+		const file = save(`${name.replaceAll(/\W/g, "-")}-${scenario.seed}`, shrunk);
 		console.log(
 			`\nShrunk from ${scenario.steps.length} to ${shrunk.steps.length} steps.\n${describeReport(smallest)}`,
 		);
-		console.log(`Replay it with: npm run simulate -- --file ${file}\n`);
+		console.log(`Replay it with: npm run simulate -- --file ${file}${bug ? ` --plant ${bug}` : ""}\n`);
 	}
 }
 
@@ -140,6 +181,13 @@ function parseRange(text: string): [number, number] {
 	const [, first, last] = /^(\d+)\.\.(\d+)$/.exec(text) ?? [];
 	if (first === undefined) throw new InvalidArgumentError("Give a range such as 1..100.");
 	return [Number(first), Number(last)];
+}
+
+function parseBugs(text: string): string[] {
+	const names = text.split(",");
+	if (!names.every((name) => Object.hasOwn(BUGS, name)))
+		throw new InvalidArgumentError(`Choose among ${Object.keys(BUGS).join(",")}.`);
+	return names;
 }
 
 function parseKinds(text: string): StepKind[] {

@@ -2,7 +2,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { createRoot, ROOT_VARIABLE, SIMULATOR_FLAGS } from "../runtime/command.ts";
+import { createRoot, PLANT_VARIABLE, ROOT_VARIABLE, SIMULATOR_FLAGS } from "../runtime/command.ts";
 import type { Report } from "./report.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -23,13 +23,19 @@ export class Runner {
 	readonly #timeoutMs: number;
 	#child: ChildProcess | undefined;
 	#childCpuMs = 0;
+	#bug: string | undefined;
 
 	constructor(timeoutMs = TIMEOUT_MS) {
 		this.#timeoutMs = timeoutMs;
 	}
 
-	/** Plays one scenario at a time. A hang or the end of the process is a failure in the report. */
-	async play(scenario: Scenario): Promise<Report> {
+	/**
+	 * Plays one scenario at a time. A hang or the end of the process is a failure in the report.
+	 * @param bug the name of a bug to plant. Changing it takes a new process.
+	 */
+	async play(scenario: Scenario, bug?: string): Promise<Report> {
+		if (bug !== this.#bug) await this.close();
+		this.#bug = bug;
 		const child = this.#child ?? this.#startChild();
 		const waiting = new AbortController();
 		const signal = AbortSignal.any([waiting.signal, AbortSignal.timeout(this.#timeoutMs)]);
@@ -76,7 +82,7 @@ export class Runner {
 		this.#childCpuMs = 0;
 		this.#child = fork(join(import.meta.dirname, "worker.ts"), {
 			execArgv: SIMULATOR_FLAGS,
-			env: { ...process.env, [ROOT_VARIABLE]: this.#root },
+			env: { ...process.env, [ROOT_VARIABLE]: this.#root, [PLANT_VARIABLE]: this.#bug },
 		});
 		return this.#child;
 	}
