@@ -37,6 +37,16 @@ export interface LeaderTiming {
 
 export const DEFAULT_TIMING: LeaderTiming = { heartbeatMs: 1000, suspicionMs: 3000, stallMs: 60_000 };
 
+const MAX_BACKOFF = 8;
+
+/**
+ * Returns the factor by which an iteration's phase timeout is lengthened. It doubles with each failed iteration,
+ * because the cause may be a network on which no reply arrives in time (RND-10).
+ */
+export function computeBackoff(iteration: number): number {
+	return Math.min(MAX_BACKOFF, 2 ** iteration);
+}
+
 /** The time that a leader waits for an inherited notarized value to be decided. */
 const PAUSE_MS = 1000;
 /** The maximum number of values whose contents are sent in one message. */
@@ -493,7 +503,9 @@ export class SumDecision {
 	#isOver(elapsedMs: number, factor: number): boolean {
 		const { suspicionMs, busyMs = 0, stallMs } = this.#timing;
 		const sinceMs = this.#nowMs - elapsedMs;
-		const stalled = this.#nowMs - Math.max(sinceMs, this.#progressMs) > stallMs * factor;
+		// A leader that gives up lengthens the next phases without any local timeout, and they must fit in the limit.
+		const stallLimitMs = stallMs * Math.max(factor, computeBackoff(this.iteration));
+		const stalled = this.#nowMs - Math.max(sinceMs, this.#progressMs) > stallLimitMs;
 		if (this.#decision.leads && !this.#candidates.isMute(this.iteration)) return stalled;
 		// Longer timeouts help a slow leader, but not a disconnected one.
 		const graceMs = this.iteration === 0 ? this.#graceMs : 0;

@@ -6,7 +6,7 @@ import { vectorTimeMs } from "../runtime/vectorTime.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import type { FastOptions } from "./fastPath.ts";
 import type { Written } from "./roundSum.ts";
-import { DEFAULT_TIMING, type LeaderTiming, type SumDecisionOptions } from "./sumDecision.ts";
+import { computeBackoff, DEFAULT_TIMING, type LeaderTiming, type SumDecisionOptions } from "./sumDecision.ts";
 
 /** The rules of an iteration's session, identical at every member. */
 export type SessionRules = Omit<
@@ -29,8 +29,13 @@ export function sessionConfig(
 	iteration: number,
 	modelHash: Uint8Array,
 ): AggregationConfig {
+	const phaseTimeoutMs = rules.phaseTimeoutMs * computeBackoff(iteration);
+	// A long contribution timeout is meant for training, so it grows only once the other phases overtake it.
+	const { contributionTimeoutMs: statedMs = rules.phaseTimeoutMs } = rules;
 	return {
 		...rules,
+		phaseTimeoutMs,
+		contributionTimeoutMs: iteration === 0 ? statedMs : Math.max(statedMs, phaseTimeoutMs),
 		iteration,
 		modelHash,
 		self,
