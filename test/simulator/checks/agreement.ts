@@ -10,6 +10,8 @@ import { awaitJobs } from "./progress.ts";
 
 /** The time that members get to fetch the newest charter. */
 const CHARTER_MS = 10 * 60_000;
+/** A node refuses to verify its records until it has noticed that its disk has space again. */
+const FREE_SPACE_MS = 60_000;
 
 export const agreement: Check = {
 	name: "agreement",
@@ -33,12 +35,14 @@ export const agreement: Check = {
 				const current = await sightings.look(site, true);
 				// A damaged store may lack anything, but must not show a wrong result.
 				if (!isUp(site) || world.listFaults(site, "flipBit").length > 0) continue;
-				violations.push(...(await verifyRecords(site)));
+				const waitMs = world.listFaults(site, "fullDisk").length > 0 ? FREE_SPACE_MS : 0;
+				violations.push(...(await awaitNone(witness, () => verifyRecords(site), waitMs)));
 				const refusal = await findListingRefusal(witness, site);
 				if (refusal !== undefined) violations.push(refusal);
 				else
 					violations.push(
 						...findLostFacts(witness, site, [...sightings.all.values()], current),
+						...findMissingModels(witness, site, [...sightings.all.values()], current),
 						...(await findLostActions(witness, site)),
 					);
 			}
@@ -121,17 +125,38 @@ function findLostFacts(
 	all: readonly Sighting[],
 	current: readonly Sighting[],
 ): Violation[] {
-	const mayHaveFreed =
-		world.listActions(site, "freeDisk").length + world.listFaults(site, "fullDisk").length > 0;
 	return all.flatMap(({ site: at, kind, subject, value, atMs }) => {
 		if (at !== site || kind === "charter" || world.isErased(site, atMs)) return [];
 		// `disk free` removes the models and rounds of ended jobs, and the answers with them.
-		if (mayHaveFreed && kind !== "charge" && value !== "completed") return [];
+		if (world.mayHaveFreed(site) && kind !== "charge" && value !== "completed") return [];
 		if (current.some((one) => one.kind === kind && one.subject === subject)) return [];
 		return {
 			code: `agreement.lost_${kind}`,
 			message: `${site.name} no longer shows the ${kind} ${subject}.`,
 		};
+	});
+}
+
+/** A member that contributed to a job's last sum and completed the job holds the last model and its evaluation. */
+function findMissingModels(
+	{ world }: Witness,
+	site: Site,
+	all: readonly Sighting[],
+	current: readonly Sighting[],
+): Violation[] {
+	if (world.mayHaveFreed(site) || world.listActions(site, "restore").length > 0) return [];
+	return current.flatMap(({ kind, job, value }) => {
+		if (kind !== "result" || value !== "completed") return [];
+		const findLast = (wanted: Sighting["kind"]) =>
+			all
+				.filter((one) => one.job === job && one.kind === wanted)
+				.sort((a, b) => a.subject.localeCompare(b.subject, "en", { numeric: true }))
+				.at(-1);
+		const model = findLast("model");
+		if (model === undefined || !findLast("sum")?.value.includes(site.peer)) return [];
+		if (current.some((one) => one.kind === "model" && one.subject === model.subject)) return [];
+		const message = `${site.name} has completed its job without the model ${model.subject}, which ${model.site.name} showed.`;
+		return { code: "agreement.missing_model", message };
 	});
 }
 

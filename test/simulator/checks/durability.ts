@@ -5,6 +5,7 @@ import type { Violation } from "../scenarios/history.ts";
 import { nameJob, type Witness } from "./observe/witness.ts";
 import { ask } from "./observe/world.ts";
 
+const INCOMPLETE_SHUTDOWN_EXIT = 1;
 const STORAGE_EXIT = 74;
 /** A start rebuilds a damaged index after this exit. */
 const INTERNAL_EXIT = 70;
@@ -95,6 +96,7 @@ export function findBaselessExits({ world }: Witness, site: Site): Violation[] {
 		if (exit === 0 || exit === "SIGTERM")
 			return isUnder("stop") || world.listActions(site, "restore").length > 0;
 		if (isUnder("loseDisk")) return true;
+		if (exit === INCOMPLETE_SHUTDOWN_EXIT) return isUnder("stop") && isUnder("ioError");
 		if (exit === INTERNAL_EXIT) return isUnder("flipBit");
 		return exit === STORAGE_EXIT && (isUnder("ioError") || isUnder("flipBit"));
 	};

@@ -27,6 +27,7 @@ export const progress: Check = {
 					message: `${describeStatus(job)}, although ${findReasonToEnd(witness, job)}.`,
 				})),
 				...findBaselessEnds(witness, survey),
+				...findOvercommitments(witness, survey),
 				...(await findLeftOut(witness, survey)),
 			];
 		};
@@ -58,6 +59,33 @@ export async function awaitJobs(witness: Witness): Promise<{ survey: Survey; sta
 		}
 		await simulation.sleep(pauseMs);
 	}
+}
+
+/**
+ * A node that accepts a job reserves its cost. It may run out only if its limit changes afterward, or if a fault makes it
+ * pay for a round twice.
+ */
+function findOvercommitments({ run, world, traffic }: Witness, { open }: Survey): Violation[] {
+	const rounds = [...traffic.jobs.values()]
+		.flatMap((job) => [...job.rounds.values()])
+		.map(({ vectors }) => [...vectors.values()]);
+	return open.flatMap((job) => {
+		const { site, id, now } = job;
+		if (now.cause.code !== "no_contribution" || !now.cause.members.includes(site.peer)) return [];
+		const beganAtMs = traffic.jobs.get(id)?.beganAtMs ?? 0;
+		const hasNewLimit = world
+			.listActions(site, "limit")
+			.some(({ endedAtMs = Infinity }) => endedAtMs > beganAtMs);
+		const mayHavePaidTwice =
+			site.exits.length > 0 ||
+			world.listFaults(site, "fullDisk", "ioError", "flipBit").length > 0 ||
+			rounds.some((vectors) => vectors.filter((vector) => vector.site === site).length > 1) ||
+			// A fault can keep a vector that was paid for from leaving its node.
+			(run.history.faults.length > 0 && rounds.flat().some(({ iteration }) => iteration > 0));
+		if (hasNewLimit || mayHavePaidTwice) return [];
+		const message = `${describeStatus(job)} It accepted the job under its present limit, and has repeated no round.`;
+		return { code: "progress.overcommitted", message };
+	});
 }
 
 /** An end without a result is no progress, unless the scenario has caused it. */

@@ -107,13 +107,12 @@ export const BUGS: Readonly<Record<string, PlantedBug>> = {
 				wrong: "",
 			},
 		],
-		canShow: (scenario) => hasInOrder(scenario, ["train"], ["kill", "powerCut", "ioError"]),
+		canShow: (scenario) => hasInOrder(scenario, ["train"], (step) => step.afterWrites !== undefined),
 	},
 	"accepted-jobs-uncounted": {
 		edits: [{ file: "node/budget/commitments.ts", right: /besides\(jobId: .*/, wrong: "$& return [];" }],
 		canShow: (scenario) =>
-			hasInOrder(scenario, ["limit"], ["train", "query"], ["train", "query"]) &&
-			scenario.steps.some((step) => "dataset" in step && !step.afterQuiet),
+			hasInOrder(scenario, ["limit"], hasRounds, (step) => step.kind === "train" && !step.afterQuiet),
 	},
 	"full-disk-untold": {
 		edits: [{ file: "node/jobs/jobMessages.ts", right: 'return "disk_full";', wrong: "return undefined;" }],

@@ -19,6 +19,9 @@ const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 
 const PERMANENT_CHANCE = 0.3;
 const THEME_CHANCE = 0.5;
 const FOCUS_CHANCE = 0.7;
+/** Slightly more writes and syncs than a member makes, so that a crash can also follow the last one. */
+const WRITES_PER_JOB = 66;
+const WRITES_PER_ROUND = 27;
 /** The kinds whose effect shows only over several jobs. */
 const LASTING: readonly StepKind[] = ["limit", "restore", "register"];
 /** The kinds that describe a site or a link more often than an accident, and so tend to precede the jobs. */
@@ -31,6 +34,8 @@ export function generateScenario(seed: number, restrictions: Restrictions = {}):
 class Generator {
 	readonly #seed: number;
 	readonly #random: RandomStream;
+	/** Chooses the writes at which nodes crash, without changing any other choice. */
+	readonly #writeRandom: RandomStream;
 	readonly #members: number;
 	readonly #focus: number;
 	readonly #epsilon: number;
@@ -40,6 +45,7 @@ class Generator {
 	constructor(seed: number, restrictions: Restrictions) {
 		this.#seed = seed;
 		this.#random = new RandomStream(`${seed}/steps`);
+		this.#writeRandom = new RandomStream(`${seed}/writes`);
 		const sizes = Object.entries(MEMBER_WEIGHTS).flatMap(([size, weight]) =>
 			Array(weight).fill(Number(size)),
 		);
@@ -71,7 +77,10 @@ class Generator {
 			for (const site of manual)
 				if (site !== job.site && this.#chance(0.9))
 					steps.push({ kind: this.#pick(decisions), site, label, afterMs: this.#pick([0, 0, 500, 20_000]) });
-			for (const kind of kinds) steps.push({ ...this.#createStep(kind, label), ...this.#chooseMoment() });
+			for (const kind of kinds) {
+				const [step, moment] = [this.#createStep(kind, label), this.#chooseMoment()];
+				steps.push({ ...step, ...(this.#chooseWrite(kind, job) ?? moment) });
+			}
 		}
 
 		// With the default charter, a sum among four needs all of them, as it does among three.
@@ -130,6 +139,15 @@ class Generator {
 		if (this.#chance(0.15)) return { afterMs: this.#pick([0, 20, 200, 2000, 20_000]) };
 		const pairs = (this.#members * (this.#members - 1)) / 2;
 		return { afterPackets: 1 + this.#random.below(pairs * this.#pick([5, 15, 30, 45])) };
+	}
+
+	/** No packet leaves between most pairs of writes, so half of the crashes count writes instead. */
+	#chooseWrite(kind: StepKind, job: JobRecord["step"]): Wait | undefined {
+		if ((kind !== "kill" && kind !== "powerCut") || this.#writeRandom.uniform() < 0.5) return undefined;
+		const rounds = { train: "rounds" in job ? job.rounds + 1 : 1, query: 1, study: 2, trainFile: 5 }[
+			job.kind
+		];
+		return { afterWrites: 1 + this.#writeRandom.below(WRITES_PER_JOB + WRITES_PER_ROUND * rounds) };
 	}
 
 	#createJob(kind: StepKind, label: number, isExact: boolean): JobRecord["step"] {

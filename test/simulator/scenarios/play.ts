@@ -7,7 +7,7 @@ import type { ActionRecord, Check, History } from "./history.ts";
 import { isFault } from "./kinds.ts";
 import { countLogEvents, observeCalls } from "./observe.ts";
 import type { Failure, Report } from "./report.ts";
-import type { Action, Scenario, Wait } from "./scenario.ts";
+import type { Action, Scenario, Step } from "./scenario.ts";
 import { buildConfig, listAwakeSites, MAIN_FILE, PATIENCE_MS, SKIPPED, type Stage } from "./stage.ts";
 import { tellStory } from "./story.ts";
 
@@ -162,13 +162,29 @@ function isActing({ history }: Stage): boolean {
 	return history.actions.some(({ outcome }) => outcome === "pending");
 }
 
-async function awaitMoment(stage: Stage, { afterQuiet, afterPackets, afterMs }: Wait): Promise<void> {
+async function awaitMoment(stage: Stage, step: Step): Promise<void> {
+	const { afterQuiet, afterPackets, afterWrites, afterMs } = step;
 	const { simulation } = stage;
 	const slowestMs = Math.max(...simulation.sites.map(({ contributionMs }) => contributionMs));
 	if (afterQuiet) await simulation.until(() => isQuiet(stage), PATIENCE_MS + 2 * slowestMs);
 	if (afterPackets !== undefined) {
-		const isInJob = await awaitPackets(simulation, afterPackets, SILENCE_MS + slowestMs);
+		// Repeated packets of a stalled job count too.
+		const isInJob = await awaitEvents(simulation, afterPackets, SILENCE_MS + slowestMs, (onEvent) =>
+			simulation.tap(({ channel }) => {
+				if (JOB_CHANNEL.test(channel)) onEvent();
+			}),
+		);
 		stage.count(`moment/${isInJob ? "in a job" : "after the jobs fell silent"}`);
+	}
+	const disk = "site" in step ? simulation.sites[step.site]?.disk : undefined;
+	if (afterWrites !== undefined && disk !== undefined) {
+		const isAtWrite = await awaitEvents(simulation, afterWrites, SILENCE_MS + slowestMs, (onEvent) => {
+			disk.onWrite = onEvent;
+			return () => {
+				disk.onWrite = () => {};
+			};
+		});
+		stage.count(`moment/${isAtWrite ? "at a write" : "after the disk fell silent"}`);
 	}
 	if (afterMs !== undefined) await simulation.sleep(afterMs);
 }
@@ -184,18 +200,25 @@ async function isQuiet(stage: Stage): Promise<boolean> {
 	return true;
 }
 
-/** Resolves with false if the jobs fall silent first. Repeated packets of a stalled job count too. */
-function awaitPackets(simulation: Simulation, packets: number, silenceMs: number): Promise<boolean> {
+/**
+ * Resolves with true after a number of events, or with false if they fall silent first.
+ * @param listen returns a function that ends the listening
+ */
+function awaitEvents(
+	simulation: Simulation,
+	events: number,
+	silenceMs: number,
+	listen: (onEvent: () => void) => () => void,
+): Promise<boolean> {
 	return new Promise((resolve) => {
 		let cancel = simulation.after(silenceMs, () => finish(false));
-		const untap = simulation.tap(({ channel }) => {
-			if (!JOB_CHANNEL.test(channel)) return;
+		const stopListening = listen(() => {
 			cancel();
-			if (--packets <= 0) finish(true);
+			if (--events <= 0) finish(true);
 			else cancel = simulation.after(silenceMs, () => finish(false));
 		});
 		function finish(isReached: boolean): void {
-			untap();
+			stopListening();
 			resolve(isReached);
 		}
 	});

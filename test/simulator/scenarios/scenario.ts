@@ -27,6 +27,8 @@ export interface Wait {
 	readonly afterQuiet?: boolean;
 	/** Then waits for this many packets of jobs, or until the jobs fall silent. */
 	readonly afterPackets?: number;
+	/** Then waits for this many writes and syncs on the disk of the step's site, or until that disk falls silent. */
+	readonly afterWrites?: number;
 	readonly afterMs?: number;
 }
 

@@ -5,6 +5,7 @@ import type { Scenario, Step } from "./scenario.ts";
 const OPTIONAL_KEYS = [
 	"afterMs",
 	"afterPackets",
+	"afterWrites",
 	"forMs",
 	"waitsForAll",
 	"isOneWay",

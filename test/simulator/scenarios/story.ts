@@ -2,7 +2,7 @@
 import type { ActionRecord, FaultRecord, History } from "./history.ts";
 import type { Action, Fault, Scenario } from "./scenario.ts";
 
-const UNTOLD = ["kind", "site", "forMs", "afterQuiet", "afterPackets", "afterMs"];
+const UNTOLD = ["kind", "site", "forMs", "afterQuiet", "afterPackets", "afterWrites", "afterMs"];
 
 export function tellStory(scenario: Scenario, history: History): string[] {
 	const { members, charter, allowsExact, manual = [] } = scenario;

@@ -69,9 +69,13 @@ export class Sightings {
 					value: survivors.toSorted().join(),
 				});
 		}
-		for (const { job, round, hash } of (await ask(site, "model.list", {}))?.models ?? [])
-			if (completed.some(({ id }) => id === job))
-				found.push({ kind: "model", job, subject: `${job} round ${round}`, value: hash });
+		for (const { job, round, hash, evaluatedRounds } of (await ask(site, "model.list", {}))?.models ?? []) {
+			if (!completed.some(({ id }) => id === job)) continue;
+			const subject = `${job} round ${round}`;
+			found.push({ kind: "model", job, subject, value: hash });
+			if (evaluatedRounds === round)
+				found.push({ kind: "model", job, subject: `${subject} with its evaluation`, value: hash });
+		}
 		for (const { charges } of (await ask(site, "budget.show", {}))?.budgets ?? [])
 			for (const { job, round, partition, state } of charges)
 				if (state !== "refunded" && (isWhole || state === "released"))

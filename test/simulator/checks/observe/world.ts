@@ -56,6 +56,11 @@ export class World {
 		return this.listHolding(site, "fullDisk", "ioError", "flipBit").length > 0;
 	}
 
+	/** Whether `disk free` may have run at a site, as a step or as a remedy. */
+	mayHaveFreed(site: Site): boolean {
+		return this.listActions(site, "freeDisk").length + this.listFaults(site, "fullDisk").length > 0;
+	}
+
 	/** Whether somebody has tried to take a site's seat in the federation away. */
 	mayHaveLeft(site: Site): boolean {
 		const index = this.#run.findIndex(site);

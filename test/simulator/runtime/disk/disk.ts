@@ -46,6 +46,8 @@ export class Disk {
 	syncMs = 1;
 	/** Counts the injected faults that took effect. */
 	readonly faults = { noSpace: 0, ioErrors: 0, lostWrites: 0, tornWrites: 0 };
+	/** Is called for each write and each finished sync, in the event that performs it. */
+	onWrite = (): void => {};
 	readonly #system: System;
 	/** By inode. */
 	readonly #unsynced = new Map<number, UnsyncedWrite[]>();
@@ -112,6 +114,7 @@ export class Disk {
 		const writes = this.#unsynced.get(ino) ?? [];
 		writes.push({ atMs: this.#system.scheduler.nowMs, offset, length, sizeBefore: size, overwritten });
 		this.#unsynced.set(ino, writes);
+		this.onWrite();
 		return realFs.writeSync(descriptor, bytes, 0, length, offset);
 	}
 
@@ -119,7 +122,10 @@ export class Disk {
 	beginSync(descriptor: number): () => void {
 		const writes = this.#unsynced.get(realFs.fstatSync(descriptor).ino) ?? [];
 		const last = writes.at(-1);
-		return () => void writes.splice(0, last === undefined ? 0 : writes.indexOf(last) + 1);
+		return () => {
+			writes.splice(0, last === undefined ? 0 : writes.indexOf(last) + 1);
+			this.onWrite();
+		};
 	}
 
 	/** Applies a power cut to the page cache. */
