@@ -26,7 +26,7 @@ import { type Draw, type Setting, samplerDistanceOf } from "../../../src/privacy
 import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
 import { fitsPlan } from "../../../src/privacy/kernel/plannedCharges.ts";
 import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
-import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
+import { MAX_SAMPLER_DISTANCE, TABLE_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
@@ -201,8 +201,9 @@ export class RoundCharges {
 		const paid = this.#paidFor(job);
 		const pays = contribution.pays ?? participations.filter((name) => !paid.has(name));
 		const setting = settingOf(job, pays.length);
-		const release = { round, level, samplerDistance: samplerDistanceOf(draws), newCycles: pays.length };
-		const planned = chargeRequests(job, release, chargeId, attempt);
+		const samplerDistance = chooseSamplerDistance(job, draws);
+		const release = { round, level, samplerDistance, newCycles: pays.length };
+		const planned = this.#keepPaidSlack(chargeRequests(job, release, chargeId, attempt));
 		// A charge of nothing records that the round had no records of this node.
 		const costs = isNoiseAlone(job, draws)
 			? planned.map((one) => ({ ...one, event: composed(), extraDelta: 0 }))
@@ -245,6 +246,18 @@ export class RoundCharges {
 		contribution.pays = pays;
 		for (const name of pays) paid.add(name);
 		return { receipt, setting };
+	}
+
+	/**
+	 * Gives a request that repeats a charge the delta of that charge, because version 0.4.0 may have priced the sampler
+	 * differently. The caller still checks that this delta covers the noise.
+	 */
+	#keepPaidSlack(requests: ChargeRequest[]): ChargeRequest[] {
+		return requests.map((request) => {
+			const charges = this.#options.budgets.ledger.chargesOf(request.jobId, request.round);
+			const paid = charges.find(({ chargeId }) => chargeId === request.chargeId);
+			return paid === undefined ? request : { ...request, extraDelta: paid.extraDelta };
+		});
 	}
 
 	/** Undefined without a guarantee, and for an adaptive noise schedule, which has its own filter. */
@@ -395,6 +408,16 @@ export class RoundCharges {
 function isNoiseAlone({ spec }: ChargedJob, draws: readonly Draw[]): boolean {
 	const readsNothing = (draw: Draw) => draw.kind === "gaussian" && draw.mechanism.reads.length === 0;
 	return draws.length > 0 && draws.every(readsNothing) && hasHardLimit(spec);
+}
+
+/**
+ * With participants to spare, a fast session draws its noise in other sizes than a full one. A charge that is used again
+ * after a restart must cover either, so it takes the bound of all sizes.
+ */
+function chooseSamplerDistance({ spec, participation }: ChargedJob, draws: readonly Draw[]): number {
+	const maySplit = participation.participants > participation.minimumSurvivors;
+	const bound = maySplit && hasHardLimit(spec) ? TABLE_SAMPLER_DISTANCE : 0;
+	return Math.max(samplerDistanceOf(draws), bound);
 }
 
 /** The plans that have passed, because building a statement in every round is slow. */

@@ -1,5 +1,6 @@
 /** A training never costs a node more than its plan, however often the node restarts or its peers repeat a round. */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import type { FastSet } from "../../../../crypto/aggregation/fastSums.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { describeOmittedRounds, hasHardLimit } from "../../../../node/jobs/tasks/hardLimit.ts";
 import { RoundCharges } from "../../../../node/jobs/tasks/roundCharges.ts";
@@ -18,11 +19,15 @@ const EVALUATION = ROUNDS;
 const OF_TWO = { assumedCorrupt: 1, minimumSurvivors: 2 } as const;
 
 /** A node with a real worker task and a ledger that a restart rebuilds from its journal. */
-async function openNode(members: 2 | 3, privacy = {}) {
+async function openNode(members: 2 | 3 | 4, privacy = {}) {
 	const base = planJob({ privacy, training: { rounds: ROUNDS, finalEvaluationShare: 1 } });
 	const isPair = members === 2;
 	const spec = { ...base.spec, aggregation: { ...base.spec.aggregation, ...(isPair && OF_TWO) } };
-	const participation = { ...base.participation, participants: members, minimumSurvivors: members };
+	const participation = {
+		...base.participation,
+		participants: members,
+		minimumSurvivors: Math.min(members, 3),
+	};
 	const planned = planTraining(spec, participation);
 	const job = { ...base, spec, participation, plan: training.jobPlan(spec, participation, planned) };
 	const state = encodeGlobalState(initialState(spec, planned, "job", new Uint8Array(32)));
@@ -44,8 +49,13 @@ async function openNode(members: 2 | 3, privacy = {}) {
 		...{ submitted: true, splitKey: new Uint8Array(32), backend: "onnx" as const, threads: 1 },
 		records: { kind: "parts", train: tableOf(200, rowsEach), heldOut: tableOf(50, rowsEach) },
 	};
-	async function compute(round: number, omitsRecords = running.charges.mustOmitRecords(job, round)) {
-		const { result } = await trainingWorkerTasks(cache).contribute(local, { round, state, omitsRecords });
+	async function compute(
+		round: number,
+		omitsRecords = running.charges.mustOmitRecords(job, round),
+		fastSet?: FastSet,
+	) {
+		const task = { round, state, omitsRecords, fastSet };
+		const { result } = await trainingWorkerTasks(cache).contribute(local, task);
 		running.charges.hold(job, round, result);
 		return async () => {
 			await running.charges.release(job, round, 0, result.output);
@@ -54,6 +64,7 @@ async function openNode(members: 2 | 3, privacy = {}) {
 	}
 	return {
 		compute,
+		plan: job.plan,
 		/** Sends a new vector for each round. A `restart` stands between two of them. */
 		async send(...steps: (number | "restart")[]) {
 			const sent: string[] = [];
@@ -82,6 +93,34 @@ describe("a masked sum", () => {
 		expect(sent).toEqual(Array(8).fill("records"));
 		await expectWholeEpsilon(node);
 		expect(node.notice()).toBeUndefined();
+	});
+
+	// Spec: CHG-6
+	it.each([
+		["a fast session becomes a full one", { members: 4, tolerated: 1 }, undefined],
+		["a full session becomes a fast one", undefined, { members: 4, tolerated: 1 }],
+	])("costs nothing more if %s after a restart", async (_, before, after) => {
+		// At this rate, the two sessions' samplers have different distances.
+		const node = await openNode(4, { samplingRate: 0.35, tightNoise: true });
+		await (await node.compute(0, false, before))();
+		await node.send("restart");
+		await (await node.compute(0, false, after))();
+
+		expect(await node.send(1, 2, 3, EVALUATION)).toEqual(Array(4).fill("records"));
+		await expectWholeEpsilon(node);
+	});
+
+	// Spec: CHG-6
+	it("uses the held charge of version 0.4.0, which priced the sampler more tightly", async () => {
+		const node = await openNode(4, { tightNoise: true });
+		const { charges } = node.plan;
+		vi.spyOn(node.plan, "charges").mockImplementationOnce((facts) =>
+			charges({ ...facts, samplerDistance: 4e-32 }),
+		);
+		await (await node.compute(0, false))();
+
+		expect(await node.send("restart", 0, 1, 2, 3, EVALUATION)).toEqual(Array(5).fill("records"));
+		await expectWholeEpsilon(node);
 	});
 
 	// Spec: CHG-13
