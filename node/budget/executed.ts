@@ -148,7 +148,7 @@ export class ExecutedReader {
 				return;
 			case ALONE: {
 				const { round, attempt, metrics } = decodeReleased(body);
-				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics), isPrivate: true });
+				rounds.push({ ...RELEASED, jobId, round, attempt, evaluated: hasAny(metrics) });
 				// A round is retried only if no earlier attempt recorded a release.
 				this.#buryBefore({ jobId, round, attempt });
 				return;
