@@ -19,7 +19,7 @@ export const JOB_CAUSES = {
 		"The job is paused at the members, because their disks are full. It continues when they have space.",
 	trainer: "This node's trainer is loading, or fails to load.",
 	consent: "The job continues only after `althing job continue` at this node.",
-	working: "Nothing is known to be wrong. The members, if any, have the next step to do.",
+	working: "The node knows of no problem. The job waits for any listed members to finish their current step.",
 } as const;
 
 export const jobCause = z.object({

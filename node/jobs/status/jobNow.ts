@@ -191,7 +191,7 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 	const { self, queue, wait } = known;
 	const place = queue.indexOf(job.jobId) + 1;
 	if (place > 0) {
-		const message = `This node must first finish another job: this is number ${place} in its queue.`;
+		const message = `This node must first finish another job. This job is number ${place} in its queue.`;
 		return withCause(working("queue", [self], message), "queue");
 	}
 	const outOfReach = job.outOfReach();
