@@ -29,6 +29,8 @@ interface Deps {
 
 interface Heard {
 	readonly said: SpokenVersion;
+	/** Computed once for each hello, because every message asks for it. */
+	readonly release: PeerRelease;
 	/** Kept across hellos, so that a new hello does not refill it. */
 	readonly excused: TokenBucket;
 	sentUnread: boolean;
@@ -58,7 +60,12 @@ export class PeerVersions implements Versions {
 		const before = this.#heard.get(peer);
 		const isSame = before !== undefined && releaseKey(before.said) === releaseKey(said);
 		const excused = before?.excused ?? new TokenBucket(EXCUSED_PER_SECOND, EXCUSED_AT_ONCE, nowMs());
-		this.#heard.set(peer, { said, excused, sentUnread: isSame && before.sentUnread });
+		this.#heard.set(peer, {
+			said,
+			release: this.#compare(said),
+			excused,
+			sentUnread: isSame && before.sentUnread,
+		});
 		if (isSame) return;
 		const [note] = upgradeNotes([{ name: nameOf(peer), upgrade: this.of(peer).upgrade }]);
 		if (note === undefined) return;
@@ -69,8 +76,12 @@ export class PeerVersions implements Versions {
 	of(peer: PeerId): PeerRelease {
 		const heard = this.#heard.get(peer);
 		if (heard === undefined) return {};
+		const { release, sentUnread } = heard;
+		return sentUnread && release.upgrade === undefined ? { ...release, sentUnread } : release;
+	}
+
+	#compare(said: SpokenVersion): PeerRelease {
 		const { ours } = this.#deps;
-		const { said, sentUnread } = heard;
 		const { softwareVersion: software, build, capabilities = [] } = said;
 		const named = { software, ...(build !== undefined && { build }), capabilities };
 		const protocolVersion = commonVersion(said, ours);
@@ -87,7 +98,6 @@ export class PeerVersions implements Versions {
 			protocolVersion,
 			lacks: lackedBy(said, without(ours.capabilities, OPTIONAL_CAPABILITIES)),
 			lackedHere: lackedBy(ours, capabilities),
-			...(sentUnread && { sentUnread }),
 		};
 	}
 
