@@ -2,6 +2,7 @@
 import type { Site } from "../runtime/index.ts";
 import type { Check, Violation } from "../scenarios/history.ts";
 import { findBadBackups, findBaselessExits, findLostActions } from "./durability.ts";
+import { findUnfinishedChanges } from "./membership.ts";
 import { type Sighting, Sightings } from "./observe/sightings.ts";
 import { describeStatus, listSeats, type Survey } from "./observe/survey.ts";
 import { awaitNone, findWitness, nameJob, type Witness } from "./observe/witness.ts";
@@ -21,8 +22,10 @@ export const agreement: Check = {
 		return async () => {
 			const { world } = witness;
 			await repairAll(witness);
+			const unfinished = await findUnfinishedChanges(witness);
 			const { survey, stalled } = await awaitJobs(witness);
 			const violations: Violation[] = [
+				...unfinished,
 				...stalled.map((job) => ({
 					code: "agreement.never_ends",
 					message: `With every fault repaired, ${describeStatus(job)}`,

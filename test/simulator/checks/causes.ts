@@ -69,8 +69,10 @@ function chooseTests(witness: Witness, job: OpenJob): { each: Test; some?: Test 
 				each: (peer) =>
 					peer === job.site.peer && traffic.jobs.get(job.id)?.spec?.privacy?.epsilon === undefined,
 			};
+		case "queue":
+			return { each: holds((site) => job.views.get(site)?.state === "queued") };
 		default:
-			// No scenario has a custom trainer, a full queue or a member that cheats.
+			// No scenario has a custom trainer or a member that cheats.
 			return { each: () => false };
 	}
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { codeOf } from "../../../crypto/error.ts";
 import type { Site } from "../runtime/index.ts";
 import { DATASET } from "../runtime/samples.ts";
-import type { BackupRecord } from "./history.ts";
+import type { BackupRecord, MembershipChange } from "./history.ts";
 import { awaitAll, decide, registerFile, submitJob, trainOnFile } from "./jobActions.ts";
 import type { Action } from "./scenario.ts";
 import { buildConfig, listAwakeSites, MAIN_FILE, runCommand, type Stage, skip, waitFor } from "./stage.ts";
@@ -36,7 +36,7 @@ export async function act(stage: Stage, step: Action): Promise<unknown> {
 		case "freeDisk":
 			return runCommand(site, "disk", "free", "--older-than", "0", "--yes");
 		case "leave":
-			return site.call("federation.leave", {});
+			return leave(stage, site);
 		case "join":
 			return invite(stage, site);
 		case "remove": {
@@ -90,13 +90,56 @@ export async function restore(stage: Stage, site: Site): Promise<void> {
 	attempt.isRestored = true;
 	for (const fault of [...faults.list(site, ["flipBit"]), loss]) await faults.repair(fault);
 
+	await beginChange(stage, "return", site, async () => {
+		await reclaimSeat(stage, site);
+		attempt.isUnfrozen = true;
+	}).finish();
+}
+
+/** Records a change, so that a check can continue it after the faults have been repaired. */
+function beginChange(
+	{ history }: Stage,
+	kind: MembershipChange["kind"],
+	site: Site,
+	takeSteps: () => Promise<unknown>,
+): MembershipChange {
+	const change: MembershipChange = {
+		kind,
+		site,
+		peer: site.peer,
+		isFinished: false,
+		async finish() {
+			await takeSteps();
+			change.isFinished = true;
+		},
+	};
+	history.changes.push(change);
+	return change;
+}
+
+async function findStanding(site: Site): Promise<string> {
+	return (await site.call("federation.show", {})).standing;
+}
+
+/** The operator does not wait for the others to record the departure. */
+async function leave(stage: Stage, site: Site): Promise<void> {
+	await site.call("federation.leave", {});
+	beginChange(stage, "departure", site, () =>
+		waitFor(stage, "the departure", async () => (await findStanding(site)) === "former"),
+	);
+}
+
+async function reclaimSeat(stage: Stage, site: Site): Promise<void> {
 	const showRecovery = () => site.call("budget.missed", {});
-	const request = await waitFor(stage, "the request", async () => (await showRecovery()).request?.id);
+	const { request } = await waitFor(stage, "the request", async () => {
+		const recovery = await showRecovery();
+		return (recovery.request !== undefined || (await findStanding(site)) === "member") && recovery;
+	});
 	// The seat may need only some of the approvals.
-	approveRequest(stage, request, [site]).catch((error) => stage.count(`error/${codeOf(error)}`));
+	if (request !== undefined)
+		approveRequest(stage, request.id, [site]).catch((error) => stage.count(`error/${codeOf(error)}`));
 	await waitFor(stage, "the partners' reports", async () => (await showRecovery()).stage === "collected");
 	for (const account of (await showRecovery()).frozen) await site.call("budget.unfreeze", { account });
-	attempt.isUnfrozen = true;
 }
 
 /** Each other site approves once the request has reached it, unless the request has passed by then. */
@@ -120,8 +163,12 @@ async function invite(stage: Stage, inviter: Site): Promise<void> {
 	await newcomer.initialize(buildConfig());
 	await newcomer.start();
 	await registerFile(stage, newcomer, DATASET, MAIN_FILE);
-	await newcomer.call("federation.join", { ticket });
-	await waitFor(stage, "admission", async () => (await newcomer.call("node.status", {})).ready);
-	const { charterHash } = await newcomer.call("federation.show", {});
-	await newcomer.call("federation.confirm", { charterHash });
+	let hasAsked = false;
+	await beginChange(stage, "join", newcomer, async () => {
+		if (!hasAsked) await newcomer.call("federation.join", { ticket });
+		hasAsked = true;
+		await waitFor(stage, "admission", async () => (await newcomer.call("node.status", {})).ready);
+		const { charterHash } = await newcomer.call("federation.show", {});
+		await newcomer.call("federation.confirm", { charterHash });
+	}).finish();
 }

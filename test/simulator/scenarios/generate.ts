@@ -12,12 +12,16 @@ export interface Restrictions {
 	readonly with?: readonly StepKind[];
 	readonly without?: readonly StepKind[];
 	readonly members?: number;
+	/** Limits the time that a slow site takes for a contribution. Long scenarios cost the most CPU time. */
+	readonly slowestSeconds?: number;
 }
 
 const MEMBER_WEIGHTS = { 2: 10, 3: 67, 4: 17, 5: 4, 6: 1, 7: 1 };
 const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 400_000];
 const PERMANENT_CHANCE = 0.3;
 const THEME_CHANCE = 0.5;
+/** The chance that a scenario with several jobs submits them at once to nodes that have one slot. */
+const CROWDED_CHANCE = 0.1;
 const FOCUS_CHANCE = 0.7;
 /** Slightly more writes and syncs than a member makes, so that a crash can also follow the last one. */
 const WRITES_PER_JOB = 66;
@@ -28,7 +32,19 @@ const LASTING: readonly StepKind[] = ["limit", "restore", "register"];
 const EARLY: readonly StepKind[] = ["limit", "slowSite", "slowLink", "clock"];
 
 export function generateScenario(seed: number, restrictions: Restrictions = {}): Scenario {
-	return new Generator(seed, restrictions).generate();
+	const scenario = new Generator(seed, restrictions).generate();
+	const isCrowded = new RandomStream(`${seed}/slots`).uniform() < CROWDED_CHANCE;
+	return isCrowded ? crowdJobs(scenario) : scenario;
+}
+
+/** Makes the jobs compete for one slot, unless a step between them needs the earlier ones to have ended. */
+function crowdJobs(scenario: Scenario): Scenario {
+	const jobs = scenario.steps.filter(({ kind }) => kind in JOB_CHANCES);
+	const needsOrder = scenario.steps.some(({ kind }) => ["register", "restore", "trainFile"].includes(kind));
+	if (jobs.length < 2 || needsOrder) return scenario;
+	const first = scenario.steps.indexOf(jobs[0]!);
+	const steps = scenario.steps.map((step, index) => (index > first ? { ...step, afterQuiet: false } : step));
+	return { ...scenario, slots: 1, steps };
 }
 
 class Generator {
@@ -37,6 +53,7 @@ class Generator {
 	/** Chooses the writes at which nodes crash, without changing any other choice. */
 	readonly #writeRandom: RandomStream;
 	readonly #members: number;
+	readonly #slowestMs: number;
 	readonly #focus: number;
 	readonly #epsilon: number;
 	readonly #kinds: StepKind[];
@@ -50,6 +67,7 @@ class Generator {
 			Array(weight).fill(Number(size)),
 		);
 		this.#members = restrictions.members ?? this.#pick<number>(sizes);
+		this.#slowestMs = 1000 * (restrictions.slowestSeconds ?? Infinity);
 		this.#focus = this.#random.below(this.#members);
 		this.#epsilon = this.#pick([0.5, 1, 2]);
 		this.#kinds = this.#chooseKinds(restrictions);
@@ -226,7 +244,10 @@ class Generator {
 				return {
 					kind,
 					...span,
-					contributionMs: this.#pick([3000, 20_000, 20_000, 100_000, 400_000, 400_000]),
+					contributionMs: Math.min(
+						this.#slowestMs,
+						this.#pick([3000, 20_000, 20_000, 100_000, 400_000, 400_000]),
+					),
 				};
 			case "clock":
 				return {

@@ -9,6 +9,18 @@ export interface History {
 	readonly limits: LimitRecord[];
 	readonly backups: BackupRecord[];
 	readonly faults: FaultRecord[];
+	readonly changes: MembershipChange[];
+}
+
+/** A change of one site's membership that has begun. A `return` follows a restore. */
+export interface MembershipChange {
+	readonly kind: "join" | "return" | "departure";
+	readonly site: Site;
+	/** The site's peer id when the change began. */
+	readonly peer: string;
+	isFinished: boolean;
+	/** Takes the remaining steps, and throws if one fails or takes too long. It can be called again. */
+	finish(): Promise<void>;
 }
 
 export interface ActionRecord {

@@ -22,6 +22,7 @@ interface Flags {
 	readonly with?: StepKind[];
 	readonly without?: StepKind[];
 	readonly members?: number;
+	readonly slowestSeconds?: number;
 	readonly minutes?: number;
 	readonly workers: number;
 	readonly report: string;
@@ -39,6 +40,7 @@ const flags = new Command("npm run simulate --")
 	.option("--with <kinds>", `give every scenario these steps: ${STEP_KINDS.join(", ")}`, parseKinds)
 	.option("--without <kinds>", "leave out these steps", parseKinds)
 	.option("--members <number>", "the size of every federation, from 2 to 7", parseMembers)
+	.option("--slowest-seconds <number>", "the longest time of a slow site for one contribution", parseNumber)
 	.option("--minutes <number>", "begin no scenario after this time", parseNumber)
 	.option("--workers <number>", "the number of processes", parseNumber, 1)
 	.option("--report <jsonl>", "the file that gets one line for each scenario", `${FOLDER}/report.jsonl`)
@@ -163,8 +165,16 @@ async function shrinkNewFailures(
 
 /** The restrictions are part of what a seed means. */
 function describeReplay(seed: number): string {
-	const names = (["with", "without", "members"] as const).filter((name) => flags[name] !== undefined);
-	return [`npm run simulate -- --seed ${seed}`, ...names.map((name) => `--${name} ${flags[name]}`)].join(" ");
+	const { without, members, slowestSeconds } = flags;
+	const given = Object.entries({
+		seed,
+		with: flags.with,
+		without,
+		members,
+		"slowest-seconds": slowestSeconds,
+	});
+	const options = given.flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${value}`));
+	return `npm run simulate -- ${options.join(" ")}`;
 }
 
 function parseNumber(text: string): number {

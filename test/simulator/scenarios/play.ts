@@ -20,8 +20,16 @@ const ENDED = ["completed", "failed", "aborted", "rejected", "missed", "expired"
 export async function playScenario(scenario: Scenario, checks: readonly Check[]): Promise<Report> {
 	const { seed, members, isFresh, manual = [] } = scenario;
 	const rules = chooseRules(scenario);
-	const config = (index: number) => buildConfig(manual.includes(index));
-	const history: History = { actions: [], jobs: [], datasets: [], limits: [], backups: [], faults: [] };
+	const config = (index: number) => buildConfig(manual.includes(index), scenario.slots);
+	const history: History = {
+		actions: [],
+		jobs: [],
+		datasets: [],
+		limits: [],
+		backups: [],
+		faults: [],
+		changes: [],
+	};
 	const failures: Failure[] = [];
 	const counts: Record<string, number> = {};
 	const count = (name: string) => {

@@ -8,7 +8,7 @@ import type { Scenario } from "./scenario.ts";
 
 /** Real time. It includes loading, and founding seven members on a busy machine. */
 const TIMEOUT_MS = 240_000;
-const MAXIMUM_MEMORY_BYTES = 1.5 * 2 ** 30;
+const MAXIMUM_MEMORY_BYTES = 3 * 2 ** 30;
 
 export interface Answer {
 	readonly report: Report;

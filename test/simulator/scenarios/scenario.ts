@@ -18,6 +18,8 @@ export interface Scenario {
 	readonly isFresh?: boolean;
 	/** The sites that do not approve jobs automatically. */
 	readonly manual?: readonly number[];
+	/** The number of jobs that each founding member runs at once, if not the default. */
+	readonly slots?: number;
 	readonly steps: readonly Step[];
 }
 

@@ -17,8 +17,11 @@ export interface Stage extends Run {
 	watch(site: Site): void;
 }
 
-export function buildConfig(isManual = false): object {
-	return { policy: { ...DEFAULT_CONFIG.policy, autoApproveJobs: !isManual, techniques: TECHNIQUES } };
+export function buildConfig(isManual = false, slots?: number): object {
+	return {
+		policy: { ...DEFAULT_CONFIG.policy, autoApproveJobs: !isManual, techniques: TECHNIQUES },
+		...(slots !== undefined && { jobs: { running: slots } }),
+	};
 }
 
 export function skip(reason: string): never {

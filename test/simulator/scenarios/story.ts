@@ -5,11 +5,12 @@ import type { Action, Fault, Scenario } from "./scenario.ts";
 const UNTOLD = ["kind", "site", "forMs", "afterQuiet", "afterPackets", "afterWrites", "afterMs"];
 
 export function tellStory(scenario: Scenario, history: History): string[] {
-	const { members, charter, allowsExact, manual = [] } = scenario;
+	const { members, charter, allowsExact, manual = [], slots } = scenario;
 	const setting = [
 		`${members} members`,
 		`${charter} charter`,
 		...(allowsExact ? ["exact results allowed"] : []),
+		...(slots === undefined ? [] : [`${slots} job at a time`]),
 		...manual.map((site) => `${nameSite(site)} approves by hand`),
 	];
 	const lines = [
