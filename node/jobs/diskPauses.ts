@@ -40,7 +40,8 @@ export class DiskPauses {
 	/** @returns a function that stops listening */
 	start(): () => void {
 		return this.#options.store.space.onChange(() => {
-			for (const job of this.#parts.known.all()) if (job.run !== undefined) this.pauseIfFull(job);
+			// A job whose run is still opening writes too, and nothing else would pause it.
+			for (const job of this.#parts.known.all()) this.pauseIfFull(job);
 		});
 	}
 

@@ -145,6 +145,7 @@ export class Faults {
 			case "clock":
 				return assign(site, "clockOffsetMs", step.offsetMs);
 			case "fullDisk":
+				site.disk.foreignBytes = step.isLarge ? 2 ** 36 : 0;
 				return this.#fillDisk(site, step.freeBytes, step.keepsFilling === true);
 			case "ioError":
 				return assign(site.disk, "failingWrites", Number.POSITIVE_INFINITY);

@@ -261,6 +261,7 @@ class Generator {
 					...span,
 					freeBytes: this.#pick([0, 0, 8192, 65_536, 2 ** 20]),
 					keepsFilling: this.#chance(0.5),
+					isLarge: this.#seed % 3 !== 2,
 				};
 			default:
 				return { kind, ...span };

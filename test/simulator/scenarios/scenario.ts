@@ -79,8 +79,16 @@ export type Fault = { readonly site: number; readonly forMs?: number } & (
 	| { readonly kind: "slowLink"; readonly other: number; readonly latencyMs: number }
 	| { readonly kind: "slowSite"; readonly contributionMs: number }
 	| { readonly kind: "clock"; readonly offsetMs: number }
-	/** With `keepsFilling`, another program takes whatever the node frees, such as its reserve. */
-	| { readonly kind: "fullDisk"; readonly freeBytes: number; readonly keepsFilling?: boolean }
+	/**
+	 * With `keepsFilling`, another program takes whatever the node frees, such as its reserve. Unless it `isLarge`, the disk
+	 * shrinks to the node's files. The node then gives up most of its reserve, and has space again for a while.
+	 */
+	| {
+			readonly kind: "fullDisk";
+			readonly freeBytes: number;
+			readonly keepsFilling?: boolean;
+			readonly isLarge?: boolean;
+	  }
 	/** Every write fails while it lasts. */
 	| { readonly kind: "ioError" }
 	/** `position`, from 0 to 1, chooses among the files of the store. It is never repaired. */

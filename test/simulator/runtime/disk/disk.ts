@@ -40,6 +40,8 @@ export class Disk {
 	readonly folder: string;
 	/** A write that needs more fails with ENOSPC, after the part that fits. `statfs` reports it. */
 	capacityBytes = DEFAULT_CAPACITY_BYTES;
+	/** The space of other programs, which `statfs` adds to the size. A node keeps a smaller reserve on a small disk. */
+	foreignBytes = 0;
 	/** The number of coming writes that fail with EIO. `Infinity` is a broken disk. */
 	failingWrites = 0;
 	/** The simulated duration of an fsync or a synchronous write. */

@@ -118,8 +118,8 @@ export function simulateSyncFiles(): void {
 	intercept(fs, "statfsSync", (_, path, options) => {
 		const real = realFs.statfsSync(path);
 		const disk = findDisk(path);
-		const [blocks, free] = [disk?.capacityBytes, disk?.freeBytes].map((sizeBytes = 2 ** 40) =>
-			Math.floor(sizeBytes / BLOCK_BYTES),
+		const [blocks, free] = [disk && disk.capacityBytes + disk.foreignBytes, disk?.freeBytes].map(
+			(sizeBytes = 2 ** 40) => Math.floor(sizeBytes / BLOCK_BYTES),
 		);
 		const stats = { ...real, bsize: BLOCK_BYTES, frsize: BLOCK_BYTES, blocks, bfree: free, bavail: free };
 		if (!options?.bigint) return stats;
