@@ -95,6 +95,10 @@ export class Disk implements DiskService {
 			? new Set(prefixes.map((prefix) => jobWith(prefix, survey)))
 			: [...survey.jobs.values()].filter((job) => hasData(job) && isEnd(job.state));
 
+		// A job that the operator names is removed anyway, so that no other member can keep this disk full.
+		const completed = [...candidates].flatMap(({ id, state }) => (state === "completed" ? id : []));
+		const delayed = prefixes ? undefined : await this.#parts.jobs.findDelayedMembers(completed);
+
 		const chosen: Omit<JobOnDisk, "sizeBytes">[] = [];
 		const kept: FreedSpace["kept"] = [];
 		for (const job of candidates) {
@@ -102,7 +106,7 @@ export class Disk implements DiskService {
 			const { id, name, endedAt } = view;
 			if (endedBefore !== undefined && !(Date.parse(endedAt ?? "") < Date.parse(endedBefore))) continue;
 
-			const use = await this.#useOf(job, endedAt, survey);
+			const use = (await this.#useOf(job, endedAt, survey)) ?? describeDelay(id, delayed?.get(id));
 			if (use !== undefined && prefixes !== undefined) {
 				const message = `The data of job ${id.slice(0, 12)} must stay, because ${use}. Nothing was removed.`;
 				throw new AlthingError("job.in_use", message, { job: id });
@@ -149,6 +153,11 @@ export class Disk implements DiskService {
 			record?.createdAt;
 		return { id, name, state, ...(endedAt !== undefined && { endedAt }) };
 	}
+}
+
+function describeDelay(jobId: string, organization: string | undefined): string | undefined {
+	if (organization === undefined) return undefined;
+	return `${organization} has yet to fetch its result. To remove it anyway, run \`althing disk free ${jobId.slice(0, 12)}\``;
 }
 
 function hasData({ items, removal }: SurveyedJob): boolean {

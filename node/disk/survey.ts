@@ -24,7 +24,7 @@ export interface SurveySources {
 	readonly directory: string;
 	readonly store: Store;
 	readonly models: StoredModels;
-	readonly jobs: Pick<AllJobs, "runtimeOf" | "isSetAside" | "status">;
+	readonly jobs: Pick<AllJobs, "runtimeOf" | "isSetAside" | "status" | "findDelayedMembers">;
 	/** Returns every job that a runner knows. */
 	readonly listJobs: () => Promise<readonly JobSummary[]>;
 	readonly schedules: () => Promise<readonly { readonly name: string; readonly spec: object }[]>;

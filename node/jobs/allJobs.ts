@@ -133,6 +133,12 @@ export class AllJobs implements JobService {
 		return jobs?.open(jobId);
 	}
 
+	/** See `JobWatch.findDelayedMembers`. */
+	async findDelayedMembers(jobIds: readonly string[]): Promise<Map<string, string>> {
+		const found = await Promise.all(this.#each(({ watch }) => [watch.findDelayedMembers(jobIds)]));
+		return new Map(found.flatMap((delayed) => [...delayed]));
+	}
+
 	/** Whether the job with this whole id failed to open at startup. A later start may open it. */
 	isSetAside(jobId: string): boolean {
 		return this.#each(({ known }) => [known.has(jobId) && !known.isReadable(jobId)]).includes(true);

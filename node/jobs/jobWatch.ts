@@ -7,6 +7,7 @@ import type { JobLauncher } from "./jobLauncher.ts";
 import type { JobProgress } from "./jobProgress.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { Resumptions } from "./resumptions.ts";
+import { organizationOf } from "./runs/jobEvents.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import type { StandingShares } from "./standingShares.ts";
@@ -16,7 +17,10 @@ const CHECK_MS = 5_000;
 const CATCH_UP_MS = 20_000;
 
 interface Parts
-	extends Pick<SharedParts, "known" | "states" | "absences" | "trainerErrors" | "withdrawals" | "shutdown"> {
+	extends Pick<
+		SharedParts,
+		"known" | "closed" | "states" | "absences" | "trainerErrors" | "withdrawals" | "shutdown"
+	> {
 	readonly progress: JobProgress;
 	readonly launcher: JobLauncher;
 	readonly resumptions: Resumptions;
@@ -78,6 +82,19 @@ export class JobWatch {
 		await Promise.all(checks);
 		await Promise.all(open.map((job) => job.guard(() => this.#resumeIfAffordable(job))));
 		await Promise.all(open.map((job) => job.guard(() => this.#resumeIfDiskHasRoom(job))));
+	}
+
+	/** Returns, by job id, an organization that has yet to fetch the result of a job that is complete here. Opens no job. */
+	async findDelayedMembers(jobIds: readonly string[]): Promise<Map<string, string>> {
+		const { known, closed, absences } = this.#parts;
+		const delayed = await absences.findDelayed(
+			jobIds.map((jobId) => ({
+				jobId,
+				participants: known.get(jobId)?.participants ?? closed.get(jobId)?.concerned,
+			})),
+		);
+		const charter = this.#options.charter();
+		return new Map([...delayed].map(([jobId, peer]) => [jobId, organizationOf(charter, peer)]));
 	}
 
 	async #resumeIfDiskHasRoom(job: JobRuntime): Promise<void> {

@@ -37,6 +37,7 @@ export const questionSchema = z.array(z.string().length(32)).max(JOBS_PER_QUESTI
 export const answerSchema = z.array(absenceSchema.nullable()).max(JOBS_PER_QUESTION);
 
 type Job = Pick<JobRuntime, "jobId" | "participants" | "run">;
+type OnAnswer = (jobId: string, peer: PeerId, absence: Absence | null) => void;
 
 interface Watched {
 	readonly round: number | undefined;
@@ -97,11 +98,27 @@ export class Absences {
 		}
 		this.#forgetDisconnected();
 
-		await Promise.all(
-			[...questions].map(async ([peer, jobIds]) => {
-				while (jobIds.length > 0) await this.#ask(peer, jobIds.splice(0, JOBS_PER_QUESTION));
-			}),
-		);
+		const watched = this.#watched;
+		await this.#askAll(questions, (jobId, peer, absence) => {
+			if (absence === null) watched.get(jobId)?.absences.delete(peer);
+			else watched.get(jobId)?.absences.set(peer, absence);
+		});
+	}
+
+	/**
+	 * Asks who has yet to fetch the results of jobs that are complete here. Never rejects.
+	 * @returns by job id, one connected participant at which the job will continue without anyone resuming it
+	 */
+	async findDelayed(jobs: readonly Omit<Job, "run">[]): Promise<Map<string, PeerId>> {
+		const questions = new Map(this.#listAnswering().map((peer) => [peer, [] as string[]]));
+		for (const { jobId, participants = [] } of jobs)
+			for (const peer of participants) questions.get(peer)?.push(jobId);
+
+		const delayed = new Map<string, PeerId>();
+		await this.#askAll(questions, (jobId, peer, absence) => {
+			if (absence === "disk_full" || absence === "queued") delayed.set(jobId, peer);
+		});
+		return delayed;
 	}
 
 	#forgetDisconnected(): void {
@@ -116,27 +133,33 @@ export class Absences {
 		return versions === undefined || lackedBy<Capability>(versions.of(peer) ?? {}, [capability]).length === 0;
 	}
 
-	#nextPeers(): PeerId[] {
-		const peers = this.#network
+	#listAnswering(): PeerId[] {
+		return this.#network
 			.peers()
-			.filter(({ peer, connected }) => connected && this.#announces(peer, METHOD));
-
-		const turns = Math.ceil(peers.length / PEERS_PER_POLL);
-		const turn = this.#turn++ % turns;
-		return peers.filter((_, place) => place % turns === turn).map(({ peer }) => peer);
+			.flatMap(({ peer, connected }) => (connected && this.#announces(peer, METHOD) ? peer : []));
 	}
 
-	async #ask(peer: PeerId, jobIds: string[]): Promise<void> {
-		const asked = jobIds.map((jobId) => this.#watched.get(jobId)?.absences);
+	#nextPeers(): PeerId[] {
+		const peers = this.#listAnswering();
+		const turns = Math.ceil(peers.length / PEERS_PER_POLL);
+		const turn = this.#turn++ % turns;
+		return peers.filter((_, place) => place % turns === turn);
+	}
+
+	async #askAll(questions: ReadonlyMap<PeerId, string[]>, onAnswer: OnAnswer): Promise<void> {
+		await Promise.all(
+			[...questions].map(async ([peer, jobIds]) => {
+				while (jobIds.length > 0) await this.#ask(peer, jobIds.splice(0, JOBS_PER_QUESTION), onAnswer);
+			}),
+		);
+	}
+
+	async #ask(peer: PeerId, jobIds: string[], onAnswer: OnAnswer): Promise<void> {
 		try {
 			const question = { body: encodeCanonical(jobIds) };
 			const { body } = await this.#network.request(peer, METHOD, question, { timeoutMs: TIMEOUT_MS });
 			const answers = answerSchema.length(jobIds.length).parse(decodeCanonical(body, MAX_BODY_BYTES));
-
-			for (const [place, absence] of answers.entries()) {
-				if (absence === null) asked[place]?.delete(peer);
-				else asked[place]?.set(peer, absence);
-			}
+			for (const [index, absence] of answers.entries()) onAnswer(jobIds[index]!, peer, absence);
 		} catch (error) {
 			this.#log.debug({ peer, err: error }, "a participant did not say whether it still takes part");
 		}

@@ -51,7 +51,12 @@ async function open(): Promise<void> {
 		directory,
 		store,
 		models: new Models({ store } as unknown as ModelsOptions).stored,
-		jobs: { runtimeOf: async () => undefined, isSetAside: () => false, status: () => expect.unreachable() },
+		jobs: {
+			runtimeOf: async () => undefined,
+			isSetAside: () => false,
+			findDelayedMembers: async () => new Map(),
+			status: () => expect.unreachable(),
+		},
 		curves: {
 			remove(jobId) {
 				removedCurves.push(jobId);

@@ -102,14 +102,18 @@ export function findBaselessEnds(witness: Witness, { views }: Survey): Violation
 	const isLong = run.history.faults.some(
 		({ atMs, endedAtMs = run.simulation.nowMs }) => endedAtMs - atMs > LOST_SUM_MS,
 	);
-	if (hasCause) return [];
+	// Members that free space cannot ask an absent one whether it still needs their result.
+	const mayBeStranded =
+		world.listActions(undefined, "freeDisk").length > 0 &&
+		run.history.faults.some(({ step }) => step.kind !== "fullDisk");
+	if (hasCause || mayBeStranded) return [];
 
 	return [...views].flatMap(([id, ofJob]) => {
 		const record = run.history.jobs.find((job) => job.id === id);
 		if (record === undefined || record.decisions.some(({ kind }) => kind === "abort")) return [];
 		if (isLong && record.step.kind !== "train" && record.step.kind !== "query") return [];
-		// A job of `althing train` is aborted by its command, and a member that frees space can leave a late one alone.
-		if (record.step.kind === "trainFile" || world.listActions(undefined, "freeDisk").length > 0) return [];
+		// A job of `althing train` is aborted by its command.
+		if (record.step.kind === "trainFile") return [];
 
 		const ended = [...ofJob].find(([, { state }]) => state === "failed" || state === "aborted");
 		if (ended === undefined) return [];
