@@ -82,9 +82,9 @@ const ROWS: Record<string, grafana.Panel[]> = {
 			colours("green", { red: 1 }),
 		),
 		stat(
-			"Members beyond the quorum",
+			"Spare members for a round",
 			"none",
-			`${of("althing_federation_reachable_members")} - ${of("althing_federation_quorum_members")}`,
+			`${of("althing_federation_reachable_members")} - ${of("althing_federation_round_members")}`,
 			colours("red", { orange: 0, green: 1 }),
 		),
 		stat("Jobs running", "none", of("althing_jobs_running")),
@@ -123,6 +123,7 @@ const ROWS: Record<string, grafana.Panel[]> = {
 		series("Members", "none", {
 			"in reach": of("althing_federation_reachable_members"),
 			quorum: of("althing_federation_quorum_members"),
+			"needed for a round": of("althing_federation_round_members"),
 		}),
 		series("Round-trip time", "s", { "{{organization}}": of("althing_peer_round_trip_seconds") }),
 		series("Traffic of rounds", "Bps", { "{{direction}}": rate("althing_round_bytes_total") }),

@@ -12,7 +12,7 @@ route:
       repeat_interval: 24h
 inhibit_rules:
   - source_matchers: ['alertname = "AlthingQuorumLost"']
-    target_matchers: ['alertname =~ "Althing(MemberUnreachable|RoundsStalled|LogNotWitnessed)"']
+    target_matchers: ['alertname =~ "Althing(MemberUnreachable|RoundsBlocked|RoundsStalled|LogNotWitnessed)"']
     equal: [instance]
 receivers:
   - name: operations

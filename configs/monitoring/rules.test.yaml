@@ -115,6 +115,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'althing_federation_reachable_members{instance="good"}', values: 3+0x70 }
+      - { series: 'althing_federation_reachable_members{instance="bad"}', values: 2+0x70 }
+      - { series: 'althing_federation_round_members{instance="good"}', values: 3+0x70 }
+      - { series: 'althing_federation_round_members{instance="bad"}', values: 3+0x70 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="AlthingRoundsBlocked",alertstate="firing"})
+        eval_time: 70m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - interval: 1m
+    input_series:
       - { series: 'althing_peer_connected{instance="good"}', values: 1+0x70 }
       - { series: 'althing_peer_connected{instance="bad"}', values: 0+0x70 }
     promql_expr_test:

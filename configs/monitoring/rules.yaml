@@ -102,6 +102,15 @@ groups:
           description: >-
             Rounds wait, and go on when members are back. `althing doctor` tells who is missing. If all are,
             check your own network.
+      - alert: AlthingRoundsBlocked
+        expr: althing_federation_reachable_members < althing_federation_round_members
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Too few members are reachable for a round
+          description: >-
+            Jobs with default settings wait until enough members are back. Run `althing federation show` to see
+            which members are offline, and notify their operators.
       - alert: AlthingMemberUnreachable
         expr: althing_peer_connected == 0
         for: 15m

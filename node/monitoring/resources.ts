@@ -6,6 +6,9 @@ import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
 import { askTime, findMedianOffset } from "../federation/memberClocks.ts";
+import { countUsuallyNeeded } from "../jobs/admission/sumProtection.ts";
+import { supportAmong } from "../jobs/admission/upgrades.ts";
+import type { Network } from "../network/port.ts";
 import { measureDisk } from "../store/freeSpace.ts";
 import type { WorkerPool } from "../workers/workerPool.ts";
 
@@ -27,7 +30,7 @@ export interface ResourceParts {
 	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
 	readonly budgets: Pick<Budgets, "time">;
 	readonly federation: Pick<Federation, "chain" | "isMember"> & {
-		readonly network: Parameters<typeof askTime>[0] | undefined;
+		readonly network: (Parameters<typeof askTime>[0] & Pick<Network, "versions">) | undefined;
 	};
 }
 
@@ -93,12 +96,13 @@ export class Resources {
 	}
 
 	#links(): NodeResources["links"] {
-		const { chain, isMember } = this.#parts.federation;
+		const { chain, isMember, network } = this.#parts.federation;
 		if (chain === undefined || !isMember) return undefined;
 		return {
 			members: chain.head.members.length,
 			reachable: this.#connectedMembers().length + 1,
 			quorum: quorum(electorateOf(chain.head)),
+			neededForRounds: countUsuallyNeeded(chain.head, supportAmong(chain.head, network ?? {})("edition-5")),
 		};
 	}
 

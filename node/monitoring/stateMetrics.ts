@@ -132,6 +132,10 @@ export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 		"Number of members required for a quorum.",
 		({ resources }) => resources.links?.quorum,
 	),
+	althing_federation_round_members: single(
+		"Number of members that a round needs with default settings. It can exceed the quorum.",
+		({ resources }) => resources.links?.neededForRounds,
+	),
 	althing_peer_connected: perMember("1 if the member is connected.", (link) => link?.connected === true),
 	althing_peer_round_trip_seconds: perMember("Round-trip time of the last heartbeat.", (link) =>
 		link?.connected ? seconds(link.rttMs) : undefined,

@@ -37,6 +37,9 @@ export const nodeResources = z.object({
 			members: count,
 			reachable: count.describe("The number of reachable members, including this node"),
 			quorum: count,
+			neededForRounds: count
+				.optional()
+				.describe("The number of members that a round needs with default settings"),
 		})
 		.optional()
 		.describe("Absent outside a federation. `peer.list` shows each connection"),

@@ -6,8 +6,13 @@
 import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
-import type { JobStart } from "../../../protocols/agreement/index.ts";
-import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import { acceptancesNeeded, type JobStart } from "../../../protocols/agreement/index.ts";
+import {
+	type Charter,
+	corruptionOf,
+	electorateOf,
+	minimumSurvivorsOf,
+} from "../../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -59,6 +64,12 @@ export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter)
 	const suitsPair = sums === "synchronous" && (selection ?? alignment) === undefined;
 	const adding = isPair(charter) || (suitsPair && runsWithTwo(spec, charter)) ? PAIR : MIN_ADDING;
 	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, stated);
+}
+
+/** Returns how many members must accept a job, so that it starts and its rounds have enough participants. */
+export function countNeededToStart(spec: ResolvedSpecification, charter: Charter): number {
+	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
+	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
 }
 
 /** Names the participants in the plan of a job with a fixed set. The plan hashes of other jobs do not cover them. */

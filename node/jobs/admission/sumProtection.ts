@@ -9,6 +9,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { countNeeded, type SumTerms } from "../../../protocols/aggregation/index.ts";
 import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
@@ -95,7 +96,8 @@ export function countUsuallyNeeded(charter: Charter, areAllUpgraded: boolean): n
 
 	const minimumSurvivors = minimumSurvivorsOf(charter, members.length);
 	const corruption = minimumSurvivors === PAIR ? 0 : Math.max(1, corruptionOf(charter));
-	const terms = { electorate: { members, corruption }, minimumSurvivors };
+	const key = { holders: members, threshold: thresholdOf(charter) };
+	const terms = { electorate: { members, corruption }, minimumSurvivors, key };
 	return countNeeded({ ...terms, ...limitRoster(members.length, areAllUpgraded) }).members;
 }
 

@@ -4,8 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { acceptancesNeeded } from "../../../protocols/agreement/validity.ts";
-import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
@@ -14,7 +13,7 @@ import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabili
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
 import { buildText } from "../../network/upgrades.ts";
-import { minParticipantsOf } from "./selection.ts";
+import { countNeededToStart } from "./selection.ts";
 
 type Known = Pick<Network, "versions">;
 
@@ -91,7 +90,7 @@ export function requireEnoughUpgraded(spec: Specification, charter: Charter, net
 	const messages = outdated.map(({ message }) => message);
 	const able = charter.members.length - outdated.length;
 	const needed = Math.max(
-		acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort: minParticipantsOf(spec, charter) }),
+		countNeededToStart(spec, charter),
 		// A member that cannot read the job never learns of its start, and so gives no share of its beacon.
 		thresholdOf(charter),
 	);

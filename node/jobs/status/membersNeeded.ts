@@ -1,21 +1,16 @@
-/** How many members a job needs in order to start, and why. */
+/** Explains why a job needs more than a quorum in order to start. */
 import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
 import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { minParticipantsOf } from "../admission/selection.ts";
+import { countNeededToStart } from "../admission/selection.ts";
 
 interface Job {
 	readonly spec: ResolvedSpecification;
 	readonly charter: Charter;
 }
 
-export function membersNeeded({ spec, charter }: Job): number {
-	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
-	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
-}
-
 /** Returns a sentence if a quorum is too few for the job. */
-export function beyondQuorumNotes(job: Job, needed = membersNeeded(job)): string[] {
+export function beyondQuorumNotes(job: Job, needed = countNeededToStart(job.spec, job.charter)): string[] {
 	const { charter } = job;
 	const quorum = acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort: 0 });
 	if (needed <= quorum) return [];

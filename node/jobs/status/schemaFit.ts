@@ -14,7 +14,7 @@ import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { schemaDifferences } from "../../../src/data/schemaDifferences.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { SchemaFit } from "../../api/data/offers.ts";
-import { membersNeeded } from "./membersNeeded.ts";
+import { countNeededToStart } from "../admission/selection.ts";
 
 type Fit = Pick<SchemaFit["members"][number], "fit" | "message" | "differences">;
 
@@ -38,14 +38,15 @@ export function schemaFitOf(job: Proposed, known: Known): SchemaFit {
 		self: peer === submitter,
 		...fitOf(peer, job, known),
 	}));
-	const needed = membersNeeded(job);
+	const needed = countNeededToStart(spec, charter);
 	return { members, needed, ...outlookOf(members, needed, namedParties(spec)) };
 }
 
 /** Whether a job cannot run without its submitter. Unlike the fit, this depends on no other member's word. */
 export function dependsOnSubmitter(job: Proposed): boolean {
 	const { spec, charter, submitter } = job;
-	if (traitsOf(spec).needsSubmitter || membersNeeded(job) >= charter.members.length) return true;
+	if (traitsOf(spec).needsSubmitter || countNeededToStart(spec, charter) >= charter.members.length)
+		return true;
 
 	const { to: recipients = [] } = (spec as { results?: { to?: readonly string[] } }).results ?? {};
 	return [...namedParties(spec), ...recipients].includes(submitter);

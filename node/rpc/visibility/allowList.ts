@@ -104,7 +104,7 @@ const AUDITOR_FIELDS: Readonly<Record<string, string>> = {
 	// dataChecks.ts names files and quotes errors only for the operator.
 	"node.doctor": `healthy checks{ name state detail remedy brokenLink{ ${BROKEN_LINK} } }`,
 	"node.resources": `disk{ state freeBytes sizeBytes } clock{ state now aheadMs members{ peer aheadMs } hasJumped }
-		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum }`,
+		workers{ threads runningTasks waitingTasks } process{ residentBytes cpuSeconds } links{ members reachable quorum neededForRounds }`,
 	"node.expiries": "expiries{ rule name detail remedy endsAt }",
 	"advisory.list": `complete advisories{ id kind severity canApply affected fixed subject fault remedy unchecked
 		results{ kind id name verdict cause unknown } }`,

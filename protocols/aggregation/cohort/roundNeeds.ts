@@ -14,6 +14,8 @@ export interface SumTerms {
 	readonly minimumRoster?: number | undefined;
 	/** The participants that vote, but are no longer invited to contribute. */
 	readonly excluded?: readonly PeerId[] | undefined;
+	/** The holders of the federation's threshold key, and how many of them draw a beacon. */
+	readonly key?: { readonly holders: readonly PeerId[]; readonly threshold: number } | undefined;
 }
 
 /** Numbers of participants. Each includes the node that asks. */
@@ -24,6 +26,8 @@ export interface RoundNeeds {
 	readonly roster: number;
 	/** Those whose inputs are in the sum. */
 	readonly contributors: number;
+	/** The holders of the key that draw the round's beacon. */
+	readonly keyHolders: number;
 	/** Those that must be present if all of them can contribute. */
 	readonly members: number;
 }
@@ -36,10 +40,20 @@ export interface Shortfall {
 }
 
 /** @throws AlthingError `decision.electorate` */
-export function countNeeded({ electorate, minimumSurvivors, minimumRoster = 0 }: SumTerms): RoundNeeds {
+export function countNeeded(sum: SumTerms): RoundNeeds {
+	const { electorate, minimumSurvivors, minimumRoster = 0 } = sum;
 	const voters = quorum(electorate);
 	const roster = minimumSurvivors === 0 ? 0 : Math.max(minimumSurvivors, minimumRoster);
-	return { voters, roster, contributors: minimumSurvivors, members: Math.max(voters, roster) };
+	const keyHolders = countKeyHolders(sum);
+	const members = Math.max(voters, roster, keyHolders);
+	return { voters, roster, contributors: minimumSurvivors, keyHolders, members };
+}
+
+/** A round does without the key if no corruption is assumed, or if its participants hold too few shares (RND-2). */
+function countKeyHolders({ electorate, minimumSurvivors, key }: SumTerms): number {
+	if (key === undefined || minimumSurvivors === 0 || electorate.corruption === 0) return 0;
+	const holders = new Set(key.holders);
+	return electorate.members.filter((peer) => holders.has(peer)).length >= key.threshold ? key.threshold : 0;
 }
 
 /**
@@ -81,5 +95,9 @@ function findLacked(
 
 	if (contributors.length < needs.contributors) return allBut(contributors);
 	if (roster.length < needs.roster) return allBut(roster);
-	return voters.length < needs.voters ? allBut(voters) : undefined;
+	if (voters.length < needs.voters) return allBut(voters);
+
+	const holders = new Set(sum.key?.holders);
+	if (voters.filter((peer) => holders.has(peer)).length >= needs.keyHolders) return undefined;
+	return allBut(voters).filter((peer) => holders.has(peer));
 }

@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
-import { countNeeded, findShortfall } from "../../../protocols/aggregation/index.ts";
+import { countNeeded, findShortfall, lacksKeyHolders } from "../../../protocols/aggregation/index.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
 
 const scenarios = fc
@@ -65,6 +65,32 @@ test("an excluded participant votes, but fills no sum", () => {
 	expect(findShortfall(sums, ["a"])).toBeUndefined();
 	expect(findShortfall(sums, ["a", "b"])).toEqual({ lacked: ["a", "b"], needed: 4 });
 	expect(findShortfall(sums, ["c"])).toEqual({ lacked: ["a", "b", "c"], needed: 4 });
+});
+
+// Spec: RND-13
+test("a round lacks key holders exactly if the protocol waits for them", () => {
+	const members = [..."abcdefg"];
+	const cases = fc.record({
+		holders: fc.subarray([...members, "outsider"], { minLength: 4 }),
+		threshold: fc.integer({ min: 2, max: 7 }),
+		corruption: fc.integer({ min: 0, max: 1 }),
+		absent: fc.subarray(members, { maxLength: 2 }),
+	});
+	const outcomes = new Set<boolean>();
+	const property = fc.property(cases, ({ holders, threshold, corruption, absent }) => {
+		const electorate = { members, corruption };
+		const beaconKey = (among: ReadonlySet<string>) =>
+			holders.filter((peer) => among.has(peer)).length >= threshold ? new Uint8Array(32) : undefined;
+		const waits = lacksKeyHolders({ electorate, beaconKey }, new Set(members).difference(new Set(absent)));
+		const shortfall = findShortfall(
+			[{ electorate, minimumSurvivors: 3, key: { holders, threshold } }],
+			absent,
+		);
+		expect(shortfall?.lacked).toEqual(waits ? absent.filter((peer) => holders.includes(peer)) : undefined);
+		outcomes.add(waits);
+	});
+	fc.assert(property, { seed: 1, numRuns: 200 });
+	expect(outcomes.size).toBe(2);
 });
 
 describe("with sums of two among three", () => {

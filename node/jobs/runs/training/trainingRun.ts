@@ -7,7 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
 import { hashInTurns, hashOf } from "../../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
-import { findShortfall, type Shortfall } from "../../../../protocols/aggregation/index.ts";
+import { findShortfall, type Shortfall, type SumTerms } from "../../../../protocols/aggregation/index.ts";
 import type { TreeProtocol } from "../../../../protocols/aggregation/sum/treeProtocol.ts";
 import type { PersistedStep } from "../../../../protocols/contract.ts";
 import {
@@ -213,7 +213,7 @@ class TrainingRun implements Run {
 	outOfReach(): OutOfReach | undefined {
 		const shortfall = this.findShortfall([], []);
 		if (shortfall === undefined) return undefined;
-		return explainShortfall(this.#started.spec, this.#node, this.#machine.sums, shortfall);
+		return explainShortfall(this.#started.spec, this.#node, this.#sumsWithKey, shortfall);
 	}
 
 	lacks(gone: readonly PeerId[]): readonly PeerId[] {
@@ -224,7 +224,13 @@ class TrainingRun implements Run {
 	findShortfall(stopped: readonly PeerId[], idle: readonly PeerId[]): Shortfall | undefined {
 		if (this.#machine.done) return undefined;
 		const away = awayAmong(this.#plannedFor(this.generation).participants, this.#node);
-		return findShortfall(this.#machine.sums, [...away, ...stopped], idle);
+		return findShortfall(this.#sumsWithKey, [...away, ...stopped], idle);
+	}
+
+	/** The cohorts of a tree draw no beacon of their own. {@link lacks} ignores the key, which is reshared after a departure. */
+	get #sumsWithKey(): readonly SumTerms[] {
+		const { sums } = this.#machine;
+		return sums.length > 1 ? sums : sums.map((sum) => ({ ...sum, key: this.#node.beacons?.holding }));
 	}
 
 	held(hash: string): Uint8Array | undefined {

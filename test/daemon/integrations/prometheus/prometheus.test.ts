@@ -110,6 +110,11 @@ describe.skipIf(isMissing)("with Prometheus and Alertmanager", { timeout: 90_000
 	it("shows a member that has gone", async () => {
 		await fleet.node(1).kill();
 		await expect.poll(scrape, PATIENCE).toMatch(/^althing_peer_connected\{.*Olav.*\} 0$/m);
-		expect((await node.call("node.resources", {})).links).toEqual({ members: 2, reachable: 1, quorum: 2 });
+		expect((await node.call("node.resources", {})).links).toEqual({
+			members: 2,
+			reachable: 1,
+			quorum: 2,
+			neededForRounds: 2,
+		});
 	});
 });
