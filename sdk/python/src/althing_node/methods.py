@@ -126,6 +126,7 @@ class NodeResourcesResultLinks(TypedDict):
     members: int
     reachable: int
     quorum: int
+    neededForRounds: NotRequired[int]
 
 
 class NodeResourcesResult(TypedDict):
