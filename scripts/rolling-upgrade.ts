@@ -15,6 +15,7 @@ import { install } from "./package/installation.ts";
 import { buildCommit, programOf, ROOT } from "./releases/earlierBuild.ts";
 import { runEverywhere, verifyRecords } from "./releases/fleetChecks.ts";
 import { type Programs, tryMixedFederation } from "./releases/mixedFederation.ts";
+import { tryMixedRelay } from "./releases/mixedRelay.ts";
 
 const NEW_JOB_ROUNDS = 4;
 
@@ -87,6 +88,8 @@ try {
 	await upgradeDuringJob(programs);
 	console.log("\n# New jobs in a federation that has both builds");
 	await tryMixedFederation(programs);
+	console.log("\n# A member relays between the two builds");
+	await tryMixedRelay(programs);
 } finally {
 	rmSync(folder, { recursive: true, force: true });
 }
