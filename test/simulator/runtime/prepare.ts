@@ -17,6 +17,7 @@ import { simulateClocks, simulateTimers } from "./system/timers.ts";
 const REPLACED = [
 	{ module: /\/libp2p\/index\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./network/libp2p.ts" },
 	{ module: /\/selfTests\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./selfTests.ts" },
+	{ module: /\/collectGarbage\.ts$/, importer: /^(?!.*\/test\/simulator\/)/, by: "./collectGarbage.ts" },
 	{ module: /^level$/, importer: /\/node\/store\//, by: "./disk/level.ts" },
 ];
 

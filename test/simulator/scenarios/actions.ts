@@ -62,7 +62,10 @@ async function limitBudget(stage: Stage, site: Site, epsilon: number): Promise<v
 async function backUp(stage: Stage, site: Site): Promise<void> {
 	const atMs = stage.simulation.nowMs;
 	const path = join(site.home, `backup-${stage.history.actions.length}`);
-	await runCommand(site, "backup", path);
+	// Without the passphrase, the backup of a stopped node is reported as unverified.
+	const unlocking = site.isRunning ? [] : ["--passphrase-file", site.passphraseFile];
+	const { isVerified } = JSON.parse(await runCommand(site, "backup", path, ...unlocking));
+	if (isVerified === false) skip("The backup is unverified.");
 	stage.history.backups.push({ site: stage.findIndex(site), path, atMs, restores: [] });
 }
 

@@ -1,0 +1,2 @@
+/** Takes the place of node/workers/collectGarbage.ts. A simulated worker would collect the heap of all nodes. */
+export function collectGarbageIfLarge(): void {}
