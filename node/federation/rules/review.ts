@@ -1,5 +1,6 @@
 /** Describes an amendment for its proposer and approvers. Each node derives the review from its own charter. */
 import { isDeepStrictEqual } from "node:util";
+import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import {
@@ -8,6 +9,7 @@ import {
 	electorateOf,
 	enlarges,
 	isLarge,
+	minimumSurvivorsOf,
 } from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import type { AmendmentReview, RuleChange } from "../../api/federation/membership.ts";
@@ -29,6 +31,7 @@ export function reviewAmendment(before: Charter, rules: Rules, autoApproveJobs: 
 	const warnings = [
 		...[...flawsAfter.values()].filter((flaw) => flaw !== refusal),
 		...consequencesOf(before, after),
+		...describeSums(before, after),
 		autoApproveJobs &&
 			loosensJobs &&
 			"This node has policy.autoApproveJobs, so it will accept the newly allowed jobs that fit its policy. Review the policy first, especially policy.exactDisclosures.",
@@ -126,6 +129,24 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 		requireDifferentialPrivacy === techniques.includes("none") &&
 			"Jobs without differential privacy are refused, because only one of their two rules allows them. privacyFloor.allowExactResults sets both.",
 	];
+}
+
+/** A fraction does not show how many contributions it means, nor that it allows sums of two. */
+function describeSums(before: Charter, after: Charter): string[] {
+	const members = after.members.length;
+	const sentences: string[] = [];
+	if (members > PAIR && before.rules.minimumSurvivorFraction !== after.rules.minimumSurvivorFraction) {
+		const [old, fresh] = [minimumSurvivorsOf(before, members), minimumSurvivorsOf(after, members)];
+		const comparison = old === fresh ? "as it does now" : `instead of ${old}`;
+		sentences.push(`A sum among all ${members} members will need ${fresh} contributions, ${comparison}.`);
+	}
+
+	const allowsTwo = (charter: Charter) => minimumSurvivorsOf(charter, PAIR + 1) === PAIR;
+	if (allowsTwo(after) && !allowsTwo(before))
+		sentences.push(
+			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. Epsilon still holds, because each member adds the whole noise, but results are less accurate.",
+		);
+	return sentences;
 }
 
 function generationOf({ rules }: Charter): number {

@@ -31,6 +31,16 @@ function leavesOf({ properties = {} }: { properties?: object | undefined }, pref
 	);
 }
 
+it("tells approvers whether a fraction allows sums of two, and what that gives up", () => {
+	const warn = (minimumSurvivorFraction: number) =>
+		review({}, { minimumSurvivorFraction }, { members: 3 }).warnings;
+	expect(warn(0.67)).toEqual(["A sum among all 3 members will need 3 contributions, as it does now."]);
+	expect(warn(0.66)).toEqual([
+		"A sum among all 3 members will need 2 contributions, instead of 3.",
+		expect.stringMatching(/read another's contribution.*replace the model/),
+	]);
+});
+
 describe("a rules file", () => {
 	it("has every rule in the table and in the example", async () => {
 		expect([...RULES.keys()]).toEqual(leavesOf(jsonSchemaOf(rulesSchema)));
