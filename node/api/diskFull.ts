@@ -5,7 +5,7 @@ import { AlthingError } from "../../crypto/error.ts";
 export const DISK_FULL = "store.disk_full";
 
 export const FREE_SPACE_REMEDY =
-	"Remove the data of ended jobs with `althing disk free --older-than 0`, delete other files on that disk, or enlarge the disk or the quota.";
+	"Delete other files on that disk, or enlarge the disk or the quota. You can also export the models that you need, and then remove the models and data of ended jobs with `althing disk free --older-than 0`.";
 
 export const DISK_FULL_NOTICE = `The disk is full, so jobs are paused or refused. ${FREE_SPACE_REMEDY}`;
 

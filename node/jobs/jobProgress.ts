@@ -401,10 +401,11 @@ export class JobProgress {
 		if (notice !== undefined) {
 			this.#lacking.set(jobId, notice);
 			if (states.reasonOf(jobId) !== notice) await this.setState(job, "waiting", notice);
-		} else if (this.#lacking.delete(jobId) && states.reasonOf(jobId) === given) {
-			await this.setState(job, "running");
-			await this.noteReach(job);
+			return;
 		}
+		if (this.#lacking.delete(jobId) && states.reasonOf(jobId) === given) await this.setState(job, "running");
+		// No link changes for a job that opens while its participants are away.
+		await this.noteReach(job);
 	}
 
 	/** Marks a job as waiting while too few participants are connected, and as running when they are back. */

@@ -28,6 +28,7 @@ import { earlierCharterNotices } from "./status/charterNotices.ts";
 import { awaitedDecisions, jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
 import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
+import { describeRefusals } from "./status/linkNotices.ts";
 import { lostFilesOf } from "./status/lostFiles.ts";
 import { describeOmittedRounds } from "./tasks/hardLimit.ts";
 
@@ -230,6 +231,7 @@ export class JobReports {
 			loading ?? now.message,
 			...(split?.isOpen ? [split.notice] : []),
 			...this.#upgradeNotices(job),
+			...describeRefusals(job.charter, network.peers()),
 		];
 		return { ...summary, now: { ...now, cause, message: sentences.join(" ") } };
 	}

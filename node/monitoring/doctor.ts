@@ -22,7 +22,7 @@ import { type CheckedDatasets, dataChecks } from "./dataChecks.ts";
 import { brokenLinkChecks, candidacyChecks, memberChecks, relayChecks } from "./linkChecks.ts";
 import { policyChecks } from "./policyCheck.ts";
 import { clockChecks } from "./reach/clock.ts";
-import { CLOCK_DRIFT_MS, diskOf } from "./resources.ts";
+import { CLOCK_DRIFT_MS, COMFORTABLE_DISK_BYTES, diskOf, MIN_DISK_BYTES } from "./resources.ts";
 import { scheduleChecks } from "./scheduleChecks.ts";
 import { versionChecks } from "./versionChecks.ts";
 
@@ -90,7 +90,13 @@ async function disk(directory: string, isFull = false): Promise<Check> {
 	const { state, freeBytes } = await diskOf(directory, isFull);
 	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}${isFull ? ", but writes fail and jobs are paused" : ""}`;
 	if (state === "ok") return { name: "disk", state, detail };
-	return { name: "disk", state, detail, remedy: FREE_SPACE_REMEDY };
+	const levels = `This check fails below ${MIN_DISK_BYTES / GiB} GiB and warns below ${COMFORTABLE_DISK_BYTES / GiB} GiB, to leave room for checkpoints.`;
+	return {
+		name: "disk",
+		state,
+		detail,
+		remedy: isFull ? FREE_SPACE_REMEDY : `${levels} ${FREE_SPACE_REMEDY}`,
+	};
 }
 
 /** The wall and monotonic clocks at startup. If they diverge, the wall clock was set manually. */
@@ -192,7 +198,7 @@ function federation(node: Federation): Check[] {
 	const q = quorum(electorate);
 	const n = electorate.members.length;
 	const needed = countUsuallyNeeded(chain.head, supportAmong(chain.head, network)("edition-5"));
-	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a sum of all members needs ${needed}`;
+	const bound = `${n} members, f = ${electorate.corruption}, quorum ${q}: up to ${n - q} may be down for its decisions, and a round with default settings needs ${needed}`;
 	return [
 		decisions(
 			`${chain.head.federation}, charter version ${chain.head.version}; ${bound}`,

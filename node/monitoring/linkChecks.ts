@@ -44,7 +44,7 @@ export function memberChecks(
 	const hasQuorum = reachable >= quorum(electorate);
 	const rounds =
 		reachable >= neededForRounds
-			? "they may be down; enough members remain for rounds with default settings"
+			? "they may be down; enough members remain for rounds with default settings, but a new job may wait for their answer"
 			: `rounds stop while they are down: with default settings a round needs ${neededForRounds} members, and ${reachable} are reachable. Check the network and contact their operators`;
 	const state = hasQuorum ? "warning" : "failed";
 	return [

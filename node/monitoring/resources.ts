@@ -14,8 +14,8 @@ import type { WorkerPool } from "../workers/workerPool.ts";
 
 const GiB = 1024 ** 3;
 /** Below the first threshold the node will soon fail. Below the second it needs attention. */
-const MIN_DISK_BYTES = 0.5 * GiB;
-const COMFORTABLE_DISK_BYTES = 5 * GiB;
+export const MIN_DISK_BYTES = 0.5 * GiB;
+export const COMFORTABLE_DISK_BYTES = 5 * GiB;
 /** Clocks this far apart still agree on whether a ticket has expired. */
 export const CLOCK_DRIFT_MS = 120_000;
 /** The minimum interval between clock requests to the same members, however often this node is polled. */

@@ -58,7 +58,7 @@ export class BackupChecks {
 
 		const skipped = skippedRecords === 0 ? "" : ` and skipped ${skippedRecords} older ones`;
 		return report(
-			`the start verified ${recovery.records - skippedRecords}${skipped}. \`althing backup\` verifies all records and blobs`,
+			`at startup, the node verified ${recovery.records - skippedRecords}${skipped}. \`althing backup\` verifies all records and blobs`,
 		);
 	}
 }

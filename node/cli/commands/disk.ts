@@ -25,7 +25,7 @@ const KIND_TEXT: Readonly<Record<DiskKind, string>> = {
 	embeddings: "embeddings",
 	encoders: "encoders",
 	logs: "logs",
-	other: "other",
+	other: "reserve and other",
 };
 
 export function registerDisk(program: Command, bind: Bind): void {
@@ -57,7 +57,7 @@ async function free(
 	{ olderThan, yes }: { olderThan?: number; yes?: boolean },
 ): Promise<void> {
 	if (names.length > 0 === (olderThan !== undefined))
-		throw new AlthingError("usage.invalid", "Name the jobs, or select them with --older-than, but not both.");
+		throw new AlthingError("usage.invalid", "Either name the jobs, or select them with --older-than DAYS.");
 
 	const node = await client();
 	const known = names.every(isWholeId) ? [] : await namedJobs(node);
@@ -83,6 +83,10 @@ async function free(
 	out.result({ ...done, kept: [...plan.kept, ...late] }, () =>
 		[...late.map(keptText), `Removed ${amountText(done)}.`].join("\n"),
 	);
+	if (!out.json && (await node.call("node.status", {})).diskFull !== undefined)
+		out.note(
+			"The node still reports a full disk. If `althing status` says so after a few seconds, delete other files on that disk or enlarge it.",
+		);
 }
 
 function parseDays(text: string): number {

@@ -169,19 +169,29 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.command("approve <request...>")
 			.description("approve pending requests; requests approved together share one charter version")
 			.addOption(waitOption("all the requests to arrive"))
-			.option("--yes", "do not ask for confirmation in a terminal, for requests given by name")
+			.option(
+				"--yes",
+				"do not ask for confirmation in a terminal, for requests given by name or that replace a running node",
+			)
 			.addHelpText("after", REQUEST_NAMES),
 		async (session, texts, { wait, yes }) => {
 			const ids = await requestIds(session, texts, wait);
 			const node = await session.client();
+			const { pending, members } = await node.call("federation.show", {});
 			const named = ids.filter((id, place) => id !== texts[place]);
-			await reviewRequests(session, named, yes, async (id) => {
-				const { pending } = await node.call("federation.pending", {});
-				return pendingText(
+			// A restored member sends the whole id, and so could the thief of a backup.
+			const returns = pending.filter(({ requestId, replaces }) => replaces && ids.includes(requestId));
+			const replacesRunning = members.some(
+				({ peer, connected }) => connected && returns.some(({ replaces }) => replaces === peer),
+			);
+			const shown = new Set([...named, ...returns.map(({ requestId }) => requestId)]);
+			await reviewRequests(session, [...shown], yes || (named.length === 0 && !replacesRunning), async (id) =>
+				pendingText(
 					pending.filter(({ requestId }) => requestId === id),
 					session.out,
-				);
-			});
+					members,
+				),
+			);
 			for (const requestId of ids)
 				session.out.line(await node.call("federation.approve", { requestId }), decisionText);
 

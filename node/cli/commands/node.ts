@@ -1,6 +1,6 @@
 /** Node-level commands: `init`, `start`, `stop`, `status`, `doctor` and `peers`. */
 import { type Command, Option } from "commander";
-import type { NodeStatus } from "../../api/operations/node.ts";
+import type { DoctorReport, NodeStatus } from "../../api/operations/node.ts";
 import { commitText } from "../../build.ts";
 import { failureNote, groupFailures, listLinkNotes } from "../../network/diagnosis/failureText.ts";
 import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
@@ -10,6 +10,7 @@ import type { Bind } from "../common/session.ts";
 import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
 import type { StartOptions } from "../operations/start.ts";
 import { loopbackOption } from "../operations/startFlags.ts";
+import { describeWaits, WAITING_JOB } from "../operations/waits.ts";
 import { registerRecovery } from "./recovery.ts";
 
 export function registerNode(program: Command, bind: Bind): void {
@@ -103,7 +104,10 @@ export function registerNode(program: Command, bind: Bind): void {
 	bind(
 		program.command("status").description("show the node's identity and activity"),
 		async ({ client, out }) => {
-			out.result(await (await client()).call("node.status", {}), statusText);
+			const node = await client();
+			const status = await node.call("node.status", {});
+			const waits = out.json ? [] : await describeWaits(node);
+			out.result(status, () => statusText(status, waits));
 		},
 	);
 
@@ -155,13 +159,13 @@ export function registerNode(program: Command, bind: Bind): void {
 
 			const { examine } = await import("../operations/doctor.ts");
 			const report = await examine(session);
-			session.out.result(report, ({ checks, healthy, advisories = [], reach }) => {
+			session.out.result(report, ({ checks, advisories = [], reach }) => {
 				const advised = summaryLines(advisories).map((line) => printable(line));
 				// The checks come after the advisories, where a terminal keeps them in view.
 				return [
 					...(advised.length > 0 ? ["Advisories on earlier results:", ...advised, ""] : []),
 					...checkLines(checks, session.out.colors),
-					healthy ? "No blocking problems found." : "Fix the failed checks first.",
+					summarizeChecks(report),
 					...requestLines(reach),
 				].join("\n");
 			});
@@ -207,7 +211,14 @@ export function registerNode(program: Command, bind: Bind): void {
 	});
 }
 
-function statusText(status: NodeStatus): string {
+function summarizeChecks({ healthy, checks }: DoctorReport): string {
+	if (!healthy) return "Fix the failed checks first.";
+	if (checks.some(({ name }) => name === WAITING_JOB))
+		return "No check failed, but at least one job is waiting. See the warnings above.";
+	return "No blocking problems found.";
+}
+
+function statusText(status: NodeStatus, waits: readonly string[]): string {
 	const { federation } = status;
 	return fields([
 		["organization", status.organization],
@@ -235,5 +246,6 @@ function statusText(status: NodeStatus): string {
 		["running jobs", status.runningJobs],
 		["queued jobs", status.queuedJobs.length],
 		["job tasks", status.work.reduce((sum, { outstanding }) => sum + outstanding, 0)],
+		...waits.map((wait) => ["warning", wait] as const),
 	]);
 }

@@ -167,7 +167,7 @@ export async function namedJobs(node: RpcClient): Promise<Named[]> {
 		name: technique === "query" && state === "completed" && trainings.has(`${name} ${dataset}`) ? "" : name,
 		createdAt,
 		job: { state, decision },
-		about: `${technique}, ${state}, proposed ${timeText(createdAt)}`,
+		about: `${technique}, ${state}, submitted ${timeText(createdAt)}`,
 	}));
 }
 

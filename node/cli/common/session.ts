@@ -159,7 +159,7 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 		if (isOwn && remedy === HOW_TO_USE_SERVICE)
 			throw new AlthingError("rpc.not_running", remedy, { path }, { cause });
 		const message = isOwn
-			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. ${remedy}`
+			? `There is no access token at ${path}, so the node in ${dataDirectory} was never started. ${remedy} If its disk was lost, run \`althing restore\` with a backup instead.`
 			: `There is no access token at ${path}. Check --token-file or ALTHING_TOKEN_FILE. An administrator issues tokens with \`althing token create\`.`;
 		throw new AlthingError("rpc.not_running", message, { path }, { cause });
 	}

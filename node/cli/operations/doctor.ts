@@ -22,6 +22,7 @@ import type { Session } from "../common/session.ts";
 import { checkAdvisories } from "./advisories.ts";
 import { checkHttpPorts, checkServicePorts } from "./listenerChecks.ts";
 import { testReach } from "./reach.ts";
+import { checkWaits } from "./waits.ts";
 
 type Check = DoctorReport["checks"][number];
 
@@ -165,8 +166,9 @@ async function connections(dataDirectory: string, { network, outbound }: NodeCon
 
 async function online(session: Session): Promise<Check[]> {
 	try {
-		const { checks } = await (await session.client()).call("node.doctor", {});
-		return [{ name: "node", state: "ok", detail: "running" }, ...checks];
+		const node = await session.client();
+		const { checks } = await node.call("node.doctor", {});
+		return [{ name: "node", state: "ok", detail: "running" }, ...checks, ...(await checkWaits(node))];
 	} catch (error) {
 		if (!(error instanceof AlthingError)) throw error;
 		if (error.code !== "rpc.not_running") return [{ name: "node", state: "failed", detail: error.message }];
@@ -175,7 +177,7 @@ async function online(session: Session): Promise<Check[]> {
 				name: "node",
 				// A node that has run before is expected to be running.
 				state: (await hasRunBefore(session.dataDirectory)) ? "failed" : "warning",
-				detail: "not running: peers, engines and advisories were not checked",
+				detail: "not running: the journal, peers, engines and advisories were not checked",
 				remedy: "Run althing start.",
 			},
 		];

@@ -57,7 +57,7 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 		out.alwaysNote(
 			[
 				"",
-				"Tell each other member to run:",
+				"Send each other member this command, over a channel that they trust:",
 				`  althing federation approve ${request.id}`,
 				"If you stop waiting with Ctrl-C, the node goes on. `althing budget missed` shows how far it is.",
 			].join("\n"),

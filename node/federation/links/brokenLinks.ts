@@ -78,7 +78,7 @@ export function describeBrokenLink(
 	const source = isHearsay ? `, according to ${nameOf(reportedBy[0] as PeerId)}` : "";
 	const other = nameOf(pair[0] === self ? pair[1] : pair[0]);
 	const evidence = witness === undefined ? "" : ` According to ${nameOf(witness)}, ${other} is running.`;
-	const repair = `Run \`althing doctor\` at ${first} or ${second} to find out what blocks the link, and again after the repair to restore it.`;
+	const repair = `The route checks of \`althing doctor\` at ${first} or ${second} show what blocks the link. Run it again after the repair to restore the link.`;
 	const facts = { code: "link_broken" as const, pair: pair.map(name), reportedBy: [...reportedBy] };
 	if (via === undefined)
 		return {

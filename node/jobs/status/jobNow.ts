@@ -39,7 +39,7 @@ const HELD_HERE =
 	"Its privacy officer or admin finds the job under Requests in the dashboard, or with `althing inbox`.";
 
 const START_NOW =
-	"To start with those that have approved, abort the job and submit it with `waitFor: quorum`.";
+	"To start with those that have approved, abort the job and submit it with `--wait-for quorum`, or with `waitFor: quorum` in its job file.";
 
 /** Completes the sentence "Waiting for NAME to ...". */
 const OWED: Readonly<Record<Step, string>> = {
@@ -96,7 +96,11 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 }
 
 function findingOf(job: JobRuntime, known: Known): Finding {
-	if (known.shortfall !== undefined) return { step: "quorum", awaited: [], ...known.shortfall };
+	const { shortfall } = known;
+	if (shortfall !== undefined) {
+		const { code, members } = shortfall.cause;
+		return { step: "quorum", awaited: code === "members_gone" ? [] : members, ...shortfall };
+	}
 	if (job.participates) return afterStart(job, known);
 
 	const found = beforeStart(job, known);

@@ -26,7 +26,7 @@ export const TURNED_AWAY: Finding = {
 	obstacle: { code: "not_admitted" },
 	reason: "the peer does not know this node as a member or as a candidate",
 	advice:
-		"The network needs no change. If this node is joining, its ticket is used or has expired, so ask for a new one. Otherwise, compare `althing federation show` with the other operator.",
+		"The network needs no change. If this node is joining, its ticket is used or has expired, so ask for a new one. Otherwise, compare `althing federation show` with the other operator. If this node's membership ended while it was offline, stop it and run `althing federation abandon`.",
 };
 
 export const RELAY_UNREACHED: Finding = {

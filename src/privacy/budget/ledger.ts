@@ -486,7 +486,7 @@ function requireOpen(path: readonly Account[], now: string): void {
 		if (account.frozen !== undefined) {
 			throw new AlthingError(
 				"budget.frozen",
-				`The privacy budget "${account.id}" is frozen${account.frozen === "" ? "" : `: ${account.frozen}`}. Nothing was released.`,
+				`The privacy budget "${account.id}" is frozen${account.frozen === "" ? "" : `: ${account.frozen}`}. Nothing was released. Once the cause is resolved, a privacy officer can run \`althing budget unfreeze ${account.id}\`.`,
 				{ account: account.id },
 			);
 		}

@@ -123,7 +123,7 @@ it("notices that a running node's journal has lost its last record", async () =>
 
 it("has the doctor say what the start skipped, and what a backup verified or found", async () => {
 	expect(checks.describeStore(true).detail).toContain(
-		"4 journal records; the start verified 1 and skipped 3",
+		"4 journal records; at startup, the node verified 1 and skipped 3",
 	);
 	await backUp(data, backup, { verify: askNode });
 	expect(checks.describeStore(true).detail).toContain("a backup verified the first 4");

@@ -20,7 +20,7 @@ it("names a relayed pair of the job's members, but not as the cause of a wait", 
 	const { brokenLinks, now } = withBrokenLinks(statusWith(cause), [link("a", "b", "c"), link("a", "d")]);
 	expect(brokenLinks).toEqual([link("a", "b", "c")]);
 	expect(now?.cause).toEqual(cause);
-	expect(now?.message).toMatch(/^Waiting\. A and B have no direct link, .* Run `althing doctor` at A or B/);
+	expect(now?.message).toMatch(/^Waiting\. A and B have no direct link, .* `althing doctor` at A or B/);
 });
 
 it.each<[JobCause, JobCause]>([

@@ -127,9 +127,14 @@ async function findStanding(site: Site): Promise<string> {
 /** The operator does not wait for the others to record the departure. */
 async function leave(stage: Stage, site: Site): Promise<void> {
 	await site.call("federation.leave", {});
-	beginChange(stage, "departure", site, () =>
-		waitFor(stage, "the departure", async () => (await findStanding(site)) === "former"),
-	);
+	beginChange(stage, "departure", site, () => waitFor(stage, "the departure", () => hasLeft(site)));
+}
+
+/** A node that was offline at the end of its membership must at least say what to do. */
+async function hasLeft(site: Site): Promise<boolean> {
+	if ((await findStanding(site)) === "former") return true;
+	const { peers } = await site.call("peer.list", {});
+	return peers.every(({ failure }) => failure?.advice.includes("althing federation abandon"));
 }
 
 async function reclaimSeat(stage: Stage, site: Site): Promise<void> {
