@@ -6,12 +6,14 @@ import { RandomStream } from "../runtime/system/randomness.ts";
 import type { JobRecord } from "./history.ts";
 import { CHANCES, FAULT_CHANCES, JOB_CHANCES, STEP_KINDS, THEMES } from "./kinds.ts";
 import type { Action, Fault, Scenario, Step, StepKind, Wait } from "./scenario.ts";
+import { type Variant, varyScenario } from "./variants.ts";
 
 export interface Restrictions {
 	/** Every scenario has these kinds of steps. */
 	readonly with?: readonly StepKind[];
 	readonly without?: readonly StepKind[];
 	readonly members?: number;
+	readonly variant?: Variant;
 	/** Limits the time that a slow site takes for a contribution. Long scenarios cost the most CPU time. */
 	readonly slowestSeconds?: number;
 }
@@ -20,8 +22,6 @@ const MEMBER_WEIGHTS = { 2: 10, 3: 67, 4: 17, 5: 4, 6: 1, 7: 1 };
 const DURATIONS_MS = [100, 1000, 3000, 10_000, 30_000, 30_000, 60_000, 120_000, 400_000];
 const PERMANENT_CHANCE = 0.3;
 const THEME_CHANCE = 0.5;
-/** The chance that a scenario with several jobs submits them at once to nodes that have one slot. */
-const CROWDED_CHANCE = 0.1;
 const FOCUS_CHANCE = 0.7;
 /** Slightly more writes and syncs than a member makes, so that a crash can also follow the last one. */
 const WRITES_PER_JOB = 66;
@@ -33,18 +33,11 @@ const EARLY: readonly StepKind[] = ["limit", "slowSite", "slowLink", "clock"];
 
 export function generateScenario(seed: number, restrictions: Restrictions = {}): Scenario {
 	const scenario = new Generator(seed, restrictions).generate();
-	const isCrowded = new RandomStream(`${seed}/slots`).uniform() < CROWDED_CHANCE;
-	return isCrowded ? crowdJobs(scenario) : scenario;
-}
-
-/** Makes the jobs compete for one slot, unless a step between them needs the earlier ones to have ended. */
-function crowdJobs(scenario: Scenario): Scenario {
-	const jobs = scenario.steps.filter(({ kind }) => kind in JOB_CHANCES);
-	const needsOrder = scenario.steps.some(({ kind }) => ["register", "restore", "trainFile"].includes(kind));
-	if (jobs.length < 2 || needsOrder) return scenario;
-	const first = scenario.steps.indexOf(jobs[0]!);
-	const steps = scenario.steps.map((step, index) => (index > first ? { ...step, afterQuiet: false } : step));
-	return { ...scenario, slots: 1, steps };
+	// A variant may drop a step that is required, or add one that is excluded.
+	const varied = varyScenario(scenario, restrictions.variant);
+	const hasStep = (kind: StepKind) => varied.steps.some((step) => step.kind === kind);
+	const { with: required = [], without = [] } = restrictions;
+	return required.every(hasStep) && !without.some(hasStep) ? varied : scenario;
 }
 
 class Generator {

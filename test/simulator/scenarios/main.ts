@@ -1,28 +1,25 @@
 /** `npm run simulate`: plays scenarios, and exits with 1 if one fails. See ../README.md. */
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { BUGS } from "../planted/bugs.ts";
 import { searchForBug } from "../planted/search.ts";
-import { generateScenario } from "./generate.ts";
+import { generateScenario, type Restrictions } from "./generate.ts";
 import { STEP_KINDS } from "./kinds.ts";
 import { compareRuns, describeReport, listFailureNames, type Report } from "./report.ts";
 import { Runner } from "./runner.ts";
 import type { Scenario, StepKind } from "./scenario.ts";
 import { shrinkScenario } from "./shrink.ts";
 import { Summary } from "./summary.ts";
+import { VARIANTS } from "./variants.ts";
 
 const FOLDER = "reports/simulator";
 
-interface Flags {
+interface Flags extends Restrictions {
 	readonly seeds: readonly [number, number];
 	readonly seed?: number;
 	readonly file?: string;
 	readonly summarize?: string[];
-	readonly with?: StepKind[];
-	readonly without?: StepKind[];
-	readonly members?: number;
-	readonly slowestSeconds?: number;
 	readonly minutes?: number;
 	readonly workers: number;
 	readonly report: string;
@@ -41,6 +38,9 @@ const flags = new Command("npm run simulate --")
 	.option("--without <kinds>", "leave out these steps", parseKinds)
 	.option("--members <number>", "the size of every federation, from 2 to 7", parseMembers)
 	.option("--slowest-seconds <number>", "the longest time of a slow site for one contribution", parseNumber)
+	.addOption(
+		new Option("--variant <name>", "apply this variant to every scenario").choices(Object.keys(VARIANTS)),
+	)
 	.option("--minutes <number>", "begin no scenario after this time", parseNumber)
 	.option("--workers <number>", "the number of processes", parseNumber, 1)
 	.option("--report <jsonl>", "the file that gets one line for each scenario", `${FOLDER}/report.jsonl`)
@@ -165,12 +165,13 @@ async function shrinkNewFailures(
 
 /** The restrictions are part of what a seed means. */
 function describeReplay(seed: number): string {
-	const { without, members, slowestSeconds } = flags;
+	const { without, members, variant, slowestSeconds } = flags;
 	const given = Object.entries({
 		seed,
 		with: flags.with,
 		without,
 		members,
+		variant,
 		"slowest-seconds": slowestSeconds,
 	});
 	const options = given.flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${value}`));

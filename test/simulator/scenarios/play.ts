@@ -194,6 +194,14 @@ async function awaitMoment(stage: Stage, step: Step): Promise<void> {
 		});
 		stage.count(`moment/${isAtWrite ? "at a write" : "after the disk fell silent"}`);
 	}
+	if (step.atUnmasking) {
+		const isReached = await awaitEvents(simulation, 1, PATIENCE_MS, (onEvent) =>
+			simulation.tap(({ channel, body }) => {
+				if (channel.startsWith("training/") && Buffer.from(body).includes("reveal")) onEvent();
+			}),
+		);
+		stage.count(`moment/${isReached ? "at an unmasking" : "after the jobs fell silent"}`);
+	}
 	if (afterMs !== undefined) await simulation.sleep(afterMs);
 }
 
