@@ -7,7 +7,7 @@ import { type Sighting, Sightings } from "./observe/sightings.ts";
 import { describeStatus, listSeats, type Survey } from "./observe/survey.ts";
 import { awaitNone, findWitness, nameJob, type Witness } from "./observe/witness.ts";
 import { ask, isUp } from "./observe/world.ts";
-import { awaitJobs } from "./progress.ts";
+import { awaitJobs, findBaselessEnds } from "./progress.ts";
 
 /** The time that members get to fetch the newest charter. */
 const CHARTER_MS = 10 * 60_000;
@@ -32,6 +32,7 @@ export const agreement: Check = {
 				})),
 				...(await awaitNone(witness, () => findOldCharters(witness), CHARTER_MS)),
 				...findOpposedEnds(survey),
+				...findBaselessEnds(witness, survey).map((end) => ({ ...end, code: "agreement.baseless_end" })),
 			];
 			for (const site of world.sites) {
 				violations.push(...findBaselessExits(witness, site));

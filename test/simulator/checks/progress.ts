@@ -104,7 +104,7 @@ export function findBaselessEnds(witness: Witness, { views }: Survey): Violation
 	);
 	// Members that free space cannot ask an absent one whether it still needs their result.
 	const mayBeStranded =
-		world.listActions(undefined, "freeDisk").length > 0 &&
+		world.sites.some((site) => world.mayHaveFreed(site)) &&
 		run.history.faults.some(({ step }) => step.kind !== "fullDisk");
 	if (hasCause || mayBeStranded) return [];
 

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { Site } from "../runtime/index.ts";
 import type { FaultRecord, Violation } from "../scenarios/history.ts";
-import { describeStatus, type OpenJob } from "./observe/survey.ts";
+import { describeStatus, listFellows, listSeats, type OpenJob } from "./observe/survey.ts";
 import type { Witness } from "./observe/witness.ts";
 import { ask, isUp } from "./observe/world.ts";
 import { isAutomatic, mayLackBudget } from "./outlook.ts";
@@ -29,7 +29,10 @@ export class Operator {
 		for (const peer of members) {
 			const site = traffic.findOwner(peer);
 			const losses = site === undefined || isUp(site) ? [] : world.listHolding(site, "loseDisk", "flipBit");
-			const hasLeft = site?.peer !== peer || (isUp(site) && !job.members.includes(site));
+			// The remedy for another status may have started the site since this one was read.
+			const isOutside = site !== undefined && isUp(site) && !job.members.includes(site);
+			if (isOutside && listFellows(job.site, await listSeats(this.#witness)).includes(site)) continue;
+			const hasLeft = site?.peer !== peer || isOutside;
 			// A restore replaces the member. Without one, the job can only be given up.
 			if (losses.some((loss) => !this.#tried.has(loss))) await this.#repair(losses);
 			else if (hasLeft || losses.length > 0) await this.#abort(job);
@@ -122,6 +125,7 @@ export class Operator {
 	}
 
 	#abort(job: OpenJob): Promise<void> {
+		this.#witness.run.count(`abort/${job.now.cause.code}`);
 		return this.#command(job, job.site, "job", "abort", job.id);
 	}
 
