@@ -8,6 +8,7 @@ import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
+import { findShortfall, type SumTerms } from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
@@ -48,6 +49,8 @@ export class RoundLifecycle {
 	readonly #options: TrainingJobOptions;
 	readonly #parts: LifecycleParts;
 	readonly #early = new EarlyMessages();
+	/** When the time until a sum is lost was last counted. */
+	#checkedMs = -Infinity;
 
 	constructor(options: TrainingJobOptions, parts: LifecycleParts) {
 		this.#options = options;
@@ -288,10 +291,16 @@ export class RoundLifecycle {
 	#voidIfLost(out: Collector, nowMs: number): void {
 		const { chain, membership, rounds } = this.#parts;
 		const round = rounds.get(chain.head.round);
+		const checkedMs = this.#checkedMs;
+		this.#checkedMs = nowMs;
 		if (round?.decidedMs === undefined || round.released !== undefined || chain.done) return;
+
+		const away = membership.others.filter((peer) => !membership.connected.has(peer));
 		// A fixed set has to wait for a missing participant anyway, and its shares may still unmask the sum.
-		if (this.#options.fixedSet && membership.others.some((peer) => !membership.connected.has(peer)))
-			round.decidedMs = nowMs;
+		if (this.#options.fixedSet && away.length > 0) round.decidedMs = nowMs;
+		// So does a node without a quorum. Its void result would only make the returning members discard a paid sum.
+		else if (lacksVoters(round.rules.sums, away))
+			round.decidedMs += nowMs - Math.max(checkedMs, round.decidedMs);
 		if (!chain.hasInputs) return;
 		const waitedMs = nowMs - round.decidedMs;
 		if (waitedMs >= this.#voidAfterMs) this.outcomes.lost(out, round, nowMs);
@@ -310,6 +319,11 @@ export class RoundLifecycle {
 		const { voidAfterMs, phaseTimeoutMs } = this.#options;
 		return voidAfterMs ?? Math.max(MIN_VOID_AFTER_MS, VOID_AFTER_PHASES * phaseTimeoutMs);
 	}
+}
+
+function lacksVoters(sums: readonly SumTerms[], away: readonly PeerId[]): boolean {
+	const decisions = sums.map((sum) => ({ ...sum, minimumSurvivors: 0 }));
+	return findShortfall(decisions, away) !== undefined;
 }
 
 /** Returns the values that a message's statements refer to. */
