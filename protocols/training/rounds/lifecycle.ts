@@ -7,8 +7,14 @@ import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { blobName } from "../../../crypto/primitives/blobName.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { RoundEffects, RoundSum, SumOutput, SumValue } from "../../aggregation/index.ts";
-import { findShortfall, type SumTerms } from "../../aggregation/index.ts";
+import {
+	findShortfall,
+	type RoundEffects,
+	type RoundSum,
+	type SumOutput,
+	type SumTerms,
+	type SumValue,
+} from "../../aggregation/index.ts";
 import { type CertifiedResult, proofOf } from "../certified.ts";
 import { type Checkpoint, checkpointAfter } from "../checkpoint.ts";
 import type { CheckpointChain } from "../checkpointChain.ts";
