@@ -21,6 +21,8 @@ export const EXIT = {
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
 const BY_CODE: Readonly<Record<string, ExitCode>> = {
+	// A signal has interrupted the start-up.
+	"lifecycle.stopping": EXIT.stopped,
 	"lifecycle.already_running": EXIT.busy,
 	"network.port_taken": EXIT.configuration,
 	"health.port_taken": EXIT.busy,

@@ -78,6 +78,8 @@ class OrderedLifecycle implements Lifecycle {
 	#starting: Promise<unknown> = Promise.resolve();
 	#stopping: Promise<ExitCode> | undefined;
 	#ready = false;
+	/** The first fatal error. One that interrupts the start-up must not pass for a request to stop. */
+	#failure: unknown;
 	readonly #failed = Promise.withResolvers<ExitCode>();
 
 	constructor(log: Logger, stopDeadlineMs: number, explain: (error: unknown) => unknown) {
@@ -128,6 +130,7 @@ class OrderedLifecycle implements Lifecycle {
 	fail(cause: unknown): Promise<ExitCode> {
 		const error = this.#explain(cause);
 		this.#log.fatal(reported(error), "the node cannot continue");
+		this.#failure ??= error;
 		this.#failed.resolve(exitCodeOf(error));
 		return this.#stopOnce("an error", exitCodeOf(error));
 	}
@@ -204,8 +207,10 @@ class OrderedLifecycle implements Lifecycle {
 		return outcome;
 	}
 
-	#interrupted(): AlthingError {
-		return new AlthingError("lifecycle.stopping", "The node was asked to stop during start-up.");
+	#interrupted(): unknown {
+		return (
+			this.#failure ?? new AlthingError("lifecycle.stopping", "The node was asked to stop during start-up.")
+		);
 	}
 }
 

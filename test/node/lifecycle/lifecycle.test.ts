@@ -218,6 +218,17 @@ describe("start and stop in order", () => {
 		expect(events).toEqual(["start a", "stop b", "stop a"]);
 	});
 
+	test.each([
+		["a stop", undefined, EXIT.stopped],
+		["a fatal error", new AlthingError("store.corrupt", "damaged"), EXIT.storage],
+	])("%s during the start gives its own exit code", async (_, failure, code) => {
+		const lifecycle = createLifecycle({ log });
+		const interrupt = async () => void (failure ? lifecycle.fail(failure) : lifecycle.stop("test"));
+		const starting = lifecycle.start(inOrder([part("a", { start: interrupt }), part("b")]));
+		expect(await starting.catch(exitCodeOf)).toBe(code);
+		expect(await lifecycle.stopped).toBe(code);
+	});
+
 	test("a failure nothing recovers from ends with its exit code, once", async () => {
 		const lifecycle = createLifecycle({ log });
 		await lifecycle.start(inOrder([part("a")]));
