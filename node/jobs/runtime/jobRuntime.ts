@@ -130,7 +130,7 @@ export class JobRuntime {
 	/** Incremented on each start and stop, which cancels any run that is still opening. */
 	#turn = 0;
 	/** The turn that waits for the start's beacon, if any. */
-	#drawingTurn: number | undefined;
+	#drawing: { readonly turn: number; readonly sinceMs: number } | undefined;
 	/** The run records read at startup, if any; undefined once a run has opened. */
 	#records: readonly Uint8Array[] | undefined;
 	/** The job's starts, by generation. */
@@ -366,7 +366,9 @@ export class JobRuntime {
 
 	/** Returns why no round can complete with the current connections, if none can. */
 	outOfReach(): OutOfReach | undefined {
-		return this.#drawingTurn === this.#turn ? checkKeyHolders(this.#around) : this.#run?.outOfReach?.();
+		if (this.#drawing?.turn !== this.#turn) return this.#run?.outOfReach?.();
+		const elapsedMs = this.#around.nowMs() - this.#drawing.sinceMs;
+		return checkKeyHolders(this.#around, { elapsedMs, departed: this.departed });
 	}
 
 	get awaitsAgreement(): boolean {
@@ -560,11 +562,12 @@ export class JobRuntime {
 	}
 
 	async #drawSeed(start: JobStart, turn: number): Promise<Uint8Array> {
-		if (start.beaconKey !== undefined && this.#turn === turn) this.#drawingTurn = turn;
+		if (start.beaconKey !== undefined && this.#turn === turn)
+			this.#drawing = { turn, sinceMs: this.#around.nowMs() };
 		try {
 			return await this.#around.startBeacon(start);
 		} finally {
-			if (this.#drawingTurn === turn) this.#drawingTurn = undefined;
+			if (this.#drawing?.turn === turn) this.#drawing = undefined;
 		}
 	}
 

@@ -6,6 +6,7 @@
 import { z } from "zod";
 import { fromHex, toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { type JobStart, startBeacon } from "../../../protocols/agreement/index.ts";
 import { defineCollection } from "../../store/collection.ts";
 import type { Collection, Store } from "../../store/index.ts";
@@ -14,6 +15,8 @@ import { awayAmong, type OutOfReach, type RunSurroundings } from "../runs/run.ts
 
 const drawnSchema = z.strictObject({ beacon: z.string().regex(/^[0-9a-f]{64}$/) });
 const START_BEACONS = defineCollection("start-beacons", drawnSchema, "discard");
+/** Connected holders answer within a few round trips. */
+const OVERDUE_MS = 30_000;
 
 export class StartBeacons {
 	readonly #stored: Collection<z.infer<typeof drawnSchema>>;
@@ -51,15 +54,25 @@ export class StartBeacons {
 	}
 }
 
-/** Returns the key holders that a start's beacon lacks, if too few are connected to draw it. */
+/**
+ * Returns the key holders that a start's beacon lacks, if too few are connected to draw it.
+ * @param drawing how long the draw has taken, and the former members, which cannot come back
+ */
 export function checkKeyHolders(
 	node: Pick<RunSurroundings, "beacons" | "network" | "self">,
+	drawing: { readonly elapsedMs: number; readonly departed: readonly PeerId[] },
 ): OutOfReach | undefined {
 	if (node.beacons?.holding === undefined) return undefined;
 	const { holders, threshold: needed } = node.beacons.holding;
 	const away = awayAmong(holders, node);
 	const connected = holders.length - away.length;
-	if (connected >= needed) return undefined;
+	if (connected >= needed) {
+		// A connected holder cannot help if it has missed the resharing of the key.
+		const absent = away.filter((peer) => !drawing.departed.includes(peer));
+		if (drawing.elapsedMs < OVERDUE_MS || absent.length === 0) return undefined;
+		const reason = `the job's random seed needs ${needed} shares of the federation's key, and the connected holders have given too few; the job resumes automatically`;
+		return { away: absent, needed, reason };
+	}
 	const reason = `${connected} of the ${holders.length} holders of the federation's key are connected, and ${needed} are needed to draw the job's random seed; the job resumes automatically`;
 	return { away, needed, reason };
 }
