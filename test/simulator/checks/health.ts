@@ -41,7 +41,8 @@ export async function judgeHealth(witness: Witness, open: readonly OpenJob[]): P
 		const pairs = members.flatMap((a, index) => members.slice(index + 1).map((b): Pair => [a, b]));
 		for (const pair of pairs) {
 			const isBroken = !world.isLinked(...pair);
-			const isKnowable = pair.every((end) => reached.includes(end)) && !world.isFlapping(...pair);
+			// A member with an older charter does not accept a newcomer as its relay.
+			const isKnowable = isAgreed && pair.every((end) => reached.includes(end)) && !world.isFlapping(...pair);
 			const ofJobs = open.flatMap(({ site: at, status: { brokenLinks = [] }, now }) => {
 				const concerns = pair.every((end) =>
 					now.members.some(({ peer, part }) => peer === end.peer && part !== "rejected"),

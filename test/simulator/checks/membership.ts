@@ -29,6 +29,9 @@ export async function findUnfinishedChanges(witness: Witness): Promise<Violation
 function mustFinish({ run, world }: Witness, change: MembershipChange): boolean {
 	if (world.sites.some((site) => !isUp(site) || world.hasBadDisk(site))) return false;
 	if (change.site.peer !== change.peer) return false;
+	// The manual says that a backup gives the seat back only once.
+	const index = run.findIndex(change.site);
+	if (run.history.backups.some(({ site, restores }) => site === index && restores.length > 1)) return false;
 	const departures = world.listActions(undefined, "leave", "remove").length;
 	if (change.kind === "departure") return departures === 1;
 

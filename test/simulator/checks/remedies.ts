@@ -68,8 +68,9 @@ export class Operator {
 	}
 
 	async #decide(job: OpenJob, site: Site): Promise<void> {
-		if (!this.#isNew(`decide ${site.name} ${job.id}`)) return;
 		await this.#repair(this.#witness.world.listHolding(site, "fullDisk", "ioError"));
+		// A site that has just been reconnected may not have the job yet.
+		if (!job.views.has(site) || !this.#isNew(`decide ${site.name} ${job.id}`)) return;
 		const name = job.status.dataset ?? "";
 		const isOnFiles = !this.#witness.run.history.datasets.some((dataset) => dataset.name === name);
 		const file = isOnFiles ? ["--file", join(site.home, "patients.csv")] : [];

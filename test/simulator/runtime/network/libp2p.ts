@@ -69,6 +69,11 @@ class NodeNetwork implements Network, Endpoint {
 		internet.hosts.set(this.self, this.host);
 		internet.endpoints.set(this.self, this);
 		this.#unfollow = options.membership.onChange(() => internet.refresh());
+		// A relayed link opens without a change of the wires, and has its hellos too.
+		this.#network.onPeerChange((peer) => {
+			this.greet();
+			internet.endpoints.get(peer)?.greet();
+		});
 		internet.wires.dialAll(this.host);
 		internet.refresh();
 	}
@@ -83,7 +88,8 @@ class NodeNetwork implements Network, Endpoint {
 			if (!this.#greeted.has(other)) other.versions.heard(this.self, this.versions.announced);
 			const theirs = other.options.membership;
 			const isNew = introduction !== undefined && this.#greeted.get(other) === undefined;
-			this.#greeted.set(other, introduction);
+			// Each reading encodes the introduction anew, and a pending one is recognized by its identity.
+			if (isNew || introduction === undefined) this.#greeted.set(other, introduction);
 			if (isNew) this.#introduce(other, introduction, theirs);
 		}
 	}
