@@ -13,7 +13,7 @@ export const SHELF_KIND = defineRecordKind("shelf", "discard");
  * A note holds what one version concluded from the records, so any other version ignores it and reads them again.
  * Increment the number whenever a note's content changes, because a node may run from a checkout between releases.
  */
-export const NOTE_WRITER = `${VERSION}, notes 2`;
+export const NOTE_WRITER = `${VERSION}, notes 3`;
 
 export interface Shelving {
 	readonly subject: string;

@@ -22,8 +22,8 @@ export interface ClosedJob {
 	readonly isOpen: boolean;
 	/** Whether its agreement has a signed abort. */
 	readonly hasAbort: boolean;
-	/** See {@link concernedBy}. Absent for a completed job, which has no absence to tell. */
-	readonly concerned?: readonly PeerId[];
+	/** See {@link concernedBy}. */
+	readonly concerned: readonly PeerId[];
 	readonly hasExactResult: boolean;
 	/** The signed specification in base64, if the job counts toward the limits on exact results. */
 	readonly exactSpec?: string;
@@ -57,7 +57,7 @@ export function closedJobOf(job: JobRuntime, summary: JobSummary, knownSince: st
 		hasStarted: agreement.started !== undefined,
 		isOpen: agreement.isOpen,
 		hasAbort: agreement.aborted !== undefined,
-		...(summary.state !== "completed" && { concerned: concernedBy(job, summary.state) }),
+		concerned: concernedBy(job, summary.state),
 		hasExactResult: hasExactResult(job),
 		...(mayHaveExactResult(job) && { exactSpec: Buffer.from(proposal.spec).toString("base64") }),
 		...(evaluated !== undefined && { evaluated }),

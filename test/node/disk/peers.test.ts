@@ -1,5 +1,6 @@
 /** What a removed job still does for its own node and for the other participants. */
 import { expect, it, vi } from "vitest";
+import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { Disk } from "../../../node/disk/disk.ts";
 import { markRemoved, type RemovalParts } from "../../../node/disk/removal.ts";
 import { surveyDisk } from "../../../node/disk/survey.ts";
@@ -59,6 +60,17 @@ it("keeps the answer of a closed job, also when it is closed again and after a r
 		await step();
 		expect(await site.jobs.show({ job })).toMatchObject({ state: "completed", answer: { members: 3 } });
 	}
+});
+
+it("asks the participants of a closed job whether they still need its result", async () => {
+	const [site] = await startMembers();
+	const job = await site.submit();
+	await site.until(job, "completed");
+	await site.closeIdle();
+	const request = vi.spyOn(site.options.network, "request");
+	request.mockResolvedValue({ body: encodeCanonical(["disk_full"]) });
+	expect([...(await site.jobs.watch.findDelayedMembers([job])).keys()]).toEqual([job]);
+	request.mockRestore();
 });
 
 it.each(["a failed job", "a job that this build cannot open"])(
