@@ -180,7 +180,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 			const { pending, members } = await node.call("federation.show", {});
 			const named = ids.filter((id, place) => id !== texts[place]);
 			// A restored member sends the whole id, and so could the thief of a backup.
-			const returns = pending.filter(({ requestId, replaces }) => replaces && ids.includes(requestId));
+			const returns = pending.filter(
+				({ requestId, replaces }) => replaces && ids.some((id) => requestId.startsWith(id)),
+			);
 			const replacesRunning = members.some(
 				({ peer, connected }) => connected && returns.some(({ replaces }) => replaces === peer),
 			);

@@ -49,7 +49,7 @@ const { result } = await simulate(options, async (simulation) => {
 	await simulation.sleep(NOTICE_MS);
 	const returning = await run(first, "status");
 	const { request } = await copy.call("budget.missed", {});
-	const approval = await run(first, "federation", "approve", request!.id);
+	const approval = await run(first, "federation", "approve", request!.id.slice(0, 12));
 	return { status, doctor, amendment, counted, expelled, abandoned, returning, approval };
 });
 console.log(JSON.stringify(result));
