@@ -419,7 +419,7 @@ export class JobProgress {
 			this.#outOfReach.set(id, reason);
 			await this.setState(job, "waiting", reason);
 		} else if (reason === undefined && this.#outOfReach.delete(id) && state === "waiting") {
-			if (!this.#parts.withdrawals.has(id)) await this.setState(job, "running");
+			if (!this.#parts.withdrawals.has(id) && !job.awaitsAgreement) await this.setState(job, "running");
 		}
 	}
 
