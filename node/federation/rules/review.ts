@@ -144,7 +144,7 @@ function describeSums(before: Charter, after: Charter): string[] {
 	const allowsTwo = (charter: Charter) => minimumSurvivorsOf(charter, PAIR + 1) === PAIR;
 	if (allowsTwo(after) && !allowsTwo(before))
 		sentences.push(
-			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. Epsilon still holds, because each member adds the whole noise, but results are less accurate.",
+			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the whole noise, but results are less accurate.",
 		);
 	return sentences;
 }
