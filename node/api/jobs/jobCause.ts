@@ -13,6 +13,8 @@ export const JOB_CAUSES = {
 	members_excluded: "The members violated the protocol, and too few others remain for a sum.",
 	link_broken:
 		"The members are running, but pairs of them have no link and nobody relays, which can stall the job. `brokenLinks` lists the pairs.",
+	key_shares:
+		"Every holder of the federation's key is connected, but too few have given their shares of the job's random seed. `members` lists this node.",
 	queue: "The job waits for a free slot at the members.",
 	no_contribution: "This node cannot contribute to the round, for example because its budget is spent.",
 	disk_full:

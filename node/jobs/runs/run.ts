@@ -120,6 +120,8 @@ export interface Run {
 
 /** Too few participants are available for a run to continue. */
 export interface OutOfReach {
+	/** Set if nobody is away, but too few members have shares of the federation's key. */
+	readonly lacksShares?: true;
 	/** The participants that are not connected. */
 	readonly away: readonly PeerId[];
 	/** Set if the run lacks these participants whoever is connected, because they were excluded from its sums. */

@@ -69,10 +69,16 @@ export function checkKeyHolders(
 	if (connected >= needed) {
 		// A connected holder cannot help if it has missed the resharing of the key.
 		const absent = away.filter((peer) => !drawing.departed.includes(peer));
-		if (drawing.elapsedMs < OVERDUE_MS || absent.length === 0) return undefined;
+		if (drawing.elapsedMs < OVERDUE_MS) return undefined;
+		if (absent.length === 0)
+			return { away: [], needed, lacksShares: true, reason: describeMissingShares(needed) };
 		const reason = `the job's random seed needs ${needed} shares of the federation's key, and the connected holders have given too few; the job resumes automatically`;
 		return { away: absent, needed, reason };
 	}
 	const reason = `${connected} of the ${holders.length} holders of the federation's key are connected, and ${needed} are needed to draw the job's random seed; the job resumes automatically`;
 	return { away, needed, reason };
+}
+
+function describeMissingShares(needed: number): string {
+	return `The job's random seed needs ${needed} shares of the federation's key, and the members have given too few. Run \`althing keys show\`, and approve any repair that is waiting. If fewer than ${needed} current members have a share, the key is lost: run \`althing keys reshare --new-key\`, and submit the job again once a quorum has approved`;
 }

@@ -200,7 +200,8 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 	}
 	const outOfReach = job.outOfReach();
 	if (outOfReach !== undefined) {
-		const { away, excluded, needed, reason } = outOfReach;
+		const { away, excluded, needed, reason, lacksShares } = outOfReach;
+		if (lacksShares) return withCause(working("beacon", [self], `${reason}.`), "key_shares", needed);
 		if (excluded !== undefined)
 			return withCause(working("quorum", excluded, `${reason}.`), "members_excluded", needed);
 		return withCause(

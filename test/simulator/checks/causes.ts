@@ -69,6 +69,9 @@ function chooseTests(witness: Witness, job: OpenJob): { each: Test; some?: Test 
 				each: (peer) =>
 					peer === job.site.peer && traffic.jobs.get(job.id)?.spec?.privacy?.epsilon === undefined,
 			};
+		case "key_shares":
+			// A share is lost for good only with its member.
+			return { each: () => world.listActions(undefined, "leave", "remove", "restore").length > 0 };
 		case "queue":
 			return { each: holds((site) => job.views.get(site)?.state === "queued") };
 		default:

@@ -39,6 +39,7 @@ export class Operator {
 			else if (!world.canReach(job.site, site, job.members)) await this.#reconnect(job.site, site);
 			else if (code === "approval") await this.#decide(job, site);
 			else if (code === "disk_full") await this.#freeSpace(job, site);
+			else if (code === "key_shares") await this.#replaceKey(job);
 			else if (code === "consent") await this.#command(job, site, "job", "continue", job.id);
 			else if (code === "members_stopped" || code === "no_contribution") await this.#revive(job, site);
 		}
@@ -79,6 +80,13 @@ export class Operator {
 		// The site may lack the dataset or the budget.
 		if (!isAutomatic(this.#witness, site, job.id) || mayLackBudget(this.#witness, site))
 			await this.#command(job, site, "job", "reject", job.id, "--reason", "It cannot run here.");
+	}
+
+	async #replaceKey(job: OpenJob): Promise<void> {
+		if (!this.#isNew("new key")) return;
+		await this.#command(job, job.site, "keys", "reshare", "--new-key");
+		for (const site of job.members)
+			if (site !== job.site) await site.cli("federation", "approve", "amendment", "--wait", "30");
 	}
 
 	/** Tiny jobs free too little, so the disk is then enlarged, which the status also suggests. */

@@ -1530,7 +1530,7 @@ class JobReportResult(TypedDict):
 
 
 class JobStatusResultNowCause(TypedDict):
-    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "members_excluded", "link_broken", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
+    code: Literal["approval", "members_unreachable", "members_stopped", "members_gone", "members_excluded", "link_broken", "key_shares", "queue", "no_contribution", "disk_full", "trainer", "consent", "working"]
     members: List[str]
     needed: NotRequired[int]
 
