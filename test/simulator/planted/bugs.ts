@@ -60,7 +60,14 @@ export const BUGS: Readonly<Record<string, PlantedBug>> = {
 		canShow: (scenario) => hasInOrder(scenario, ["fullDisk"]),
 	},
 	"unverified-backup": {
-		edits: [{ file: "node/backup/backup.ts", right: "await verify?.()", wrong: "undefined" }],
+		edits: [
+			{ file: "node/backup/backup.ts", right: "await verify?.()", wrong: "undefined" },
+			{
+				file: "node/backup/backup.ts",
+				right: "isVerified = checked !== undefined",
+				wrong: "isVerified = true",
+			},
+		],
 		canShow: (scenario) => hasInOrder(scenario, ["flipBit"], ["backUp"]),
 	},
 	"budget-spent-twice": {
