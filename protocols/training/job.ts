@@ -273,6 +273,7 @@ export class TrainingJob
 	}
 
 	receive(from: PeerId, message: TrainingMessage, nowMs: number, blob?: Uint8Array): JobEffects {
+		this.#membership.noteHeard(from, nowMs);
 		return this.#collect((out) => {
 			if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);

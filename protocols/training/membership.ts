@@ -11,6 +11,8 @@ export class Membership {
 	readonly #generations: TrainingJobOptions[];
 	readonly #options: TrainingJobOptions;
 	readonly #connected = new Set<PeerId>();
+	/** When each participant last sent a message of the job. */
+	readonly #heardMs = new Map<PeerId, number>();
 	#others: readonly PeerId[];
 	#otherSet: ReadonlySet<PeerId>;
 	/** A peer that referred to a generation unknown to this node, or that may belong to one. */
@@ -75,6 +77,17 @@ export class Membership {
 		if (connected) this.#connected.add(peer);
 		else this.#connected.delete(peer);
 		return isBack;
+	}
+
+	noteHeard(peer: PeerId, nowMs: number): void {
+		if (this.isOther(peer)) this.#heardMs.set(peer, nowMs);
+	}
+
+	/** Returns the participants that are disconnected, or that have sent nothing since a time. */
+	listAbsent(sinceMs: number): PeerId[] {
+		return this.#others.filter(
+			(peer) => !this.#connected.has(peer) || (this.#heardMs.get(peer) ?? -Infinity) < sinceMs,
+		);
 	}
 
 	/** Notes a message from a non-participant. @returns whether the sender may have joined the job */

@@ -22,7 +22,7 @@ import type { Collector, TrainingJobOptions } from "../contract.ts";
 import type { JobState } from "../jobState.ts";
 import type { Membership } from "../membership.ts";
 import type { TrainingMessage } from "../messages.ts";
-import type { CatchUp } from "../recovery/catchUp.ts";
+import { ASK_MS, type CatchUp } from "../recovery/catchUp.ts";
 import { type RoundResult, resultHash } from "../result.ts";
 import type { ResultComparison } from "../resultComparison.ts";
 import { encodeWriteAhead, type TrainingWriteAhead } from "../writeAhead.ts";
@@ -35,6 +35,9 @@ import { OwnInput } from "./ownInput.ts";
 /** By default, a decided sum counts as lost after this many phase timeouts, and no earlier than the minimum. */
 const VOID_AFTER_PHASES = 20;
 const MIN_VOID_AFTER_MS = 600_000;
+/** A participant counts as absent after this share of that time without a message, if it has missed this many polls. */
+const SILENT_SHARE = 0.25;
+const MISSED_POLLS = 3;
 
 type SumMessage = Extract<TrainingMessage, { kind: "sum" }>;
 
@@ -301,7 +304,9 @@ export class RoundLifecycle {
 		this.#checkedMs = nowMs;
 		if (round?.decidedMs === undefined || round.released !== undefined || chain.done) return;
 
-		const away = membership.others.filter((peer) => !membership.connected.has(peer));
+		// A participant stays connected while the job is paused, queued or failed there, but it answers no poll.
+		const pollsMs = MISSED_POLLS * ASK_MS * membership.others.length;
+		const away = membership.listAbsent(nowMs - Math.max(SILENT_SHARE * this.#voidAfterMs, pollsMs));
 		// A fixed set has to wait for a missing participant anyway, and its shares may still unmask the sum.
 		if (this.#options.fixedSet && away.length > 0) round.decidedMs = nowMs;
 		// So does a node without a quorum. Its void result would only make the returning members discard a paid sum.

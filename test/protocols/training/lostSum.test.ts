@@ -108,3 +108,34 @@ test("also when a round in between is given up without a sum", { tags: "slow" },
 		{ outcome: "released", survivors: job.peers },
 	]);
 });
+
+// Spec: RND-6
+test.each([
+	["a quorum", { silent: [0, 1], fixedSet: false }],
+	["a participant of a fixed set", { silent: [0], fixedSet: true }],
+])(
+	"a sum is not lost while %s is connected but does not run the job",
+	{ tags: "slow" },
+	(_, { silent, fixedSet }) => {
+		const job = new JobSimulation({
+			members: 3,
+			rounds: 1,
+			minimumSurvivors: fixedSet ? 3 : 2,
+			configure: (settings) => ({ ...settings, hasNoise: true, fixedSet, voidAfterMs: 20_000 }),
+		});
+		let isHeldBack = true;
+		job.simulation.intercept(({ message }) =>
+			isHeldBack && PARTS.includes(job.kind(message)) ? [] : undefined,
+		);
+		job.run(5000);
+		// Unlike `job.crash`, this leaves the links up, as a job that is paused on a full disk does.
+		for (const index of silent) job.simulation.crash(job.peer(index));
+		job.run(30_000);
+		expect(job.job(2).roundInFlight).toBe(0);
+
+		isHeldBack = false;
+		job.restart(0);
+		job.run();
+		expect(job.check()).toMatchObject([{ outcome: "released", survivors: job.peers }]);
+	},
+);

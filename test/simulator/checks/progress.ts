@@ -106,7 +106,7 @@ export function findBaselessEnds(witness: Witness, { views }: Survey): Violation
 	const mayBeStranded =
 		world.sites.some((site) => world.mayHaveFreed(site)) &&
 		run.history.faults.some(({ step }) => step.kind !== "fullDisk");
-	if (hasCause || mayBeStranded) return [];
+	if (hasCause) return [];
 
 	return [...views].flatMap(([id, ofJob]) => {
 		const record = run.history.jobs.find((job) => job.id === id);
@@ -114,6 +114,10 @@ export function findBaselessEnds(witness: Witness, { views }: Survey): Violation
 		if (isLong && record.step.kind !== "train" && record.step.kind !== "query") return [];
 		// A job of `althing train` is aborted by its command.
 		if (record.step.kind === "trainFile") return [];
+
+		// A site without a view of the job may have completed it.
+		const mayHaveResult = world.sites.some((site) => (ofJob.get(site)?.state ?? "completed") === "completed");
+		if (mayBeStranded && mayHaveResult) return [];
 
 		const ended = [...ofJob].find(([, { state }]) => state === "failed" || state === "aborted");
 		if (ended === undefined) return [];
