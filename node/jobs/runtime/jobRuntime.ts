@@ -131,6 +131,8 @@ export class JobRuntime {
 	#turn = 0;
 	/** The turn that waits for the start's beacon, if any. */
 	#drawing: { readonly turn: number; readonly sinceMs: number } | undefined;
+	/** When a member last connected. */
+	#linkedMs = -Infinity;
 	/** The run records read at startup, if any; undefined once a run has opened. */
 	#records: readonly Uint8Array[] | undefined;
 	/** The job's starts, by generation. */
@@ -360,6 +362,7 @@ export class JobRuntime {
 	}
 
 	connectivity(peer: PeerId, connected: boolean): void {
+		if (connected) this.#linkedMs = this.#around.nowMs();
 		this.#agreementDriver.step(() => this.agreement.connectivity(peer, connected));
 		void this.guard(() => this.#run?.connectivity(peer, connected));
 	}
@@ -367,8 +370,12 @@ export class JobRuntime {
 	/** Returns why no round can complete with the current connections, if none can. */
 	outOfReach(): OutOfReach | undefined {
 		if (this.#drawing?.turn !== this.#turn) return this.#run?.outOfReach?.();
-		const elapsedMs = this.#around.nowMs() - this.#drawing.sinceMs;
-		return checkKeyHolders(this.#around, { elapsedMs, departed: this.departed });
+		const nowMs = this.#around.nowMs();
+		return checkKeyHolders(this.#around, {
+			elapsedMs: nowMs - this.#drawing.sinceMs,
+			linkedForMs: nowMs - this.#linkedMs,
+			members: this.#around.currentCharter().members.map(({ peer }) => peer),
+		});
 	}
 
 	get awaitsAgreement(): boolean {

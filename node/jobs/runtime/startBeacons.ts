@@ -54,29 +54,43 @@ export class StartBeacons {
 	}
 }
 
-/**
- * Returns the key holders that a start's beacon lacks, if too few are connected to draw it.
- * @param drawing how long the draw has taken, and the former members, which cannot come back
- */
+interface Drawing {
+	readonly elapsedMs: number;
+	/** The time since a member last connected. */
+	readonly linkedForMs: number;
+	/** The current members. Any other holder has left, perhaps before the job was proposed, and cannot come back. */
+	readonly members: readonly PeerId[];
+}
+
+/** Returns the key holders or the shares that a start's beacon lacks, if it cannot be drawn. */
 export function checkKeyHolders(
 	node: Pick<RunSurroundings, "beacons" | "network" | "self">,
-	drawing: { readonly elapsedMs: number; readonly departed: readonly PeerId[] },
+	{ elapsedMs, linkedForMs, members }: Drawing,
 ): OutOfReach | undefined {
 	if (node.beacons?.holding === undefined) return undefined;
 	const { holders, threshold: needed } = node.beacons.holding;
 	const away = awayAmong(holders, node);
+	const absent = away.filter((peer) => members.includes(peer));
 	const connected = holders.length - away.length;
-	if (connected >= needed) {
-		// A connected holder cannot help if it has missed the resharing of the key.
-		const absent = away.filter((peer) => !drawing.departed.includes(peer));
-		if (drawing.elapsedMs < OVERDUE_MS) return undefined;
-		if (absent.length === 0)
-			return { away: [], needed, lacksShares: true, reason: describeMissingShares(needed) };
-		const reason = `the job's random seed needs ${needed} shares of the federation's key, and the connected holders have given too few; the job resumes automatically`;
+	const missingShares = {
+		away: [],
+		needed,
+		lacksShares: true,
+		reason: describeMissingShares(needed),
+	} as const;
+
+	if (elapsedMs >= OVERDUE_MS && connected + absent.length < needed) return missingShares;
+	if (connected < needed) {
+		const reason = `${connected} of the ${holders.length} holders of the federation's key are connected, and ${needed} are needed to draw the job's random seed; the job resumes automatically`;
 		return { away: absent, needed, reason };
 	}
-	const reason = `${connected} of the ${holders.length} holders of the federation's key are connected, and ${needed} are needed to draw the job's random seed; the job resumes automatically`;
-	return { away, needed, reason };
+	if (elapsedMs < OVERDUE_MS) return undefined;
+	// A holder that has just returned needs time to answer, however long the draw has waited for it.
+	if (absent.length === 0) return linkedForMs < OVERDUE_MS ? undefined : missingShares;
+
+	// A connected holder cannot help if it has missed the resharing of the key.
+	const reason = `the job's random seed needs ${needed} shares of the federation's key, and the connected holders have given too few; the job resumes automatically`;
+	return { away: absent, needed, reason };
 }
 
 function describeMissingShares(needed: number): string {
