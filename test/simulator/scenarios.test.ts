@@ -9,8 +9,6 @@ import type { Scenario } from "./scenarios/scenario.ts";
 import { shrinkScenario } from "./scenarios/shrink.ts";
 
 const REGRESSIONS = join(import.meta.dirname, "regressions");
-/** Its packets differ between runs once its partition is mended. The cause is unknown. */
-const INEXACT = "a-start-names-the-key-holder-that-it-lacks.json";
 const TIMEOUT_MS = 600_000;
 
 function listSeeds(first: number, last: number): number[] {
@@ -91,10 +89,10 @@ describe("scenarios", { tags: ["slow"], timeout: TIMEOUT_MS }, () => {
 		await expectPassed(generateScenario(seed), `--seed ${seed}`);
 	});
 
-	it.for(readdirSync(REGRESSIONS))("%s passes, and replays", async (name) => {
+	it.for(readdirSync(REGRESSIONS))("%s passes, and replays exactly", async (name) => {
 		const path = join(REGRESSIONS, name);
 		const play = () => expectPassed(JSON.parse(readFileSync(path, "utf8")), `--file ${path}`);
-		expect(compareRuns(await play(), await play())).toMatch(name === INEXACT ? /^(exact|alike)$/ : /^exact$/);
+		expect(compareRuns(await play(), await play())).toBe("exact");
 	});
 
 	it("reports a scenario that does not end in time", async () => {

@@ -1,6 +1,7 @@
 /** Seeded randomness for everything that runs in a scenario. */
 import crypto from "node:crypto";
-import { intercept } from "./process.ts";
+import Module from "node:module";
+import { intercept, runOutside } from "./process.ts";
 
 const BLOCK_BYTES = 4096;
 
@@ -42,6 +43,8 @@ export function simulateRandomness(): void {
 		bytes.set(host.system.random.bytes(bytes.length));
 		return target;
 	});
+	// This is libsodium's source.
+	intercept(globalThis.crypto, "getRandomValues", (_, target) => crypto.randomFillSync(target));
 	intercept(crypto, "randomBytes", ({ host }, length) => Buffer.from(host.system.random.bytes(length)));
 	intercept(crypto, "randomInt", ({ host }, first: number, second?: number) => {
 		const [least, bound] = second === undefined ? [0, first] : [first, second];
@@ -52,4 +55,10 @@ export function simulateRandomness(): void {
 		return digits.replace(/(.{8})(.{4})(.{3})(.{3})(.{12})/, "$1-$2-4$3-8$4-$5");
 	});
 	intercept(Math, "random", ({ host }) => host.system.random.uniform());
+
+	// TensorFlow.js draws a number while it loads, which only the first scenario to need it would take from its stream.
+	const modules = Module.prototype as unknown as { _compile(...given: unknown[]): unknown };
+	intercept(modules, "_compile", function (_, ...given) {
+		return runOutside(() => this._compile(...given));
+	});
 }
