@@ -10,6 +10,7 @@ import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
+import type { OutOfReach } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
 import type { MemberAnswer } from "../state/memberAnswers.ts";
 import { describeMisfits } from "./fileNotices.ts";
@@ -32,7 +33,10 @@ interface Known {
 	readonly nowMs: number;
 }
 
-type Finding = Pick<JobNow, "step" | "message" | "cause"> & Pick<Wait, "awaited">;
+interface Finding extends Pick<JobNow, "step" | "message">, Pick<Wait, "awaited"> {
+	/** Absent while the job is working. Its members are the awaited ones, unless it names others. */
+	readonly cause?: Pick<JobCause, "code"> & Partial<JobCause>;
+}
 
 /** Every role reads this, so it does not say why. */
 const HELD_HERE =
@@ -76,11 +80,12 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 	if (!isOpen && !started?.start.participants.some(({ response }) => response.peer === known.self))
 		return undefined;
 	const { wait, connected, nowMs } = known;
-	const { awaited, ...found } = findingOf(job, known);
+	const { awaited, cause, ...found } = findingOf(job, known);
 	const partOf = partsIn(job, known);
 	const owing = new Set(awaited);
 	return {
 		...found,
+		cause: { code: "working", members: [...awaited], ...cause },
 		// The last round's result is certified by one more decision.
 		round: job.run && Math.min(wait?.round ?? job.run.round, traitsOf(job.spec).rounds - 1),
 		seconds: wait?.sinceMs === undefined ? undefined : (nowMs - wait.sinceMs) / 1000,
@@ -152,10 +157,14 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	if (job.participants !== undefined) {
 		if (answers.has(self)) return whileJoining(members, job, known);
 		const joining = waiting("approval", [self], "decide whether to join the running job", job, known);
-		return withCause(joining, "approval");
+		return { ...joining, cause: { code: "approval" } };
 	}
 	if (!answers.has(self) && !known.isLeftToPerson)
-		return working("preparation", [self], "This node is checking the job against its policy.");
+		return {
+			step: "preparation",
+			awaited: [self],
+			message: "This node is checking the job against its policy.",
+		};
 
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	const needed = job.agreement.acceptancesNeeded;
@@ -165,20 +174,19 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 			accepted.length < needed
 				? `decide: ${accepted.length} of ${needed} needed approvals`
 				: `answer: ${whyAwaited(job)}`;
-		return withCause(waiting("approval", awaited, owed, job, known), "approval", needed);
+		return { ...waiting("approval", awaited, owed, job, known), cause: { code: "approval", needed } };
 	}
 
 	const away = accepted.filter((peer) => !connected.has(peer));
 	if (accepted.length - away.length < needed) {
-		const owed = `reconnect: the job needs ${needed} approving members to start`;
-		return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
+		const reason = `the job needs ${needed} approving members to start`;
+		return describeUnreachable({ away, reason, needed }, job, known);
 	}
 
 	const lacked = job.agreement.awaited.filter((peer) => !connected.has(peer));
-	if (lacked.length === 0)
-		return working("start", [], "Enough members have approved. They are agreeing on the participants.");
-	const owed = `reconnect: ${whyAwaited(job)}`;
-	return withCause(waiting("quorum", lacked, owed, job, known), "members_unreachable");
+	if (lacked.length > 0) return describeUnreachable({ away: lacked, reason: whyAwaited(job) }, job, known);
+	const message = "Enough members have approved. They are agreeing on the participants.";
+	return { step: "start", awaited: [], message };
 }
 
 /** A quorum of the charter's members decides who joins. */
@@ -186,9 +194,9 @@ function whileJoining(members: readonly PeerId[], job: JobRuntime, known: Known)
 	const needed = quorum(electorateOf(job.charter));
 	const away = members.filter((peer) => !known.connected.has(peer));
 	if (away.length === 0 || members.length - away.length >= needed)
-		return working("start", [], "This organization is joining the job.");
-	const owed = `reconnect: ${needed} members must agree that this organization joins the job`;
-	return withCause(waiting("quorum", away, owed, job, known), "members_unreachable", needed);
+		return { step: "start", awaited: [], message: "This organization is joining the job." };
+	const reason = `${needed} members must agree that this organization joins the job`;
+	return describeUnreachable({ away, reason, needed }, job, known);
 }
 
 function afterStart(job: JobRuntime, known: Known): Finding {
@@ -196,33 +204,33 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 	const place = queue.indexOf(job.jobId) + 1;
 	if (place > 0) {
 		const message = `This node must first finish another job. This job is number ${place} in its queue.`;
-		return withCause(working("queue", [self], message), "queue");
+		return { step: "queue", awaited: [self], message, cause: { code: "queue" } };
 	}
 	const outOfReach = job.outOfReach();
 	if (outOfReach !== undefined) {
-		const { away, excluded, needed, reason, lacksShares } = outOfReach;
-		if (lacksShares) return withCause(working("beacon", [self], `${reason}.`), "key_shares", needed);
-		if (excluded !== undefined)
-			return withCause(working("quorum", excluded, `${reason}.`), "members_excluded", needed);
-		return withCause(
-			waiting("quorum", away, `reconnect: ${reason}`, job, known),
-			"members_unreachable",
-			needed,
-		);
+		const { excluded, needed, reason, lacksShares } = outOfReach;
+		const message = `${reason}.`;
+		if (lacksShares)
+			return { step: "beacon", awaited: [self], message, cause: { code: "key_shares", needed } };
+		if (excluded === undefined) return describeUnreachable(outOfReach, job, known);
+		return { step: "quorum", awaited: excluded, message, cause: { code: "members_excluded", needed } };
 	}
-	if (job.run === undefined)
-		return working("preparation", [self], "This node is planning the job, to start or resume it.");
+	if (job.run === undefined) {
+		const message = "This node is planning the job, to start or resume it.";
+		return { step: "preparation", awaited: [self], message };
+	}
 
 	const found = inRound(wait, job, known);
 	if (job.awaitsAgreement) return { ...found, cause: { code: "consent", members: [self] } };
 
 	const isEndless = ENDLESS_STEPS.includes(found.step);
 	const areAway = found.awaited.length > 0 && found.awaited.every((peer) => !known.connected.has(peer));
-	return isEndless && areAway ? withCause(found, "members_unreachable") : found;
+	return isEndless && areAway ? { ...found, cause: { code: "members_unreachable" } } : found;
 }
 
 function inRound(wait: Wait | undefined, job: JobRuntime, known: Known): Finding {
-	if (wait === undefined) return working("computation", [], "The computation is in progress.");
+	if (wait === undefined)
+		return { step: "computation", awaited: [], message: "The computation is in progress." };
 	const { step, coordinator = known.self, awaited } = wait;
 	if (step === "input" && awaited.length > 0) return waitingForInputs(wait, job, known);
 	if (awaited.length > 0) return waiting(step, awaited, OWED[step], job, known);
@@ -258,21 +266,22 @@ function waiting(
 	const others = awaited.filter((peer) => peer !== known.self);
 	const names = others.map((peer) => `${organizationOf(charter, peer)}${remarkOn(peer, known)}`);
 	const forOthers = `Waiting for ${awaitedText(names) || "the others"} to ${owed}.`;
-	if (others.length === awaited.length) return working(step, awaited, forOthers);
+	if (others.length === awaited.length) return { step, awaited, message: forOthers };
 
 	// A node never says that it waits for itself.
 	const here = `${step === "approval" ? "This organization" : "This node"}${remarkOn(known.self, known)}`;
-	if (others.length === 0) return working(step, awaited, `${here} has yet to ${owed}.`);
+	if (others.length === 0) return { step, awaited, message: `${here} has yet to ${owed}.` };
 	const alsoOwed = step === "approval" ? "decide" : "do so too";
-	return working(step, awaited, `${forOthers} ${here} has yet to ${alsoOwed}.`);
+	return { step, awaited, message: `${forOthers} ${here} has yet to ${alsoOwed}.` };
 }
 
-function working(step: JobNow["step"], awaited: readonly PeerId[], message: string): Finding {
-	return { step, awaited, message, cause: { code: "working", members: [...awaited] } };
-}
-
-function withCause(found: Finding, code: JobCause["code"], needed?: number): Finding {
-	return { ...found, cause: { ...found.cause, code, ...(needed !== undefined && { needed }) } };
+function describeUnreachable(
+	{ away, reason, needed }: Pick<OutOfReach, "away" | "reason"> & { readonly needed?: number },
+	job: JobRuntime,
+	known: Known,
+): Finding {
+	const found = waiting("quorum", away, `reconnect: ${reason}`, job, known);
+	return { ...found, cause: { code: "members_unreachable", ...(needed !== undefined && { needed }) } };
 }
 
 function remarkOn(peer: PeerId, known: Known): string {
