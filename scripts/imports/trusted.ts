@@ -26,7 +26,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 			...under("src/privacy/", "kernel/ values"),
 			...under("src/jobs/", "kernel/ disclose localJob passes jobCache"),
 			...under("src/statistics/", "exactSummation sumOf"),
-			...under("node/jobs/tasks/", "roundCharges hardLimit"),
+			...under("node/jobs/tasks/", "roundCharges roundCosts hardLimit"),
 		],
 	},
 	{

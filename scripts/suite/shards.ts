@@ -258,7 +258,7 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["model/**"],
 		sources: [
 			"protocols/{aggregation,decision,training}",
-			"node/{budget,jobs/runs/training,jobs/tasks/roundCharges.ts,machineDriver.ts}",
+			"node/{budget,jobs/runs/training,jobs/tasks/roundCharges.ts,jobs/tasks/roundCosts.ts,machineDriver.ts}",
 			"src/privacy/budget",
 			"test/{adversary,model}",
 			"testnet/simulate",

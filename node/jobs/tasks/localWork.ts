@@ -60,7 +60,8 @@ import { JobUses } from "./jobUse.ts";
 import type { KeyTasks } from "./keyTasks.ts";
 import type { LocalStates } from "./localStates.ts";
 import { requirePinnedData } from "./pinnedData.ts";
-import { type ChargedJob, RoundCharges, requireAccounted } from "./roundCharges.ts";
+import { RoundCharges } from "./roundCharges.ts";
+import { type ChargedJob, requireAccounted } from "./roundCosts.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "./trainingTasks.ts";
 
 /** Longer than any reasonable plan takes. A job whose planning times out is refused. */

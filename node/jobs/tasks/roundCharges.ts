@@ -8,13 +8,9 @@ import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { randomBytes } from "../../../crypto/primitives/random.ts";
-import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { exactItems } from "../../../src/jobs/disclosure.ts";
+import { traitsOf } from "../../../src/catalog/techniques.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
-import { knownShares, type Participation } from "../../../src/jobs/participation.ts";
 import { isPrivateWithoutMasks } from "../../../src/jobs/smallSums.ts";
-import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { composed } from "../../../src/privacy/accounting/events.ts";
 import { type ChargeRequest, type ChargeView, isFree } from "../../../src/privacy/budget/charges.ts";
 import { chargesReleased, chargesToRefund, STANDING } from "../../../src/privacy/budget/settlement.ts";
@@ -26,13 +22,22 @@ import { type Draw, type Setting, samplerDistanceOf } from "../../../src/privacy
 import type { Noised, Released } from "../../../src/privacy/kernel/opaque.ts";
 import { fitsPlan } from "../../../src/privacy/kernel/plannedCharges.ts";
 import { sealByProtocol, unseal } from "../../../src/privacy/kernel/sealing.ts";
-import { MAX_SAMPLER_DISTANCE, TABLE_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
+import { MAX_SAMPLER_DISTANCE } from "../../../src/privacy/slack.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { chargedTo } from "../../data/deliveries/selection.ts";
 import type { Standing } from "../admission/standing.ts";
 import { hasHardLimit } from "./hardLimit.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
+import {
+	type ChargedJob,
+	chargeRequests,
+	chooseSamplerDistance,
+	isNoiseAlone,
+	settingOf,
+} from "./roundCosts.ts";
+
+export type { ChargedJob };
 
 /** A contribution that was computed and may be released. */
 export interface Contribution {
@@ -50,16 +55,6 @@ interface HeldContribution extends Omit<Contribution, "output"> {
 	readonly draws: readonly Draw[];
 	/** The participations that this contribution's charge pays for. They are the same for every attempt. */
 	pays?: readonly string[];
-}
-
-export interface ChargedJob {
-	readonly jobId: string;
-	readonly spec: ResolvedSpecification;
-	readonly submitter: PeerId;
-	readonly participation: Participation;
-	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
-	/** The charter's minimum, for records that are counted only in training. */
-	readonly minimumRecords?: number;
 }
 
 interface RoundChargesOptions {
@@ -405,53 +400,6 @@ export class RoundCharges {
 	}
 }
 
-function isNoiseAlone({ spec }: ChargedJob, draws: readonly Draw[]): boolean {
-	const readsNothing = (draw: Draw) => draw.kind === "gaussian" && draw.mechanism.reads.length === 0;
-	return draws.length > 0 && draws.every(readsNothing) && hasHardLimit(spec);
-}
-
-/**
- * With participants to spare, a fast session draws its noise in other sizes than a full one. A charge that is used again
- * after a restart must cover either, so it takes the bound of all sizes.
- */
-function chooseSamplerDistance({ spec, participation }: ChargedJob, draws: readonly Draw[]): number {
-	const maySplit = participation.participants > participation.minimumSurvivors;
-	const bound = maySplit && hasHardLimit(spec) ? TABLE_SAMPLER_DISTANCE : 0;
-	return Math.max(samplerDistanceOf(draws), bound);
-}
-
-/** The plans that have passed, because building a statement in every round is slow. */
-const accounted = new WeakSet<JobPlan>();
-
-/**
- * Call it before a job gets any record.
- * @throws AlthingError `privacy.unpaid` unless the job has a charge, or states that it reveals exact values
- */
-export function requireAccounted({ spec, plan }: Pick<ChargedJob, "spec" | "plan">): void {
-	if (accounted.has(plan)) return;
-	const isExact = traitsOf(spec).promise === undefined;
-	if ((isExact ? exactItems(disclosureOf(spec)) : plan.total).length === 0)
-		throw new AlthingError(
-			"privacy.unpaid",
-			"The job got no records, because it neither has a charge nor states an exact disclosure. This is a bug in the technique; please report it.",
-		);
-	accounted.add(plan);
-}
-
-/** Returns the public facts from which the kernel derives what a round's noise costs. */
-export function settingOf(
-	{ spec, participation }: Pick<ChargedJob, "spec" | "participation">,
-	newParticipations: number,
-): Setting {
-	const known = knownShares(participation);
-	const shares = {
-		honest: participation.minimumSurvivors - known,
-		contributors: participation.participants,
-		known,
-	};
-	return { promise: traitsOf(spec).promise, shares, newParticipations };
-}
-
 /** @throws AlthingError `privacy.misuse` if the ledger, or the job's reported epsilon, would count less than the requests */
 function requireCountedInFull(
 	requests: readonly ChargeRequest[],
@@ -465,22 +413,4 @@ function requireCountedInFull(
 	const mayDiffer = promise?.coversOrganization || draws.some(({ kind }) => kind === "protocol");
 	if (!mayDiffer && requests.some(({ stated }) => stated !== undefined))
 		throw misuse("a charge states another cost than it pays");
-}
-
-function chargeRequests(
-	{ plan, spec, jobId, submitter }: ChargedJob,
-	release: Parameters<ChargedJob["plan"]["charges"]>[0],
-	chargeId: string,
-	attempt: number,
-): ChargeRequest[] {
-	const requests = plan.charges(release).map(({ standing = false, ...cost }) => ({
-		...cost,
-		dataset: spec.data.set,
-		jobId,
-		round: release.round,
-		attempt,
-		chargeId: `${chargeId}/${cost.partition}${standing ? STANDING : ""}`,
-		analyst: submitter,
-	}));
-	return withUnit(requests, traitsOf(spec).promise);
 }

@@ -3,7 +3,7 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import { maximumStateBytes } from "../../../node/jobs/runs/training/stateSource.ts";
-import { settingOf } from "../../../node/jobs/tasks/roundCharges.ts";
+import { settingOf } from "../../../node/jobs/tasks/roundCosts.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { JobCache } from "../../../src/jobs/jobCache.ts";
 import type { LocalJob } from "../../../src/jobs/localJob.ts";

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { settingOf } from "../../../../node/jobs/tasks/roundCharges.ts";
+import { settingOf } from "../../../../node/jobs/tasks/roundCosts.ts";
 import { sumSample } from "../../../../src/jobs/kernel/sampleSums.ts";
 import { Sampler, type SampleSource } from "../../../../src/jobs/kernel/samples.ts";
 import type { WriteRow } from "../../../../src/jobs/kernel/statistic.ts";

@@ -1,6 +1,6 @@
 /** `privacy.tightNoise`: who gets it, what it changes in a plan, and that the sites keep to that plan. */
 import { describe, expect, it } from "vitest";
-import { settingOf } from "../../../../node/jobs/tasks/roundCharges.ts";
+import { settingOf } from "../../../../node/jobs/tasks/roundCosts.ts";
 import { fastSetOf } from "../../../../protocols/aggregation/fast/rules.ts";
 import { BatchedTrainer } from "../../../../src/learning/engine/batchedTrainer.ts";
 import { createOnnxBackend } from "../../../../src/learning/engine/onnxBackend.ts";
