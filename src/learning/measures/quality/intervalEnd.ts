@@ -11,12 +11,36 @@ export function findIntervalEnd(
 	limit: number,
 	isPlausible: (value: number) => boolean,
 ): number {
-	const place = (step: number) => estimate + ((limit - estimate) * step) / STEPS;
 	let step = 1;
-	while (step <= STEPS && isPlausible(place(step))) step++;
+	while (step <= STEPS && isPlausible(placeStep(estimate, limit, step))) step++;
+	return bisectStep(estimate, limit, step, isPlausible);
+}
+
+/** Like {@link findIntervalEnd}, for a test that may accept values again beyond those that it rejects. */
+export function findOutermostEnd(
+	estimate: number,
+	limit: number,
+	isPlausible: (value: number) => boolean,
+): number {
+	let step = STEPS;
+	while (step > 0 && !isPlausible(placeStep(estimate, limit, step))) step--;
+	return bisectStep(estimate, limit, step + 1, isPlausible);
+}
+
+function placeStep(estimate: number, limit: number, step: number): number {
+	return estimate + ((limit - estimate) * step) / STEPS;
+}
+
+/** Returns the end between a rejected step and the one before it. A step beyond the last gives `limit`. */
+function bisectStep(
+	estimate: number,
+	limit: number,
+	step: number,
+	isPlausible: (value: number) => boolean,
+): number {
 	if (step > STEPS) return limit;
 
-	let [inside, outside] = [place(step - 1), place(step)];
+	let [inside, outside] = [placeStep(estimate, limit, step - 1), placeStep(estimate, limit, step)];
 	for (let bisection = 0; bisection < MAX_BISECTIONS; bisection++) {
 		if (Math.abs(outside - inside) <= TOLERANCE * Math.abs(outside - estimate)) break;
 		const middle = (inside + outside) / 2;

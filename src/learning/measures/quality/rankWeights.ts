@@ -39,6 +39,11 @@ const DEPARTURE = 0.4;
 const STRAY_SHARE = 0.008;
 /** The family's curves degenerate at an AUC of 0 or 1. */
 const MAX_AREA = 0.98;
+/**
+ * At an AUC of 1, departures beyond the other records are those of a family with this density, per unit of log-odds. It was
+ * chosen by simulation, as was the power in {@link findPlateauShares}.
+ */
+const PLATEAU_DENSITY = 1.5;
 
 /** Returns the weights that best tell a mean rank of `area` from one of `rival`. */
 export function chooseRankWeights(ranked: RankedRecords, area: number, rival: number): RankWeights {
@@ -46,9 +51,11 @@ export function chooseRankWeights(ranked: RankedRecords, area: number, rival: nu
 	const ranks = toMidRanks(others);
 	const expected = followFamily(others, ranks, area);
 	const slope = followFamily(others, ranks, rival).map((share, knot) => share - expected[knot]!);
+	const plateau = findPlateauShares(ranks, area);
 	const departures = expected.map(
 		(share, knot) =>
-			squared(DEPARTURE * Math.max(share, shares[knot]!)) / SCORE_STEP + squared(STRAY_SHARE) * SCORE_STEP,
+			squared(DEPARTURE * Math.max(share, shares[knot]!, plateau[knot]!)) / SCORE_STEP +
+			squared(STRAY_SHARE) * SCORE_STEP,
 	);
 
 	const centre = dot(expected, ranks);
@@ -63,6 +70,17 @@ export function chooseRankWeights(ranked: RankedRecords, area: number, rival: nu
 			weights.map((weight, knot) => squared(weight - target[knot]!)),
 		),
 	};
+}
+
+/**
+ * Returns a share for each knot beyond nearly all other records, and 0 for the rest. The ranks hardly change there, so an AUC
+ * near 0 or 1 does not say at which of these knots the records lie, and the weights must be right at all of them.
+ */
+function findPlateauShares(ranks: readonly number[], area: number): number[] {
+	const lead = Math.abs(2 * area - 1);
+	const share = PLATEAU_DENSITY * SCORE_STEP * squared(squared(lead * lead * lead));
+	const edge = clamp(area, 1 - MAX_AREA, MAX_AREA);
+	return ranks.map((rank) => ((area > 0.5 ? rank > edge : rank < edge) ? share : 0));
 }
 
 /**

@@ -11,7 +11,7 @@ import { clamp } from "../../../statistics/clamp.ts";
 import { dot, squared } from "../arithmetic.ts";
 import { Z_95 } from "../shares.ts";
 import { boundUnresolvedPairs, productAt } from "./closeScores.ts";
-import { findIntervalEnd } from "./intervalEnd.ts";
+import { findOutermostEnd } from "./intervalEnd.ts";
 import { SCORE_KNOTS } from "./knots.ts";
 import { chooseRankWeights, toMidRanks, toShares } from "./rankWeights.ts";
 import { type Ranking, type ScoreCurves, traceRoc } from "./scoreCurves.ts";
@@ -104,6 +104,7 @@ function estimateMeanRank(rare: Outcome, common: Outcome): Omit<Ranking, "unreso
 	const sampling =
 		findSamplingFactor(rare, common.midRanks, centre) + findSamplingFactor(common, beating, centre);
 	const overshoot = value - centre;
+	// Each AUC has its own weights. If the noise hides where the records lie, a near one can be rejected and the true one not.
 	const isPlausible = (area: number) => {
 		const rival =
 			area < centre ? Math.max(centre, area + RIVAL_DISTANCE) : Math.min(centre, area - RIVAL_DISTANCE);
@@ -115,8 +116,8 @@ function estimateMeanRank(rare: Outcome, common: Outcome): Omit<Ranking, "unreso
 	return {
 		value,
 		interval: [
-			Math.min(value, findIntervalEnd(centre, 0, isPlausible)),
-			Math.max(value, findIntervalEnd(centre, 1, isPlausible)),
+			Math.min(value, findOutermostEnd(centre, 0, isPlausible)),
+			Math.max(value, findOutermostEnd(centre, 1, isPlausible)),
 		],
 		noiseReach: Z_95 * Math.sqrt(measureNear(centre, findRival(centre)).noise),
 	};

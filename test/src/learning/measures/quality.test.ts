@@ -40,8 +40,8 @@ function tallied(predictions: Predictions, width = 1, centre = 0): QualityTally 
 }
 
 /** Returns the tally as it is released, and the variance of its noise. */
-function noised(tally: QualityTally): [QualityTally, number] {
-	const deviation = MULTIPLIER * Math.sqrt(tally.squaredNorm);
+function noised(tally: QualityTally, multiplier = MULTIPLIER): [QualityTally, number] {
+	const deviation = multiplier * Math.sqrt(tally.squaredNorm);
 	tally.sums.set(
 		mapTotals({ layout: tally.layout(), totals: tally.sums }).map((sum) => sum + deviation * normal()),
 	);
@@ -212,6 +212,23 @@ type Draw = () => [output: number, label: number];
 function calibrated(logOdds: number): ReturnType<Draw> {
 	return [sigmoid(logOdds), Number(random() < sigmoid(logOdds))];
 }
+
+it.each([0, 1])("covers an AUC near 1 if class %i is rare, in a sum of two", { tags: "slow" }, (rare) => {
+	// Two normal distributions this far apart have the AUC Phi(3.3 / sqrt 2).
+	const [distance, truth, rate] = [3.3, 0.9902, 0.03];
+	const draw: Draw = () => {
+		const isRare = random() < rate;
+		const logOdds = distance * (normal() + (isRare ? distance : -distance) / 2) + Math.log(rate / (1 - rate));
+		return [sigmoid(rare === 1 ? logOdds : -logOdds), isRare ? rare : 1 - rare];
+	};
+	// Both members add the whole noise of a final evaluation that has only a part of epsilon 2.
+	const runs = Array.from({ length: 100 }, () =>
+		classQualityOf(...noised(tallied(drawn(2, 800, draw)), 4.2)),
+	);
+	const shown = runs.flatMap((run) => run?.auc ?? []);
+	expect(shown.length).toBeGreaterThan(40);
+	expect(coverage(shown, truth)).toBeGreaterThan(0.9);
+});
 
 it.each<[string, "auc" | "logLoss", number, Draw]>([
 	[
