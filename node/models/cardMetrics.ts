@@ -97,7 +97,8 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 		];
 	const measured = `The metrics were measured on ${whoseRecords(spec)}, and belong to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
 	const hasNoise = privacy.mechanism !== "none";
-	const covered = intervalNote(shown, { hasNoise, unit: "unit" in privacy ? privacy.unit : undefined });
+	const unit = "unit" in privacy ? privacy.unit : undefined;
+	const covered = intervalNote(shown, { hasNoise, unit, label: spec.data.description.label });
 	const caveats = listMetricCaveats([shown], hasNoise);
 	if (!hasNoise) return [measured, ...(covered === "" ? [] : [covered]), ...caveats];
 	return [

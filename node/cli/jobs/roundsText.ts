@@ -167,7 +167,7 @@ function finalQuality(job: JobDetail, evaluation: RoundView): string[] {
 	const rows = evaluation.testRecords === undefined ? [] : qualityRows(evaluation, label);
 	if (rows.length === 0) return [finalEvaluationText(evaluation)];
 	const notes = [
-		intervalNote(evaluation, { hasNoise: job.promise !== undefined, unit: job.promise?.unit }),
+		intervalNote(evaluation, { hasNoise: job.promise !== undefined, unit: job.promise?.unit, label }),
 		...verdictsOn(evaluation, label).map((verdict) => `warning: ${printable(verdict)}`),
 	];
 	return [`${finalHeading(evaluation)}:\n${qualityTable(rows)}`, notes.join("\n")];

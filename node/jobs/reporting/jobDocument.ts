@@ -188,9 +188,9 @@ function resultBlocks(job: JobDetail): Block[] {
 			baseline ? `${model}; baseline ${baseline}` : model,
 		],
 	);
-	const covered = { hasNoise: job.promise !== undefined, unit: job.promise?.unit };
+	const covered = { hasNoise: job.promise !== undefined, unit: job.promise?.unit, label: labelOfJob(job) };
 	const judged =
-		quality.length === 0 ? [] : [intervalNote(measured!, covered), ...verdictsOn(measured!, labelOfJob(job))];
+		quality.length === 0 ? [] : [intervalNote(measured!, covered), ...verdictsOn(measured!, covered.label)];
 	const facts = [...labeled(values), ...trained, ...against];
 	return [
 		...warnings.map(warningBlock),

@@ -24,7 +24,7 @@ export function Quality({
 	return (
 		<Section
 			title="Quality on the test set"
-			description={intervalNote(metrics, { hasNoise: guarantee !== undefined, unit: guarantee?.unit })}
+			description={intervalNote(metrics, { hasNoise: guarantee !== undefined, unit: guarantee?.unit, label })}
 		>
 			{verdictsOn(metrics, label).map((verdict) => (
 				<Notice key={verdict} tone="warning">

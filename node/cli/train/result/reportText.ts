@@ -90,5 +90,5 @@ function qualityLines(trained: Trained): string[] {
 	const rows = qualityRows(trained, label);
 	const why = trained.performanceSections?.[0]?.summary ?? [];
 	if (rows.length === 0) return [["The model was not evaluated.", ...why].join(" ")];
-	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: isPrivate(trained), unit })];
+	return [qualityTable(rows), "", intervalNote(trained, { hasNoise: isPrivate(trained), unit, label })];
 }

@@ -1,5 +1,6 @@
 /** A final model's quality in words: each measure beside its baseline, what the intervals cover, and warnings. */
 
+import { MAX_RANKED_CLASSES } from "../../../learning/measures/quality/qualityTally.ts";
 import type { Interval } from "../../../statistics/presentation/digits.ts";
 import {
 	accuracyText,
@@ -195,10 +196,16 @@ function observedName(label: ShownLabel | undefined): string {
 	return hasManyClasses(label) ? "the accuracy" : "the true rate";
 }
 
-/** Says what the intervals of a final evaluation cover. Empty if it has none. */
+interface NoteSetting {
+	readonly hasNoise: boolean;
+	readonly unit?: string | undefined;
+	readonly label?: ShownLabel | undefined;
+}
+
+/** Says what the intervals of a final evaluation cover, and which metrics the noise hides. Empty if it has no intervals. */
 export function intervalNote(
 	metrics: ShownMetrics,
-	{ hasNoise, unit = "record" }: { readonly hasNoise: boolean; readonly unit?: string | undefined },
+	{ hasNoise, unit = "record", label }: NoteSetting,
 ): string {
 	const { testRecords, accuracyInterval, meanErrorInterval, meanError, countsPersons, coversSampling } =
 		informative(metrics);
@@ -209,11 +216,29 @@ export function intervalNote(
 	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
 	const once = countsPersons ? "Each person counts once, with the mean of their rows. " : "";
 	const isLossCapped = (meanError ?? ofSurvival) === undefined && (hasNoise || !coversSampling);
-	const cap = isLossCapped ? " A record adds at most 8 to the log loss." : "";
+	const cap = isLossCapped && !metrics.lossTooNoisy ? " A record adds at most 8 to the log loss." : "";
 	if (!hasNoise)
 		return `${once}The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
-	return `${once}The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${describeTail(metrics)}`;
+	return `${once}The 95 % intervals cover the privacy noise and the sampling error of about ${count} ${tested}.${cap}${describeTail(metrics)}${explainHidden(metrics, label)}`;
+}
+
+/** Names the metrics of a classifier with noise that its table lacks. The verdicts explain those of other models. */
+function explainHidden(metrics: ShownMetrics, label: ShownLabel | undefined): string {
+	if (metrics.accuracyInterval === undefined) return "";
+
+	const { auc, lossTooNoisy, coversSampling, calibrationIntercept, calibrationSlope } = informative(metrics);
+	const classes = label?.classes?.length ?? 0;
+	// Jobs with a member on version 0.4.0 do not measure the calibration.
+	const hasCalibration = classes === 2 && coversSampling;
+	const hidden = [
+		classes >= 2 && classes <= MAX_RANKED_CLASSES && auc === undefined && "the AUC",
+		lossTooNoisy && "the log loss",
+		hasCalibration && calibrationIntercept === undefined && "the calibration intercept",
+		hasCalibration && calibrationSlope === undefined && "the calibration slope",
+	].filter((name) => typeof name === "string");
+	if (hidden.length === 0) return "";
+	return ` Not shown, because the test set is too small for this much noise: ${hidden.join(", ")}.`;
 }
 
 /** Says how the metrics of a regression with noise treat its largest errors. */

@@ -321,6 +321,27 @@ it("caps the log loss of a certain mistake with noise, and says so", () => {
 	expect(intervalNote(metrics, { hasNoise: true })).toContain("at most 8 to the log loss");
 });
 
+it("names the metrics that the noise hides, and states no cap for a hidden log loss", () => {
+	const setting = { hasNoise: true, label: { kind: "class", classes: ["no", "yes"] } };
+	const whole = {
+		...{ testRecords: 840, coversSampling: true, accuracy: 0.94, accuracyInterval: [0.9, 0.97] as const },
+		...{ auc: 0.9, evaluationLoss: 0.2, calibrationIntercept: 0, calibrationSlope: 1 },
+	};
+	expect(intervalNote(whole, setting)).toMatch(/at most 8 to the log loss\.$/);
+
+	const hidden = {
+		...whole,
+		lossTooNoisy: true,
+		calibrationIntercept: undefined,
+		calibrationSlope: undefined,
+	};
+	expect(intervalNote(hidden, setting)).toMatch(
+		/records\. Not shown, .* noise: the log loss, the calibration intercept, the calibration slope\.$/,
+	);
+	expect(intervalNote({ ...hidden, coversSampling: undefined }, setting)).toMatch(/: the log loss\.$/);
+	expect(intervalNote({ ...whole, aucInterval: [0, 1] }, setting)).toMatch(/: the AUC\.$/);
+});
+
 it("shows only the interval of an estimate at the end of its range", () => {
 	const figures = (metrics: Parameters<typeof qualityRows>[0]) =>
 		qualityRows(metrics).map((row) => row.model);
