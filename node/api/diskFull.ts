@@ -5,14 +5,23 @@ import { AlthingError } from "../../crypto/error.ts";
 export const DISK_FULL = "store.disk_full";
 
 export const FREE_SPACE_REMEDY =
-	"Delete other files on that disk, or enlarge the disk or the quota. You can also export the models that you need, and then remove the models and data of ended jobs with `althing disk free --older-than 0`.";
+	"Delete other files on that disk, or enlarge the disk or the quota. If `althing disk show` lists ended jobs that are large enough, export the models that you need, and remove the data of all ended jobs for good with `althing disk free --older-than 0`.";
 
-export const DISK_FULL_NOTICE = `The disk is full, so jobs are paused or refused. ${FREE_SPACE_REMEDY}`;
+/** Says how much space a node with a full disk needs, in whole MiB, and how to free it. */
+export function describeNeededSpace(neededBytes: number): string {
+	const neededMiB = Math.max(1, Math.ceil(neededBytes / 2 ** 20));
+	return `The node needs about ${neededMiB.toLocaleString("en")} MiB of free space. ${FREE_SPACE_REMEDY}`;
+}
 
 /** A write did not fit. The store is intact, and the same write can succeed later. */
 export class DiskFull extends AlthingError {
 	constructor(cause?: unknown) {
-		super(DISK_FULL, `This node's disk is full. ${FREE_SPACE_REMEDY}`, {}, { cause });
+		super(
+			DISK_FULL,
+			`This node's disk is full, and \`althing status\` says how much space it needs. ${FREE_SPACE_REMEDY}`,
+			{},
+			{ cause },
+		);
 	}
 }
 

@@ -44,7 +44,7 @@ import type { LocalParts } from "./data.ts";
 import { Expiries } from "./expiries.ts";
 import type { Membership } from "./federation.ts";
 import { secretFilesOf } from "./secretFiles.ts";
-import { isDiskTooFull, statusOf } from "./status.ts";
+import { findNeededDiskBytes, statusOf } from "./status.ts";
 
 export interface RunningParts extends LocalParts {
 	readonly membership: Membership;
@@ -74,7 +74,7 @@ export function servicesOf(
 	const status = async () => statusOf(node, federation, jobs);
 	const resources = new Resources({
 		directory,
-		isDiskFull: () => isDiskTooFull(node, jobs),
+		isDiskFull: () => findNeededDiskBytes(node, jobs) !== undefined,
 		pool,
 		budgets,
 		federation,
@@ -277,7 +277,7 @@ async function examined(
 	]);
 	return examineNode({
 		directory,
-		isDiskFull: isDiskTooFull(node, parts.jobs),
+		neededDiskBytes: findNeededDiskBytes(node, parts.jobs),
 		config,
 		federation,
 		budgetTime: budgets.time,

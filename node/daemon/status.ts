@@ -1,6 +1,6 @@
 /** Reports the node's state, to `node.status` and on the health endpoints. */
 
-import { DISK_FULL_NOTICE } from "../api/diskFull.ts";
+import { describeNeededSpace } from "../api/diskFull.ts";
 import type { NodeStatus } from "../api/operations/node.ts";
 import { pausedRenewalText } from "../budget/pausedRenewal.ts";
 import { runningCommit } from "../build.ts";
@@ -11,9 +11,10 @@ import type { Part } from "../lifecycle/lifecycle.ts";
 import { VERSION } from "../version.ts";
 import type { NodeContext } from "./context.ts";
 
-/** Whether writes fail, or a job is paused because too little space is free for it. */
-export function isDiskTooFull({ space }: NodeContext, jobs: AllJobs): boolean {
-	return space.isFull || jobs.waitsForDisk;
+/** Returns the free space that the node needs if writes fail or a job is paused for lack of space, and else undefined. */
+export function findNeededDiskBytes({ space }: NodeContext, jobs: AllJobs): number | undefined {
+	const wanted = jobs.listWantedDiskBytes();
+	return space.isFull || wanted.length > 0 ? space.findNeededBytes(Math.max(0, ...wanted)) : undefined;
 }
 
 export function statusOf(node: NodeContext, federation: Federation, jobs: AllJobs): NodeStatus {
@@ -22,6 +23,7 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 	const pausedRenewal = node.later.budgets && pausedRenewalText(node.later.budgets.time);
 	const [brokenLinks, carriedLinks] = [federation.brokenLinks(), federation.carriedLinks()];
 	const commit = runningCommit();
+	const neededBytes = findNeededDiskBytes(node, jobs);
 	return {
 		peer: node.self.peer,
 		organization: node.config.organization.name,
@@ -42,7 +44,9 @@ export function statusOf(node: NodeContext, federation: Federation, jobs: AllJob
 						...(unconfirmed && { unconfirmed }),
 					},
 		...(pausedRenewal && { pausedRenewal }),
-		...(isDiskTooFull(node, jobs) && { diskFull: DISK_FULL_NOTICE }),
+		...(neededBytes !== undefined && {
+			diskFull: `The disk is full, so jobs are paused or refused. ${describeNeededSpace(neededBytes)}`,
+		}),
 		connectedPeers: (network?.peers() ?? []).filter(({ connected }) => connected).length,
 		...(brokenLinks.length > 0 && { brokenLinks }),
 		...(carriedLinks.length > 0 && { carriedLinks }),

@@ -218,9 +218,9 @@ export class AllJobs implements JobService {
 		return this.#each((jobs) => [jobs.known.running]).reduce((sum, count) => sum + count, 0);
 	}
 
-	/** Whether any job is paused for lack of disk space. */
-	get waitsForDisk(): boolean {
-		return this.#each((jobs) => [jobs.waitsForDisk]).includes(true);
+	/** Returns the disk space that each job needs which is paused for lack of it. */
+	listWantedDiskBytes(): number[] {
+		return this.#each((jobs) => jobs.listWantedDiskBytes());
 	}
 
 	/** Returns each job's use of the worker threads, and the queued jobs. */

@@ -4,14 +4,12 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
-import { DISK_FULL, FREE_SPACE_REMEDY } from "../api/diskFull.ts";
+import { DISK_FULL, describeNeededSpace } from "../api/diskFull.ts";
 import { estimateDiskBytes } from "./admission/resourceLimits.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { CrashCounts } from "./state/crashCounts.ts";
-
-const REASON = `The job is paused, because this node's disk is full. It continues automatically when there is space. ${FREE_SPACE_REMEDY}`;
 
 /** The wait after a second failure in one round, which doubles with each further one. */
 const FIRST_DELAY_MS = 5_000;
@@ -65,19 +63,22 @@ export class DiskPauses {
 		const delayMs = isRepeated ? Math.min(MAX_DELAY_MS, Math.max(FIRST_DELAY_MS, 2 * last.delayMs)) : 0;
 		this.#last.set(job, { round, delayMs, sinceMs: nowMs() });
 
-		withdrawals.note(jobId, { error: new AlthingError(DISK_FULL, REASON), round: Infinity }, nowMs());
+		const remedy = describeNeededSpace(store.space.findNeededBytes(estimateDiskBytes(job.spec)));
+		const reason = `The job is paused, because this node's disk is full. It continues automatically when there is space. ${remedy}`;
+		withdrawals.note(jobId, { error: new AlthingError(DISK_FULL, reason), round: Infinity }, nowMs());
 		void job.pause();
 		void job.guard(async () => {
 			// A paused job cannot be the cause of the next crash.
-			await Promise.all([setWaiting(job, REASON), new CrashCounts(store).clear(jobId)]);
+			await Promise.all([setWaiting(job, reason), new CrashCounts(store).clear(jobId)]);
 		});
 		return true;
 	}
 
-	/** Whether any job is paused for lack of space. It may need more than the node itself does. */
-	get hasPausedJobs(): boolean {
+	/** Returns, for each job that is paused for lack of space, how much it needs beyond what the node itself does. */
+	listWantedBytes(): number[] {
 		const { known, states, withdrawals } = this.#parts;
-		return known.all().some(({ jobId }) => states.isRunning(jobId) && withdrawals.lacksDisk(jobId));
+		const paused = known.all().filter(({ jobId }) => states.isRunning(jobId) && withdrawals.lacksDisk(jobId));
+		return paused.map(({ spec }) => estimateDiskBytes(spec));
 	}
 
 	/** Whether a job is paused, and there is space for it again. */

@@ -97,8 +97,8 @@ export class Jobs implements Omit<JobService, "check"> {
 		return { uses: this.#parts.work.uses.all(), queued: this.#parts.slots.queue };
 	}
 
-	get waitsForDisk(): boolean {
-		return this.#parts.diskPauses.hasPausedJobs;
+	listWantedDiskBytes(): number[] {
+		return this.#parts.diskPauses.listWantedBytes();
 	}
 
 	/** Returns the state with this hash (hex) from a running job's memory, even if it is missing on disk. */

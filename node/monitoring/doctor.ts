@@ -6,7 +6,8 @@
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
 import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
-import { FREE_SPACE_REMEDY } from "../api/diskFull.ts";
+import { bytesText } from "../api/bytesText.ts";
+import { describeNeededSpace, FREE_SPACE_REMEDY } from "../api/diskFull.ts";
 import type { KeyStatus } from "../api/federation/thresholdKey.ts";
 import type { ScheduleView } from "../api/jobs/schedules.ts";
 import type { DoctorReport } from "../api/operations/node.ts";
@@ -42,7 +43,8 @@ interface AccountStanding {
 
 export async function examineNode(node: {
 	readonly directory: string;
-	readonly isDiskFull?: boolean;
+	/** Present if the disk is full. */
+	readonly neededDiskBytes?: number | undefined;
 	readonly config: NodeConfig;
 	readonly federation: Federation;
 	readonly budgetTime: BudgetTime;
@@ -65,7 +67,7 @@ export async function examineNode(node: {
 	readonly witnessing?: readonly Check[] | undefined;
 }): Promise<DoctorReport> {
 	const checks = [
-		await disk(node.directory, node.isDiskFull),
+		await disk(node.directory, node.neededDiskBytes),
 		clock(),
 		...(await membersClocks(node.federation)),
 		...budgetClock(node.budgetTime),
@@ -86,16 +88,17 @@ export async function examineNode(node: {
 	return { healthy: checks.every(({ state }) => state !== "failed"), checks };
 }
 
-async function disk(directory: string, isFull = false): Promise<Check> {
+async function disk(directory: string, neededBytes: number | undefined): Promise<Check> {
+	const isFull = neededBytes !== undefined;
 	const { state, freeBytes } = await diskOf(directory, isFull);
-	const detail = `${(freeBytes / GiB).toFixed(1)} GiB free for ${directory}${isFull ? ", but writes fail and jobs are paused" : ""}`;
+	const detail = `${bytesText(freeBytes)} free for ${directory}${isFull ? ", but writes fail and jobs are paused" : ""}`;
 	if (state === "ok") return { name: "disk", state, detail };
 	const levels = `This check fails below ${MIN_DISK_BYTES / GiB} GiB and warns below ${COMFORTABLE_DISK_BYTES / GiB} GiB, to leave room for checkpoints.`;
 	return {
 		name: "disk",
 		state,
 		detail,
-		remedy: isFull ? FREE_SPACE_REMEDY : `${levels} ${FREE_SPACE_REMEDY}`,
+		remedy: isFull ? describeNeededSpace(neededBytes) : `${levels} ${FREE_SPACE_REMEDY}`,
 	};
 }
 

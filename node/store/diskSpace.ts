@@ -17,6 +17,8 @@ import { ReserveFile } from "./reserveFile.ts";
 const MAX_RESERVE_BYTES = 8 * 2 ** 20;
 /** The largest share of a small disk that the reserve takes. */
 const MAX_RESERVE_SHARE = 1 / 8;
+/** A disk is no longer full once the reserve and the free space together are this many whole reserves. */
+const AMPLE_RESERVES = 1.5;
 const SLICE_BYTES = 32 * 1024;
 /** Left free when the reserve grows, and freed for a start, whose libraries write without {@link DiskSpace.persist}. */
 const SLACK_BYTES = 128 * 1024;
@@ -31,6 +33,8 @@ export class DiskSpace {
 	readonly #listeners = new Set<(isFull: boolean) => void>();
 	readonly #stallListeners = new Set<() => void>();
 	#reserveBytes = 0;
+	/** The part of the reserve that was unspent when it last changed. */
+	#heldBytes = 0;
 	#isFull = false;
 	#wasFull = false;
 	#failures = 0;
@@ -159,6 +163,11 @@ export class DiskSpace {
 		return (await this.#measure()).freeBytes >= sizeBytes + this.#reserveBytes / 2 && !this.#isFull;
 	}
 
+	/** Returns the free space with which a full disk counts as having room for this many bytes again. */
+	findNeededBytes(sizeBytes: number): number {
+		return AMPLE_RESERVES * this.#reserveBytes - this.#heldBytes + sizeBytes;
+	}
+
 	/** Resolves once a write has finished, or as soon as writes are waiting for space. The write may then still fail. */
 	async awaitUnlessStalled(written: Promise<unknown>): Promise<void> {
 		// A race would stay in memory for as long as the write waits.
@@ -188,7 +197,10 @@ export class DiskSpace {
 
 	async #release(sizeBytes: number, keptBytes: number): Promise<boolean> {
 		const heldBytes = (await this.#reserve.measure()) ?? 0;
-		return this.#reserve.shrink(Math.floor(Math.max(keptBytes, heldBytes - sizeBytes)));
+		const leftBytes = Math.floor(Math.max(keptBytes, heldBytes - sizeBytes));
+		const isShrunk = await this.#reserve.shrink(leftBytes);
+		this.#heldBytes = isShrunk ? leftBytes : heldBytes;
+		return isShrunk;
 	}
 
 	/** Grows the reserve as far as the disk allows. Returns whether it is whole, with room to spare. */
@@ -200,7 +212,7 @@ export class DiskSpace {
 		this.#reserveBytes = wholeBytes;
 
 		const heldBytes = (await this.#reserve.measure()) ?? 0;
-		const ampleBytes = 1.5 * wholeBytes;
+		const ampleBytes = AMPLE_RESERVES * wholeBytes;
 		const isAmple = heldBytes + freeBytes >= ampleBytes;
 		// Only a write shows that an exhausted quota has room again.
 		const wantedBytes =
@@ -210,6 +222,7 @@ export class DiskSpace {
 		const reachedBytes = (await this.#reserve.measure()) ?? 0;
 		const keptBytes = isGrown ? reachedBytes : Math.max(heldBytes, reachedBytes - SLACK_BYTES);
 		await this.#reserve.shrink(Math.min(wholeBytes, keptBytes));
+		this.#heldBytes = Math.min(wholeBytes, keptBytes);
 		return isAmple && isGrown;
 	}
 

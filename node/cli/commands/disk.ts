@@ -66,6 +66,10 @@ async function free(
 			? { jobs: names.map((name) => idNamed(known, name) ?? name) }
 			: { endedBefore: new Date(Date.now() - olderThan * DAY_MS).toISOString() };
 	const plan = await node.call("disk.free", { ...selection, dryRun: true }, PATIENTLY);
+	// The operator should see whether a removal can be enough before it is made.
+	const { diskFull } = out.json ? {} : await node.call("node.status", {});
+	if (diskFull !== undefined) out.note(diskFull);
+
 	const isEmpty = plan.jobs.length === 0 && plan.sizeBytes === 0;
 	if (isEmpty || !(yes || isAttended(out))) {
 		const advice = isEmpty ? "" : "\nNothing was removed. To go ahead, repeat the command with --yes.";

@@ -98,12 +98,7 @@ export function percentage(share: number | undefined): string | undefined {
 	return share === undefined ? undefined : `${(100 * share).toFixed(1)} %`;
 }
 
-/** Formats a byte count in binary units. */
-export function bytesText(sizeBytes: number): string {
-	if (sizeBytes < 1024) return `${sizeBytes} B`;
-	const exponent = Math.min(4, Math.floor(Math.log2(sizeBytes) / 10));
-	return `${(sizeBytes / 1024 ** exponent).toFixed(1)} ${["KiB", "MiB", "GiB", "TiB"][exponent - 1]}`;
-}
+export { bytesText } from "../../api/bytesText.ts";
 
 /** Returns an ID prefix that every command accepts in place of the full ID. */
 export function shortId(id: string): string {

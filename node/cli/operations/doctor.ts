@@ -19,6 +19,7 @@ import { Connector } from "../../outbound/connector.ts";
 import { openServerCertificate } from "../../outbound/serverCertificate.ts";
 import { measureDisk } from "../../store/freeSpace.ts";
 import type { Session } from "../common/session.ts";
+import { bytesText } from "../common/text.ts";
 import { checkAdvisories } from "./advisories.ts";
 import { checkHttpPorts, checkServicePorts } from "./listenerChecks.ts";
 import { testReach } from "./reach.ts";
@@ -96,7 +97,7 @@ async function configuration(dataDirectory: string): Promise<Check> {
 async function disk(directory: string): Promise<Check> {
 	try {
 		const { freeBytes } = await measureDisk(directory);
-		const detail = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free`;
+		const detail = `${bytesText(freeBytes)} free`;
 		if (freeBytes >= LOW_DISK_BYTES) return { name: "disk", state: "ok", detail };
 		const state = freeBytes < MIN_DISK_BYTES ? "failed" : "warning";
 		return {

@@ -130,6 +130,6 @@ export async function refusalByDisk(
 	if (await space.hasRoomFor(estimateDiskBytes(spec))) return undefined;
 	return refuse(
 		DISK_FULL,
-		"our node's disk is too full for this job. Submit it again once our operator has freed space, for example with `althing disk free --older-than 0`",
+		"our node's disk is too full for this job. Submit it again once our operator has freed space",
 	);
 }

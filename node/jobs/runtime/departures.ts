@@ -90,7 +90,7 @@ export class Departures {
 	/** Returns the remedy for participants that have stopped a job or have no input. */
 	#advise(job: JobRuntime, stopped: readonly PeerId[]): string {
 		if (stopped.every((peer) => this.#absences.of(job).get(peer) === "disk_full"))
-			return "It continues automatically once space is freed there, for example with `althing disk free --older-than 0`.";
+			return "It continues automatically once space is freed there. At that node, `althing status` says how much is needed.";
 
 		const errors = stopped.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
 		if (errors.length === stopped.length)

@@ -6,7 +6,7 @@ import { Level } from "level";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
-import { isDiskFull } from "../../../node/api/diskFull.ts";
+import { describeNeededSpace, isDiskFull } from "../../../node/api/diskFull.ts";
 import { problemOf } from "../../../node/api/http/problems.ts";
 import { DiskSpace } from "../../../node/store/diskSpace.ts";
 import { isStoreFailure, openStore, type Store } from "../../../node/store/index.ts";
@@ -71,6 +71,19 @@ it("takes only what a record needs from the reserve, and refills it later", asyn
 	expect([space.isFull, await reserveBytes()]).toEqual([false, 8 * MiB]);
 	await reopen();
 	expect([store.recovery.truncatedBytes, await notes().get("a")]).toEqual([0, { text: "kept" }]);
+});
+
+it("needs half a reserve of free space, what it has spent of the reserve, and a job's room", async () => {
+	expect(space.findNeededBytes(0)).toBe(4 * MiB);
+
+	let failures = 2;
+	await failWrites(() => failures-- > 0);
+	await notes().put("a", { text: "kept" });
+	expect(space.findNeededBytes(MiB)).toBe(5 * MiB + 64 * 1024);
+	expect(describeNeededSpace(space.findNeededBytes(MiB))).toContain("needs about 6 MiB of free space");
+
+	await space.check();
+	expect(space.findNeededBytes(0)).toBe(4 * MiB);
 });
 
 it("does not acknowledge a record while it waits, and keeps half of the reserve for the operator", async () => {

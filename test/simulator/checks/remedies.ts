@@ -97,9 +97,12 @@ export class Operator {
 			if (fault.step.kind === "fullDisk" && fault.step.keepsFilling)
 				run.simulation.after(COMMAND_MS, () => this.#repair([fault]));
 
-		const printed = /`althing (disk free[^`]*)`/.exec(job.now.message)?.[1];
+		// A partner's status refers to that of the node, which may have found space since.
+		const isReferred = job.now.message.includes("`althing status`");
+		const advice = isReferred ? (await ask(site, "node.status", {}))?.diskFull : job.now.message;
+		const printed = /`althing (disk free[^`]*)`/.exec(advice ?? "")?.[1];
 		if (printed !== undefined) await this.#command(job, site, ...printed.split(" "), "--yes");
-		else if (this.#isNew(`unprinted ${job.id}`))
+		else if (advice !== undefined && this.#isNew(`unprinted ${job.id}`))
 			this.violations.push({
 				code: "explanation.no_remedy",
 				message: `${describeStatus(job)} It prints no command.`,

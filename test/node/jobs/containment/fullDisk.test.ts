@@ -42,7 +42,9 @@ it("resumes a job whose round could not be recorded", async () => {
 	const onRound = vi.fn(async () => {}).mockRejectedValueOnce(new DiskFull());
 	await full.start({ onRound });
 	const job = await full.submit();
-	expect((await full.until(job, "waiting")).reason).toContain("disk is full");
+	expect((await full.until(job, "waiting")).reason).toMatch(
+		/disk is full.*needs about \d+ MiB of free space/,
+	);
 
 	await full.checkUntil(job, { state: "completed" });
 	expect(await full.jobs.show({ job })).toMatchObject({ answer: { members: 3 } });

@@ -102,7 +102,7 @@ test.each<[string, Situation, string, string[]]>([
 
 test("a member's remedy is given although another is not connected", async () => {
 	const status = await findStatus({ terms: TWO_OF_THREE, answers: { b: "disk_full" }, away: ["c"] });
-	expect(status?.message).toMatch(/paused at B for lack of disk space\..*althing disk free.*also lacks C/);
+	expect(status?.message).toMatch(/paused at B for lack of disk space\..*althing status.*also lacks C/);
 });
 
 // Spec: RND-13
