@@ -19,9 +19,13 @@ export function accountView(ledger: BudgetLedger, id: string): BudgetAccount {
 	const endsAt = periodEndsAt(account);
 	const frozenBy = freezeAbove(ledger, account);
 	const unattributed = kind === "job" ? [] : [...new Set(ledger.unattributed.map(({ dataset }) => dataset))];
+	const sharedBy = [...ledger.registrations].flatMap(([name, registration]) =>
+		registration.account === id && name !== id ? name : [],
+	);
 	return {
 		account: id,
 		kind,
+		...(sharedBy.length > 0 && { sharedBy }),
 		...(parent === undefined ? {} : { parent }),
 		epsilon: limits.epsilon,
 		delta: limits.delta,
@@ -85,13 +89,9 @@ const CHARGES_PER_PAGE = 1000;
 export function budgetView(ledger: BudgetLedger, id: string, before = Infinity): Budget {
 	const { charges, count } = ledger.totals.latestCharges(id, CHARGES_PER_PAGE, before);
 	const olderCharges = Math.min(before, count) - charges.length;
-	const sharedBy = [...ledger.registrations].flatMap(([name, { account }]) =>
-		account === id && name !== id ? name : [],
-	);
 	return {
 		...accountView(ledger, id),
 		dataset: id,
-		...(sharedBy.length > 0 && { sharedBy }),
 		epsilonPlanned: finite(ledger.totals.epsilonIfPlanned(id)),
 		chargeCount: count,
 		...(olderCharges > 0 && { olderCharges }),

@@ -34,6 +34,8 @@ export const budgetAccount = z.object({
 	account: z.string(),
 	kind: accountKindSchema,
 	parent: z.string().optional(),
+	/** The datasets of other names that are or were charged to it, such as those of trainings on the same file. */
+	sharedBy: z.array(z.string()).optional(),
 	/** The account's limits. */
 	epsilon,
 	delta,
@@ -82,8 +84,6 @@ export const budgetAccount = z.object({
 export const budget = budgetAccount.extend({
 	/** The account's name. */
 	dataset: z.string(),
-	/** The datasets of other names that are or were charged to it, such as those of trainings on the same file. */
-	sharedBy: z.array(z.string()).optional(),
 	/**
 	 * The period's spending if all parameters had been fixed in advance. The bound is tightest when a single
 	 * account is requested.

@@ -69,7 +69,10 @@ export function registerBudget(program: Command, bind: Bind): void {
 		const answer = await node.call("budget.tree", {});
 		const unattributed = await listUnattributed(node, answer.accounts);
 		out.result(answer, ({ accounts, notes = [] }) =>
-			[withNotes(accountTable(accounts, out), notes), ...unattributed].join("\n"),
+			[
+				withNotes(accountTable(accounts, out), [...describeSharing(accounts), ...notes]),
+				...unattributed,
+			].join("\n"),
 		);
 	});
 
@@ -334,10 +337,13 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 	const freezes = budgets.flatMap((one) =>
 		freezeTexts(one, true).map((freeze) => `Nothing can be charged to ${one.dataset}. It is ${freeze}`),
 	);
-	const shares = budgets.flatMap(({ dataset, sharedBy }) =>
-		sharedBy ? `Budget ${dataset} is also that of these datasets: ${shortList(sharedBy)}.` : [],
+	return withNotes(text, [...describeSharing(budgets), ...freezes]);
+}
+
+function describeSharing(accounts: readonly BudgetAccount[]): string[] {
+	return accounts.flatMap(({ account, sharedBy }) =>
+		sharedBy ? `Budget ${account} is also that of these datasets: ${shortList(sharedBy)}.` : [],
 	);
-	return withNotes(text, [...shares, ...freezes]);
 }
 
 /** Returns the details of a budget that do not fit in its table row. */

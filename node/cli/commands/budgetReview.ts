@@ -64,7 +64,9 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("audit")
-			.description("replay the journal and check that charges match executions; exit code 1 if they differ"),
+			.description(
+				"replay the journal and check that every execution has its charge; exit code 1 if the two disagree",
+			),
 		async ({ client, out }) => {
 			const node = await client();
 			const audit = await withCheckProgress(node, out, ["ledger"], node.call("budget.audit", {}));
@@ -138,6 +140,12 @@ function csvOf({ rows }: BudgetReport): string {
 	return csvText([COLUMNS, ...rows.map((row) => COLUMNS.map((column) => row[column]))]);
 }
 
+/** @param surplus how many more charges than executions there are */
+function explainSurplus(surplus: number): string {
+	if (surplus <= 0) return "";
+	return ` Charges without an execution: ${surplus}. This is expected if a charge is open, refunded or wasted, or if it stands for work that a restored node has no record of.`;
+}
+
 function auditText({
 	charges,
 	releases,
@@ -159,7 +167,7 @@ function auditText({
 	]);
 	const verdict =
 		differences.length === 0
-			? "The charges match the executions."
+			? `Every execution and release has its charge.${explainSurplus(charges.total - executions)}`
 			: differences.map(({ code, message }) => printable(`${code}: ${message}`)).join("\n");
 	const overdraft = overdrawn.length === 0 ? [] : [printable(`Over their limits: ${overdrawn.join(", ")}.`)];
 	return [counts, verdict, ...overdraft, ...notices.map((notice) => printable(notice))].join("\n\n");

@@ -36,7 +36,7 @@ const FORMAT = "decimal dateFormat missingValues";
 const DIFFERENCES = "differences{ part expected found }";
 const TRAINER =
 	"name folder bundle code addedAt start{ command directory } attached loadingSince ~records unit *model *learningRateFactors";
-const ACCOUNT = `account kind parent ${COST} composition children unit sitesPerPerson requiredUnit
+const ACCOUNT = `account kind parent sharedBy ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }
 	frozenBy{ account reason } unattributed openedAt deliveries{ account epsilonSpent epsilonRemaining }`;
@@ -269,7 +269,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		charged{ ${COST} } ${RANGE}`,
 	"tuning.start": TUNING,
 	"tuning.show": TUNING,
-	"budget.show": `budgets{ ${ACCOUNT} dataset sharedBy epsilonPlanned chargeCount olderCharges unaffordableJobs changes{ at by change }
+	"budget.show": `budgets{ ${ACCOUNT} dataset epsilonPlanned chargeCount olderCharges unaffordableJobs changes{ at by change }
 		charges{ at job round mechanism partition unit sitesPerPerson state analyst deliveries epsilonAfter } }`,
 	"budget.tree": `accounts{ ${ACCOUNT} } notes`,
 	"budget.report": `rows{ dataset job spender purpose mechanism partition unit charges released held refunded firstAt

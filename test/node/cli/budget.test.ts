@@ -21,6 +21,14 @@ describe("althing budget", () => {
 		expect(stdout).toMatch(/\n {2}digits +dataset .*frozen: inquiry/);
 	});
 
+	it("names in the tree the datasets that are charged to an account of another name", async () => {
+		const { budgets } = harness.fakes.services;
+		const { tree } = budgets;
+		budgets.tree = async (context) => (await tree(context)).map((one) => ({ ...one, sharedBy: ["pt"] }));
+		const { stdout } = await here("tree").finally(() => Object.assign(budgets, { tree }));
+		expect(stdout).toContain("Budget digits is also that of these datasets: pt.");
+	});
+
 	it("shows one account with how its figure is proven and its charges", async () => {
 		const { stdout } = await here("show", "digits", "--charges");
 		expect(stdout).toContain("Spent epsilon 1.5 by rdp-filter at delta 0.000001");
@@ -128,11 +136,23 @@ describe("althing budget", () => {
 		expect(JSON.parse((await here("report", "--json")).stdout)).toMatchObject({ rows: [{ charges: 3 }] });
 	});
 
+	it("says why an audit can find more charges than executions", async () => {
+		const { budgetAudit } = harness.fakes;
+		const auditWith = async (surplus: number) => {
+			const charges = { ...budgetAudit.charges, total: budgetAudit.executions + surplus };
+			harness.fakes.budgetAudit = { ...budgetAudit, charges };
+			return (await here("audit")).stdout;
+		};
+		expect(await auditWith(2)).toContain("Charges without an execution: 2. This is expected");
+		expect(await auditWith(0)).not.toContain("without an execution");
+		harness.fakes.budgetAudit = budgetAudit;
+	});
+
 	it("audits: exit code 0 when all agrees, 1 with every difference named", async () => {
 		const clean = await here("audit");
 		expect([clean.code, clean.stdout]).toEqual([
 			exitCodes.ok,
-			expect.stringContaining("The charges match the executions."),
+			expect.stringContaining("Every execution and release has its charge."),
 		]);
 		const message = "Round 3 of job j released a sum, and no final charge pays for it.";
 		const { budgetAudit } = harness.fakes;
