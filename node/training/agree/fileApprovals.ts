@@ -115,12 +115,14 @@ export class FileApprovals implements FollowUps {
 		return this.#parts.limits.findLimit(jobId);
 	}
 
-	/** Whether a job's description is the one that `althing train` writes for its terms. */
-	async hasGeneratedDescription(job: Pick<Follower, "jobId" | "spec">): Promise<boolean> {
-		const { data, description } = job.spec;
-		if (data.description === undefined) return false;
-		return (
-			description === buildJobDescription(data.set, data.description, (await this.findLimit(job)) ?? {}, {})
+	/** Whether a job's description is one that `althing train` writes, whether or not this node has verified its epsilon. */
+	hasGeneratedDescription({ spec: { data, description = "" } }: Pick<Follower, "spec">): boolean {
+		const schema = data.description;
+		if (schema === undefined) return false;
+
+		const [epsilon, delta] = description.match(/\d+(?:\.\d+)?(?:e[+-]\d+)?/g)?.map(Number) ?? [];
+		return [{}, { epsilon, delta }].some(
+			(limit) => description === buildJobDescription(data.set, schema, limit, {}),
 		);
 	}
 

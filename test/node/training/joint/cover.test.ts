@@ -142,6 +142,16 @@ describe("an approval with a file", () => {
 		expect(proposer.limits.size).toBe(0);
 	});
 
+	it("recognizes a generated description whose epsilon it has not verified, and no other text", async () => {
+		const { approvals } = await member();
+		const isGenerated = (description: string) =>
+			approvals.hasGeneratedDescription({ spec: resolved({ ...planned, description }) });
+		for (const limit of [{ epsilon: 2, delta: 1e-6 }, { epsilon: 0.5, delta: 2.5e-9 }, {}]) {
+			const description = buildJobDescription("set", schema, limit, {});
+			expect([isGenerated(description), isGenerated(`${description} for a grant`)]).toEqual([true, false]);
+		}
+	});
+
 	it.each([false, true])(
 		"states its epsilon only for a training that fits it (review: %s)",
 		async (review) => {
