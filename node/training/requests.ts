@@ -1,5 +1,6 @@
 /** Refuses a training request whose options contradict each other, or would have no effect. */
 import { AlthingError } from "../../crypto/error.ts";
+import { quoteForShell } from "../../src/shell.ts";
 import { fittingFormat, networkFormats, treeFormats } from "../api/jobs/modelFormats.ts";
 import { isTreeKind, requireOneModel, statedModel } from "./models.ts";
 import type { CommonOptions } from "./options.ts";
@@ -95,6 +96,20 @@ export function requireShareable(flags: Readonly<Record<string, unknown>>): void
 		throw misuse(
 			`In a federation, --${flag} needs a dataset that the members have registered with \`althing data add\`. Name it with --data.`,
 		);
+}
+
+/** @param earlier the choices of the latest training on the dataset, if this node has started one */
+export function refuseWithoutLabel(
+	dataset: string,
+	{ label, time, event }: Pick<CommonOptions, "label" | "time" | "event"> = {},
+): AlthingError {
+	const problem = `Each training on dataset ${dataset} must name the column to predict, because its schema has no label.`;
+	if ((label ?? time) === undefined) return misuse(`${problem} Add --label COLUMN.`);
+
+	const flags = time === undefined ? ["--label", label!] : ["--time", time, "--event", event!];
+	return misuse(
+		`${problem} To predict the same as its last training, add \`${flags.map(quoteForShell).join(" ")}\`.`,
+	);
 }
 
 export function misuse(message: string): AlthingError {

@@ -32,7 +32,7 @@ import { FILE_READINGS } from "./fileReadings.ts";
 import { type CallOnBehalf, FileRuns } from "./fileRuns.ts";
 import type { JointTrainings } from "./jointTrainings.ts";
 import { MIN_NAMED_UNITS } from "./options.ts";
-import { misuse, requireConsistent, requireConsistentFile } from "./requests.ts";
+import { misuse, refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps } from "./run.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
 import { findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
@@ -43,6 +43,10 @@ export interface TrainingsOptions {
 	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
 	readonly call: CallOnBehalf;
 	readonly fileTrainings: Pick<FileTrainings, "record" | "recordLimit">;
+}
+
+interface StartOptions extends Pick<TrainPlanRequest, "waitFor"> {
+	readonly earlierNotices?: readonly string[];
 }
 
 export class Trainings implements TrainingService {
@@ -133,13 +137,16 @@ export class Trainings implements TrainingService {
 		context: CallContext,
 	): Promise<TrainingProgress> {
 		const { joint } = this.#options;
-		const { prepareRetraining, requireOnlyDelivery } = await import("./again/retraining.ts");
+		const { chooseRepeatedWaitFor, prepareRetraining, requireOnlyDelivery } = await import(
+			"./again/retraining.ts"
+		);
 		requireOnlyDelivery(request, context);
 		const choices = await this.#earlier.find(name);
 		this.#requireValid(choices);
+		const waitFor = chooseRepeatedWaitFor(joint.parts, choices, request);
 
 		const delivered = await joint.inTurn(() => prepareRetraining(joint.parts, choices, request, context));
-		const progress = await this.#startOnDataset(choices, context).catch((error: unknown) => {
+		const progress = await this.#startOnDataset(choices, context, { waitFor }).catch((error: unknown) => {
 			if (!(error instanceof AlthingError) || delivered.delivery === undefined) throw error;
 			const kept = `The new records stay in dataset ${choices.data}, so \`althing train --again ${name}\` needs no file.`;
 			throw new AlthingError(error.code, `${error.message}\n${kept}`, error.facts);
@@ -168,17 +175,18 @@ export class Trainings implements TrainingService {
 		const onDataset = { ...request, data, delta, features: undefined };
 		if (!(await this.#findSchemaCost(onDataset))?.isWithinLimit) return this.#files.start(request, context);
 		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
-		return this.#startOnDataset(onDataset, context, [notice]);
+		return this.#startOnDataset(onDataset, context, { earlierNotices: [notice] });
 	}
 
+	/** @param waitFor applies to this job only, whereas later repetitions follow `request` */
 	async #startOnDataset(
 		request: TrainPlanRequest,
 		context: CallContext,
-		earlierNotices: readonly string[] = [],
+		{ earlierNotices = [], waitFor = request.waitFor }: StartOptions = {},
 	): Promise<TrainingProgress> {
 		const client = this.#clientFor(context);
 		const cost = await this.#findSchemaCost(request);
-		const planned = await this.#plan(request, cost, context);
+		const planned = await this.#plan({ ...request, waitFor }, cost, context);
 		const { dataset, epsilon: epsilonBefore } = await balanceOf(client, request.data);
 
 		const spent = nothingSpent();
@@ -203,7 +211,11 @@ export class Trainings implements TrainingService {
 	): Promise<PlannedTraining> {
 		const { data: dataset, waitFor } = request;
 		const { datasets } = this.#options.joint.parts;
-		const schema = applyRequest(request, datasets.require(dataset).description);
+		const registered = datasets.require(dataset).description;
+		const label = findPredicted(request) ?? labelName(registered);
+		if (label === undefined) throw refuseWithoutLabel(dataset, await this.#earlier.findLatestOn(dataset));
+
+		const schema = applyRequest(request, registered, label);
 		const shares = cost?.shares;
 		const options = shares === undefined ? request : { ...request, ...this.#findLimit(request) };
 		const training = { dataset, schema, options, waitFor, shares };
@@ -266,10 +278,8 @@ export class Trainings implements TrainingService {
 }
 
 /** Returns the schema to train with. @throws AlthingError `usage.invalid`, or as {@link trainedSchema} */
-function applyRequest(request: TrainPlanRequest, registered: DatasetSchema): DatasetSchema {
+function applyRequest(request: TrainPlanRequest, registered: DatasetSchema, label: string): DatasetSchema {
 	const { data: name, rowsPerPerson, sitesPerPerson } = request;
-	const label = findPredicted(request) ?? labelName(registered);
-	if (label === undefined) throw misuse(`The schema of dataset ${name} has no label. Name one with --label.`);
 	if (registered.person === undefined && (rowsPerPerson ?? sitesPerPerson) !== undefined)
 		throw misuse(
 			`--rows-per-person and --sites-per-person do not apply, because the schema of dataset ${name} names no person.`,

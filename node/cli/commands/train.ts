@@ -44,7 +44,7 @@ const PRIVATE_OPTIONS = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson", 
 /** The choices that `--again` takes from the earlier training. */
 const REPEATED_OPTIONS = [
 	...PRIVATE_OPTIONS,
-	...["data", "federation", "name", "waitFor", "label", "time", "event", "horizons", "exact", "format"],
+	...["data", "federation", "name", "label", "time", "event", "horizons", "exact", "format"],
 	...["where", "derive", "features", "person", "description", "bounds", "categories", "ignore"],
 	...["headerLine", "text", "image", "yes", "leaveSitesOut"],
 	...GROUNDS,
@@ -62,7 +62,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 				new Option(
 					"--again <name>",
 					"repeat an earlier training with its choices, after adding the file, or the dataset's new records",
-				).conflicts(REPEATED_OPTIONS),
+				),
 			)
 			.option(...ACCEPT_MAPPING_OPTION)
 			.option(...ANSWER_OPTION, repeated)
@@ -167,6 +167,7 @@ export function registerTrain(program: Command, bind: Bind): void {
 			),
 		async (session, [file], { force = false, delta, ...flags }) => {
 			if (flags.again !== undefined) {
+				requireNoChoices(command);
 				const { trainAgain } = await import("../train/again.ts");
 				const output = command.getOptionValueSource("output") === "default" ? undefined : flags.output;
 				return trainAgain(session, flags.again, file, { ...flags, force, output });
@@ -193,6 +194,22 @@ export function registerTrain(program: Command, bind: Bind): void {
 			return runTraining(session, table?.path ?? file, { ...others, label, image, person, ...formats });
 		},
 	);
+}
+
+/**
+ * The messages of a training can advise any of its flags, so this refusal says where the flag is accepted.
+ * @throws AlthingError `usage.invalid`
+ */
+function requireNoChoices(command: Command): void {
+	const given = command.options.find(
+		(option) =>
+			REPEATED_OPTIONS.includes(option.attributeName()) &&
+			command.getOptionValueSource(option.attributeName()) === "cli",
+	);
+	if (given !== undefined)
+		throw misuse(
+			`--again repeats the choices of the earlier training, so it cannot be used with ${given.long}. To change one, run \`althing train --data DATASET\` with all of your choices, or train on the file anew if it concerns the schema.`,
+		);
 }
 
 /** @throws AlthingError `usage.invalid` for a flag that would have no effect, `model.wrong_format` */

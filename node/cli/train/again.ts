@@ -15,6 +15,7 @@ import { readMappingFile } from "../data/mappingFile.ts";
 import { borrowNodeRights, type ReadWithRights } from "../data/nodePaths.ts";
 import { offerMapping } from "../data/offeringMapping.ts";
 import { READING } from "../data/passProgress.ts";
+import { type WaitForFlag, waitForKey } from "../jobs/waitForOption.ts";
 import { withNode } from "./commandNode.ts";
 import { describeDelivery } from "./joint/namingFile.ts";
 import { findFreeFolder, requireOutputFolder } from "./outputFolder.ts";
@@ -23,7 +24,7 @@ import { reportText } from "./result/reportText.ts";
 import { reportModel } from "./result/trainedModel.ts";
 import { followInterruptibly } from "./train.ts";
 
-interface AgainFlags extends FormatFlags {
+interface AgainFlags extends FormatFlags, WaitForFlag {
 	/** Undefined unless the flag was given. */
 	readonly output: string | undefined;
 	readonly force: boolean;
@@ -90,11 +91,12 @@ async function startAgain(
 	flags: AgainFlags,
 ): Promise<TrainingProgress> {
 	const { sheet, stream } = flags;
+	const waiting = waitForKey(flags);
 	const stated = await statedByFlags(flags);
 	if (file === undefined) {
 		if ((flags.mapping ?? flags.answer ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
 			throw misuse("With --again, the flags that describe a file need that file.");
-		const progress = await client.call("train.start", { again }, READING);
+		const progress = await client.call("train.start", { again, ...waiting }, READING);
 		for (const warning of progress.delivered?.warnings ?? []) out.note(`warning: ${printable(warning)}`);
 		return progress;
 	}
@@ -110,6 +112,7 @@ async function startAgain(
 		const request = {
 			again,
 			file: { ...given, stream, mapping: mapping && JSON.stringify(mapping) },
+			...waiting,
 			...choices,
 		};
 		const progress = await client.call("train.start", request, READING);

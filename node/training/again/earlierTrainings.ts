@@ -41,15 +41,8 @@ export class EarlierTrainings {
 	 * @throws AlthingError `train.not_found`
 	 */
 	async find(name: string): Promise<TrainPlanRequest> {
-		const { runs, datasets } = this.#parts;
-		const proposed = runs.all().flatMap((run) => {
-			const choices = restateProposal(run);
-			return choices ? { startedAt: datasets.get(run.dataset)?.addedAt ?? "", choices } : [];
-		});
-		const all = [...proposed, ...(await this.#stored.list())]
-			.filter(({ choices }) => datasets.get(choices.data) !== undefined)
-			.sort((one, other) => other.startedAt.localeCompare(one.startedAt))
-			.map(({ choices }) => choices);
+		const { datasets } = this.#parts;
+		const all = await this.#listLatestFirst();
 		const found = all.find((one) => one.name === name) ?? all.find((one) => one.data === name);
 		if (found !== undefined) return found;
 
@@ -64,6 +57,23 @@ export class EarlierTrainings {
 			{ name },
 		);
 	}
+
+	/** Returns the choices of the latest training that this node has started on a dataset. */
+	async findLatestOn(dataset: string): Promise<TrainPlanRequest | undefined> {
+		return (await this.#listLatestFirst()).find(({ data }) => data === dataset);
+	}
+
+	async #listLatestFirst(): Promise<TrainPlanRequest[]> {
+		const { runs, datasets } = this.#parts;
+		const proposed = runs.all().flatMap((run) => {
+			const choices = restateProposal(run);
+			return choices ? { startedAt: datasets.get(run.dataset)?.addedAt ?? "", choices } : [];
+		});
+		return [...proposed, ...(await this.#stored.list())]
+			.filter(({ choices }) => datasets.get(choices.data) !== undefined)
+			.sort((one, other) => other.startedAt.localeCompare(one.startedAt))
+			.map(({ choices }) => choices);
+	}
 }
 
 /** A run that this node has proposed on the members' files holds its own choices, also if version 0.4.0 stored it. */
@@ -75,11 +85,12 @@ function restateProposal({
 	isExact,
 }: JointRun): TrainPlanRequest | undefined {
 	if (proposal === undefined || training === undefined) return undefined;
+	const { waitFor, isWaitForChosen } = proposal;
 	const { label, event, delta, ...choices } = proposal.choices;
 	return {
 		...{ ...choices, data: dataset, name, federation: true },
-		// A member must have time to add its own delivery.
-		waitFor: proposal.waitFor ?? "all",
+		// Version 0.4.0 did not store whether it was chosen, but no default is a list.
+		...((isWaitForChosen || Array.isArray(waitFor)) && { waitFor }),
 		...(event === undefined ? { label } : { time: label, event }),
 		...(isExact ? { exact: true } : { delta }),
 	};

@@ -10,12 +10,13 @@ import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
 import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
+import { chooseWaitFor } from "../agree/allowed.ts";
 import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
 
 const DELIVERY_KEYS = {
-	request: ["again", "file", "acceptMapping", "answers", "strict", "stepwise"],
+	request: ["again", "file", "acceptMapping", "answers", "strict", "stepwise", "waitFor"],
 	file: "path sheet stream mapping mappingName decimal dateFormat missingValues formats encoding layout".split(
 		" ",
 	),
@@ -37,6 +38,21 @@ export function requireOnlyDelivery(request: TrainStartRequest, { caller: { role
 		throw misuse(
 			`\`again\` takes \`${other}\` from the earlier training. For other choices, train on its dataset with \`data\`.`,
 		);
+}
+
+/**
+ * Returns whom a repetition waits for: as it is asked to, as the earlier training was asked to, or by today's charter.
+ * @throws AlthingError `usage.invalid`
+ */
+export function chooseRepeatedWaitFor(
+	parts: JointParts,
+	choices: TrainPlanRequest,
+	{ waitFor }: TrainStartRequest,
+): TrainPlanRequest["waitFor"] {
+	if (choices.federation) return chooseWaitFor(parts, waitFor ?? choices.waitFor);
+	if (waitFor !== undefined)
+		throw misuse(`Training ${choices.name} runs at this organization alone, so leave out --wait-for.`);
+	return undefined;
 }
 
 export function matchForRetraining(

@@ -52,6 +52,7 @@ export async function publish(
 		})),
 		ranges: [...ranges],
 		waitFor: chooseWaitFor(parts, request.waitFor),
+		...(request.waitFor !== undefined && { isWaitForChosen: true as const }),
 	};
 	const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
 	const job = request.exact ? undefined : buildMeasuringJob(name, schema, proposal, leastSites);

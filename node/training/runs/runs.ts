@@ -41,6 +41,8 @@ const proposalSchema = z.strictObject({
 		.optional(),
 	ranges: proposedRangesSchema.optional(),
 	waitFor: z.union([z.string(), z.array(z.string())]).optional(),
+	/** Set if the proposer chose `waitFor`, which otherwise is the default of that time. */
+	isWaitForChosen: z.literal(true).optional(),
 });
 
 const sharedNameSchema = z.strictObject({
@@ -117,7 +119,7 @@ export function storedCaller({ tokenId, tokenName, person, role }: Caller): Join
 const RUNS = defineCollection("joint-trainings", runSchema, {
 	subject: "Approvals with a file",
 	advice:
-		"They no longer cover a training. Approve that training by itself. Their jobs no longer name the categories in hashed buckets (`bucketNames`).",
+		"They no longer cover a training. Approve that training by itself. Where a model groups the categories of a column, its results now show the number of each group instead of your names for them.",
 });
 
 export class JointRuns {
