@@ -67,7 +67,7 @@ async function free(
 			: { endedBefore: new Date(Date.now() - olderThan * DAY_MS).toISOString() };
 	const plan = await node.call("disk.free", { ...selection, dryRun: true }, PATIENTLY);
 	// The operator should see whether a removal can be enough before it is made.
-	const { diskFull } = out.json ? {} : await node.call("node.status", {});
+	const diskFull = out.json ? undefined : (await node.call("node.status", {})).diskFull;
 	if (diskFull !== undefined) out.note(diskFull);
 
 	const isEmpty = plan.jobs.length === 0 && plan.sizeBytes === 0;
