@@ -12,6 +12,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { type Capability, lackedBy } from "../../../protocols/version.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
+import { allowForRoundTrip } from "../../network/roundTrips.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
 
 const METHOD = "job-absences";
@@ -157,7 +158,8 @@ export class Absences {
 	async #ask(peer: PeerId, jobIds: string[], onAnswer: OnAnswer): Promise<void> {
 		try {
 			const question = { body: encodeCanonical(jobIds) };
-			const { body } = await this.#network.request(peer, METHOD, question, { timeoutMs: TIMEOUT_MS });
+			const timeoutMs = allowForRoundTrip(this.#network, peer, TIMEOUT_MS);
+			const { body } = await this.#network.request(peer, METHOD, question, { timeoutMs });
 			const answers = answerSchema.length(jobIds.length).parse(decodeCanonical(body, MAX_BODY_BYTES));
 			for (const [index, absence] of answers.entries()) onAnswer(jobIds[index]!, peer, absence);
 		} catch (error) {

@@ -14,6 +14,7 @@ import { JOB_TRAINER_ERROR_EVENT } from "../../api/eventTypes.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Network } from "../../network/port.ts";
+import { allowForRoundTrip } from "../../network/roundTrips.ts";
 import { reportsErrors } from "../../trainers/scriptErrors.ts";
 import { type ScriptError, scriptErrorSchema, scriptErrorText } from "../../trainers/traceback.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
@@ -114,7 +115,12 @@ export class TrainerErrors {
 		try {
 			for (const error of this.#reports.get(job)?.get(job.self) ?? []) {
 				const body = encodeCanonical({ jobId: job.jobId, error });
-				await network.request(peer, METHOD, { body }, { timeoutMs: TIMEOUT_MS });
+				await network.request(
+					peer,
+					METHOD,
+					{ body },
+					{ timeoutMs: allowForRoundTrip(network, peer, TIMEOUT_MS) },
+				);
 			}
 		} catch (err) {
 			if (attemptsLeft > 0) untold.set(peer, attemptsLeft);
