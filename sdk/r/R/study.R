@@ -61,6 +61,10 @@ althing_study <- function(node, analyses, data, where = NULL, epsilon = getOptio
     labels = if (length(labels) > 0) as.list(labels), levels = if (length(levels) > 0) lapply(levels, as.list),
     smallestCell = smallest_cell
   ))
+  run_study(node, spec, check, force, wait, partial)
+}
+
+run_study <- function(node, spec, check = FALSE, force = FALSE, wait = TRUE, partial = FALSE) {
   checked <- checked_study(node, spec)
   if (check) return(checked)
   isDoubtful <- spec$privacy$mechanism != "none" && length(checked$notices) > 0 && !force
@@ -95,6 +99,7 @@ study_result <- function(node, job, partial = FALSE) {
   }
   # study_of() raises these warnings under the names that the analyses have in R.
   detail <- suppressWarnings(until_ended(node, job, show, isReady), classes = "althing_warning")
+  remember_node(detail$id, node)
   if (inherits(node, "althing_testnet")) show_notices(attr(node, "process"))
   if (detail$state == "completed") return(study_of(detail))
   if (hasPart(detail)) {

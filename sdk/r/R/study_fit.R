@@ -67,7 +67,21 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
     "nullDeviance", "logLikelihood", "pearson"
   )
   fit$df.residual <- count_residual_degrees(answer, fit$penalized)
+  fit$parameters <- count_parameters(answer)
   c(fit, answer[intersect(copied, names(answer))])
+}
+
+# Every answer with a formula, coefficients and a covariance becomes a fit of the classes althing_KIND_fit and althing_fit.
+# A kind's method adds fields of its own, or corrects `title`, `parameters` and `df.residual`.
+complete_fit <- function(fit) UseMethod("complete_fit")
+
+#' @export
+complete_fit.default <- function(fit) fit
+
+# The degrees of freedom of the log likelihood.
+count_parameters <- function(answer) {
+  intercepts <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% !is.null(answer[["randomIntercepts"]])
+  length(answer$coefficients) + identical(answer$family, "gaussian") + if (answer$kind == "cox") 0 else intercepts
 }
 
 # As in glm() and lme4. NULL for a Cox model, and for a ridge fit unless the node reports its effective degrees of freedom.
@@ -107,9 +121,8 @@ logLik.althing_fit <- function(object, ...) {
       "study.no_likelihood"
     ))
   }
-  parameters <- length(object$coefficients) + identical(object$family, "gaussian") +
-    (object$answer[["siteStrata"]] %||% object$answer[["clusterStrata"]][["clusters"]] %||%
-      !is.null(object$answer[["randomIntercepts"]]))
+  # A fit that an earlier version saved has no `parameters`.
+  parameters <- object[["parameters"]] %||% count_parameters(object$answer)
   structure(object$logLikelihood, df = parameters, nobs = nobs(object), class = "logLik")
 }
 
@@ -186,7 +199,9 @@ print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 
 }
 
 print_title <- function(fit) {
-  cat(FIT_TITLES[[fit$family %||% fit$method %||% fit$kind]], ": ", printable(fit$formula), "\n\n", sep = "")
+  known <- unname(FIT_TITLES[fit$family %||% fit$method %||% fit$kind])
+  title <- fit[["title"]] %||% if (is.na(known)) fit$section$title %||% fit$kind else known
+  cat(printable(title), ": ", printable(fit$formula), "\n\n", sep = "")
 }
 
 model_notes <- function(fit) {
@@ -195,8 +210,8 @@ model_notes <- function(fit) {
   c(
     vapply(fit$answer[["splines"]], function(one) paste0("Knots of ", one$term, ", with the boundary knots: ", knots(one), "."), ""),
     sprintf(
-      "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random$cluster, toupper(random$method),
-      random$clusters, random$standardDeviation
+      "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random[["column"]] %||% random[["cluster"]],
+      toupper(random$method), random$clusters, random$standardDeviation
     ),
     sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies),
     if (identical(fit$family, "poisson") && !is.null(fit[["promise"]])) {
@@ -227,7 +242,9 @@ measure_notes <- function(fit, digits) {
     dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, AIC = if (has_likelihood(fit)) stats::AIC(fit)
   ))
   texts <- paste(names(measures), vapply(measures, format, "", digits = max(5L, digits + 1L)))
-  errors <- c(model = "model-based", robust = "robust", clustered = "clustered by person")[[fit$errors]]
+  clusters <- fit$answer[["errorClusters"]]
+  by <- if (is.null(clusters)) "person" else paste0(sub("^site\\(\\)$", "organization", clusters$column), " (", clusters$clusters, " clusters)")
+  errors <- c(model = "model-based", robust = "robust", clustered = paste("clustered by", by))[[fit$errors]]
   c(
     paste0(paste(c(paste("Standard errors are", errors), texts), collapse = "; "), "."),
     describe_dispersion(shown[["pearson"]], digits),

@@ -55,11 +55,13 @@ analysis_result <- function(answer, spec, section, about) {
   result <- function(fields, class = answer$kind) {
     structure(c(common, fields), class = c(paste0("althing_", class), "althing_analysis"))
   }
+  if (all(c("formula", "coefficients", "covariance") %in% names(answer))) {
+    return(complete_fit(result(study_fit_of(answer, spec, about$site_names, shown), c(paste0(answer$kind, "_fit"), "fit"))))
+  }
   switch(answer$kind,
     table_one = result(table_one_of(shown)),
     kaplan_meier = result(kaplan_meier_of(shown)),
     cumulative_incidence = result(incidence_of(answer)),
-    glm = , cox = , propensity = result(study_fit_of(answer, spec, about$site_names, shown), "fit"),
     meta_analysis = result(list(rows = stacked(lapply(answer$pooled, pooled_rows)))),
     validation = result(list(rows = performance_rows(answer))),
     # A newer node may know other kinds. Its tables are all that can be read of them.
