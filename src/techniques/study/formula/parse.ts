@@ -7,7 +7,7 @@ export const MAX_DEPTH = 50;
 
 /** From the loosest to the tightest. */
 const BINARY = [
-	["|"],
+	["|", "||"],
 	["&"],
 	["==", "!=", "<", "<=", ">", ">="],
 	["+", "-"],
@@ -25,7 +25,7 @@ export function parseFormula(text: string): { response: Syntax; predictors: Synt
 	if (parser.take("~")) throw invalid({ key: "formula", position: 1 }, `The response is missing. ${usage}`);
 	const response = parser.expression();
 	parser.expect("~", usage);
-	return { response, predictors: parser.rest() };
+	return { response, predictors: parser.terms() };
 }
 
 /** @throws AlthingError `job.invalid` */
@@ -43,6 +43,8 @@ class Parser {
 	readonly #tokens: readonly Token[];
 	#next = 0;
 	#depth = 0;
+	/** Only there can `||` mark uncorrelated random effects. It is not an operator of calculations. */
+	#isAmongTerms = false;
 
 	constructor(tokens: readonly Token[]) {
 		this.#tokens = tokens;
@@ -58,6 +60,12 @@ class Parser {
 		if (!this.take(symbol)) throw unexpected(this.#token, advice);
 	}
 
+	/** Parses the right side of a formula. */
+	terms(): Syntax {
+		this.#isAmongTerms = true;
+		return this.rest();
+	}
+
 	/** Parses an expression that ends the text. */
 	rest(): Syntax {
 		const node = this.expression();
@@ -71,6 +79,8 @@ class Parser {
 			throw invalid(this.#token, `The nesting is deeper than ${MAX_DEPTH} levels. Simplify it.`);
 		let left = this.#operand();
 		while (levelOf(this.#symbolAt(0)) >= loosest) {
+			if (this.#symbolAt(0) === "||" && !this.#isAmongTerms)
+				throw unexpected(this.#token, "In a calculation, write |.");
 			const { key, position, value: operator } = this.#tokens[this.#next++]!;
 			const right = this.expression(levelOf(operator) + (operator === "^" ? 0 : 1));
 			left = { key, position, kind: "binary", operator, left, right };
@@ -113,10 +123,13 @@ class Parser {
 		if (name === "TRUE" || name === "FALSE") return { ...place, kind: "logical", value: name === "TRUE" };
 		if (!this.take("(")) return { ...place, kind: "name", name };
 		const args: Argument[] = [];
+		const wasAmongTerms = this.#isAmongTerms;
+		this.#isAmongTerms = false;
 		while (!this.take(")")) {
 			if (args.length > 0) this.expect(",", `Close the parenthesis of ${name}().`);
 			args.push(this.#argument());
 		}
+		this.#isAmongTerms = wasAmongTerms;
 		return { ...place, kind: "call", name, args };
 	}
 

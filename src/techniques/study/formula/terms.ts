@@ -98,7 +98,7 @@ class Expander {
 
 	#combined(node: SyntaxOf<"binary">, isAdded: boolean): Term[] {
 		const { operator } = node;
-		if (operator === "|")
+		if (operator === "|" || operator === "||")
 			throw invalid(
 				node,
 				"Random effects are supported only in a glm analysis, as a term of its own: (1 | site) or (1 | person), or a column of clusters. Otherwise, write a fixed effect, such as factor(g), or in a cox analysis strata(g) or cluster(g).",

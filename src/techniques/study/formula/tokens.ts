@@ -19,8 +19,8 @@ const PATTERNS = [
 	["word", /[\p{L}._][\p{L}\p{M}\p{N}._]*/uy],
 	["name", /`(?:[^`\\]|\\[`\\])+`/y],
 	["text", /"(?:[^"\\]|\\["'\\])*"|'(?:[^'\\]|\\["'\\])*'/y],
-	["unsupported", /::|\*\*|&&|\|\||<-/y],
-	["symbol", /%in%|[<>=!]=|[-+*/:^~(),<>=!&|]/y],
+	["unsupported", /::|\*\*|&&|<-/y],
+	["symbol", /%in%|\|\||[<>=!]=|[-+*/:^~(),<>=!&|]/y],
 ] as const;
 
 const QUOTE_ADVICE =
@@ -29,7 +29,6 @@ const ADVICE = new Map([
 	["::", "Write the function without its package."],
 	["**", "Write ^."],
 	["&&", "Write &."],
-	["||", "Write | inside I(). Random slopes are not supported."],
 	["<-", "Put a space between < and -."],
 	["$", "Write the column's name alone."],
 	["%", "The only operator with % is %in%."],
