@@ -5,7 +5,7 @@ import { type Grouping, SITE } from "../formula/columns.ts";
 import { modelOf } from "../formula/model.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { startsTooLate } from "../formula/response.ts";
-import type { Design } from "../formula/types.ts";
+import type { Design, DesignOptions } from "../formula/types.ts";
 import { columnsIn } from "../formula/variables.ts";
 
 export function valueIn(column: string): Need {
@@ -31,7 +31,12 @@ function startBefore(horizon: number, { name, values }: Pick<Grouping, "name" | 
 }
 
 /** Follows the rules of formula/frame.ts. */
-export function needsOf(design: Design, setting: StudySetting, statedOffset?: string): Need[] {
+export function needsOf(
+	design: Design,
+	setting: StudySetting,
+	statedOffset?: string,
+	statedResponse?: DesignOptions["response"],
+): Need[] {
 	const { response, time, start, variables, strata, offset, weights, removed } = modelOf(
 		design.formula,
 		setting,
@@ -40,6 +45,7 @@ export function needsOf(design: Design, setting: StudySetting, statedOffset?: st
 			binary: design.response.levels !== undefined,
 			weights: design.weights?.name,
 			offset: statedOffset,
+			response: statedResponse,
 		},
 	);
 	const horizon = design.start?.horizon;

@@ -16,7 +16,7 @@ export interface AnalysisSpec {
 export interface ClusterUse {
 	/**
 	 * What `strata()` gives each cluster. Only a kind with `intercepts` takes random terms such as `(1 | site)`. A kind
-	 * without this member refuses `cluster()` and the strata of a cluster column.
+	 * with `errors` takes only `cluster()`. One without this member refuses that too.
 	 */
-	readonly clusters?: "intercepts" | "baselines" | undefined;
+	readonly clusters?: "intercepts" | "baselines" | "errors" | undefined;
 }

@@ -18,6 +18,15 @@ export function designOf(formula: string, setting: StudySetting, options: Design
 	return designFrom(modelOf(formula, setting, options));
 }
 
+/**
+ * Returns the design of a formula's right side, for code that serves every kind of outcome. Unless it is for survival,
+ * its response is 0.
+ */
+export function designOfTerms(formula: string, setting: StudySetting, options: DesignOptions = {}): Design {
+	const values = ({ rows }: StudyTable) => new Float64Array(rows);
+	return designOf(formula, setting, { ...options, response: { name: "", bounds: [0, 0], values } });
+}
+
 function designFrom(model: Model): Design {
 	const { formula, response, time, start, offset, weights, columns } = model;
 	const products = productsOf(model);

@@ -64,10 +64,17 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	columns.push(
 		...[grouping, errorClusters].flatMap((name) => (name === undefined || name === SITE ? [] : name)),
 	);
+	const isOfOutcome = (name: string) => {
+		const column = findColumn(setting, name)?.name ?? name;
+		return outcomeColumns.includes(column) && !variables.some(({ columns }) => columns.includes(column));
+	};
+	const references = Object.entries(options.reference ?? {}).filter(
+		([name]) => !(options.response && isOfOutcome(name)),
+	);
 	return {
 		formula,
 		...outcome,
-		variables: withReferences(variables, setting, options.reference),
+		variables: withReferences(variables, setting, Object.fromEntries(references)),
 		terms: terms.map((term) => term.map((node) => used.indexOf(node))),
 		hasIntercept: expansion.hasIntercept || outcome.time !== undefined,
 		...(offset && { offset }),

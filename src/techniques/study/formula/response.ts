@@ -24,6 +24,7 @@ const SURV_USAGE = "Write Surv(time, event) or Surv(start, stop, event). Only ri
 /** @throws AlthingError `job.invalid` */
 export function outcomeOf(node: Syntax, setting: StudySetting, options: DesignOptions): Outcome {
 	const { survival, binary, horizon, hasTimeGrid = false } = options;
+	if (!survival && options.response) return { response: options.response };
 	if (!survival) return { response: binary ? eventOf(node, setting) : responseOf(node, setting) };
 	if (!isCall(node, "Surv")) throw invalid(node, `A survival model needs a time and an event. ${SURV_USAGE}`);
 

@@ -18,6 +18,8 @@ export interface DesignOptions {
 	readonly survival?: boolean | undefined;
 	/** Requires a response with two values. A row with another value is dropped. */
 	readonly binary?: boolean | undefined;
+	/** Stands for the left side of the formula, unless that is `Surv()`. `reference` may then name its column too. */
+	readonly response?: (Response & { values(table: StudyTable): Float64Array }) | undefined;
 	/** The name in the term that was split off a GLM. If it is a cluster column, a row needs a value in it. */
 	readonly grouping?: string | undefined;
 	/** Whether the times are summed on a public grid, which ends at their upper bound. */

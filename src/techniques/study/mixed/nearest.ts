@@ -63,6 +63,7 @@ function adviseNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting):
 
 	const isSecondChoice =
 		hasCoefficient !== undefined &&
+		spec.clusters !== "errors" &&
 		spec.baseline !== "common" &&
 		refused !== "site" &&
 		refused !== "grouping";

@@ -1,7 +1,7 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
 import type { Coefficient, Fit, HypothesisTest } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
-import { designOf } from "../formula/design.ts";
+import { designOfTerms } from "../formula/design.ts";
 import { quotedName } from "../formula/syntax.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
@@ -23,7 +23,7 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 }
 
 function designOfFit({ formula }: Pick<Fit, "formula">, context: Context) {
-	return designOf(formulaOfTerms(formula, context), context.setting, {
+	return designOfTerms(formulaOfTerms(formula, context), context.setting, {
 		survival: isSurvival(formula),
 		reference: context.spec.reference,
 	});

@@ -18,7 +18,7 @@ import { waldTable } from "./wald.ts";
 
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
 /** The numerical error, in standard errors, above which a fit warns. */
-const PRECISION = 1e-5;
+export const PRECISION = 1e-5;
 
 type FitSpec = Pick<GlmSpec, "family" | "errors" | "ridge">;
 
@@ -133,8 +133,8 @@ export function* fitModel(
 	return { fit, model, solution, dispersion: scatter * model.weightUnit, residualDegrees, hasLikelihood };
 }
 
-function errorsOf(
-	{ errors }: FitSpec,
+export function errorsOf(
+	{ errors }: Pick<FitSpec, "errors">,
 	design: Design,
 	{ hasPersons }: StudySetting,
 	weights: RowWeights | undefined,

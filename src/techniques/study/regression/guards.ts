@@ -45,6 +45,8 @@ export interface GuardOptions {
 	readonly guardsResponse?: boolean;
 	/** Whether the rules also apply at each organization. By default they do if a term is `site()`. */
 	readonly perOrganization?: boolean;
+	/** Further partitions of the rows in which no part may be small. */
+	readonly partitions?: readonly Partition[];
 	/** Further counts to add with those of the levels. */
 	readonly extra?: { readonly length: number; local(frame: Frame, table: StudyTable): ArrayLike<number> };
 }
@@ -131,7 +133,7 @@ function* countUnits({ design, weights, setting }: GuardOptions): Steps<ExactSum
 
 function* count(options: GuardOptions) {
 	const { design, weights, extra } = options;
-	const factors = factorPartitions(design);
+	const factors = [...factorPartitions(design), ...(options.partitions ?? [])];
 	const partitions = [...factors, ...listOf(variablesOf(options)).map(nonzeroPartition)];
 	const faults = design.time?.faults ?? NO_FAULTS;
 	const lengths = [
@@ -194,6 +196,7 @@ export function* guardEachOrganization(options: GuardOptions): Steps<ExactSum, v
 	const subjects = [
 		...factorPartitions(options.design).map(({ subject }) => subject),
 		...listOf(variablesOf(options)).map(({ name }) => name),
+		...(options.partitions ?? []).map(({ subject }) => subject),
 	];
 	function* scans(): Scans<Float64Array> {
 		const failures = new Float64Array(1 + subjects.length);

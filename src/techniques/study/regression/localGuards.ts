@@ -30,12 +30,14 @@ export function clusterGuardSums({ grouping, errorClusters }: Design): number {
  * Counts the clusters of `cluster()`, if the formula has it. The scores of a few clusters can be told apart, so those get
  * the guards of `site()`.
  * @param range present if organizations or clusters are strata, as in {@link guardClusterStrata}
+ * @param parameters the length of a cluster's score
  * @throws AlthingError `study.disclosive`, `study.too_few_records`, `study.too_many_clusters`
  */
 export function* guardErrorClusters(
 	data: Guarded,
 	options: GuardOptions,
 	range: Range | undefined,
+	parameters = data.terms.length,
 ): Steps<ExactSum, Guarded> {
 	const column = data.design.errorClusters;
 	if (column === undefined) return data;
@@ -52,7 +54,7 @@ export function* guardErrorClusters(
 			createRefusal("study.too_few_records/error_clusters", { column, onlyScored }),
 		);
 
-	const minClusters = clustersThatHideScores(data);
+	const minClusters = clustersThatHideScores(parameters);
 	if (scored < minClusters) {
 		const facts = { column, minClusters, onlyScored };
 		if (selected > 0)
@@ -73,8 +75,8 @@ export function* guardErrorClusters(
 	return { ...data, errorClusters: { column, clusters }, warnings: [...data.warnings, ...warnings] };
 }
 
-function clustersThatHideScores({ terms }: Guarded): number {
-	return Math.max(MANY_CLUSTERS, terms.length + 2);
+function clustersThatHideScores(parameters: number): number {
+	return Math.max(MANY_CLUSTERS, parameters + 2);
 }
 
 /**
@@ -91,7 +93,7 @@ export function* guardRandomClusters(data: Guarded): Steps<ExactSum, number> {
 	});
 
 	const facts = { column: design.grouping!, smallestCell };
-	const term = clusters < clustersThatHideScores(data) ? "random" : "manyRandom";
+	const term = clusters < clustersThatHideScores(terms.length) ? "random" : "manyRandom";
 	if (smallSites > 0) throw new TermRefusal(term, createRefusal("study.disclosive/random_small_site", facts));
 	if (selected > 0 && clusters < MANY_CLUSTERS)
 		throw new TermRefusal(

@@ -63,6 +63,8 @@ export interface NewtonProblem {
 	readonly mayEndAtOnce?: boolean;
 	/** Returns the size of a standard error in the whitened coordinates, which is 1 by default. */
 	standardError?(logLikelihood: number): number;
+	/** Returns the largest share of a step that keeps the coefficients well inside the likelihood's domain. */
+	maxShare?(beta: Float64Array, step: Float64Array): number;
 	/** It may request sums of its own first, as a generator. */
 	derivatives(point: Point): LocalDerivatives | Steps<ExactSum, LocalDerivatives>;
 }
@@ -151,6 +153,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		let share = problem.isQuadratic
 			? 1
 			: Math.min(1, radius / shift, shareForRareLevels(problem, beta, here.step));
+		share = Math.min(share, problem.maxShare?.(beta, here.step) ?? 1);
 		size = here.nextSize;
 		// Close to the maximum, rounding could pass for a fall.
 		const isSafe = problem.isQuadratic || here.decrement < 1e-3;

@@ -65,22 +65,34 @@ export function* refuseRareValues(
 	const lopsided = numbers.filter((_, j) =>
 		sides.subarray(2 * j, 2 * j + 2).some((side) => isSmall(side, pool.smallestCell)),
 	);
-	if (lopsided.length === 0) return;
+	const [rare] = yield* findTwoValued(lopsided, pool);
+	if (rare === undefined) return;
 
+	const facts = { subject: rare.name, smallestCell: pool.smallestCell };
+	if (keepsOutsideValues && rare.sideMeans.some((value) => isBeyondBounds(value, rare.bounds, 1)))
+		throw createRefusal("study.disclosive/far_values", facts);
+	throw createRefusal("study.disclosive/rare_value", facts);
+}
+
+/** Returns the numbers whose variance lies almost wholly between the two sides of their mean. It takes at most one sum. */
+export function* findTwoValued(
+	numbers: readonly Measured[],
+	pool: Pool,
+): Steps<ExactSum, (Measured & { readonly sideMeans: readonly number[] })[]> {
+	if (numbers.length === 0) return [];
 	const local = (table: StudyTable) =>
-		Float64Array.from(lopsided.flatMap((one) => upperSide(pool.frameOf(table), one)));
-	const sum = { name: "upper sides", length: 2 * lopsided.length, span: pool.records, local };
+		Float64Array.from(numbers.flatMap((one) => upperSide(pool.frameOf(table), one)));
+	const sum = { name: "upper sides", length: 2 * numbers.length, span: pool.records, local };
 	const { total } = yield* preciseSum(sum, pool.organizations);
-	for (const [j, { name, mean, spread, bounds }] of lopsided.entries()) {
+
+	return numbers.flatMap((one, j) => {
+		const { mean, spread } = one;
 		const above = Math.round(total[2 * j]!);
 		const shareBetween = total[2 * j + 1]! ** 2 / (above * (pool.records - above));
-		if (!(shareBetween > 1 - 1e-4)) continue;
-
+		if (!(shareBetween > 1 - 1e-4)) return [];
 		const sideMeans = [above, above - pool.records].map((rows) => mean + (spread * total[2 * j + 1]!) / rows);
-		if (keepsOutsideValues && sideMeans.some((value) => isBeyondBounds(value, bounds, 1)))
-			throw createRefusal("study.disclosive/far_values", { subject: name, smallestCell: pool.smallestCell });
-		throw createRefusal("study.disclosive/rare_value", { subject: name, smallestCell: pool.smallestCell });
-	}
+		return [{ ...one, sideMeans }];
+	});
 }
 
 /** Returns the number of rows above the mean, and the sum of their standardized values. */

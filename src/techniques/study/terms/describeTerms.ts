@@ -64,11 +64,12 @@ export function fittedDesign(design: Design, { coefficients, references }: Fit):
 
 /** Returns nothing for a spline that is only in interactions. */
 export function splineEffect(
-	{ name, knots, basis }: Spline,
+	spline: Spline,
 	design: Design,
 	fit: Estimates,
 	hasTests: boolean,
 ): Pick<SplineTerm, "curve" | "nonlinearity"> {
+	const { name, knots, basis } = spline;
 	const places = placesOfTerms(design, fit).get(name);
 	if (places?.length !== basis.length) return {};
 	const [first, last] = [knots[0]!, knots.at(-1)!];
@@ -91,10 +92,15 @@ export function splineEffect(
 			};
 		});
 
-	// A natural spline is a straight line exactly if its values at the knots lie on one.
-	const bends = knots
-		.slice(1, -1)
-		.flatMap((knot) => basis.map(({ at }) => at(knot) - (at(last) * (knot - first)) / (last - first)));
+	const bends = listBends(spline).flat();
 	const nonlinearity = hasTests && bends.length > 0 && contrastTest(fit, places, Float64Array.from(bends));
 	return { curve: { reference, points }, ...(nonlinearity && { nonlinearity }) };
+}
+
+/** Returns a contrast of the basis for each interior knot. A natural spline is a straight line exactly if all are 0. */
+export function listBends({ knots, basis }: Spline): number[][] {
+	const [first, last] = [knots[0]!, knots.at(-1)!];
+	return knots
+		.slice(1, -1)
+		.map((knot) => basis.map(({ at }) => at(knot) - (at(last) * (knot - first)) / (last - first)));
 }
