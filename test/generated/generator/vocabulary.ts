@@ -29,7 +29,7 @@ export const LEFT_OUT =
 	/^(data\.description|partOf|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
-	/^(analyses\.(score|outcome|coefficients|horizons)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
+	/^(analyses\.(score|outcome|coefficients|horizons|order)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
 /** Set more often than other optional keys. */
 export const OFTEN = /^data\.(where|derive)$/;
 
@@ -114,7 +114,8 @@ function spaced([least, most]: readonly [number, number], length: number): numbe
 function drawFormula(place: Place): string {
 	const { dice, parent } = place;
 	const isBinary = parent.kind === "propensity" || parent.family === "binomial";
-	const outcome = column(isBinary ? "yes-no" : "number")(place);
+	const hasLevels = parent.kind === "ordinal" || parent.kind === "multinomial";
+	const outcome = hasLevels ? "arm" : column(isBinary ? "yes-no" : "number")(place);
 	const takesEither = parent.kind === "meta_analysis" || parent.kind === "validation";
 	const isSurvival = parent.kind === "cox" || (takesEither && dice.chance(0.4));
 	const start = dice.chance(0.15) ? "age, " : "";
@@ -232,6 +233,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.weights$/, drawWeights],
 	[/^analyses\.offset$/, oneOf("log(days)", "change", "cost")],
 	[/^analyses\.reference$/, oneOf({ arm: "low" }, { smoker: true }, { ward: "<5" })],
+	[/^analyses\.order$/, oneOf(["control", "low", "high"], ["high", "control", "low"])],
 	[/^analyses\.event$/, column("yes-no")],
 	[/^analyses\.score$/, (place) => (place.dice.chance(0.5) ? column("number", "yes-no")(place) : undefined)],
 	[/^analyses\.outcome$/, drawOutcome],

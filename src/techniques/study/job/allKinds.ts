@@ -5,6 +5,8 @@ export { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
 export { glmKind } from "../glm/kind.ts";
 export { kaplanMeierKind } from "../kaplanMeier/kind.ts";
 export { metaAnalysisKind } from "../metaAnalysis/kind.ts";
+export { multinomialKind } from "../multinomial/kind.ts";
+export { ordinalKind } from "../ordinal/kind.ts";
 export { performanceKind } from "../performance/kind.ts";
 export { propensityKind } from "../propensity/kind.ts";
 export { tableOneKind } from "../tableOne/kind.ts";

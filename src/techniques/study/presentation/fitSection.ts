@@ -146,6 +146,7 @@ export function noInterceptNote(fit: Fit): string {
 	if (
 		fit.ratio === "hazard" ||
 		"siteStrata" in fit ||
+		"thresholds" in fit ||
 		fit.clusterStrata ||
 		fit.ratio === undefined ||
 		hasIntercept(fit)

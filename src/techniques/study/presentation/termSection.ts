@@ -58,7 +58,7 @@ export function termTables(answer: AnalysisAnswer, context: Context): PrintedTab
 	return tables;
 }
 
-function testCells(label: string, test: HypothesisTest | undefined, shownDegrees = 2): string[] {
+export function testCells(label: string, test: HypothesisTest | undefined, shownDegrees = 2): string[] {
 	return [
 		label,
 		fixed(test?.statistic, 2),
@@ -71,7 +71,7 @@ function testCells(label: string, test: HypothesisTest | undefined, shownDegrees
 }
 
 /** Replaces each spline's call, which can be long, and each column that has a label. */
-function termLabel(term: string, splines: readonly SplineTerm[], context: Context): string {
+export function termLabel(term: string, splines: readonly SplineTerm[], context: Context): string {
 	const short = splines.reduce(
 		(text, { term: call, variable }) => text.replaceAll(call, () => `${labelOf(variable, context)} (spline)`),
 		term,
