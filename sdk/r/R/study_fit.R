@@ -138,7 +138,7 @@ tidy.althing_fit <- function(x, conf.int = FALSE, conf.level = 0.95, exponentiat
     term = names(x$coefficients), estimate = scale(table[, 1]), std.error = table[, 2], statistic = table[, 3],
     p.value = table[, 4]
   )
-  if (conf.int) rows[c("conf.low", "conf.high")] <- as.data.frame(scale(plain_terms(confint(x, level = conf.level))))
+  if (conf.int) rows[c("conf.low", "conf.high")] <- as.data.frame(scale(plain_terms(confint.althing_fit(x, level = conf.level))))
   rows
 }
 
@@ -169,7 +169,7 @@ as.data.frame.althing_fit <- function(x, ..., conf.level = 0.95, exponentiate = 
 #' @rdname study_fit
 #' @export
 summary.althing_fit <- function(object, conf.level = 0.95, ...) {
-  ratios <- if (!is.null(object$ratio)) exp(cbind(object$coefficients, confint(object, level = conf.level)))
+  ratios <- if (!is.null(object$ratio)) exp(cbind(object$coefficients, confint.althing_fit(object, level = conf.level)))
   if (!is.null(ratios)) colnames(ratios)[1] <- paste(object$ratio, "ratio")
   table <- by_site(wald_table(object$coefficients, object$vcov, object$df), object$site_names)
   parts <- list(fit = object, coefficients = table, ratios = by_site(ratios, object$site_names))
