@@ -23,9 +23,33 @@ function stirling(x: number): number {
 	return (x - 0.5) * log(x) - x + HALF_LOG_2PI;
 }
 
-function stirlingError(x: number): number {
+/** Returns log Γ(x) minus Stirling's approximation (x − ½) log x − x + ½ log 2π. */
+export function stirlingError(x: number): number {
 	if (x < STIRLING_FROM) return logGamma(x) - stirling(x);
 	return STIRLING.reduceRight((sum, coefficient) => coefficient + sum / (x * x), 0) / x;
+}
+
+/** Returns ψ(x) − log x for x > 0. Unlike the digamma function ψ, it keeps its digits in differences at large x. */
+export function digammaMinusLog(x: number): number {
+	let shifted = x;
+	let inverses = 0;
+	for (; shifted < STIRLING_FROM; shifted++) inverses += 1 / shifted;
+	const square = shifted * shifted;
+	const series = STIRLING.reduceRight((sum, coefficient, k) => (2 * k + 1) * coefficient + sum / square, 0);
+	return log(shifted / x) - inverses - 0.5 / shifted - series / square;
+}
+
+/** Returns ψ′(x) − 1 / x for x > 0, the derivative of {@link digammaMinusLog}. */
+export function trigammaMinusInverse(x: number): number {
+	let shifted = x;
+	let steps = 0;
+	for (; shifted < STIRLING_FROM; shifted++) steps += 1 / (shifted * shifted * (shifted + 1));
+	const square = shifted * shifted;
+	const series = STIRLING.reduceRight(
+		(sum, coefficient, k) => (2 * k + 1) * (2 * k + 2) * coefficient + sum / square,
+		0,
+	);
+	return steps + (0.5 + series / shifted) / square;
 }
 
 /** Returns a log(a / mean) + mean - a, without the cancellation where the two are close (Loader, 2000). */

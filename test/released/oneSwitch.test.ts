@@ -53,6 +53,8 @@ const FEATURE_KEY =
 /** The keys of a study that validates a model. */
 const VALIDATION_KEY =
 	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
+/** The keys of the methods that analyses have gained. */
+const METHOD_KEYS = ["analyses.link"];
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {
@@ -78,7 +80,10 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 			"A fix applies to every job of the new edition or revision. List here only the key of a new feature";
 		expect([...new Set(added)], advice).toEqual(expect.arrayContaining(["edition"]));
 		expect(
-			added.filter((key) => key !== "edition" && !FEATURE_KEY.test(key) && !VALIDATION_KEY.test(key)),
+			added.filter(
+				(key) =>
+					!["edition", ...METHOD_KEYS].includes(key) && !FEATURE_KEY.test(key) && !VALIDATION_KEY.test(key),
+			),
 			advice,
 		).toEqual([]);
 	});

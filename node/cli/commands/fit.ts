@@ -46,7 +46,7 @@ export function registerFit(program: Command, bind: Bind): void {
 	bind<Options>(
 		program
 			.command("fit")
-			.description("fit a linear, logistic, Poisson or Cox model across the federation")
+			.description("fit a generalized linear or Cox model across the federation")
 			.argument("<formula>", "the model in R's notation, in quotes")
 			.requiredOption("--data <set>", "dataset to analyze")
 			.addOption(
@@ -54,7 +54,17 @@ export function registerFit(program: Command, bind: Bind): void {
 					"gaussian",
 					"binomial",
 					"poisson",
+					"quasibinomial",
+					"quasipoisson",
+					"negative_binomial",
+					"gamma",
 					"cox",
+				]),
+			)
+			.addOption(
+				new Option("--link <link>", "link of the gamma family (default: inverse)").choices([
+					"inverse",
+					"log",
 				]),
 			)
 			.option(

@@ -11,6 +11,7 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly name: string;
 	readonly purpose?: string;
 	readonly family?: string;
+	readonly link?: string;
 	readonly weights?: string;
 	readonly errors?: string;
 	readonly reference?: readonly string[];
@@ -36,13 +37,15 @@ export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boole
 }
 
 function analysisOf(formula: string, options: FitOptions): JsonObject {
-	const { family, weights, errors, reference, ridge, horizon } = options;
+	const { family, link, weights, errors, reference, ridge, horizon } = options;
 	const isCox = family === undefined ? isCall(parseFormula(formula).response, "Surv") : family === "cox";
 	if (horizon !== undefined && !isCox)
 		throw badOption("--horizon", "requires a survival model, such as Surv(months, died) ~ age");
+	if (link !== undefined && family !== "gamma") throw badOption("--link", "requires --family gamma");
 	const model = isCox ? { kind: "cox" } : { kind: "glm", family };
 	return given({
 		...model,
+		link,
 		formula,
 		weights,
 		errors,

@@ -12,8 +12,10 @@
 #'   * `meta_analysis` and `validation_analysis`: as for a GLM or, with `Surv()`, a Cox model.
 #'   * `table_one_analysis`: `~ age + sex`, or by group `~ age + sex | arm` or `arm ~ age + sex`.
 #'   * `propensity_analysis`: the treatment and its confounders, such as `treated ~ age + stage`.
-#' @param family `gaussian`, `binomial` or `poisson` with its default link, as a name, a function or a family object.
-#'   With `NULL`, the node chooses between the first two from the outcome's schema.
+#' @param family `gaussian`, `binomial`, `poisson`, `quasibinomial` or `quasipoisson` with its default link, or `Gamma`
+#'   with the inverse or the log link, as a name, a function or a family object. `"negative_binomial"` estimates theta as
+#'   `MASS::glm.nb` does. Private studies and meta-analyses take only the first three. With `NULL`, the node chooses
+#'   between the first two from the outcome's schema.
 #' @param weights The name of a column or of an earlier propensity analysis, as `"w"` or `~ w`.
 #' @param offset An expression of columns, such as `~ log(years)`.
 #' @param errors `"model"` or `"robust"` standard errors. Robust errors are clustered by person if the schema names one.
@@ -31,16 +33,20 @@
 #' @name study_analyses
 NULL
 
-STUDY_LINKS <- c(gaussian = "identity", binomial = "logit", poisson = "log")
+STUDY_LINKS <- c(gaussian = "identity", binomial = "logit", poisson = "log", quasibinomial = "logit", quasipoisson = "log",
+                 negative_binomial = "log", gamma = "inverse")
 
 #' @rdname study_analyses
 #' @export
 glm_analysis <- function(formula, family = stats::gaussian(), weights = NULL, offset = NULL, errors = NULL, ridge = NULL,
                          reference = NULL, ...) {
-  analysis_keys(
-    kind = "glm", family = family_name(family), formula = formula_text(formula), weights = weights_name(weights),
+  model <- family_keys(family)
+  keys <- analysis_keys(
+    kind = "glm", family = model$family, formula = formula_text(formula), weights = weights_name(weights),
     offset = offset_text(offset), errors = errors, ridge = ridge, reference = reference_levels(reference), ...
   )
+  keys$link <- keys[["link"]] %||% model$link
+  keys
 }
 
 #' @rdname study_analyses
@@ -116,23 +122,27 @@ is_text <- function(value) is.character(value) && length(value) == 1 && !is.na(v
 is_call <- function(expression, name) is.call(expression) && identical(expression[[1]], as.name(name))
 is_one_sided <- function(value) inherits(value, "formula") && length(value) == 2
 
-family_name <- function(family) {
+family_keys <- function(family) {
   if (is.null(family)) return(NULL)
   if (is.function(family)) family <- family()
   name <- if (inherits(family, "family")) family$family else family
+  if (identical(name, "Gamma")) name <- "gamma"
+  if (is_text(name) && startsWith(name, "Negative Binomial")) {
+    stop(invalid("A study estimates theta, and cannot fix it. Write family = \"negative_binomial\"."))
+  }
   if (!is_text(name) || !name %in% names(STUDY_LINKS)) {
     stop(invalid(
-      "A study fits the families gaussian, binomial and poisson. For overdispersion, add errors = \"robust\". ",
-      "For other families, see glm_model()."
+      "A study fits the families gaussian, binomial, poisson, quasibinomial, quasipoisson, Gamma and \"negative_binomial\"."
     ))
   }
+  if (name == "gamma" && is.list(family) && family$link == "log") return(list(family = name, link = "log"))
   if (is.list(family) && family$link != STUDY_LINKS[[name]]) {
     stop(invalid(
-      "A study fits the ", name, " family with the ", STUDY_LINKS[[name]], " link, not the ", family$link,
+      "A study fits the ", name, " family with the ", STUDY_LINKS[[name]], if (name == "gamma") " or the log", " link, not the ", family$link,
       " link. For other links, see glm_model()."
     ))
   }
-  name
+  list(family = name)
 }
 
 # `left` is NULL for a one-sided formula.

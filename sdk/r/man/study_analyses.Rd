@@ -71,8 +71,10 @@ validation_analysis(formula, family = NULL, ...)
 \item \code{propensity_analysis}: the treatment and its confounders, such as \code{treated ~ age + stage}.
 }}
 
-\item{family}{\code{gaussian}, \code{binomial} or \code{poisson} with its default link, as a name, a function or a family object.
-With \code{NULL}, the node chooses between the first two from the outcome's schema.}
+\item{family}{\code{gaussian}, \code{binomial}, \code{poisson}, \code{quasibinomial} or \code{quasipoisson} with its default link, or \code{Gamma}
+with the inverse or the log link, as a name, a function or a family object. \code{"negative_binomial"} estimates theta as
+\code{MASS::glm.nb} does. Private studies and meta-analyses take only the first three. With \code{NULL}, the node chooses
+between the first two from the outcome's schema.}
 
 \item{weights}{The name of a column or of an earlier propensity analysis, as \code{"w"} or \code{~ w}.}
 

@@ -16,7 +16,19 @@ test_that("a family is a name, a function or an object, with its default link", 
   expect_identical(glm_analysis(y ~ x)$family, "gaussian")
   expect_named(glm_analysis(y ~ x, NULL), c("kind", "formula"))
   expect_error(glm_analysis(y ~ x, binomial("probit")), "not the probit link", class = "job.invalid")
-  for (family in list(Gamma, "quasipoisson", NA, c("gaussian", "poisson"))) expect_error(glm_analysis(y ~ x, family), class = "job.invalid")
+  for (family in list(inverse.gaussian, Gamma("identity"), "quasi", NA, c("gaussian", "poisson"))) expect_error(glm_analysis(y ~ x, family), class = "job.invalid")
+})
+
+test_that("the families with a dispersion are written as for glm()", {
+  keys <- function(...) unlist(glm_analysis(y ~ x, ...)[c("family", "link")], use.names = FALSE)
+  expect_identical(keys(quasipoisson), "quasipoisson")
+  expect_identical(keys(quasibinomial()), "quasibinomial")
+  expect_identical(keys("negative_binomial"), "negative_binomial")
+  for (family in list(Gamma, "Gamma", "gamma")) expect_identical(keys(family), "gamma")
+  expect_identical(keys(Gamma(link = "log")), c("gamma", "log"))
+  expect_identical(keys(Gamma, link = "log"), c("gamma", "log"))
+  fixed <- structure(list(family = "Negative Binomial(2)", link = "log"), class = "family")
+  expect_error(keys(fixed), "negative_binomial", class = "job.invalid")
 })
 
 test_that("a formula reaches the node whole", {

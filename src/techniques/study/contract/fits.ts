@@ -52,7 +52,7 @@ export interface Fit extends Counted, ModelTerms {
 	readonly clusterStrata?: ClusterCount;
 	/** Present if intervals and p-values use Student's t instead of the normal distribution. */
 	readonly degreesOfFreedom?: number;
-	readonly ratio?: "odds" | "rate" | "hazard";
+	readonly ratio?: "odds" | "rate" | "hazard" | "mean";
 	/** The reference level of each factor. */
 	readonly references: readonly { readonly column: string; readonly level: string }[];
 	readonly logLikelihood?: number;
@@ -68,19 +68,36 @@ export interface Pearson {
 	readonly degreesOfFreedom: number;
 	/** The statistic divided by its degrees of freedom. */
 	readonly dispersion: number | null;
-	/** The approximate standard error of the estimate if the true dispersion is 1. */
+	/** The approximate standard error of the estimate if the true dispersion is 1. Null if the family does not assume that. */
+	readonly standardError: number | null;
+}
+
+/** The families that have private fits, random intercepts and meta-analyses. */
+export type BasicFamily = "gaussian" | "binomial" | "poisson";
+
+/** A negative binomial count has the variance μ + μ² / theta. Both numbers are null if theta is infinite. */
+export interface Theta {
+	readonly estimate: number | null;
+	/** As in `MASS::glm.nb`, it takes the means as known and the records as independent, whatever `errors` is. */
 	readonly standardError: number | null;
 }
 
 export interface GlmFit extends Fit {
 	readonly kind: "glm";
-	readonly family: "gaussian" | "binomial" | "poisson";
+	readonly family: BasicFamily | "quasibinomial" | "quasipoisson" | "negative_binomial" | "gamma";
+	/** Present for the gamma family. */
+	readonly link?: "inverse" | "log";
 	/** The level of a two-level outcome that counts as 1. */
 	readonly eventLevel?: string;
-	/** The one that model errors use: the residual variance of a linear model, and otherwise 1. */
+	/** The one that model errors use: a linear model's residual variance, Pearson's in a quasi or gamma family, or else 1. */
 	readonly dispersion?: number;
-	/** Present for counts, and for proportions with their numbers of trials, in an exact study from revision 5. */
+	/**
+	 * Present for the quasi and gamma families. In an exact study from revision 5, it is also present for Poisson counts,
+	 * and for binomial proportions with their numbers of trials.
+	 */
 	readonly pearson?: Pearson;
+	/** Present for the negative binomial family, unless the fit pools imputed copies. */
+	readonly theta?: Theta;
 	readonly deviance?: number;
 	readonly nullDeviance?: number;
 	readonly aic?: number;

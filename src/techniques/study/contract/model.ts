@@ -5,7 +5,7 @@ import type { StudySetting } from "./table.ts";
 /** What a fit predicts from its linear predictor. */
 export type FitOutcome =
 	/** The outcome's mean, through the inverse of a link. */
-	| { readonly link: "identity" | "logit" | "log" }
+	| { readonly link: "identity" | "logit" | "log" | "inverse" }
 	/** Risks at horizons if there is a baseline, and otherwise the relative hazard. */
 	| {
 			readonly link: "hazard";

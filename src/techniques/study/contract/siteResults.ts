@@ -2,10 +2,10 @@
 import type { Counted } from "./counts.ts";
 import type { Estimate } from "./estimates.ts";
 import type { Cause, Remark } from "./finding.ts";
-import type { Coefficient, CoxFit, Fit, GlmFit, Pearson } from "./fits.ts";
+import type { BasicFamily, Coefficient, CoxFit, Fit, GlmFit, Pearson } from "./fits.ts";
 import type { ModelTerms } from "./modelTerms.ts";
 
-export type ModelType = GlmFit["family"] | "cox";
+export type ModelType = BasicFamily | "cox";
 
 export interface SiteCounts {
 	readonly records: number;

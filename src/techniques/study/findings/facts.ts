@@ -12,7 +12,7 @@ const flag = z.boolean();
 
 const column = name;
 const smallestCell = number;
-const family = z.enum(["binomial", "poisson"]);
+const family = z.enum(["binomial", "poisson", "quasibinomial", "quasipoisson", "negative_binomial", "gamma"]);
 const unit = z.enum(["records", "persons"]);
 /** The term or column at fault. A site's fit reads it from a refusal, to omit the term or to say why it is excluded. */
 const subject = name;
@@ -95,6 +95,10 @@ const FIT_FACTS = {
 	"study.separation/terms": { terms },
 	"study.separation/sites": { terms },
 	"study.not_converged/fit": {},
+	"study.not_converged/inverse_link": {},
+	"study.not_converged/theta": {},
+	"study.infinite_theta": {},
+	"study.disclosive/few_degrees": { smallestCell },
 	"study.withheld/perfect_fit": {},
 	"study.withheld/zero_variance": {},
 	"study.imprecise": {},

@@ -6,7 +6,7 @@ import { SITE } from "../formula/columns.ts";
 import { countedText } from "../presentation/fitSection.ts";
 import { countText, decimalsOf, fixed } from "../presentation/numbers.ts";
 
-const CORRELATION_SCALES = {
+const CORRELATION_SCALES: Partial<Record<GlmFit["family"], string>> = {
 	gaussian: "",
 	binomial: " It is on the logit scale, with π²/3 as the variance within a cluster.",
 	poisson: " It is on the log scale, with log(1 + 1 / mean count) as the variance within a cluster.",

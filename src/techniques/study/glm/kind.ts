@@ -10,12 +10,14 @@ import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
 import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
+import { hasScale } from "../regression/dispersedFamilies.ts";
 import { countDispersionSums } from "../regression/dispersion.ts";
-import { describeDispersionSum, glmReveals } from "../regression/fitDisclosures.ts";
+import { describeDispersionSum, describeScaleSums, glmReveals } from "../regression/fitDisclosures.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
 import { listModelSets } from "../summedSets.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
+import { checkFamily, requireBasicFamily } from "./familyLimits.ts";
 import { glmAsModel } from "./model.ts";
 import { glmCells, glmPresentation } from "./section.ts";
 
@@ -28,7 +30,10 @@ declare module "../contract/answer.ts" {
 const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	keys: glmKeys,
 	budgetWeight: 4,
-	resolved: (spec, setting) => ({ ...spec, family: withFamily(sharedPart(spec), setting).family }),
+	resolved(spec, setting) {
+		const { family, link } = withFamily(sharedPart(spec), setting);
+		return { ...spec, family, ...(link && { link }) };
+	},
 	columns: (spec, setting) => glmDesign(sharedPart(spec), setting).columns,
 	needs: (spec, setting) => needsOf(glmDesign(sharedPart(spec), setting), setting, spec.offset),
 	reveals(spec, setting) {
@@ -36,7 +41,7 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 		const shared = sharedPart(spec);
 		return [
 			...glmReveals(shared, setting),
-			...(measuresDispersion(shared, setting) ? [describeDispersionSum(setting)] : []),
+			...describeDispersionSums(shared, setting),
 			...(term ? clusterReveals(term, setting) : [NULL_MODEL]),
 		];
 	},
@@ -46,7 +51,12 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 				"job.invalid",
 				"Random intercepts and strata() have no differentially private form. Remove the term, or set privacy.mechanism to none.",
 			);
-		return privateGlm(withFamily(spec, setting), glmDesign(spec, setting), setting, bounds);
+		return privateGlm(
+			requireBasicFamily(withFamily(spec, setting)),
+			glmDesign(spec, setting),
+			setting,
+			bounds,
+		);
 	},
 	foresee: (spec, setting, prospect) =>
 		foreseeIntervals(glmDesign(spec, setting), prospect, spec.family !== "gaussian"),
@@ -66,9 +76,11 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 
 export const glmKind = withImputation(ofCompleteRecords, glmDesign);
 
-function measuresDispersion(spec: StatedGlm, setting: StudySetting): boolean {
-	if (!setting.behaviors.measuresDispersion) return false;
-	return countDispersionSums(withFamily(spec, setting).family, glmDesign(spec, setting), setting) > 0;
+function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {
+	if (hasScale(spec.family)) return describeScaleSums(withFamily(spec, setting), setting);
+	if (!setting.behaviors.measuresDispersion) return [];
+	const sums = countDispersionSums(withFamily(spec, setting).family, glmDesign(spec, setting), setting);
+	return sums > 0 ? [describeDispersionSum(setting)] : [];
 }
 
 const NULL_MODEL =
@@ -77,6 +89,7 @@ const NULL_MODEL =
 /** @throws AlthingError `job.invalid`, also if `reml` would have no effect */
 function checkedTerm(spec: StatedGlm, setting: StudySetting): ClusterTerm | undefined {
 	const term = clusterTermOf(spec.formula, setting);
+	checkFamily(spec, term);
 	if (
 		spec.reml === undefined ||
 		(term?.isRandom && withFamily(sharedPart(spec), setting).family === "gaussian")

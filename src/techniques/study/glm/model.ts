@@ -3,7 +3,15 @@ import type { GlmFit } from "../contract/answer.ts";
 import type { KindModel } from "../contract/model.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 
-const LINKS = { gaussian: "identity", binomial: "logit", poisson: "log" } as const;
+const LINKS = {
+	gaussian: "identity",
+	binomial: "logit",
+	poisson: "log",
+	quasibinomial: "logit",
+	quasipoisson: "log",
+	negative_binomial: "log",
+	gamma: "inverse",
+} as const;
 
 export const glmAsModel: KindModel<StatedGlm, GlmFit> = {
 	findObstacle({ siteStrata, clusterStrata }) {
@@ -14,7 +22,7 @@ export const glmAsModel: KindModel<StatedGlm, GlmFit> = {
 		return `With strata(${column}), each cluster's intercept stays at its organization, so the fit has none to predict with. Fit the model with (1 | ${column}) in place of that term, or without it.`;
 	},
 	describe: (fit) => ({
-		outcome: { link: LINKS[fit.family] },
+		outcome: { link: fit.link ?? LINKS[fit.family] },
 		notes: describeClusters(fit),
 	}),
 };

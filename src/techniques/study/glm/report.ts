@@ -11,6 +11,7 @@ export const glmReport: KindReport<GlmFit> = {
 	rows: (fit, context) => [
 		...fitRows(fit),
 		...clusterRows(fit),
+		...(fit.theta ? [{ quantity: "theta", ...fit.theta }] : []),
 		...listDispersionRows(fit, context),
 		...eventRows(fit.eventLevel),
 	],

@@ -10,11 +10,23 @@ import {
 	hideDispersionFields,
 } from "../presentation/dispersionText.ts";
 import { describeMeasures, fitSection, fitText } from "../presentation/fitSection.ts";
+import { decimalsOf, fixed } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 import { clusterMethod, clusterNotes, clusterTables } from "./clusterSection.ts";
 
-const REGRESSIONS = { gaussian: "linear", binomial: "logistic", poisson: "Poisson" };
+const REGRESSIONS = {
+	gaussian: "linear",
+	binomial: "logistic",
+	poisson: "Poisson",
+	quasibinomial: "quasi-binomial",
+	quasipoisson: "quasi-Poisson",
+	negative_binomial: "negative binomial",
+	gamma: "Gamma",
+};
+
+const INVERSE_LINK =
+	"The linear predictor is 1 / mean, so a positive coefficient lowers the mean. For ratios of means, set `link: log`.";
 
 export const glmPresentation: KindPresentation<StatedGlm, GlmFit> = {
 	title: formatTitle,
@@ -23,12 +35,12 @@ export const glmPresentation: KindPresentation<StatedGlm, GlmFit> = {
 		fitSection(fit, context, {
 			outcomeClause: levelClause(fit.eventLevel),
 			tables: clusterTables(fit),
-			measures: [...describeFit(fit), ...describeDispersion(fit, context)],
-			notes: clusterNotes(fit),
+			measures: [...describeFit(fit), ...describeTheta(fit), ...describeDispersion(fit, context)],
+			notes: [...(fit.link === "inverse" ? [INVERSE_LINK] : []), ...clusterNotes(fit)],
 		}),
 	method(fit, context) {
 		const how = context.isPrivate ? " by noisy Newton steps that bound each record's influence" : "";
-		return `fitted the ${REGRESSIONS[fit.family]} regression ${fit.formula}${how}${clusterMethod(fit)}${fitText(fit, context)}`;
+		return `fitted the ${REGRESSIONS[fit.family]} regression ${fit.formula}${describeLink(fit)}${how}${clusterMethod(fit)}${fitText(fit, context)}`;
 	},
 	diagnose: diagnoseDispersion,
 	sortSites: sortSiteCoefficients,
@@ -49,7 +61,20 @@ export const glmCells: SmallCells<GlmFit> = {
 
 function formatTitle(fit: GlmFit | undefined): string {
 	if (fit === undefined) return "Regression";
-	return `${capitalized(REGRESSIONS[fit.family])} regression${fit.randomIntercepts ? " with random intercepts" : ""}`;
+	return `${capitalized(REGRESSIONS[fit.family])} regression${describeLink(fit)}${fit.randomIntercepts ? " with random intercepts" : ""}`;
+}
+
+function describeLink({ link }: GlmFit): string {
+	return link === undefined ? "" : ` with the ${link} link`;
+}
+
+function describeTheta({ theta, errors }: GlmFit): string[] {
+	if (!theta?.estimate) return [];
+	const decimals = decimalsOf(theta.estimate, 3);
+	const error = `${errors === "model" ? "" : "model-based "}SE ${fixed(theta.standardError, decimals)}`;
+	return [
+		`Theta is ${fixed(theta.estimate, decimals)} (${error}). A count with the mean μ has the variance μ + μ²/theta.`,
+	];
 }
 
 function describeFit(fit: GlmFit): string[] {

@@ -62,7 +62,7 @@ export function strongEffectWarnings(
 	{ ratio }: Fit,
 	coefficients: Fit["coefficients"],
 ): Finding[] {
-	if (ratio !== "hazard" && ratio !== "rate") return [];
+	if (ratio === undefined || ratio === "odds") return [];
 
 	const effects = pool.design.terms.map(({ label, columns }, at) => {
 		const { estimate, standardError } = coefficients.find(({ term }) => term === label) ?? {};

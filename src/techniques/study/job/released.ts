@@ -8,6 +8,7 @@ import { hasStart } from "../formula/response.ts";
 import { splineCalls } from "../formula/splines.ts";
 import { isCall } from "../formula/syntax.ts";
 import { hasClusterTerm } from "../mixed/clusterTerm.ts";
+import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { StudyJob } from "./studyJob.ts";
 
 const FIT_KEYS = ["formula", "reference", "weights", "errors", "ridge"];
@@ -23,9 +24,18 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 /** A new kind is never added here. */
 const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
-/** Whether the study has a kind of analysis that release 0.4.0 lacks, or applies a stored model. */
+/** Keys that those kinds have gained since. */
+const NEWER_KEYS = ["link"];
+
+/** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */
 export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
-	return predictions !== undefined || analyses.some(({ kind }) => !KINDS_OF_0_4.includes(kind));
+	return predictions !== undefined || analyses.some(isNewer);
+}
+
+function isNewer(spec: StudyJob["analyses"][number]): boolean {
+	if (!KINDS_OF_0_4.includes(spec.kind)) return true;
+	if ("family" in spec && hasScale(spec.family)) return true;
+	return Object.entries(spec).some(([key, value]) => value !== undefined && NEWER_KEYS.includes(key));
 }
 
 /** Whether release 0.3 reads the study. */

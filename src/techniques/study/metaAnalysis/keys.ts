@@ -1,10 +1,10 @@
 /** The keys of the analysis `meta_analysis`. */
 import { z } from "zod";
 import { analysisName } from "../contract/kind.ts";
-import { glmKeys } from "../regression/keys.ts";
+import { basicFamilyKey, glmKeys } from "../regression/keys.ts";
 import { coxKeys } from "../survival/survivalKeys.ts";
 
-const { formula, family, weights, offset, errors, reference } = glmKeys.shape;
+const { formula, weights, offset, errors, reference } = glmKeys.shape;
 
 export const metaAnalysisKeys = z.strictObject({
 	kind: z
@@ -14,7 +14,7 @@ export const metaAnalysisKeys = z.strictObject({
 		),
 	name: analysisName.optional(),
 	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
-	family,
+	family: basicFamilyKey,
 	weights,
 	offset,
 	errors: errors.describe(

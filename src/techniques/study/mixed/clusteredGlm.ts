@@ -12,7 +12,14 @@ import { findColumn } from "../formula/columns.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
 import { countDispersionSums, findResiduals, measureDispersion } from "../regression/dispersion.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
-import { fitLength, fitModel, guardGlm, MAX_FIT_SUMS, uncentering } from "../regression/glmFit.ts";
+import {
+	fitLength,
+	fitModel,
+	guardGlm,
+	MAX_FIT_SUMS,
+	profileLikelihood,
+	uncentering,
+} from "../regression/glmFit.ts";
 import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
 import { clusterGuardSums } from "../regression/localGuards.ts";
@@ -107,24 +114,24 @@ function* fitStrata(
 		fitModel(stratifiedModel(pooled, clusters), spec, setting, weights),
 		column,
 	);
-	const { fit, solution, dispersion, hasLikelihood } = fitted;
+	const { fit, solution, dispersion, hasLikelihood, scaleParameters } = fitted;
 
 	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
 	const measured = {
 		...fit,
 		warnings: [...fit.warnings, ...strataWarnings(pooled, clusters)],
 		...(column === undefined ? { siteStrata: clusters } : { clusterStrata: { column, clusters } }),
-		dispersion: family ? 1 : dispersion,
+		dispersion,
 		...(yield* measureDispersion(fitted.model, findResiduals(fitted))),
 		deviance,
 	};
 	if (!hasLikelihood || weights !== undefined || spec.ridge) return measured;
 
 	const variable = family
-		? -deviance / 2
+		? profileLikelihood(data, family, deviance)
 		: (-data.records * (log((2 * Math.PI * deviance) / data.records) + 1)) / 2;
-	const logLikelihood = variable + (yield* sumConstant(pooled));
-	const parameters = fit.coefficients.length + clusters + (family ? 0 : 1);
+	const logLikelihood = variable + (yield* sumConstant(fitted.model));
+	const parameters = fit.coefficients.length + clusters + scaleParameters;
 	return { ...measured, logLikelihood, aic: 2 * (parameters - logLikelihood) };
 }
 
@@ -189,7 +196,7 @@ function* fitRandom(
 		...(setting.hasPersons && { persons: data.units }),
 		...waldTable(terms, estimates, sandwich(toOwnScale, fit.covariance), { hasRatio: !!family }),
 		errors: "model",
-		...(family && { ratio: family.ratio }),
+		...(family?.ratio && { ratio: family.ratio }),
 		references: data.design.references,
 		warnings: [...data.warnings, ...randomWarnings(randomIntercepts, data)],
 		randomIntercepts,
@@ -207,7 +214,7 @@ function latentVariance({ family, data }: GlmModel): number {
 
 /** Returns the part of the log likelihood that no parameter changes. */
 function* sumConstant({ data, family }: GlmModel): Steps<ExactSum, number> {
-	const isZero = !data.design.weights && family?.ratio !== "rate";
+	const isZero = !data.design.weights && (!family || family.ratio === "odds");
 	if (isZero) return 0;
 
 	const local = (table: StudyTable) => {
@@ -217,6 +224,6 @@ function* sumConstant({ data, family }: GlmModel): Steps<ExactSum, number> {
 			sum += family ? family.saturated(y[row]!, weight[row]!) : log(weight[row]!) / 2;
 		return Float64Array.of(sum);
 	};
-	const span = 32 * data.records * (family?.ratio === "rate" ? data.weight.mean : 1);
+	const span = 32 * data.records * (family && family.ratio !== "odds" ? data.weight.mean : 1);
 	return (yield* preciseSum({ name: "constant", length: 1, span, local }, data.organizations)).total[0]!;
 }

@@ -94,6 +94,11 @@ function writeOutput(graph: Graph, model: FitModel, { names, risks }: FitOutputs
 /** Unlike the steps' `exp`, ONNX's Exp may be infinite, which the logistic function needs. */
 function writeInverseLink({ writer, expressions, score }: Graph, { outcome: { link } }: FitModel): string {
 	if (link === "identity") return score;
+	if (link === "inverse") {
+		const isPositive = writer.emit("Greater", [score, expressions.constant(0)]);
+		const mean = writer.emit("Div", [expressions.constant(1), score]);
+		return writer.emit("Where", [isPositive, mean, expressions.constant(Number.NaN)]);
+	}
 	if (link !== "logit")
 		return expressions.write(
 			[

@@ -68,12 +68,13 @@ function buildForm({ outcome, design: { time, response } }: FitModel): SurvivalF
 /** Returns the mean or the relative hazard of a linear predictor. */
 function applyInverseLink({ outcome: { link } }: FitModel, score: number): number {
 	if (link === "identity") return score;
+	if (link === "inverse") return score > 0 ? 1 / score : Number.NaN;
 	return link === "logit" ? 1 / (1 + exp(-score)) : exp(score);
 }
 
 /**
  * Returns each row's outputs. A row has none if a value that the formula needs is missing or is not a fitted level, if a
- * term or the output is not finite, or if its stratum has no baseline hazard.
+ * term or the output is not finite, if the inverse link gives no positive mean, or if its stratum has no baseline hazard.
  * @param codes row-major [rows, features of the model's schema]
  */
 export function predictFit(model: FitModel, { risks }: FitOutputs, codes: Float64Array): number[][] {

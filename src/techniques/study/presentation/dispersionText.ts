@@ -4,13 +4,14 @@ import type { GlmFit, MetaAnalysis, ModelType, Pearson } from "../contract/answe
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import { quotedName } from "../formula/syntax.ts";
+import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { Context } from "./context.ts";
-import { countText, fixed } from "./numbers.ts";
+import { countText, decimalsOf, fixed } from "./numbers.ts";
 
 /** One fit, or the fits of several `sites` together. */
 interface CountModel
 	extends Pick<GlmFit, "errors" | "eventLevel" | "pearson" | "randomIntercepts" | "imputation"> {
-	readonly family: ModelType;
+	readonly family: ModelType | GlmFit["family"];
 	readonly sites?: MetaAnalysis["sites"];
 }
 
@@ -30,7 +31,8 @@ export function diagnoseDispersion(
 	{ weights }: AnalysisSpec,
 	behaviors: Behaviors,
 ): AnswerWarning[] {
-	const warning = result.errors === "model" && checkDispersion(result, behaviors, weights !== undefined);
+	const assumesOne = result.errors === "model" && !hasScale(result.family);
+	const warning = assumesOne && checkDispersion(result, behaviors, weights !== undefined);
 	return warning ? [warning] : [];
 }
 
@@ -65,7 +67,7 @@ function checkDispersion(
 				: "";
 		return {
 			code: OVERDISPERSED,
-			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals and p-values are too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${copies}`,
+			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals and p-values are too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${suggestFamilies(result)}${copies}`,
 		};
 	}
 
@@ -96,6 +98,12 @@ function describeRemedy(result: CountModel): string {
 	return `${goal} replace the random term with cluster(${column}) or strata(${column}), and ${robust}.`;
 }
 
+/** Returns a sentence with a leading space, or nothing. */
+function suggestFamilies({ family, randomIntercepts, sites }: CountModel): string {
+	if (randomIntercepts || sites) return "";
+	return ` Or set the family to ${family === "poisson" ? "`negative_binomial` or `quasipoisson`" : "`quasibinomial`"}.`;
+}
+
 function formatDispersion(dispersion: number): string {
 	return dispersion > MAX_EXACT_DISPERSION
 		? `more than ${countText(MAX_EXACT_DISPERSION)}`
@@ -111,9 +119,13 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 	const { pearson } = result;
 	if (pearson === undefined || pearson.dispersion === null) return [];
 
-	const estimate = `Pearson's dispersion is ${formatDispersion(pearson.dispersion)}`;
-	const allowance =
-		result.errors === "model" ? "The standard errors assume 1." : "The robust errors allow for it.";
+	const isEstimated = hasScale(result.family);
+	const value = isEstimated
+		? fixed(pearson.dispersion, decimalsOf(pearson.dispersion, 3))
+		: formatDispersion(pearson.dispersion);
+	const estimate = `Pearson's dispersion is ${value}`;
+	const ofModel = isEstimated ? "The standard errors include it." : "The standard errors assume 1.";
+	const allowance = result.errors === "model" ? ofModel : "The robust errors allow for it.";
 	if (result.sites) {
 		const sites = result.sites.flatMap((one) => {
 			const dispersion = "pearson" in one ? (one.pearson?.dispersion ?? null) : null;

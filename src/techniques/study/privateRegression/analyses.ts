@@ -10,7 +10,7 @@ import type { CoxFit, Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Bounds, Design, DesignTerm } from "../formula/types.ts";
-import type { GlmSpec } from "../regression/keys.ts";
+import type { BasicGlmSpec } from "../regression/keys.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { checkHorizon } from "../survival/timeGrid.ts";
 import {
@@ -36,11 +36,11 @@ import { type Counts, countUnits, maxWeight, type Sample } from "./units.ts";
 
 const RATIOS = { gaussian: undefined, binomial: "odds", poisson: "rate" } as const;
 
-type Keys = Pick<GlmSpec | CoxSpec, "errors" | "ridge">;
+type Keys = Pick<BasicGlmSpec | CoxSpec, "errors" | "ridge">;
 
 /** @throws AlthingError `job.invalid` for a formula or key that has no private form */
 export function privateGlm(
-	keys: GlmSpec,
+	keys: BasicGlmSpec,
 	design: Design,
 	setting: StudySetting,
 	bounds: PersonBounds | undefined,
@@ -165,7 +165,7 @@ function slopesOf({ terms, hasIntercept }: Design): readonly DesignTerm[] {
 	return terms.slice(Number(hasIntercept));
 }
 
-function outcomeOf({ response, offset }: Design, family: GlmSpec["family"]): Variable {
+function outcomeOf({ response, offset }: Design, family: BasicGlmSpec["family"]): Variable {
 	const [low, high] = response.bounds;
 	const isBinary = response.levels !== undefined || family === "binomial";
 	if (family !== "gaussian" || offset === undefined) {

@@ -4,7 +4,7 @@
  */
 import { exp, log, log2, pow } from "../../../statistics/elementary.ts";
 import { addOuterProduct, sizeOf } from "../../../statistics/matrices.ts";
-import type { GlmFit } from "../contract/answer.ts";
+import type { BasicFamily } from "../contract/answer.ts";
 import type { Finding } from "../contract/finding.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -12,8 +12,6 @@ import { type Location, occupiedBins } from "./locate.ts";
 import { clamp, type Meter, type Noised } from "./meter.ts";
 import { coordinatesOf, type Derivatives, type Model, predictor, type Sizes, type Start } from "./model.ts";
 import { maxWeight, overUnits, rowShare, type Sample } from "./units.ts";
-
-type Family = GlmFit["family"];
 
 /** The histogram of residuals has two bins per doubling, and reaches 8 times beyond the previous cut. */
 export const RESIDUAL_BINS = 18;
@@ -32,19 +30,19 @@ const MAX_STEP = { gaussian: Number.POSITIVE_INFINITY, binomial: 1, poisson: 0.5
 
 interface Glm {
 	readonly sample: Sample;
-	readonly family: Family;
+	readonly family: BasicFamily;
 	/** Residuals are cut at this multiple of {@link residualUnit}. It is 1 if they need no cut. */
 	readonly cut: number;
 	readonly isCut: boolean;
 }
 
 /** Returns whether residuals must be cut. Those of a probability are bounded already. */
-export function cutsResiduals({ response }: Design, family: Family): boolean {
+export function cutsResiduals({ response }: Design, family: BasicFamily): boolean {
 	return family === "gaussian" ? response.levels === undefined : response.bounds[1] > 1;
 }
 
 /** The warning that residuals were cut at `cut` times {@link residualUnit}. */
-export function cutWarning(family: Family, cut: number): Finding {
+export function cutWarning(family: BasicFamily, cut: number): Finding {
 	return createFinding("study.cut_residuals", {
 		limit: Number(cut.toPrecision(2)),
 		...(family === "poisson" && { countFloor: COUNT_FLOOR }),
@@ -54,7 +52,7 @@ export function cutWarning(family: Family, cut: number): Finding {
 /** @param outcome of the response, less the offset in the gaussian family */
 export function startGlm(
 	sample: Sample,
-	family: Family,
+	family: BasicFamily,
 	{ outcome, offset }: { readonly outcome: Pick<Location, "center" | "spread">; readonly offset: number },
 	basis: Float64Array,
 ): Start {
@@ -90,14 +88,14 @@ function modelOf(glm: Glm): Model {
 	};
 }
 
-function meanOf(family: Family, frame: Frame, row: number, beta: Float64Array): number {
+function meanOf(family: BasicFamily, frame: Frame, row: number, beta: Float64Array): number {
 	const linear = predictor(frame, row, beta, 0) + frame.offset[row]!;
 	if (family === "gaussian") return linear;
 	const odds = exp(clamp(linear, -MAX_PREDICTOR, MAX_PREDICTOR));
 	return family === "poisson" ? odds : odds / (1 + odds);
 }
 
-function varianceOf(family: Family, mean: number): number {
+function varianceOf(family: BasicFamily, mean: number): number {
 	if (family === "gaussian") return 1;
 	return family === "poisson" ? mean : mean * (1 - mean);
 }

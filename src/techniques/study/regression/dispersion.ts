@@ -7,10 +7,12 @@ import type { Pearson } from "../contract/answer.ts";
 import type { LocalValues } from "../contract/scan.ts";
 import type { StudySetting } from "../contract/table.ts";
 import type { Design } from "../formula/types.ts";
+import { hasScale } from "./dispersedFamilies.ts";
 import type { Contribution } from "./families.ts";
 import type { FittedGlm } from "./glmFit.ts";
 import { type GlmModel, rowReader, valuesAt } from "./glmModel.ts";
 import { preciseSum } from "./preciseSum.ts";
+import { MAX_THETA_SUMS } from "./theta.ts";
 
 /** In spans of the sum. It keeps a count whose fitted mean is almost 0 from overflowing the sum and refusing the fit. */
 const MAX_SQUARE = 2 ** 20;
@@ -23,8 +25,10 @@ function mayHaveDispersion(family: string, { response, weights }: Design): boole
 	return family === "poisson";
 }
 
-/** Returns the most sums that measuring a model's dispersion takes: 1 or 0. */
+/** Returns the most sums that measuring a model's dispersion or theta takes. */
 export function countDispersionSums(family: string, design: Design, { behaviors }: StudySetting): number {
+	// One more sum may measure the expected information.
+	if (hasScale(family)) return 1 + (family === "negative_binomial" ? MAX_THETA_SUMS : 1);
 	return Number(behaviors.measuresDispersion && mayHaveDispersion(family, design));
 }
 
@@ -39,13 +43,13 @@ export interface Residuals {
 	sum(square: SquareResidual): LocalValues;
 }
 
-/** Returns the field `pearson`, or no field if the model has no dispersion to measure. Call it after all guards. */
+/** Returns the field `pearson`, or no field if the model has no dispersion to check. Call it after all guards. */
 export function* measureDispersion(
 	model: GlmModel,
 	{ degreesOfFreedom, deviance, sum }: Residuals,
 ): Steps<ExactSum, { pearson?: Pearson }> {
 	const { data, family } = model;
-	if (!family || !data.behaviors.measuresDispersion || !hasCounts(model)) return {};
+	if (!family || family.scale || !data.behaviors.measuresDispersion || !hasCounts(model)) return {};
 	// With so few degrees of freedom, the sum would describe a few records.
 	if (degreesOfFreedom < data.smallestCell)
 		return { pearson: { statistic: null, degreesOfFreedom, dispersion: null, standardError: null } };
@@ -70,15 +74,22 @@ export function findResiduals({ model, solution, residualDegrees }: FittedGlm): 
 	return {
 		degreesOfFreedom: residualDegrees,
 		deviance: 2 * model.weightUnit * Math.abs(solution.logLikelihood),
-		sum: (square) =>
-			valuesAt(model, solution.beta, 1, (own, table) => {
-				const frame = own.data.frameOf(table);
-				const read = rowReader(own, frame, solution.beta);
-				let squares = 0;
-				for (let row = 0; row < frame.rows; row++) squares += square(read(row), own.weightUnit);
-				return Float64Array.of(squares);
-			}),
+		sum: (square) => sumSquaredResiduals(model, solution.beta, square),
 	};
+}
+
+export function sumSquaredResiduals(
+	model: GlmModel,
+	beta: Float64Array,
+	square: SquareResidual,
+): LocalValues {
+	return valuesAt(model, beta, 1, (own, table) => {
+		const frame = own.data.frameOf(table);
+		const read = rowReader(own, frame, beta);
+		let squares = 0;
+		for (let row = 0; row < frame.rows; row++) squares += square(read(row), own.weightUnit);
+		return Float64Array.of(squares);
+	});
 }
 
 /** Outcomes of 0 and 1 alone cannot be overdispersed. They have the greatest variance that their mean allows. */

@@ -6,25 +6,38 @@ import { logGamma } from "../../../statistics/gamma.ts";
 export interface Contribution {
 	/** Half the unit deviance. */
 	loss: number;
-	/** The outcome minus its mean, which is minus the derivative of the loss. */
+	/** Minus the derivative of the loss. With the identity, the logit or a Poisson model, it is the outcome minus its mean. */
 	residual: number;
 	/** The second derivative of the loss. */
 	variance: number;
+	/** The fitted mean. Only the negative binomial loss sets it. */
+	mean?: number;
 }
 
 /** @param maxMean the Poisson loss continues in a straight line beyond this mean, so that a step too far stays finite */
 export type Loss = (eta: number, y: number, into: Contribution, maxMean: number) => void;
 
-/** A family whose dispersion is 1. */
-export interface CountFamily {
+/** Any family but the gaussian one. dispersedFamilies.ts has those with a `scale`. */
+export interface GlmFamily {
 	readonly loss: Loss;
-	readonly ratio: "odds" | "rate";
+	/** Present if the link is not canonical. Its `variance` is the expected second derivative. */
+	readonly expectedLoss?: Loss;
+	/** How the parameter of the variance is estimated. Without one, the dispersion is 1. */
+	readonly scale?: "pearson" | "theta";
+	readonly ratio?: "odds" | "rate" | "mean";
 	readonly largest: number;
+	/** Whether an outcome of 0 is out of range. */
+	readonly isPositive?: true;
+	/** Whether the link is 1 / mean. The loss is then infinite where the linear predictor is not positive. */
+	readonly isInverse?: true;
 	link(mean: number): number;
+	/** Returns a record's expected information about its linear predictor, or with the inverse link about its logarithm. */
 	variance(mean: number): number;
 	isWhole(y: number, weight: number): boolean;
 	/** Returns the weighted log likelihood of a record whose mean is its outcome. */
 	saturated(y: number, weight: number): number;
+	/** Returns the rest of the log likelihood, if that is not minus half the deviance. */
+	profileLikelihood?(deviance: number, totalWeight: number): number;
 }
 
 /** Returns the gaussian loss for the target that `targetOf` derives from the outcome. */
@@ -44,7 +57,7 @@ export const logCountLoss: Loss = (eta, y, into) => {
 	into.loss = (into.residual * distance) / 2;
 };
 
-export const COUNT_FAMILIES: Readonly<Record<"binomial" | "poisson", CountFamily>> = {
+export const COUNT_FAMILIES: Readonly<Record<"binomial" | "poisson", GlmFamily>> = {
 	binomial: {
 		ratio: "odds",
 		largest: 1,

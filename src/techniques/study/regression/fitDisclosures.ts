@@ -28,6 +28,28 @@ export function describeDispersionSum({ smallestCell }: StudySetting): string {
 	return `the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme count can dominate (it is not summed with fewer than ${smallestCell} residual degrees of freedom)`;
 }
 
+/** The further sums of a family that estimates its dispersion or theta: regression/estimation.ts and theta.ts. */
+export function describeScaleSums(
+	{ family, link }: { readonly family: string; readonly link?: string | undefined },
+	{ smallestCell }: StudySetting,
+): string[] {
+	const limit = `the fit is refused with fewer than ${smallestCell} residual degrees of freedom`;
+	if (family === "negative_binomial")
+		return [
+			`all sums of the Poisson fit of the same model, and sums of its squared residuals and squared means, which an extreme count can dominate (${limit})`,
+			"at each theta that the fit tries, the likelihood and its derivatives by theta; together they describe the distribution of the counts, and can reveal how many records have each count, even a rare or the largest one",
+		];
+	return [
+		`the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme outcome can dominate (${limit})`,
+		...(family === "gamma" ? ["the weighted sum of the outcomes' logarithms"] : []),
+		...(link === "inverse"
+			? [
+					"at every step, the number of records to which its coefficients give no positive mean, however small",
+				]
+			: []),
+	];
+}
+
 /** The sums of regression/glmFit.ts. */
 export function glmReveals(keys: Keys, setting: StudySetting): string[] {
 	return [

@@ -11,8 +11,9 @@ import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
+import { hasScale } from "./dispersedFamilies.ts";
 import { countDispersionSums, findResiduals, measureDispersion } from "./dispersion.ts";
-import { type FittedGlm, fitLength, fitModel, guardGlm, MAX_FIT_SUMS } from "./glmFit.ts";
+import { type FittedGlm, fitLength, fitModel, guardGlm, MAX_FIT_SUMS, profileLikelihood } from "./glmFit.ts";
 import { type GlmModel, lossSize, meanOnly, nullModel, rowReader, solve } from "./glmModel.ts";
 import type { GlmSpec, StatedGlm } from "./keys.ts";
 import { clusterGuardSums } from "./localGuards.ts";
@@ -20,6 +21,7 @@ import { MAX_NEWTON_SUMS, MAX_START_SUMS, newtonLength } from "./newton.ts";
 import { notConverged } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
 import { TermRefusal } from "./refusedTerm.ts";
+import { countThetaWords } from "./theta.ts";
 
 const MAX_NULL_SUMS = 3;
 /** The greatest relative rounding error of a null deviance that needs no further sum. */
@@ -39,7 +41,10 @@ export function exactGlm(stated: StatedGlm, setting: StudySetting): ExactAnalysi
 			(sharesRounds ? 1 + MAX_NULL_SUMS : 1) +
 			clusterGuardSums(design) +
 			countDispersionSums(spec.family, design, setting),
-		maxLength: fitLength(design) + (sharesRounds ? newtonLength(1) : 0),
+		maxLength:
+			fitLength(design) +
+			(sharesRounds ? newtonLength(1) : 0) +
+			(hasScale(spec.family) ? countThetaWords(design.terms.length) : 0),
 		*steps(weights) {
 			const model = yield* guardGlm(spec, design, setting, weights);
 			const fitting = pastGuards(advisingStrata(fitModel(model, spec, setting, weights)));
@@ -86,15 +91,17 @@ export function glmDesign(spec: StatedGlm & Pick<DesignOptions, "grouping">, set
 	const options = { reference, offset, grouping, weights: column?.name };
 	const design = designOf(formula, setting, options);
 	const [low, high] = design.response.bounds;
-	const isOneOrTwo = spec.family === "binomial" && low === 1 && high === 2;
+	const isBinomial = spec.family === "binomial" || spec.family === "quasibinomial";
+	const isOneOrTwo = isBinomial && low === 1 && high === 2;
 	return isOneOrTwo ? designOf(formula, setting, { ...options, binary: true }) : design;
 }
 
 /**
- * Fills in the family from the outcome's public schema. A column with the bounds 0 and 1 may also hold proportions.
+ * Fills in the link of the gamma family, and the family from the outcome's public schema. A column with the bounds 0 and 1 may also hold proportions.
  * The binomial family is safe for those: it refuses them unless the errors are robust, and then it is valid.
  */
 export function withFamily(spec: StatedGlm, setting: StudySetting): GlmSpec {
+	if (spec.family === "gamma") return { ...spec, family: spec.family, link: spec.link ?? "inverse" };
 	if (spec.family !== undefined) return { ...spec, family: spec.family };
 	const { levels, bounds } = glmDesign(spec, setting).response;
 	const isUnitColumn =
@@ -113,37 +120,45 @@ function* fitWithNull(
 ): Steps<ExactSum, [FittedGlm, NullSums]> {
 	const { design, organizations } = model.data;
 	const isMeanEnough = !design.hasIntercept || !(design.weights || design.offset || hasRowWeights);
-	function* fitNull(beta?: Float64Array): Steps<ExactSum, NullSums> {
-		const nullBeta = isMeanEnough ? meanOnly(nullModel(model)) : (yield* solve(nullModel(model))).beta;
-		return yield* closingSum(model, beta, nullBeta, sharesRounds ? MAX_NULL_SUMS : 1);
+	function* fitNull(full: GlmModel, beta?: Float64Array): Steps<ExactSum, NullSums> {
+		const nullBeta = isMeanEnough ? meanOnly(nullModel(full)) : (yield* solve(nullModel(full))).beta;
+		return yield* closingSum(full, beta, nullBeta, sharesRounds && hasNullModel(full) ? MAX_NULL_SUMS : 1);
 	}
-	if (!sharesRounds) {
+	// As in `glm.nb`, the null model has the theta of the full one.
+	if (!sharesRounds || model.family?.scale === "theta") {
 		const fitted = yield* fitting;
-		return [fitted, yield* fitNull(fitted.solution.beta)];
+		return [fitted, yield* fitNull(fitted.model, fitted.solution.beta)];
 	}
 
-	const [fitted, nullSums] = yield* alongside(fitting, fitNull(), organizations);
+	const [fitted, nullSums] = yield* alongside(fitting, fitNull(model), organizations);
 	// A record whose mean is half of its limit would alone have a greater loss than this.
-	const mayBeLimited =
-		model.family?.ratio === "rate" && -fitted.solution.logLikelihood > model.maxExpected / 4;
+	const mayBeLimited = model.family?.link === log && -fitted.solution.logLikelihood > model.maxExpected / 4;
 	if (mayBeLimited) yield* closingSum(model, fitted.solution.beta, meanOnly(nullModel(model)));
 	return [fitted, nullSums];
 }
 
+/** With the inverse link, a linear predictor of 0 gives no mean. */
+function hasNullModel({ data, family }: GlmModel): boolean {
+	return data.design.hasIntercept || !family?.isInverse;
+}
+
 /** Returns the measures of fit, as R's `glm` defines them. */
-function measuresOf({ model, solution, dispersion }: FittedGlm, [nullLoss, constant]: NullSums) {
+function measuresOf(
+	{ model, solution, dispersion, scaleParameters }: FittedGlm,
+	[nullLoss, constant]: NullSums,
+) {
 	const { data, family, weightUnit } = model;
 	const { design, records } = data;
 	const deviance = 2 * weightUnit * Math.abs(solution.logLikelihood);
 	const logLikelihood = family
-		? constant - deviance / 2
+		? constant + profileLikelihood(data, family, deviance)
 		: (constant - records * (log((2 * Math.PI * deviance) / records) + 1)) / 2;
 	return {
-		dispersion: family ? 1 : dispersion,
+		dispersion,
 		deviance,
-		nullDeviance: 2 * weightUnit * nullLoss,
+		...(hasNullModel(model) && { nullDeviance: 2 * weightUnit * nullLoss }),
 		logLikelihood,
-		aic: 2 * (design.terms.length + (family ? 0 : 1) - logLikelihood),
+		aic: 2 * (design.terms.length + scaleParameters - logLikelihood),
 	};
 }
 
@@ -161,19 +176,19 @@ function* closingSum(
 		const [readNull, read] = [rowReader(unlimited, frame, nullBeta), beta && rowReader(model, frame, beta)];
 		const sums = new Float64Array(3);
 		for (let row = 0; row < frame.rows; row++) {
-			sums[0]! += readNull(row).loss;
+			if (hasNullModel(model)) sums[0]! += readNull(row).loss;
 			sums[1]! += family ? family.saturated(frame.y[row]!, frame.weight[row]!) : log(frame.weight[row]!);
-			if (family && read && read(row).variance > model.maxExpected / 2) sums[2]!++;
+			if (family && !family.isInverse && read && read(row).variance > model.maxExpected / 2) sums[2]!++;
 		}
 		return sums;
 	};
-	const constantSpan = 32 * data.records * (family?.ratio === "rate" ? data.weight.mean : 1);
+	const constantSpan = 32 * data.records * (family && family.ratio !== "odds" ? data.weight.mean : 1);
 	for (let pass = 1, lossSpan = 64 * lossSize(model); ; pass++) {
 		const name = pass === 1 ? "null deviance" : `null deviance ${pass}`;
 		const span = Float64Array.of(lossSpan, constantSpan, data.records);
 		const { total, rounding } = yield* preciseSum({ name, length: 3, span, local }, data.organizations);
 		const [loss = 0, constant = 0, limited = 0] = total;
-		// Where the Poisson loss was continued in a straight line, its minimum is not the model's estimate.
+		// Where the loss was continued in a straight line, its minimum is not the model's estimate.
 		if (limited > 0.5) throw notConverged();
 		if (pass === maxSums || rounding * lossSpan <= NULL_PRECISION * loss) return [loss, constant];
 

@@ -1,14 +1,17 @@
 /** An exact GLM from its guards to its table of coefficients. */
 
+import { log } from "../../../statistics/elementary.ts";
 import { identity, multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
-import type { Fit } from "../contract/answer.ts";
+import type { Fit, GlmFit } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { COUNT_FAMILIES, type CountFamily } from "./families.ts";
-import { type GlmModel, glmModel, lossSize, solve } from "./glmModel.ts";
+import { findFamily } from "./dispersedFamilies.ts";
+import { estimateDispersion, estimateModel } from "./estimation.ts";
+import type { GlmFamily } from "./families.ts";
+import { type GlmModel, glmModel, lossSize } from "./glmModel.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "./guards.ts";
 import type { GlmSpec } from "./keys.ts";
 import { guardErrorClusters, outcomeRange } from "./localGuards.ts";
@@ -19,19 +22,23 @@ import { waldTable } from "./wald.ts";
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
 /** The numerical error, in standard errors, above which a fit warns. */
 export const PRECISION = 1e-5;
+/** A smaller loss has too few digits for a deviance, because its sum has a span of at least 1. */
+const MIN_LOSS = 1e-6;
 
-type FitSpec = Pick<GlmSpec, "family" | "errors" | "ridge">;
+type FitSpec = Pick<GlmSpec, "family" | "link" | "errors" | "ridge">;
 
 export interface FittedGlm {
-	readonly fit: Fit;
+	readonly fit: Fit & Pick<GlmFit, "link" | "pearson" | "theta">;
 	readonly model: GlmModel;
 	readonly solution: Solution;
-	/** The residual variance of a gaussian model, for a record of weight 1. */
+	/** The one that model errors use, for a record of weight 1. */
 	readonly dispersion: number;
 	/** The records minus the effective number of parameters. */
 	readonly residualDegrees: number;
 	/** Whether the outcomes are such that the family has a likelihood. */
 	readonly hasLikelihood: boolean;
+	/** The likelihood's parameters besides the coefficients: 1 for a variance, a shape or theta, and otherwise 0. */
+	readonly scaleParameters: number;
 }
 
 /** Returns the words of the longest sum of {@link fitGlm}. */
@@ -57,11 +64,11 @@ export function* guardGlm(
 	setting: StudySetting,
 	weights?: RowWeights,
 ): Steps<ExactSum, GlmModel> {
-	const family = spec.family === "gaussian" ? undefined : COUNT_FAMILIES[spec.family];
+	const family = findFamily(spec);
 	const extra = { length: 2, local: (frame: Frame) => unfitOutcomes(frame, family, weights !== undefined) };
 	try {
 		const data = yield* guard({ design, setting, weights, extra });
-		refuseOutcome(data, spec, errorsOf(spec, design, setting, weights).isRobust);
+		refuseOutcome(data, spec, family, errorsOf(spec, design, setting, weights).isRobust);
 		const range = spec.hasStrata ? outcomeRange(family) : undefined;
 		return glmModel(yield* guardErrorClusters(data, { design, setting, weights }, range), family, spec.ridge);
 	} catch (error) {
@@ -80,57 +87,81 @@ export function* guardGlm(
 
 /** @throws AlthingError as `newton` */
 export function* fitModel(
-	model: GlmModel,
+	start: GlmModel,
 	spec: FitSpec,
 	setting: StudySetting,
 	weights?: RowWeights,
 ): Steps<ExactSum, FittedGlm> {
+	const estimation = yield* estimateModel(start);
+	const { model, expected, solution, theta } = estimation;
 	const { data, family, strata } = model;
 	const { needsRobust, isRobust } = errorsOf(spec, data.design, setting, weights);
-	const solution = yield* solve(model);
 	const toOwnScale = strata ? identity(solution.beta.length) : uncentering(model);
 	const estimates = multiplyVector(toOwnScale, solution.beta);
 	if (!strata) estimates[0]! += model.shift;
 	const bread = multiply(toOwnScale, solution.basis);
 	const inverse = multiply(bread, transpose(bread));
 	const residualDegrees = data.records - effectiveParameters(model, solution) - (strata?.count ?? 0);
-	const scatter = family ? 1 / model.weightUnit : (2 * Math.abs(solution.logLikelihood)) / residualDegrees;
-	const isPerfect = !family && Math.abs(solution.logLikelihood) < 1e-26 * lossSize(model);
+	const loss = Math.abs(solution.logLikelihood);
+	const pearson =
+		family?.scale === "pearson" ? yield* estimateDispersion(estimation, residualDegrees) : undefined;
+	const dispersion = pearson?.dispersion ?? 1;
+	const scatter = family ? dispersion / model.weightUnit : (2 * loss) / residualDegrees;
+	const isPerfect = family ? dispersion === 0 : loss < 1e-26 * lossSize(model);
 	const { covariance, error } =
 		isRobust && !isPerfect
-			? yield* robustCovariance(model, solution, bread)
+			? yield* robustCovariance(expected, solution, bread)
 			: { covariance: inverse.map((entry) => entry * scatter), error: 0 };
 
 	const { errorClusters } = data;
 	const errors = !isRobust ? "model" : setting.hasPersons || errorClusters ? "clustered" : "robust";
-	const usualDegrees = family ? undefined : errors === "clustered" ? data.units - 1 : residualDegrees;
+	const linearDegrees = errors === "clustered" ? data.units - 1 : residualDegrees;
+	const usualDegrees = !family || (pearson && !isRobust) ? linearDegrees : undefined;
 	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;
 	const terms = data.design.terms.map(({ name }) => name);
 	const withheld = isPerfect ? terms.map(() => createFinding("study.withheld/perfect_fit")) : undefined;
 	const diagonal = terms.map((_, j) => j * terms.length + j);
 	const shifts = diagonal.map((at) => solution.error * Math.sqrt(inverse[at]! / covariance[at]!));
-	const isImprecise = !isPerfect && Math.max(error, ...shifts) > PRECISION;
+	const isAlmostPerfect = pearson !== undefined && loss < MIN_LOSS;
+	const isImprecise = !isPerfect && (isAlmostPerfect || Math.max(error, ...shifts) > PRECISION);
 	const warnings = [
 		isImprecise && createFinding("study.imprecise"),
 		(spec.ridge ?? 0) > 0 && createFinding("study.ridge"),
 		needsRobust && !isRobust && createFinding("study.model_errors/glm"),
 		weights !== undefined && createFinding("study.known_weights"),
+		theta?.estimate === null && createFinding("study.infinite_theta"),
 	];
-	const fit: Fit = {
+	const fit: FittedGlm["fit"] = {
 		formula: data.design.formula,
 		records: data.records,
 		dropped: data.dropped,
 		...(setting.hasPersons && { persons: data.units }),
-		...waldTable(terms, estimates, covariance, { degreesOfFreedom, hasRatio: !!family, withheld }),
+		...waldTable(terms, estimates, covariance, { degreesOfFreedom, hasRatio: !!family?.ratio, withheld }),
 		errors,
 		...(errorClusters && { errorClusters }),
 		...(degreesOfFreedom !== undefined && { degreesOfFreedom }),
-		...(family && { ratio: family.ratio }),
+		...(family?.ratio && { ratio: family.ratio }),
+		...(spec.link && { link: spec.link }),
+		...(pearson && { pearson }),
+		...(theta && { theta }),
 		references: data.design.references,
 		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
 	};
-	const hasLikelihood = data.extra[1] === 0 && !isPerfect;
-	return { fit, model, solution, dispersion: scatter * model.weightUnit, residualDegrees, hasLikelihood };
+	const isQuasi = pearson !== undefined && family?.profileLikelihood === undefined;
+	return {
+		fit,
+		model,
+		solution,
+		dispersion: family ? dispersion : scatter * model.weightUnit,
+		residualDegrees,
+		hasLikelihood: data.extra[1] === 0 && !isPerfect && !isQuasi,
+		scaleParameters: family && !family.scale ? 0 : 1,
+	};
+}
+
+/** Returns the log likelihood without the sum of the family's `saturated`. */
+export function profileLikelihood({ records, weight }: Guarded, family: GlmFamily, deviance: number): number {
+	return family.profileLikelihood?.(deviance, records * weight.mean) ?? -deviance / 2;
 }
 
 export function errorsOf(
@@ -144,17 +175,17 @@ export function errorsOf(
 }
 
 /** Counts the outcomes outside the family's range, and those that are not whole counts. */
-function unfitOutcomes({ rows, y, weight }: Frame, family: CountFamily | undefined, ignoresWeight: boolean) {
+function unfitOutcomes({ rows, y, weight }: Frame, family: GlmFamily | undefined, ignoresWeight: boolean) {
 	let outside = 0;
 	let fractional = 0;
 	for (let row = 0; row < rows && family; row++) {
-		if (y[row]! < 0 || y[row]! > family.largest) outside++;
+		if (y[row]! < 0 || y[row]! > family.largest || (y[row] === 0 && family.isPositive)) outside++;
 		else if (!family.isWhole(y[row]!, ignoresWeight ? 1 : weight[row]!)) fractional++;
 	}
 	return [outside, fractional];
 }
 
-function refuseOutcome(data: Guarded, spec: FitSpec, isRobust: boolean): void {
+function refuseOutcome(data: Guarded, spec: FitSpec, family: GlmFamily | undefined, isRobust: boolean): void {
 	const outcome = data.design.response.name;
 	const [outside, fractional] = data.extra;
 	if (spec.family !== "gaussian") {
@@ -163,7 +194,7 @@ function refuseOutcome(data: Guarded, spec: FitSpec, isRobust: boolean): void {
 		if (fractional! > 0 && !isRobust)
 			throw createRefusal("study.outcome/fractional", { outcome, family: spec.family });
 	}
-	const isRate = spec.family === "poisson" && data.response.mean > 0 && data.offset.spread > 0;
+	const isRate = family?.link === log && data.response.mean > 0 && data.offset.spread > 0;
 	if (data.response.spread === 0 && !isRate) throw createRefusal("study.outcome/constant", { outcome });
 }
 

@@ -4,10 +4,12 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import { type LocalValues, type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
-import { type Contribution, type CountFamily, type Loss, logCountLoss, squaredLoss } from "./families.ts";
+import { type Contribution, type GlmFamily, type Loss, logCountLoss, squaredLoss } from "./families.ts";
 import type { Guarded } from "./guards.ts";
 import {
 	diagonalBasis,
+	type Evaluation,
+	evaluate,
 	firstStep,
 	type NewtonProblem,
 	newton,
@@ -23,7 +25,7 @@ export interface GlmModel {
 	readonly name: string;
 	readonly data: Guarded;
 	/** Undefined for the gaussian family. */
-	readonly family: CountFamily | undefined;
+	readonly family: GlmFamily | undefined;
 	readonly loss: Loss;
 	/** One for each fitted term. These are the first terms of the design. */
 	readonly centers: Float64Array;
@@ -48,12 +50,15 @@ interface Row extends Contribution {
 	eta: number;
 }
 
-export function glmModel(data: Guarded, family: CountFamily | undefined, ridge = 0): GlmModel {
+export function glmModel(data: Guarded, family: GlmFamily | undefined, ridge = 0): GlmModel {
 	const { design, records, response, weight } = data;
 	const shift = design.hasIntercept && !family ? response.mean : 0;
 	// Newton's test for separation assumes that the outcomes add up to at least a few events.
-	const weightUnit = weight.mean * (family ? Math.min(1, (records * response.mean) / FEW_EVENTS) : 1);
-	const outcomesBound = (records * rootMeanSquare(weight) * rootMeanSquare(response)) / weightUnit;
+	const hasEvents = family !== undefined && !family.isPositive;
+	const weightUnit = weight.mean * (hasEvents ? Math.min(1, (records * response.mean) / FEW_EVENTS) : 1);
+	// A Gamma model with the log link limits the ratios of outcomes to their means, which are about 1.
+	const outcomeSize = family?.ratio === "mean" ? 1 : rootMeanSquare(response);
+	const outcomesBound = (records * rootMeanSquare(weight) * outcomeSize) / weightUnit;
 	return {
 		name: "fit",
 		data,
@@ -125,79 +130,112 @@ export function lossSize(model: GlmModel): number {
 	if (!family) return totalWeight * (spreadOf(response) ** 2 + spreadOf(offset) ** 2);
 	const variance = family.variance(response.mean);
 	const misfit = spreadOf(offset) + (design.hasIntercept ? 0 : 1 + Math.abs(family.link(response.mean)));
+	if (family.isPositive) return totalWeight * (family.isInverse ? 1 : 1 + misfit);
 	return totalWeight * (1 + response.spread ** 2 / variance + variance * misfit);
 }
 
 /** Returns the size of a standard error in the coordinates that whiten the information. */
-function errorUnit({ data, family, weightUnit }: GlmModel, logLikelihood: number): number {
-	return family
-		? Math.min(1, 1 / Math.sqrt(weightUnit))
-		: Math.sqrt((2 * Math.abs(logLikelihood)) / data.records);
+export function errorUnit({ data, family, weightUnit }: GlmModel, logLikelihood: number): number {
+	const scatter = Math.sqrt((2 * Math.abs(logLikelihood)) / data.records);
+	if (!family) return scatter;
+	return Math.min(1, 1 / Math.sqrt(weightUnit), family.scale === "pearson" ? scatter : 1);
+}
+
+/** Returns the sum of the weights, as the model scales them. */
+export function sumWeights({ data, weightUnit }: GlmModel): number {
+	return (data.records * data.weight.mean) / weightUnit;
+}
+
+/** Returns the shift of the linear predictor that changes a typical mean by about its own size. */
+function findLinkUnit({ data, family }: GlmModel): number {
+	return family?.isInverse ? 1 / data.response.mean : 1;
 }
 
 /** The solution's log likelihood is minus the loss. */
 export function* solve(model: GlmModel): Steps<ExactSum, Solution> {
 	const { data, family } = model;
-	const mass =
-		((data.records * data.weight.mean) / model.weightUnit) * (family?.variance(data.response.mean) ?? 1);
+	const problem = buildProblem(model);
+	if (!family || (data.design.hasIntercept && data.offset.spread === 0)) return yield* newton(problem);
+	return yield* newton({ ...problem, start: yield* projectedStart(model, family, problem) });
+}
+
+/** Takes one sum of the model's derivatives, as {@link evaluate} does. */
+export function evaluateModel(
+	model: GlmModel,
+	point: Point,
+	size: number,
+	name: string,
+): Steps<ExactSum, Evaluation> {
+	return evaluate(buildProblem(model), point, size, name);
+}
+
+function buildProblem(model: GlmModel): NewtonProblem {
+	const { data, family } = model;
+	const mass = sumWeights(model) * (family?.variance(data.response.mean) ?? 1);
+	const unit = findLinkUnit(model);
 	const spreads = Array.from(model.centers, (center, j) => {
 		const { mean, spread } = data.terms[j]!;
 		return rootMeanSquare({ mean: mean - center, spread }) || Math.abs(mean);
 	});
-	const problem: NewtonProblem = {
+	return {
 		name: model.name,
 		terms: data.design.terms.slice(0, spreads.length).map(({ name }) => name),
-		moments: data.terms,
+		// The limit on the steps of rare levels assumes a logarithmic scale.
+		moments: family?.isInverse ? [] : data.terms,
 		organizations: data.organizations,
-		start: { beta: meanOnly(model), basis: diagonalBasis(spreads, mass) },
+		start: { beta: meanOnly(model), basis: diagonalBasis(spreads, mass / (unit * unit)) },
 		mass,
 		size: lossSize(model),
 		penalty: model.penalty,
 		isQuadratic: !family,
 		mayEndAtOnce: !family && data.behaviors.sharesRounds,
+		hasDomain: family?.isInverse ?? false,
 		standardError: (logLikelihood) => errorUnit(model, logLikelihood),
 		derivatives: (point) => derivativesAt(model, point),
 	};
-	if (!family || (data.design.hasIntercept && data.offset.spread === 0)) return yield* newton(problem);
-	return yield* newton({ ...problem, start: yield* projectedStart(model, family, problem) });
 }
 
 /**
  * Returns the coefficients whose linear predictor, with the offset, comes closest to that of the mean outcome.
  * Large counts are fitted one by one instead, because Newton's method lowers too high a mean only by a factor of e per step.
  */
-function projectedStart(
-	model: GlmModel,
-	family: CountFamily,
-	problem: NewtonProblem,
-): Steps<ExactSum, Point> {
+function projectedStart(model: GlmModel, family: GlmFamily, problem: NewtonProblem): Steps<ExactSum, Point> {
 	const { response, offset } = model.data;
 	const level = family.link(response.mean);
-	const weightUnit = model.weightUnit / family.variance(response.mean);
-	const hasLargeCounts = response.mean > LARGE_COUNT;
+	const unit = findLinkUnit(model);
+	const weightUnit = (model.weightUnit * unit * unit) / family.variance(response.mean);
+	const hasLargeCounts = response.mean > LARGE_COUNT && family.ratio === "rate" && !family.expectedLoss;
 	const squares = hasLargeCounts
 		? { ...model, loss: logCountLoss }
 		: { ...model, weightUnit, loss: squaredLoss(() => level) };
 	return firstStep({
 		...problem,
 		name: `${model.name} projection`,
-		size: problem.mass * (level ** 2 + rootMeanSquare(offset) ** 2 + 1),
+		size: problem.mass * ((level ** 2 + rootMeanSquare(offset) ** 2) / (unit * unit) + 1),
 		derivatives: (point) => derivativesAt(squares, point),
 	});
 }
 
+function countDerivatives({ family }: GlmModel, terms: number): number {
+	return 1 + terms + packedLength(terms) + (family?.isInverse ? 1 : 0);
+}
+
 function derivativesAt(model: GlmModel, point: Point): LocalValues {
-	const length = 1 + point.beta.length + packedLength(point.beta.length);
+	const length = countDerivatives(model, point.beta.length);
 	return valuesAt(model, point.beta, length, (own, table) => derivatives(own, point, table));
 }
 
 function derivatives(model: GlmModel, { beta, basis }: Point, table: StudyTable): Float64Array {
 	const frame = model.data.frameOf(table);
 	const read = rowReader(model, frame, beta);
-	const sums = new Float64Array(1 + beta.length + packedLength(beta.length));
+	const sums = new Float64Array(countDerivatives(model, beta.length));
 	const z = new Float64Array(beta.length);
 	for (let row = 0; row < frame.rows; row++) {
 		const { x, loss, residual, variance } = read(row);
+		if (loss === Number.POSITIVE_INFINITY && model.family?.isInverse) {
+			sums[sums.length - 1]!++;
+			continue;
+		}
 		whiten(x, basis, z);
 		sums[0]! -= loss;
 		for (let j = 0; j < z.length; j++) sums[1 + j]! += residual * z[j]!;

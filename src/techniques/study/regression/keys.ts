@@ -1,5 +1,6 @@
 /** The keys of the `glm` and `propensity` analyses. */
 import { z } from "zod";
+import type { BasicFamily } from "../contract/answer.ts";
 import { analysisName } from "../contract/kind.ts";
 
 const text = z.string().min(1).max(4000);
@@ -26,13 +27,27 @@ export const ridgeKey = z
 		"Subtracts `ridge` / 2 × the sum of the squared standardized coefficients from the log likelihood, or for `gaussian` from minus half the residual sum of squares. A standardized coefficient is multiplied by its column's standard deviation. The intercept is not penalized.",
 	);
 
+/** The families of every kind that fits a GLM. */
+export const basicFamilyKey = z
+	.enum(["gaussian", "binomial", "poisson"])
+	.describe(
+		"The outcome's distribution. The links are the identity, the logit and the logarithm. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+	)
+	.optional();
+
 export const glmKeys = z.strictObject({
 	kind: z.literal("glm").describe("A generalized linear model."),
 	name: analysisName.optional(),
 	family: z
-		.enum(["gaussian", "binomial", "poisson"])
+		.enum(["gaussian", "binomial", "poisson", "quasibinomial", "quasipoisson", "negative_binomial", "gamma"])
 		.describe(
-			"The outcome's distribution. The links are the identity, the logit and the logarithm. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+			"The outcome's distribution. `gaussian` has the identity link, the binomial families have the logit, and the families of counts have the logarithm. The last four estimate a dispersion or theta, and need an exact study. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+		)
+		.optional(),
+	link: z
+		.enum(["inverse", "log"])
+		.describe(
+			"The link of the `gamma` family. The default is `inverse`, as in R. With `log`, the effects are ratios of means.",
 		)
 		.optional(),
 	formula: text.describe(
@@ -54,6 +69,7 @@ export const glmKeys = z.strictObject({
 });
 export type StatedGlm = z.infer<typeof glmKeys>;
 export type GlmSpec = StatedGlm & { family: NonNullable<StatedGlm["family"]> };
+export type BasicGlmSpec = GlmSpec & { family: BasicFamily };
 
 export const propensityKeys = z.strictObject({
 	kind: z

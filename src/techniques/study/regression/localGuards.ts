@@ -7,7 +7,7 @@ import type { ClusterCount } from "../contract/fits.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import type { CountFamily } from "./families.ts";
+import type { GlmFamily } from "./families.ts";
 import { type Guarded, type GuardOptions, guardEachOrganization } from "./guards.ts";
 import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
 import { TermRefusal } from "./refusedTerm.ts";
@@ -128,7 +128,7 @@ export function* guardClusterStrata(data: Guarded, range: Range): Steps<ExactSum
 
 type Range = readonly [least: number, largest: number];
 
-export function outcomeRange(family: CountFamily | undefined): Range {
+export function outcomeRange(family: GlmFamily | undefined): Range {
 	return family ? [0, family.largest] : [-Infinity, Infinity];
 }
 

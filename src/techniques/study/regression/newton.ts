@@ -15,6 +15,7 @@ import {
 } from "../../../statistics/matrices.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { LocalValues } from "../contract/scan.ts";
+import { createRefusal } from "../findings/shared.ts";
 import type { Moments } from "./moments.ts";
 import { notConverged, refuseCollinear, separation } from "./noEstimate.ts";
 import { preciseSum } from "./preciseSum.ts";
@@ -24,7 +25,7 @@ const MAX_STEPS = 45;
 /** The most sums of derivatives in one call of {@link newton}. */
 export const MAX_NEWTON_SUMS = MAX_START_SUMS + MAX_STEPS;
 /** Newton's method stops at a step of this many standard errors. */
-const TOLERANCE = 1e-6;
+export const TOLERANCE = 1e-6;
 /** How far the likelihood and the information may grow in one step before a sum must be repeated. */
 const HEADROOM = 16;
 /** The greatest relative error of the information and the sum of squares that needs no second sum. */
@@ -61,6 +62,11 @@ export interface NewtonProblem {
 	readonly isQuadratic?: boolean;
 	/** Whether a quadratic problem may be solved from its first sum, if rounding allows it. `mass` then counts records. */
 	readonly mayEndAtOnce?: boolean;
+	/**
+	 * Whether some coefficients give a record no likelihood. The derivatives then leave such records out, and end with
+	 * their number. `mass` must count records.
+	 */
+	readonly hasDomain?: boolean;
 	/** Returns the size of a standard error in the whitened coordinates, which is 1 by default. */
 	standardError?(logLikelihood: number): number;
 	/** Returns the largest share of a step that keeps the coefficients well inside the likelihood's domain. */
@@ -77,8 +83,9 @@ export interface Solution extends Point {
 	readonly error: number;
 }
 
-interface Evaluation {
+export interface Evaluation {
 	readonly logLikelihood: number;
+	/** With the penalty. It is minus infinity outside the domain. */
 	readonly objective: number;
 	/** Whitens the information at this point. */
 	readonly basis: Float64Array;
@@ -159,12 +166,16 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		const isSafe = problem.isQuadratic || here.decrement < 1e-3;
 		const tolerance = Math.min(1e-8 * size, 1 + 1e-10 * size);
 		let next = yield* evaluateAt(share);
-		while (!isSafe && next.objective < here.objective - tolerance) {
+		while (isOutside(next) || (!isSafe && next.objective < here.objective - tolerance)) {
 			share /= 3;
 			next = yield* evaluateAt(share);
 		}
 		[beta, previous, here] = [moved(beta, here.step, share), here.decrement, next];
 	}
+}
+
+function isOutside({ objective }: Evaluation): boolean {
+	return objective === Number.NEGATIVE_INFINITY;
 }
 
 /** Returns the least-squares solution from the sum at the start, unless the columns or the fit magnify its rounding. */
@@ -209,6 +220,7 @@ function* evaluateStart(problem: NewtonProblem): Steps<ExactSum, Evaluation> {
 	let point = problem.start;
 	for (let pass = 1; pass <= MAX_START_SUMS; pass++) {
 		const here = yield* evaluate(problem, point, problem.size, `${problem.name} start ${pass}`);
+		if (isOutside(here)) throw createRefusal("study.not_converged/inverse_link");
 		refuseCollinear(problem.terms, problem.start.basis, here.basis);
 		if (here.isResolved) return here;
 		point = { beta: point.beta, basis: here.basis };
@@ -216,7 +228,11 @@ function* evaluateStart(problem: NewtonProblem): Steps<ExactSum, Evaluation> {
 	throw notConverged();
 }
 
-function* evaluate(
+/**
+ * Takes one sum of derivatives, and computes the full step from it.
+ * @param size the expected magnitude of the log likelihood
+ */
+export function* evaluate(
 	problem: NewtonProblem,
 	point: Point,
 	size: number,
@@ -228,7 +244,12 @@ function* evaluate(
 	const values = "local" in prepared ? prepared : yield* prepared;
 	// The scores of unlike organizations are large and cancel, but their squares are bounded by about the deviance.
 	const scoreSpan = 8 * Math.sqrt(size);
-	const span = new Float64Array(1 + count + packedLength(count)).fill(HEADROOM).fill(scoreSpan, 1, 1 + count);
+	const end = 1 + count + packedLength(count);
+	const span = new Float64Array(end + Number(problem.hasDomain ?? false));
+	span
+		.fill(HEADROOM)
+		.fill(scoreSpan, 1, 1 + count)
+		.fill(problem.mass, end);
 	span[0] = HEADROOM * size;
 	const { total, rounding } = yield* preciseSum(
 		{ name, length: span.length, span, ...values },
@@ -238,14 +259,18 @@ function* evaluate(
 	const penalty = problem.penalty ?? new Float64Array(count);
 	const pull = penalty.map((value, j) => value * beta[j]!);
 	const score = moved(total.slice(1, 1 + count), multiplyVector(transpose(point.basis), pull), -1);
-	const information = moved(unpackUpper(total.slice(1 + count)), whitenedPenalty(penalty, point.basis), 1);
+	const information = moved(
+		unpackUpper(total.slice(1 + count, end)),
+		whitenedPenalty(penalty, point.basis),
+		1,
+	);
 	const { lower, leastPivot } = flooredCholesky(information);
 	const whitener = invertLower(lower);
 	const whitened = multiplyVector(whitener, score);
 	const basis = multiply(point.basis, transpose(whitener));
 	return {
 		logLikelihood: total[0]!,
-		objective: total[0]! - dot(pull, beta) / 2,
+		objective: (total[end] ?? 0) > 0.5 ? Number.NEGATIVE_INFINITY : total[0]! - dot(pull, beta) / 2,
 		basis,
 		step: multiplyVector(basis, whitened),
 		decrement: norm(whitened),
@@ -295,7 +320,8 @@ function errorIfConverged(problem: NewtonProblem, beta: Float64Array, here: Eval
 	return error <= tolerance || isStuck ? error + floating : undefined;
 }
 
-function inverseOf(basis: Float64Array): Float64Array {
+/** Inverts an upper triangular matrix. */
+export function inverseOf(basis: Float64Array): Float64Array {
 	return transpose(invertLower(transpose(basis)));
 }
 
@@ -305,7 +331,8 @@ function columnNorms(square: Float64Array): Float64Array {
 	return Float64Array.from({ length: size }, (_, j) => norm(columns.subarray(j * size, (j + 1) * size)));
 }
 
-function moved(from: Float64Array, direction: Float64Array, share: number): Float64Array {
+/** Returns from + share × direction. */
+export function moved(from: Float64Array, direction: Float64Array, share: number): Float64Array {
 	return from.map((value, j) => value + share * direction[j]!);
 }
 

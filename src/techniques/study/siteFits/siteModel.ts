@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
-import type { CoxFit, GlmFit, ModelType } from "../contract/answer.ts";
+import type { BasicFamily, CoxFit, GlmFit, ModelType } from "../contract/answer.ts";
 import type { AnalysisSpec, Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -15,8 +15,8 @@ import { coxDesignOf } from "../survival/coxModel.ts";
 
 export type ModelKeys = Pick<
 	StatedGlm,
-	"formula" | "family" | "reference" | "weights" | "offset" | "errors" | "ridge"
-> & { readonly horizon?: number | undefined };
+	"formula" | "reference" | "weights" | "offset" | "errors" | "ridge"
+> & { readonly family?: BasicFamily | undefined; readonly horizon?: number | undefined };
 
 export interface SiteModel {
 	readonly type: ModelType;
@@ -73,7 +73,11 @@ function glmOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 		{ kind: "glm", formula, family, reference, weights, offset, errors, ridge },
 		setting,
 	);
-	return { type: spec.family, design: glmDesign(spec, setting), analysis: exactGlm(spec, setting) };
+	return {
+		type: spec.family as BasicFamily,
+		design: glmDesign(spec, setting),
+		analysis: exactGlm(spec, setting),
+	};
 }
 
 export function invalid(message: string): AlthingError {

@@ -1,9 +1,9 @@
 /** The keys of the analysis `validation`. */
 import { z } from "zod";
 import { analysisName } from "../contract/kind.ts";
-import { glmKeys } from "../regression/keys.ts";
+import { basicFamilyKey, glmKeys } from "../regression/keys.ts";
 
-const { formula, family, offset, ridge, reference } = glmKeys.shape;
+const { formula, offset, ridge, reference } = glmKeys.shape;
 
 export const validationKeys = z.strictObject({
 	kind: z
@@ -13,7 +13,7 @@ export const validationKeys = z.strictObject({
 		),
 	name: analysisName.optional(),
 	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
-	family: family.describe("`binomial` or `gaussian`, with the default of `glm`."),
+	family: basicFamilyKey.describe("`binomial` or `gaussian`, with the default of `glm`."),
 	offset,
 	ridge,
 	reference,

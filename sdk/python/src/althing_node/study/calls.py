@@ -67,8 +67,9 @@ class StudyCalls(ABC):
         self,
         formula: str,
         data: str,
-        family: Literal["gaussian", "binomial", "poisson"] | None = None,
+        family: Literal["gaussian", "binomial", "poisson", "quasibinomial", "quasipoisson", "negative_binomial", "gamma"] | None = None,
         *,
+        link: Literal["inverse", "log"] | None = None,
         weights: str | None = None,
         offset: str | None = None,
         errors: Literal["model", "robust"] | None = None,
@@ -84,13 +85,14 @@ class StudyCalls(ABC):
         Args:
             formula: in R's notation, such as `died ~ age + sex`.
             family: by default, the node chooses `binomial` or `gaussian` from the outcome's schema.
+            link: the link of the `gamma` family. The default is `inverse`, as in R.
             reference: the reference level of a factor, by column.
             reml: False fits a linear model with random intercepts by maximum likelihood.
             impute: imputes missing values. True, or the options that a job file has.
             one_per_person: keeps one row of each person, such as `{"first": "admitted"}`.
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
-        keys |= _given(reml=reml, impute=impute, onePerPerson=one_per_person)
+        keys |= _given(link=link, reml=reml, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(

@@ -176,7 +176,7 @@ def _test_frame(terms: Sequence[Answer]) -> pandas.DataFrame:
 
 @register_kind("glm")
 class GlmFit(Fit):
-    """A linear, logistic or Poisson regression. A measure of fit is NaN if the fit has none."""
+    """A generalized linear model. A measure of fit is NaN if the fit has none."""
 
     @property
     def family(self) -> str:
@@ -192,12 +192,12 @@ class GlmFit(Fit):
 
     @property
     def pearson_chi2(self) -> float:
-        """The sum of the squared Pearson residuals. Only an exact fit of counts or grouped proportions has one."""
+        """The sum of the squared Pearson residuals. Exact Poisson, grouped binomial, quasi and gamma fits have one."""
         return number(self.answer.get("pearson", {}).get("statistic"))
 
     @property
     def pearson_dispersion(self) -> float:
-        """`pearson_chi2` divided by `df_resid`. If it is clearly above 1, fit the model with `errors="robust"`."""
+        """`pearson_chi2` divided by `df_resid`. The quasi and gamma families scale their errors by it."""
         return number(self.answer.get("pearson", {}).get("dispersion"))
 
     @property
@@ -206,8 +206,19 @@ class GlmFit(Fit):
         return number(self.answer.get("pearson", {}).get("degreesOfFreedom"))
 
     @property
+    def theta(self) -> float:
+        """A negative binomial count has the variance `mean + mean**2 / theta`. It is infinite without overdispersion."""
+        theta = self.answer.get("theta")
+        return number(None) if theta is None else float(theta["estimate"] or "inf")
+
+    @property
+    def theta_se(self) -> float:
+        """The standard error of `theta`, as R's `glm.nb` computes it."""
+        return number(self.answer.get("theta", {}).get("standardError"))
+
+    @property
     def aic(self) -> float:
-        """Akaike's criterion as R defines it: in the gaussian family, the variance counts as a parameter."""
+        """Akaike's criterion as R defines it: a variance, a gamma shape or theta counts as a parameter."""
         return number(self.answer.get("aic"))
 
     @property

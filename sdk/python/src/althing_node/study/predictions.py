@@ -40,6 +40,11 @@ def predictions(
     if not is_link and answer.get("ratio") == "odds" and reference is None:
         fit = numpy.exp(numpy.minimum(fit, 0)) / (1 + numpy.exp(-abs(fit)))
         errors = errors * fit * (1 - fit)
+    elif not is_link and answer.get("link") == "inverse":
+        if reference is not None:
+            raise ValueError('With the inverse link, only linear predictors can be compared with `reference`. Pass type="link".')
+        fit = 1 / numpy.where(fit > 0, fit, numpy.nan)
+        errors = errors * fit**2
     elif not is_link and "ratio" in answer:
         fit = numpy.exp(fit)
         errors = errors * fit

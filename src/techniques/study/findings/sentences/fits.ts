@@ -5,9 +5,18 @@ import { quoteAll } from "./quoting.ts";
 const describeSeparation = (terms: readonly string[]) =>
 	`There is no finite estimate for ${quoteAll(terms)}, because the outcome is predicted perfectly for some records. Merge levels, remove a term, or set a larger \`ridge\`.`;
 
+const RANGES = {
+	binomial: "between 0 and 1",
+	quasibinomial: "between 0 and 1",
+	poisson: "0 or more",
+	quasipoisson: "0 or more",
+	negative_binomial: "0 or more",
+	gamma: "above 0",
+};
+
 export const FIT_SENTENCES = {
 	"study.outcome/out_of_range": ({ outcome, family }) =>
-		`The outcome "${outcome}" must be ${family === "binomial" ? "between 0 and 1" : "0 or more"} in the ${family} family. Recode it, or choose another family.`,
+		`The outcome "${outcome}" must be ${RANGES[family]} in the ${family} family. Recode it, or choose another family.`,
 	"study.outcome/fractional": ({ outcome, family }) => {
 		const remedy =
 			family === "binomial"
@@ -27,6 +36,14 @@ export const FIT_SENTENCES = {
 	"study.separation/sites": ({ terms }) => `${describeSeparation(terms)} An organization may have no events.`,
 	"study.not_converged/fit": () =>
 		"The fit did not converge. Look for extreme values and for terms that almost separate the outcomes, or set `ridge`.",
+	"study.not_converged/inverse_link": () =>
+		"With this offset or without an intercept, the inverse link found no start at which every mean is positive. Set `link: log`.",
+	"study.not_converged/theta": () =>
+		"The estimate of theta did not converge. Look for extreme counts, or set `family: quasipoisson`.",
+	"study.infinite_theta": () =>
+		"The counts vary no more than Poisson counts, so theta is infinite, and the coefficients are those of the Poisson model. Set `family: poisson`, or `family: quasipoisson` if they vary less.",
+	"study.disclosive/few_degrees": ({ smallestCell }) =>
+		`The model has fewer than ${smallestCell} residual degrees of freedom, so its dispersion would describe a few records. Remove terms, or widen the cohort.`,
 	"study.withheld/perfect_fit": () => "The model fits the outcome perfectly.",
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>

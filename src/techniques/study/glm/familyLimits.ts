@@ -1,0 +1,34 @@
+/** What the families with an estimated dispersion or theta cannot be combined with. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ClusterTerm } from "../mixed/clusterTerm.ts";
+import { hasScale } from "../regression/dispersedFamilies.ts";
+import type { BasicGlmSpec, GlmSpec, StatedGlm } from "../regression/keys.ts";
+
+/** @throws AlthingError `job.invalid` */
+export function checkFamily({ family, link }: StatedGlm, term: ClusterTerm | undefined): void {
+	if (link !== undefined && family !== "gamma")
+		throw new AlthingError("job.invalid", "`link` applies only to the gamma family. Remove it.");
+	if (!hasScale(family) || term === undefined) return;
+
+	if (term.isRandom)
+		throw new AlthingError(
+			"job.invalid",
+			`The ${family} family has no random effects. Remove the term. To adjust for organizations or clusters, write strata() or cluster() instead. If the schema names a person, the errors are clustered by person anyway.`,
+		);
+	if (family === "gamma" && link !== "log")
+		throw new AlthingError(
+			"job.invalid",
+			"The inverse link does not take strata(). Set `link: log`, or write a fixed effect such as site().",
+		);
+}
+
+/** @throws AlthingError `job.invalid` if the family has no differentially private form */
+export function requireBasicFamily(spec: GlmSpec): BasicGlmSpec {
+	const { family } = spec;
+	if (!hasScale(family)) return { ...spec, family };
+	const other = family === "quasibinomial" ? "binomial" : "poisson";
+	throw new AlthingError(
+		"job.invalid",
+		`The ${family} family has no differentially private form. Set privacy.mechanism to none, or set \`family: ${other}\`, whose private fit has robust errors.`,
+	);
+}
