@@ -2,9 +2,10 @@
 
 import { cachedView } from "./contract/composition.ts";
 import type { AnalysisSpec } from "./contract/kind.ts";
-import type { Quantity, Summed } from "./contract/summed.ts";
+import type { Input, Quantity, Summed } from "./contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "./contract/table.ts";
 import { columnOf, findColumn, type Grouping, groupingOf, groupsBy, MAX_LEVELS } from "./formula/columns.ts";
+import { quotedName } from "./formula/syntax.ts";
 import type { Design, Frame } from "./formula/types.ts";
 import type { Imputing } from "./imputation/imputeKey.ts";
 import { nameCutEvent, nameLevel, nameStrata } from "./released/trialNames.ts";
@@ -20,7 +21,21 @@ export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsB
 		columns: [column.name, ...(by?.columns ?? [])],
 		by: by?.columns.filter((name) => name !== column.name) ?? [],
 		quantities: [...quantitiesOf(column), ...groupsOf(by)],
+		inputs: [
+			{
+				name: column.name,
+				columns: [column.name],
+				role: "tabulated",
+				values: (table) => table.values(column.name),
+			},
+			...listGroupInputs(by),
+		],
 	};
+}
+
+function listGroupInputs(by: ReturnType<typeof groupsBy> | undefined): Input[] {
+	if (by === undefined || by.columns.length === 0) return [];
+	return [{ name: by.name, columns: by.columns, role: "counted", base: by.name, values: by.values }];
 }
 
 function quantitiesOf(column: StudyColumn): Quantity[] {
@@ -31,6 +46,7 @@ function quantitiesOf(column: StudyColumn): Quantity[] {
 		{
 			name,
 			column: name,
+			input: column.kind === "yes-no" ? name : undefined,
 			groups: column.kind === "yes-no" ? BOTH : [],
 			values: (table) => table.values(name),
 		},
@@ -46,6 +62,7 @@ function levelsOf({ name, levels, values }: Grouping, column: string | undefined
 	return levels.map((level, index) => ({
 		name: nameLevel(name, level),
 		column,
+		input: name,
 		groups: [1],
 		values: (table) => values(table).map((own) => (Number.isNaN(own) ? own : Number(own === index))),
 	}));
@@ -69,13 +86,14 @@ export function listCurveSets<Spec extends CurveKeys>(
 	});
 
 	const weights = findColumn(setting, spec.weights ?? "");
+	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
 	const quantities = [
 		{ ...quantity(spec.time, "time"), listed: { step: spec.step } },
 		quantity(spec.event, "event", [...causes.keys(), causes.length]),
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
-		...groupsOf(spec.by === undefined ? undefined : groupsBy(setting, spec.by)),
+		...groupsOf(by),
 	];
-	return [{ columns, quantities, isCurve: true }];
+	return [{ columns, quantities, inputs: listGroupInputs(by), isCurve: true }];
 }
 
 interface ModelKeys extends Imputing {
@@ -126,7 +144,7 @@ function withGapsFilled(table: StudyTable, columns: readonly string[]): StudyTab
 }
 
 export function summedModel(design: Design, { horizon, baseline, step }: ModelKeys): Summed {
-	const { terms, response, time, start, offset, weights, strata, columns } = design;
+	const { terms, response, time, start, offset, weights, strata, columns, inputs } = design;
 	const quantity = (name: string, valueAt: (frame: Frame, row: number) => number, groups: number[] = []) => ({
 		name,
 		column: columns.find((column) => isPlain(name, column)),
@@ -159,14 +177,18 @@ export function summedModel(design: Design, { horizon, baseline, step }: ModelKe
 			const isLevel = factor && name === factor.name + factor.levels[levels[0]!.level];
 			const groups = factor && factor.levels.length > 2 ? [1] : BOTH;
 			const term = quantity(name, ({ x }, row) => x[row * terms.length + j]!, isIndicator ? groups : []);
-			return { ...term, column: own.find((column) => isPlain(isLevel ? factor.name : name, column)) };
+			if (isLevel) return { ...term, column: factor.column?.name, input: factor.name };
+			const column = own.find((one) => name === quotedName(one));
+			return { ...term, column, input: isIndicator ? name : undefined };
 		}),
 	];
-	return { columns, quantities };
+	return { columns, quantities, inputs };
 }
 
 /** Whether a part of a formula is a column, or a factor of its levels. */
 function isPlain(text: string, column: string): boolean {
-	const inner = /^(?:factor|as\.factor|C|relevel|strata)\((.*?)(?:, .*)?\)$/.exec(text)?.[1];
+	const [, unary, releveled] =
+		/^(?:(?:factor|as\.factor|C|strata)\((.*)|relevel\((.*), (?:ref = )?"[^"]*")\)$/.exec(text) ?? [];
+	const inner = unary ?? releveled;
 	return inner === undefined ? text === column || text === `\`${column}\`` : isPlain(inner, column);
 }

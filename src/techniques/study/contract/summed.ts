@@ -8,6 +8,8 @@ export interface Quantity {
 	readonly definition?: unknown;
 	/** Present if it is a column as it stands, or the indicator of one of its levels. */
 	readonly column?: string | undefined;
+	/** The name of the set's input, if it is the indicator of one of that input's levels. */
+	readonly input?: string | undefined;
 	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */
 	readonly groups: readonly number[];
 	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */
@@ -18,6 +20,21 @@ export interface Quantity {
 	values(table: StudyTable): Float64Array;
 }
 
+/** A variable through which a set reads some columns. It shows the trial which levels of a column the sums tell apart. */
+export interface Input {
+	readonly name: string;
+	readonly columns: readonly string[];
+	/**
+	 * `counted` if a guard refuses the analysis for a rare level of it, and `tabulated` if the sums only describe the
+	 * variable itself.
+	 */
+	readonly role?: "counted" | "tabulated" | undefined;
+	/** Present if each of its levels is a union of this column's levels, and any other value is missing. */
+	readonly base?: string | undefined;
+	/** Without it, the sums may tell any two values of the columns apart. */
+	readonly values?: Quantity["values"] | undefined;
+}
+
 export interface Summed {
 	/** Distinguishes it from the analysis's other sets: the column that it summarizes, or the version of a model's table. */
 	readonly subject?: { readonly column: string } | { readonly table: "complete" | "imputed" };
@@ -26,6 +43,8 @@ export interface Summed {
 	/** Those of them that only divide a summary into groups. */
 	readonly by?: readonly string[];
 	readonly quantities: readonly Quantity[];
+	/** A column that none of them reads counts as an input without values. */
+	readonly inputs?: readonly Input[];
 	/** Whether the sums list each row's quantities together, and hold nothing else. */
 	readonly isCurve?: boolean;
 	/** Whether it is summed in place of the next set, if too few values are missing to impute any. */

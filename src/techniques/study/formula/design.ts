@@ -1,11 +1,13 @@
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
+import type { Input } from "../contract/summed.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { combinations, type Part, productsOf } from "./contrasts.ts";
 import { frameOf } from "./frame.ts";
 import { productBounds } from "./intervals.ts";
 import { type Model, modelOf } from "./model.ts";
+import type { Numeric } from "./numbers.ts";
 import type { Computed } from "./response.ts";
 import type { Bounds, Design, DesignOptions, DesignTerm, Frame } from "./types.ts";
 import { type Factor, type Variable, withLevels } from "./variables.ts";
@@ -57,6 +59,7 @@ function designFrom(model: Model): Design {
 		errorClusters: model.errorClusters,
 		usesSite: [...factors, ...model.strata].some(({ isSite }) => isSite),
 		columns,
+		inputs: listInputs(model),
 		frame: cached((table, rowWeights) => frameOf(model, products, table, rowWeights)),
 		withoutEmptyLevels(counts) {
 			const variables = model.variables.map((variable) =>
@@ -66,6 +69,24 @@ function designFrom(model: Model): Design {
 			return isSame ? this : designFrom({ ...model, variables });
 		},
 	};
+}
+
+function listInputs({ variables, strata, strataColumns, otherColumns }: Model): Input[] {
+	const ofTerms = variables.map((variable): Input => {
+		const { name, columns, values } = variable;
+		if ("levels" in variable) return { name, columns, values, role: "counted", base: variable.base };
+		return { name, columns, values, role: isZeroOrOne(variable) ? "counted" : undefined };
+	});
+	const ofStrata = strata.flatMap(({ name, base, values }) =>
+		base ? { name, columns: [base], values } : [],
+	);
+	const isComputed = strata.some(({ base, isSite }) => base === undefined && !isSite);
+	const others = [...otherColumns, ...(isComputed ? strataColumns : [])];
+	return [...ofTerms, ...ofStrata, ...others.map((name) => ({ name, columns: [name] }))];
+}
+
+function isZeroOrOne({ type, bounds }: Numeric): boolean {
+	return type !== "real" && bounds[0] >= 0 && bounds[1] <= 1;
 }
 
 function described<Described>({
@@ -113,9 +134,9 @@ function pieceOf(variable: Variable, { level = 0, basis }: Part, factors: readon
 			expression: indicatorOf(variable, level),
 		};
 
-	const { bounds, type, expression, spline } = variable;
+	const { bounds, expression, spline } = variable;
 	if (spline === undefined || basis === undefined)
-		return { ...piece, bounds, expression, isIndicator: type !== "real" && bounds[0] >= 0 && bounds[1] <= 1 };
+		return { ...piece, bounds, expression, isIndicator: isZeroOrOne(variable) };
 
 	// R does not number the only column of a matrix.
 	const { knots, basis: all } = spline;

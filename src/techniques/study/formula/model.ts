@@ -31,6 +31,8 @@ export interface Model extends Outcome, Pick<Design, "grouping" | "errorClusters
 	/** Variables that `-` removed. As in R, their missing values still drop rows. */
 	readonly removed: readonly Pick<Numeric, "values">[];
 	readonly columns: readonly string[];
+	/** Those that it reads in other ways than through the variables of its terms and the columns of its strata. */
+	readonly otherColumns: readonly string[];
 }
 
 /** @throws AlthingError `job.invalid` */
@@ -86,6 +88,10 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 		grouping,
 		errorClusters,
 		removed,
+		otherColumns: [
+			...[response, ...offsets].flatMap((node) => columnsIn(node, setting)),
+			...[weights?.name, grouping, errorClusters].flatMap((name) => name ?? []),
+		],
 		columns: [...new Set(weights ? [...columns, weights.name] : columns)],
 	};
 }

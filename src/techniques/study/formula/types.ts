@@ -1,6 +1,7 @@
 /** A design is what a formula means under the public schema. A frame holds one participant's values of it. */
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
+import type { Input } from "../contract/summed.ts";
 import type { StudyColumn, StudyTable } from "../contract/table.ts";
 import type { TimeFaults } from "./followUp.ts";
 
@@ -97,6 +98,8 @@ export interface Design {
 	readonly usesSite: boolean;
 	/** Every column of the schema that {@link frame} reads. */
 	readonly columns: readonly string[];
+	/** How it reads them, for the local trial. */
+	readonly inputs: readonly Input[];
 	/**
 	 * Returns the complete rows of a table. The result is cached, so do not change it.
 	 * @param weights multiply the design's own weights

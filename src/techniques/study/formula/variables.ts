@@ -21,6 +21,8 @@ import type { DesignOptions } from "./types.ts";
 export interface Factor extends Grouping {
 	/** The column whose values are the levels, if there is one. */
 	readonly column?: StudyColumn;
+	/** The name of the column of whose levels each level is a union, if there is one. */
+	readonly base?: string | undefined;
 	/** Whether the job chose the first level as the reference. */
 	readonly isChosen?: boolean;
 	readonly isSite?: boolean;
@@ -77,7 +79,7 @@ function numberOrLogical(node: Syntax, setting: StudySetting): NumberVariable | 
 export function factorOf(node: Syntax, setting: StudySetting): Factor {
 	if (node.kind === "name") {
 		const column = columnAt(node, setting);
-		const grouping = located(node, () => groupingOf(column));
+		const grouping = { ...located(node, () => groupingOf(column)), base: column.name };
 		if (column.kind !== "yes-no") return { ...grouping, column };
 		return { ...grouping, column, levels: ["0", "1"], expression: expressionOf(node, setting) };
 	}

@@ -5,12 +5,14 @@ import { type Exposure, type Finding, isAccepted } from "./findings.ts";
 import { findIdentifying } from "./identifying.ts";
 import { findLeverages } from "./leverage.ts";
 import type { Measured } from "./memory.ts";
+import { findSplitMerges } from "./mergedLevels.ts";
 import { findNearCopies } from "./nearCopies.ts";
 import { findOverlaps } from "./overlaps.ts";
 import type { TriedJob } from "./parts.ts";
 import type { Reader } from "./records.ts";
 import { findNearSets, findSmallSets } from "./rowSets.ts";
 import { measure } from "./sizes.ts";
+import { isRegistered } from "./values.ts";
 
 export interface TriedDataset extends Measured {
 	readonly schema: RegisteredSchema;
@@ -40,13 +42,14 @@ export async function checkStudy(
 	await records.run(reader, measure(parts, sizes, requireTime));
 	const census = new Census(parts, { ...study.setting, ...records.survey!, sizes, requireTime });
 
-	const [identifying, small, near, allCopies, allLeverages] = await records.run(
+	const [identifying, small, near, allCopies, allLeverages, merges] = await records.run(
 		reader,
 		findIdentifying(study, schema, census),
 		findSmallSets(census),
 		findNearSets(census),
 		findNearCopies(census),
 		findLeverages(census),
+		findSplitMerges(census),
 	);
 
 	const unaccepted = async <One extends Finding>(findings: One[]) => {
@@ -59,12 +62,12 @@ export async function checkStudy(
 		sets.length > 0 ? [] : await unaccepted((await records.run(reader, findOverlaps(census)))[0]);
 	const copies = await unaccepted(allCopies);
 	const named = new Set(
-		copies.flatMap(({ values }) => values.flatMap(({ key, registered }) => (registered ? [] : key))),
+		copies.flatMap(({ values }) => values.flatMap((value) => (isRegistered(value) ? [] : value.key))),
 	);
 	const leverages = await unaccepted(
 		allLeverages.filter(({ values }) => !values.some(({ key }) => named.has(key))),
 	);
 
-	const findings = [...sets, ...overlaps, ...copies, ...leverages];
+	const findings = [...sets, ...overlaps, ...copies, ...leverages, ...(await unaccepted(merges))];
 	return { census, identifying, findings, hasOrdinaryDifferences: near.hasOrdinaryDifferences };
 }

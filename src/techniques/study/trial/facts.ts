@@ -46,6 +46,8 @@ interface FactsByCode {
 	overlapping_sets: { parts: readonly PartName[] };
 	near_copy: { one: ValueName; other: ValueName };
 	near_constant: { value: ValueName };
+	/** `merged` joins levels of the registered column, and `other` is a variable or a condition that separates them. */
+	split_merge: { column: string; merged: ValueName; other: ValueName };
 	high_leverage: {
 		values: readonly ValueName[];
 		threshold: number;

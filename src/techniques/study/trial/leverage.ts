@@ -8,7 +8,7 @@ import type { Passes } from "./records.ts";
 import { describePart } from "./sentences.ts";
 import type { Slice } from "./slice.ts";
 import { Span } from "./span.ts";
-import { nameValue } from "./values.ts";
+import { areMergesOfOneColumn, isRegistered, nameValue } from "./values.ts";
 
 const HIGH_LEVERAGE = 0.98;
 /** A unit does not count if the leading values alone give it this leverage. */
@@ -59,14 +59,8 @@ function* findIn(matrices: readonly Matrix[], census: Census): Passes<LeverageFi
 				if (Number.isNaN(leverage))
 					throw unfinished(`the values of ${describePart(matrix.part.name)} are too large`);
 				if (leverage <= HIGH_LEVERAGE || leading >= EXPOSED_LEVERAGE) return;
-				findings.push(
-					findingOf(
-						census,
-						matrix.part,
-						involved().map((column) => matrix.values[column - 1]!),
-						tag,
-					),
-				);
+				const values = involved().map((column) => matrix.values[column - 1]!);
+				if (!areMergesOfOneColumn(values)) findings.push(findingOf(census, matrix.part, values, tag));
 			});
 	};
 	return findings.filter((one) => !isAlreadyRevealed(one, [one]));
@@ -103,10 +97,10 @@ function columnsOf(
 	covering: readonly Part[],
 	census: Census,
 ): Pick<Matrix, "values" | "leading"> {
-	const computing = covering.filter(({ values }) => values.some(({ registered }) => !registered));
+	const computing = covering.filter(({ values }) => !values.every(isRegistered));
 	const read = new Set(computing.flatMap(({ sources }) => [...sources]));
 	const related = covering.flatMap(({ values }) =>
-		values.filter(({ registered }) => !registered || read.has(registered.name)),
+		values.filter((value) => !isRegistered(value) || read.has(value.registered!.name)),
 	);
 
 	// Beside the whole follow-up, a horizon would isolate a single late event. The near copies judge that.
@@ -118,7 +112,7 @@ function columnsOf(
 function findingOf(census: Census, part: Part, values: readonly Value[], tag: number): LeverageFinding {
 	// Where there is room for it to stand out, an expression that singles out a unit may be aimed at it.
 	const { eligibleUnits, eligibleUnitsPrint } = census.sizeOf(part);
-	const isPlain = values.every(({ registered }) => registered);
+	const isPlain = values.every(isRegistered);
 	const isOfAnyUnit = eligibleUnits <= MAX_CROWDED_UNITS && (isPlain || eligibleUnits < census.smallestCell);
 	return {
 		values,
@@ -145,8 +139,8 @@ function keyOf(values: readonly Value[]): string {
 		.join();
 }
 
-function isRegisteredLevel({ registered, groups, part, index }: Value, census: Census): boolean {
-	if (registered === undefined) return false;
+function isRegisteredLevel({ registered, isMerged, groups, part, index }: Value, census: Census): boolean {
+	if (registered === undefined || isMerged) return false;
 	if (groups.length > 0 || !("bounds" in registered)) return true;
 	const isNarrow = registered.bounds[1] - registered.bounds[0] <= MAX_CODE_RANGE;
 	return isNarrow && !census.sizeOf(part).values[index]!.isFarOutside;

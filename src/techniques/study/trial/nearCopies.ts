@@ -7,7 +7,7 @@ import type { Finding } from "./findings.ts";
 import type { Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import type { Slice } from "./slice.ts";
-import { isDifferent, isSame, nameValue } from "./values.ts";
+import { areMergesOfOneColumn, isDifferent, isRegistered, isSame, nameValue } from "./values.ts";
 
 /** Two rare indicators differ in few rows by chance, so near copies must agree this many times as often on 0 and on 1. */
 const AGREEMENT = 4;
@@ -67,11 +67,11 @@ function comparedValues(census: Census, isWanted: (value: Value) => boolean): Va
 /** Two registered columns are never compared, but one is compared with itself if only one of the jobs clamps it. */
 function* newPairs(census: Census): Generator<Pair> {
 	const own = comparedValues(census, ({ part }) => part.isNew);
-	const hasExpression = own.some(({ registered }) => !registered);
-	const others = comparedValues(census, ({ registered }) => hasExpression || !registered).filter(
+	const hasExpression = !own.every(isRegistered);
+	const others = comparedValues(census, (value) => hasExpression || !isRegistered(value)).filter(
 		({ part }) => !part.isNew,
 	);
-	const expressions = others.filter(({ registered }) => !registered);
+	const expressions = others.filter((value) => !isRegistered(value));
 	const keepsOutside = own.some(isUnclamped);
 	const twins = comparedValues(
 		census,
@@ -81,8 +81,10 @@ function* newPairs(census: Census): Generator<Pair> {
 
 	for (const [index, one] of own.entries()) {
 		if (census.isChosen(one)) yield pairOf(one, undefined);
-		for (const other of [...own.slice(index + 1), ...(one.registered ? expressions : others)])
-			if (other.key !== one.key && !(other.registered && one.registered)) yield pairOf(one, other);
+		for (const other of [...own.slice(index + 1), ...(isRegistered(one) ? expressions : others)]) {
+			const isExempt = (isRegistered(one) && isRegistered(other)) || areMergesOfOneColumn([one, other]);
+			if (other.key !== one.key && !isExempt) yield pairOf(one, other);
+		}
 		for (const twin of one.registered ? twins : []) if (twin.name === one.name) yield pairOf(one, twin);
 	}
 }

@@ -1,15 +1,15 @@
 /** Evaluates a study and other jobs side by side, on the rows of the registered dataset. */
-import { compileDerivation, readableColumns, withSources } from "../../../data/derivation/compile.ts";
+import { readableColumns } from "../../../data/derivation/compile.ts";
 import { ChunkDeriver } from "../../../data/derivation/deriveChunk.ts";
 import {
 	derivationKeysOf,
 	effectiveSchema,
-	labelName,
 	registeredSchemaOf,
 } from "../../../data/derivation/effectiveSchema.ts";
+import type { Expression } from "../../../data/expressions/expression.ts";
 import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective, type RegisteredSchema } from "../../../data/schema.ts";
-import type { Selection } from "../cohort/selection.ts";
+import { conditionsOf, type Selection } from "../cohort/selection.ts";
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
@@ -18,8 +18,10 @@ import { findWeightSource } from "../job/kinds.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { summedColumn } from "../summedSets.ts";
+import { type Coding, hasUnion, isUnionOfLevels } from "./codings.ts";
 import { digestOf } from "./digest.ts";
 import type { AnalysisName, PartName } from "./facts.ts";
+import { type Origins, traceOrigins } from "./origins.ts";
 import type { OtherJob } from "./question.ts";
 import { summedBy } from "./summed.ts";
 
@@ -51,6 +53,8 @@ export interface Part {
 	readonly summarized: ReadonlySet<string>;
 	/** The registered columns by which its analysis selects rows. */
 	readonly conditions: ReadonlySet<string>;
+	/** How its inputs and conditions divide the levels of registered columns. */
+	readonly codings: readonly Coding[];
 	readonly readJob: TriedJob["read"];
 }
 
@@ -60,8 +64,10 @@ export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cu
 	readonly index: number;
 	/** The same in all parts that compute it in the same way. */
 	readonly key: string;
-	/** The registered column that it is, or whose level it is. Without one, the submitter's expression chose it. */
+	/** The registered column that it is, or of whose levels it is a union. Without one, the submitter's expression chose it. */
 	readonly registered: StudyColumn | undefined;
+	/** Whether it is a level of a factor that merges some levels of that column. */
+	readonly isMerged: boolean;
 }
 
 /** A part's rows and values, by the rows of a slice. */
@@ -91,6 +97,8 @@ interface Analysis {
 	readonly name: AnalysisName;
 	readonly sets: readonly Summed[];
 	readonly selection?: Selection;
+	/** Those of its own `where`. */
+	readonly conditions?: readonly Expression[];
 	/** The index of the analysis whose rows alone have weights. */
 	readonly weightsFrom?: number | undefined;
 }
@@ -139,6 +147,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			},
 			sets: summedBy(spec, setting, columns),
 			selection,
+			conditions: conditionsOf(spec, setting),
 			weightsFrom,
 		};
 	});
@@ -156,12 +165,13 @@ function triedJob(
 	other: OtherJob | undefined,
 ): TriedJob {
 	const standing = { isNew: other === undefined, isAccepted: other?.isAccepted === true };
-	const origins = originsIn(schema);
+	const origins = traceOrigins(schema, setting, settingFor(registeredSchemaOf(schema)));
 	const derivation = digestOf(derivationKeysOf(schema));
-	const parts = analyses.map(({ definition, name, sets, selection }, place) => {
+	const parts = analyses.map(({ definition, name, sets, selection, conditions: own = [] }, place) => {
 		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
 		const key = digestOf([derivation, definition]);
-		const shared = { ...standing, place, conditions, readJob: read };
+		const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
+		const shared = { ...standing, place, conditions, codings, readJob: read };
 		return sets.map((set, at) =>
 			partOf(
 				set,
@@ -208,45 +218,32 @@ function selectedRows(rows: Uint32Array, places: Uint32Array): Uint32Array {
 	return selected;
 }
 
-/** Traces a job's columns to the registered ones. */
-function originsIn(schema: DatasetSchema) {
-	const { derivation } = schema;
-	const compiled = derivation ? compileDerivation(derivation) : { derived: new Map(), where: undefined };
-	const label = labelName(schema);
-	const digests =
-		derivation?.columns.map((column) => ({ name: column.name, digest: digestOf(column) })) ?? [];
-	return {
-		isDerived: (name: string) => compiled.derived.has(name),
-		/** A cohort leaves out the rows without a label. */
-		cohortColumns: [
-			...(compiled.where?.columns ?? []),
-			...(derivation && label !== undefined ? [label] : []),
-		],
-		sourcesOf: (names: readonly string[]) => withSources(compiled, names).difference(compiled.derived),
-		/** A digest, because the definitions can be far longer than the values that they are kept for. */
-		definitionsOf(names: readonly string[]) {
-			const all = withSources(compiled, names);
-			return digestOf(digests.filter(({ name }) => all.has(name)));
-		},
-	};
-}
-
 function partOf(
-	{ columns, by = [], quantities, isCurve = false, isFallback = false }: Summed,
-	shared: Pick<Part, "key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions">,
-	{ isDerived, sourcesOf, definitionsOf }: ReturnType<typeof originsIn>,
+	{ columns, by = [], quantities, inputs = [], isCurve = false, isFallback = false }: Summed,
+	shared: Pick<
+		Part,
+		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "codings"
+	>,
+	{ isDerived, sourcesOf, definitionsOf, coder }: Origins,
 	setting: StudySetting,
 ): Part {
 	const values: Value[] = [];
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
-	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized };
-	for (const [index, { name, definition, column, groups, listed, cut }] of quantities.entries()) {
-		const registered = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
+	const unlisted = columns.filter((name) => !inputs.some((input) => input.columns.includes(name)));
+	const own = [...inputs, ...unlisted.map((name) => ({ name, columns: [name] }))].flatMap((input) =>
+		coder.codeInput(input, false),
+	);
+	const codings = [...own, ...shared.codings];
+	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized, codings };
+	for (const [index, { name, definition, column, input, groups, listed, cut }] of quantities.entries()) {
+		const plain = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
+		const union = plain ? undefined : own.find((one) => one.name === input && isUnionOfLevels(one));
+		const [registered, isMerged] = [plain ?? union?.column, union !== undefined && hasUnion(union)];
 		const read = column === undefined ? columns : [column];
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
 		const further = definition === undefined ? [] : [definition];
 		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
-		values.push({ name, groups, listed, cut, part, index, key, registered });
+		values.push({ name, groups, listed, cut, part, index, key, registered, isMerged });
 	}
 	return part;
 }

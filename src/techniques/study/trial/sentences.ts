@@ -54,6 +54,10 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			return `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
 		case "near_constant":
 			return `The value of ${value(facts.value)} is the same for all but ${units}.`;
+		case "split_merge": {
+			const other = `${quote(facts.other.name)} in ${describe(facts.other.analysis)}`;
+			return `Levels of \`${facts.column}\` may be merged by ${value(facts.merged)}, and ${other} can separate them. The difference covers only ${units}.`;
+		}
 		case "high_leverage": {
 			const { values, threshold, crowded } = facts;
 			const names = listSome(values.slice(-MAX_NAMED).map(value), values.length);

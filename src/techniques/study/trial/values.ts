@@ -15,6 +15,17 @@ export function isDifferent(one: number, other: number): boolean {
 	return Math.abs(one - other) > TOLERANCE * Math.abs(one);
 }
 
+/** Whether it is a registered column or one of its levels, and not the submitter's expression or merge. */
+export function isRegistered({ registered, isMerged }: Value): boolean {
+	return registered !== undefined && !isMerged;
+}
+
+/** Whether all values are levels of one registered column, of which some are merged. mergedLevels.ts judges those. */
+export function areMergesOfOneColumn(values: readonly Value[]): boolean {
+	const name = values.find(({ isMerged }) => isMerged)?.registered?.name;
+	return name !== undefined && values.every(({ registered }) => registered?.name === name);
+}
+
 export function nameValue({ name, part }: Value): ValueName {
 	return { name, analysis: part.name.analysis };
 }

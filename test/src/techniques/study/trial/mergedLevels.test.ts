@@ -1,0 +1,65 @@
+import { describe, expect, it } from "vitest";
+import { jobOf, type Study, schemaOf, type Table, tryOn } from "./trying.ts";
+
+/** `b` and `rare` have a few records here. No record has `elsewhere`. */
+function siteWith(rare: number): Table {
+	const route = Object.entries({ a: 250, b: 4, c: 60, rare }).flatMap(([level, size]) =>
+		Array(size).fill(level),
+	);
+	return {
+		route,
+		y: route.map((_, row) => Math.sin((row + 1) ** 2)),
+		oral: route.map((level) => Number(level === "c")),
+		code: route.map((_, row) => `k${row % 41}`),
+	};
+}
+
+const whole = siteWith(5);
+const schema = schemaOf({ ...whole, route: [...whole.route!, "elsewhere"] });
+const join = (level: string) => ({ expression: `case when route = 'rare' then '${level}' else route end` });
+const model = (terms: string, keys: object = {}) => ({ kind: "glm", formula: `y ~ ${terms}`, ...keys });
+const merged = (level: string): Study => ({ derive: { joined: join(level) }, analyses: [model("joined")] });
+
+async function findingsOf(study: Study, earlier: readonly Study[] = [], table = whole) {
+	const others = earlier.map((one) => ({ title: "job first", study: jobOf(schema, one), isAccepted: true }));
+	return (await tryOn(table, jobOf(schema, study), others)).findings;
+}
+
+describe("a union of registered levels", { tags: "slow" }, () => {
+	it.each([0, 1, 5])("passes as those levels do, with %i rare records", async (rare) => {
+		const analyses = [model("joined"), { kind: "table_one", by: "joined", columns: ["y", "route"] }];
+		const refused = { analyses: [model("route")] };
+		for (const level of ["b", "c"])
+			expect(await findingsOf({ ...merged(level), analyses }, [refused], siteWith(rare))).toEqual([]);
+	});
+
+	it("passes beside a coarser union, and a subgroup that keeps it whole", async () => {
+		const analyses = [model("joined"), model('I(route == "a")'), model("1", { where: "route = 'a'" })];
+		expect(await findingsOf({ ...merged("c"), analyses })).toEqual([]);
+	});
+
+	it.each([
+		["another merge", merged("a")],
+		["a subgroup", { analyses: [model("1", { where: "route = 'elsewhere'" })] }],
+		["a comparison", { analyses: [model('I(route == "elsewhere")')] }],
+		["a product", { analyses: [model('I(y * (route == "elsewhere"))')] }],
+	])("is flagged before or after %s that separates a small member", async (_, other) => {
+		const split = expect.stringMatching(/Levels of `route` may be merged .* only 5 of your records/);
+		expect(await findingsOf(other, [merged("elsewhere")])).toContainEqual(split);
+		expect(await findingsOf(merged("elsewhere"), [other])).toContainEqual(split);
+	});
+
+	it("is flagged if it nearly copies another column", async () => {
+		const findings = await findingsOf({ ...merged("c"), analyses: [model("joined + oral")] });
+		expect(findings).toEqual([expect.stringContaining("differ for only 5 of your records")]);
+	});
+
+	it.each([
+		["a second column", "case when route = 'rare' and y > -2 then 'x' else 'z' end"],
+		["a column with too many levels to form groups", "case when code = 'k40' then 'x' else 'z' end"],
+	])("is an expression if it reads %s", async (_, expression) => {
+		const table = { ...whole, code: whole.code!.map((code, row) => (row > 99 ? "k0" : code)) };
+		const study = { derive: { picked: { expression } }, analyses: [model("picked")] };
+		expect(await findingsOf(study, [], table)).toEqual([expect.stringContaining("the same for all but")]);
+	});
+});
