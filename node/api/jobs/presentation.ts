@@ -32,6 +32,12 @@ const section = z.object({
 		.describe(
 			"The fields that replace those of an exact analysis's answer in a table. A hidden count is null.",
 		),
+	design: z
+		.record(z.string(), z.unknown())
+		.optional()
+		.describe(
+			"For a fit, its `terms` with the indices of their coefficients, its `factors` and its `columns`.",
+		),
 });
 
 export const presentation = z

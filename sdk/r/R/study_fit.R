@@ -2,7 +2,8 @@
 #'
 #' A GLM, a Cox model and a propensity model answer [print()], [summary()], [coef()], [vcov()], [confint()], [nobs()],
 #' [logLik()], [AIC()] and [as.data.frame()], and `tidy()` and `glance()` of the packages broom and generics. They also
-#' answer [predict() and anova()][study_predict], and [plot()][study_plots]. For other results, see [study_tables].
+#' answer [predict()][study_predict], [anova() and drop1()][study_anova], [update()][study_refit], [terms() and its
+#' relatives][study_model], and [plot()][study_plots]. For other results, see [study_tables].
 #'
 #' Intervals are Wald intervals, unlike the profile intervals of `confint()` on a `glm`. They use Student's t where the
 #' node's p-values do. In a private fit they include the noise, and a value that the data cannot support is `NA`:
@@ -31,7 +32,8 @@ NULL
 
 FIT_TITLES <- c(
   gaussian = "Linear regression", binomial = "Logistic regression", poisson = "Poisson regression",
-  propensity = "Propensity model", stratified = "Cox model, stratified by organization",
+  quasibinomial = "Quasi-binomial regression", quasipoisson = "Quasi-Poisson regression", gamma = "Gamma regression",
+  negative_binomial = "Negative binomial regression", propensity = "Propensity model", stratified = "Cox model, stratified by organization",
   common_baseline = "Cox model with a common baseline", piecewise_exponential = "Piecewise exponential model"
 )
 
@@ -67,6 +69,9 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
     "nullDeviance", "logLikelihood", "pearson"
   )
   fit$df.residual <- count_residual_degrees(answer, fit$penalized)
+  if (!is.null(answer[["theta"]])) {
+    fit[c("theta", "SE.theta")] <- list(answer$theta[["estimate"]] %||% Inf, number_in(answer$theta, "standardError"))
+  }
   fit$parameters <- count_parameters(answer)
   c(fit, answer[intersect(copied, names(answer))])
 }
@@ -78,10 +83,13 @@ complete_fit <- function(fit) UseMethod("complete_fit")
 #' @export
 complete_fit.default <- function(fit) fit
 
+# A Cox model's is the logarithm, as its hazard ratios are.
+fit_link <- function(fit) fit$answer[["link"]] %||% switch(fit[["ratio"]] %||% "none", none = "identity", odds = "logit", "log")
+
 # The degrees of freedom of the log likelihood.
 count_parameters <- function(answer) {
   intercepts <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% !is.null(answer[["randomIntercepts"]])
-  length(answer$coefficients) + identical(answer$family, "gaussian") + if (answer$kind == "cox") 0 else intercepts
+  length(answer$coefficients) + isTRUE(answer[["family"]] %in% c("gaussian", "gamma", "negative_binomial")) + if (answer$kind == "cox") 0 else intercepts
 }
 
 # As in glm() and lme4. NULL for a Cox model, and for a ridge fit unless the node reports its effective degrees of freedom.
@@ -239,7 +247,7 @@ measure_notes <- function(fit, digits) {
   shown <- fit[["shown"]] %||% fit
   measures <- unlist(list(
     events = shown$events, concordance = fit$concordance, `residual deviance` = shown$deviance, `null deviance` = shown$nullDeviance,
-    dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, AIC = if (has_likelihood(fit)) stats::AIC(fit)
+    dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, theta = fit[["theta"]], AIC = if (has_likelihood(fit)) stats::AIC(fit)
   ))
   texts <- paste(names(measures), vapply(measures, format, "", digits = max(5L, digits + 1L)))
   clusters <- fit$answer[["errorClusters"]]

@@ -6,9 +6,11 @@ study_of <- function(detail) {
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
   about$site_names <- site_names(detail[["participants"]])
   about$coverage <- detail[["coverage"]]
+  about$request <- request_of(detail$spec)
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
   specs <- lapply(detail$spec$analyses, c, list(cohort = detail$spec$data))
-  results <- Map(analysis_result, unclass(answer$analyses), specs, sections, list(about))
+  abouts <- lapply(seq_along(specs), function(index) c(about, index = index))
+  results <- Map(analysis_result, unclass(answer$analyses), specs, sections, abouts)
   named <- vapply(answer$analyses, function(one) one[["name"]] %||% NA_character_, "")
   # A name that the analyst chose is never changed.
   labels <- ifelse(is.na(named), vapply(answer$analyses, `[[`, "", "kind"), named)

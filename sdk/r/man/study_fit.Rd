@@ -63,7 +63,8 @@ A propensity model also has the data frames \code{balance} and \code{groups}. A 
 \description{
 A GLM, a Cox model and a propensity model answer \code{\link[=print]{print()}}, \code{\link[=summary]{summary()}}, \code{\link[=coef]{coef()}}, \code{\link[=vcov]{vcov()}}, \code{\link[=confint]{confint()}}, \code{\link[=nobs]{nobs()}},
 \code{\link[=logLik]{logLik()}}, \code{\link[=AIC]{AIC()}} and \code{\link[=as.data.frame]{as.data.frame()}}, and \code{tidy()} and \code{glance()} of the packages broom and generics. They also
-answer \link[=study_predict]{predict() and anova()}, and \link[=study_plots]{plot()}. For other results, see \link{study_tables}.
+answer \link[=study_predict]{predict()}, \link[=study_anova]{anova() and drop1()}, \link[=study_refit]{update()}, \link[=study_model]{terms() and its
+relatives}, and \link[=study_plots]{plot()}. For other results, see \link{study_tables}.
 }
 \details{
 Intervals are Wald intervals, unlike the profile intervals of \code{confint()} on a \code{glm}. They use Student's t where the

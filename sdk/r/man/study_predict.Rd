@@ -3,8 +3,7 @@
 \name{study_predict}
 \alias{study_predict}
 \alias{predict.althing_fit}
-\alias{anova.althing_fit}
-\title{Predict from a study's fit, and test its terms}
+\title{Predict from a study's fit}
 \usage{
 \method{predict}{althing_fit}(
   object,
@@ -14,8 +13,6 @@
   reference = NULL,
   ...
 )
-
-\method{anova}{althing_fit}(object, ...)
 }
 \arguments{
 \item{object}{A \link[=study_fit]{fit}.}
@@ -30,14 +27,11 @@ required, because the study's records stay at their organizations.}
 \item{reference}{One row like those of \code{newdata}. Predictions are then differences from it, or ratios to it. Without it,
 a Cox model compares with a row whose terms are all 0, as \code{predict.coxph(reference = "zero")} does.}
 
-\item{...}{For \code{anova}, larger fits of the same records, each of which contains the one before.}
+\item{...}{Not used.}
 }
 \value{
 \code{predict} returns a vector, or with \code{se.fit} a list of \code{fit} and \code{se.fit}. Random intercepts count as 0.
-
-\code{anova} of one fit has a Wald test of each term, given all others, like \code{car::Anova(type = 3)}. Of several fits, it has
-likelihood ratio tests, or F tests for least squares. It warns if a term has no test, as in a ridge fit.
 }
 \description{
-Both work in this session, from the coefficients and their covariance. Nothing is sent or spent.
+It works in this session, from the coefficients and their covariance. Nothing is sent or spent.
 }

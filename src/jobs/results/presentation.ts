@@ -49,6 +49,8 @@ export interface ResultSection {
 	readonly notes: readonly string[];
 	/** The fields that replace the answer's in a client's own tables, so that those hide the same counts. */
 	readonly shown?: Readonly<Record<string, unknown>> | undefined;
+	/** The terms, factors and columns of a fit, from which a client builds its own description of the model. */
+	readonly design?: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** A job's answer, prepared for people. Clients show its warnings first. */

@@ -7,6 +7,16 @@ export interface ModelTerms {
 	readonly splines?: readonly SplineTerm[];
 	/** The linear predictor of a row is the sum of each coefficient times its column, plus the offset. */
 	readonly predictor?: { readonly columns: readonly Expression[]; readonly offset?: Expression };
+	/** From revision 5, in an exact fit without imputation: the numeric columns whose means follow from those of the terms. */
+	readonly means?: readonly ColumnMean[];
+}
+
+/** Over the complete records, without weights. */
+export interface ColumnMean {
+	readonly column: string;
+	readonly mean: number;
+	/** With the number of records as its denominator. Absent for a column that is only in a spline. */
+	readonly standardDeviation?: number;
 }
 
 export interface TermTest {

@@ -45,6 +45,8 @@ const FIRST_REVISIONS = {
 
 	/** A model of counts sums its squared Pearson residuals. */
 	measuresDispersion: 5,
+	/** A fit reports the means of its numeric columns. */
+	describesMeans: 5,
 	/** Numbers and dates outside their bounds are used as recorded, instead of being clamped. */
 	keepsOutsideValues: 5,
 	/** The warning about invalid start times hides its count, as those about other times do. */

@@ -10,6 +10,7 @@ import { adviseRefusal, createFinding, createRefusal } from "../findings/shared.
 import { isRefusal } from "../findings/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
+import { describeMeans } from "../regression/columnMeans.ts";
 import { countDispersionSums, findResiduals, measureDispersion } from "../regression/dispersion.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
 import {
@@ -198,6 +199,7 @@ function* fitRandom(
 		errors: "model",
 		...(family?.ratio && { ratio: family.ratio }),
 		references: data.design.references,
+		...describeMeans(data),
 		warnings: [...data.warnings, ...randomWarnings(randomIntercepts, data)],
 		randomIntercepts,
 		dispersion: residualVariance ?? 1,

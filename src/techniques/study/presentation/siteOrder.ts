@@ -5,7 +5,7 @@ import { SITE } from "../formula/columns.ts";
 import type { Context } from "./context.ts";
 
 const NAMES = new Intl.Collator("en", { numeric: true });
-const SITE_LEVEL = /(?<=(?:^|:)site\(\))[^:]+/;
+export const SITE_LEVEL = /(?<=(?:^|:)site\(\))[^:]+/;
 
 export function sortByName<One>(
 	all: readonly One[],

@@ -22,7 +22,7 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 	return term.replace(PEER_ID, (peer) => nameOf(peer));
 }
 
-function designOfFit({ formula }: Pick<Fit, "formula">, context: Context) {
+export function designOfFit({ formula }: Pick<Fit, "formula">, context: Context) {
 	return designOfTerms(formulaOfTerms(formula, context), context.setting, {
 		survival: isSurvival(formula),
 		reference: context.spec.reference,

@@ -8,6 +8,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { createFinding, createRefusal } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
+import { describeMeans } from "./columnMeans.ts";
 import { findFamily } from "./dispersedFamilies.ts";
 import { estimateDispersion, estimateModel } from "./estimation.ts";
 import type { GlmFamily } from "./families.ts";
@@ -145,6 +146,7 @@ export function* fitModel(
 		...(pearson && { pearson }),
 		...(theta && { theta }),
 		references: data.design.references,
+		...describeMeans(data),
 		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
 	};
 	const isQuasi = pearson !== undefined && family?.profileLikelihood === undefined;

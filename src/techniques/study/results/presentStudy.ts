@@ -17,6 +17,7 @@ import { listGeneralWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { listUsableFits } from "../models/listFits.ts";
 import { type Context, countsText } from "../presentation/context.ts";
+import { describeDesign } from "../presentation/fitDesign.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
 import { storedImputationWarnings } from "../presentation/imputationText.ts";
 import { sizeNotes } from "../presentation/sizes.ts";
@@ -70,9 +71,9 @@ function resultOf(job: ResolvedStudyJob, answer: StudyAnswer, outcome: JobOutcom
 			const context = contexts[at]!;
 			const shown = withoutSize(inOrderOfNames(one, context), context);
 			const section = sectionOf(shown, titleOf(answer.analyses, at, contexts), context, repeated[at]);
-			return "refused" in one || context.isPrivate
-				? section
-				: { ...section, shown: shownFields(one, context) };
+			if ("refused" in one) return section;
+			const design = "covariance" in one ? describeDesign(one, context) : undefined;
+			return { ...section, ...(!context.isPrivate && { shown: shownFields(one, context) }), design };
 		}),
 		earlier,
 		...(models.length > 0 && { models }),

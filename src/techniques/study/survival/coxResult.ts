@@ -10,6 +10,7 @@ import {
 } from "../../../statistics/matrices.ts";
 import type { CoxFit, HypothesisTest } from "../contract/answer.ts";
 import { createFinding } from "../findings/shared.ts";
+import { describeMeans } from "../regression/columnMeans.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Solution } from "../regression/newton.ts";
 import { waldTable } from "../regression/wald.ts";
@@ -71,6 +72,7 @@ export function coxResult(fitted: Fitted): CoxFit {
 		errors: scatter === undefined ? "model" : hasPersons || clustered ? "clustered" : "robust",
 		ratio: "hazard",
 		references: design.references,
+		...describeMeans(pool),
 		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
 		...(concordance === undefined ? {} : { concordance }),
 		// A penalty changes the distribution of both statistics.

@@ -62,6 +62,19 @@ export function fittedDesign(design: Design, { coefficients, references }: Fit):
 	return isSame(reduced) ? reduced : undefined;
 }
 
+/** As {@link fittedDesign}, for any fit. One with strata reports no intercept, and an ordinal one has thresholds besides its terms. */
+export function matchDesign(design: Design, fit: Fit): Design | undefined {
+	const names = new Set(design.terms.map(({ name }) => name));
+	const coefficients = fit.coefficients.filter(({ term }) => names.has(term));
+	const [first] = coefficients;
+	if (first === undefined) return undefined;
+
+	const intercept = design.terms[0]!.name;
+	const lacksIntercept = design.hasIntercept && first.term !== intercept;
+	const missing = lacksIntercept ? [{ ...first, term: intercept }] : [];
+	return fittedDesign(design, { ...fit, coefficients: [...missing, ...coefficients] });
+}
+
 /** Returns nothing for a spline that is only in interactions. */
 export function splineEffect(
 	spline: Spline,
