@@ -59,7 +59,7 @@ function listNumbers({ analyses }: StudyAnswer): number[] {
 	const numbers: number[] = [];
 	JSON.stringify(analyses, (key, value) => {
 		if (key === "refused") throw new Error(value.reason);
-		if (key === "pearson") return undefined;
+		if (key === "pearson" || key === "means") return undefined;
 		if (["estimate", "standardError", "mean", "median", "records"].includes(key)) numbers.push(value);
 		return value;
 	});
