@@ -46,7 +46,7 @@ export function registerFit(program: Command, bind: Bind): void {
 	bind<Options>(
 		program
 			.command("fit")
-			.description("fit a generalized linear or Cox model across the federation")
+			.description("fit a generalized linear, ordinal, multinomial or Cox model across the federation")
 			.argument("<formula>", "the model in R's notation, in quotes")
 			.requiredOption("--data <set>", "dataset to analyze")
 			.addOption(
@@ -59,6 +59,8 @@ export function registerFit(program: Command, bind: Bind): void {
 					"negative_binomial",
 					"gamma",
 					"cox",
+					"ordinal",
+					"multinomial",
 				]),
 			)
 			.addOption(
@@ -67,6 +69,7 @@ export function registerFit(program: Command, bind: Bind): void {
 					"log",
 				]),
 			)
+			.option("--order <level>", "level of an ordinal outcome; repeat for each, from the lowest", repeated)
 			.option(
 				"--where <condition>",
 				"SQL condition that selects the rows; repeat to require several",
@@ -177,7 +180,8 @@ function familyOf({ spec }: JobDetail): string {
 
 function choicesText(job: JobDetail, { family }: Options): string {
 	const chosen = family === undefined ? ", chosen from the outcome. Change it with --family" : "";
-	const hint = job.promise === undefined ? " For a private fit, add --epsilon." : "";
+	const hasPrivateForm = ["gaussian", "binomial", "poisson", "cox"].includes(familyOf(job));
+	const hint = job.promise === undefined && hasPrivateForm ? " For a private fit, add --epsilon." : "";
 	return `Family: ${familyOf(job)}${chosen}.\n${privacyText(job)}${hint}`;
 }
 

@@ -12,6 +12,7 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly purpose?: string;
 	readonly family?: string;
 	readonly link?: string;
+	readonly order?: readonly string[];
 	readonly weights?: string;
 	readonly errors?: string;
 	readonly reference?: readonly string[];
@@ -37,16 +38,21 @@ export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boole
 }
 
 function analysisOf(formula: string, options: FitOptions): JsonObject {
-	const { family, link, weights, errors, reference, ridge, horizon } = options;
+	const { family, link, order, weights, errors, reference, ridge, horizon } = options;
 	const isCox = family === undefined ? isCall(parseFormula(formula).response, "Surv") : family === "cox";
 	if (horizon !== undefined && !isCox)
 		throw badOption("--horizon", "requires a survival model, such as Surv(months, died) ~ age");
 	if (link !== undefined && family !== "gamma") throw badOption("--link", "requires --family gamma");
-	const model = isCox ? { kind: "cox" } : { kind: "glm", family };
+	if (order !== undefined && family !== "ordinal") throw badOption("--order", "requires --family ordinal");
+	const hasLevels = family === "ordinal" || family === "multinomial";
+	if (ridge !== undefined && hasLevels) throw badOption("--ridge", `does not apply to --family ${family}`);
+	const ofOutcome = hasLevels ? { kind: family } : { kind: "glm", family };
+	const model = isCox ? { kind: "cox" } : ofOutcome;
 	return given({
 		...model,
 		link,
 		formula,
+		order,
 		weights,
 		errors,
 		reference: reference && levelsOf(reference),

@@ -17,9 +17,10 @@ PAGES = {
     ),
     "studies": (
         "Studies",
-        """Node.glm Node.coxph Node.study Node.results study.calls.StudyOptions study.Study study.Analysis study.Fit
-        study.GlmFit study.CoxFit study.Propensity study.TableOne study.KaplanMeier study.CumulativeIncidence
-        study.MetaAnalysis study.Validation study.Summary""",
+        """Node.glm Node.coxph Node.polr Node.multinom Node.study Node.results study.calls.StudyOptions study.Study
+        study.Analysis study.Fit study.GlmFit study.CoxFit study.Propensity study.TableOne study.KaplanMeier
+        study.CumulativeIncidence study.OrdinalFit study.MultinomialFit study.MetaAnalysis study.Validation
+        study.Summary""",
     ),
     "training": (
         "Train your own model",

@@ -50,6 +50,19 @@ it("keeps a stated family, and refuses an outcome that fits none", () => {
 	expect(() => resolved("Surv(age, died) ~ smoker", { family: "binomial" })).toThrow("Surv");
 });
 
+it("fits an outcome with several levels, and needs the order of an ordinal one", () => {
+	const order = ["<2", ">=2", "other"];
+	expect(resolved("stage ~ age", { family: "ordinal", order })).toMatchObject({
+		analyses: [{ kind: "ordinal", order }],
+	});
+	expect(resolved("stage ~ age", { family: "multinomial", reference: ["stage=other"] })).toMatchObject({
+		analyses: [{ kind: "multinomial", reference: { stage: "other" } }],
+	});
+	expect(() => resolved("stage ~ age", { family: "ordinal" })).toThrow("no known order");
+	expect(() => specOf("stage ~ age", { order })).toThrow("requires --family ordinal");
+	expect(() => specOf("stage ~ age", { family: "multinomial", ridge: 1 })).toThrow("does not apply");
+});
+
 it("passes on the options, and protects persons if the schema names them", () => {
 	const model = { weights: "age", errors: "robust", ridge: 0 };
 	const options = { ...model, reference: ["stage=>=2"], where: ["age > 17"], epsilon: 2 };

@@ -23,7 +23,9 @@ const COMMENTS = /\/\*[\s\S]*?\*\/|^\s*\/\/.*/gm;
 const DECLARATIONS = new RegExp(`(\\bkind: |\\.literal\\()"(${NAMES})"`, "g");
 /** "cox" is also a type of model, beside the families of a GLM. */
 const MODEL_TYPES =
-	/\b(type|model|family) === "cox"|(\["family"\] \| |type: |"(binomial|poisson)",\s*)"cox"|(?<=(binomial|poisson): .*\s*)cox:/g;
+	/\b(type|model|family) === "cox"|((\["family"\]|Family) \| |type: |"(binomial|poisson)",\s*)"cox"|(?<=(binomial|poisson): .*\s*)cox:/g;
+/** `althing fit` offers these kinds as values of its option `--family`. */
+const FIT_FAMILIES = /\bfamily [!=]== "(ordinal|multinomial)"|"cox",\s*"ordinal",\s*"multinomial"/g;
 /** A name as a string, as a key that is not a typed parameter, or as an entry of the registry. */
 const TESTS = new RegExp(
 	`"(${NAMES})"|(?<=^\\s*|[{,] )(${NAMES}):(?! [A-Z][a-z])|\\bKINDS\\.(${NAMES})\\b`,
@@ -31,7 +33,8 @@ const TESTS = new RegExp(
 );
 
 function findTests(code: string): string[] {
-	return code.replace(COMMENTS, "").replace(DECLARATIONS, "").replace(MODEL_TYPES, "").match(TESTS) ?? [];
+	const allowed = [COMMENTS, DECLARATIONS, FIT_FAMILIES, MODEL_TYPES];
+	return allowed.reduce((rest, pattern) => rest.replace(pattern, ""), code).match(TESTS) ?? [];
 }
 
 it("finds comparisons, cases, lists and tables of kinds", () => {

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence, TypedDict
 from ..errors import AlthingError, RefusedError, printable, warn, warn_about
 from ..events import PATIENCE_SECONDS
 from ..job_states import ENDED
+from .categorical import MultinomialFit, OrdinalFit
 from .fits import CoxFit, GlmFit
 from .study import Study
 
@@ -124,6 +125,50 @@ class StudyCalls(ABC):
         keys = _given(weights=weights, errors=errors, reference=reference, ridge=ridge, baseline=baseline, step=step, horizon=horizon)
         keys |= _given(proportionalHazardsTest=proportional_hazards_test, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
+
+    def polr(
+        self,
+        formula: str,
+        data: str,
+        *,
+        order: Sequence[str | float] | None = None,
+        weights: str | None = None,
+        errors: Literal["model", "robust"] | None = None,
+        reference: Mapping[str, str | float] | None = None,
+        proportional_odds_test: bool | None = None,
+        one_per_person: Mapping[str, str] | None = None,
+        **options: Unpack[StudyOptions],
+    ) -> OrdinalFit:
+        """Fits an exact proportional odds model across the federation. It waits, warns and raises as `study` does.
+
+        Args:
+            order: the outcome's levels, from the lowest to the highest. It is required if the outcome is a category.
+            proportional_odds_test: False leaves out the score tests of proportional odds.
+            reference, one_per_person: as for `glm`.
+        """
+        keys = _given(order=order, weights=weights, errors=errors, reference=reference)
+        keys |= _given(proportionalOddsTest=proportional_odds_test, onePerPerson=one_per_person)
+        return self._fit({"kind": "ordinal", "formula": formula, **keys}, data, options)
+
+    def multinom(
+        self,
+        formula: str,
+        data: str,
+        *,
+        weights: str | None = None,
+        errors: Literal["model", "robust"] | None = None,
+        reference: Mapping[str, str | float] | None = None,
+        one_per_person: Mapping[str, str] | None = None,
+        **options: Unpack[StudyOptions],
+    ) -> MultinomialFit:
+        """Fits an exact multinomial logistic model across the federation. It waits, warns and raises as `study` does.
+
+        Args:
+            reference: the reference level of the outcome or of a factor, by column. The default is the first level.
+            one_per_person: as for `glm`.
+        """
+        keys = _given(weights=weights, errors=errors, reference=reference, onePerPerson=one_per_person)
+        return self._fit({"kind": "multinomial", "formula": formula, **keys}, data, options)
 
     def study(self, analyses: Sequence[Mapping[str, Any]], data: str, *, partial: bool = False, **options: Unpack[StudyOptions]) -> Study:
         """Submits several analyses as one job, and waits for its results.
