@@ -109,6 +109,9 @@ analysis_keys <- function(...) {
   keys <- given(...)
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
   names(keys) <- gsub("_(.)", "\\U\\1", names(keys), perl = TRUE)
+  for (key in intersect(c("skewed", "fisher"), names(keys))) {
+    keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) all.vars(keys[[key]]) else unname(keys[[key]]))
+  }
   if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))
   if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
   keys

@@ -135,6 +135,13 @@ function drawWeights({ dice, job }: Place): unknown {
 	return propensity?.name ?? dice.pick(["age", "cost", "change"]);
 }
 
+/** Returns those of a Table 1's columns that have these kinds, or else any that has. */
+function selectSummarized(place: Place, ...kinds: Column["kind"][]): string[] {
+	const names = columnNames(place, ...kinds);
+	const own = names.filter((name) => (place.parent.columns as string[] | undefined)?.includes(name));
+	return own.length > 0 ? own : names.slice(0, 1);
+}
+
 const SURVIVAL = "Surv(days, died)";
 
 /** The terms of a formula, with the names of their coefficients. */
@@ -228,6 +235,8 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^program\.until$/, oneOf(1, 12, 30)],
 	[/\.(step|horizon)$/, oneOf(0.1, 1, 7, 30.4, 365, 1e6)],
 
+	[/^analyses\.skewed$/, (place) => selectSummarized(place, "number")],
+	[/^analyses\.fisher$/, (place) => selectSummarized(place, "category", "yes-no")],
 	[/^analyses\.name$/, ({ dice }) => `analysis${dice.integer(1, 9999)}`],
 	[/^analyses\.formula$/, drawFormula],
 	[/^analyses\.weights$/, drawWeights],

@@ -54,6 +54,12 @@ test_that("curves and Table 1 take plain columns, and refuse all else", {
   for (formula in c(~., ~ log(a), ~ a - b, ~ a | b + c, a ~ b | c)) expect_error(table_one_analysis(formula), class = "job.invalid")
 })
 
+test_that("Table 1 takes its skewed and exactly tested columns as names or as a formula", {
+  spec <- submitted(study_table_one, ~ a + b + c | arm, "icu", skewed = ~ a + b, fisher = "c")
+  expect_identical(lapply(spec$analyses[[1]][c("skewed", "fisher")], unlist), list(skewed = c("a", "b"), fisher = "c"))
+  expect_match(json_of(table_one_analysis(~ a | arm, skewed = "a")), '"skewed":["a"]', fixed = TRUE)
+})
+
 test_that("the job has every argument, with all digits", {
   spec <- submitted(study_glm, y ~ x, "icu", poisson, ~w, ~ log(days), "robust", 0.1 + 0.2, c(ward = "b"), where = "x > 1", epsilon = 1 / 3)
   expect_identical(spec, list(

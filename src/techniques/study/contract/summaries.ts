@@ -89,17 +89,25 @@ export interface LevelSummary {
 	}[];
 }
 
+/** The statistic of Wilcoxon's test is W of the first group, and that of Fisher's test is the table's probability. */
+export interface TableTest extends HypothesisTest {
+	/** Present if a rank test is of binned values. The test of the values themselves has a p-value in this range. */
+	readonly pValueBounds?: readonly [lower: number, upper: number];
+}
+
 interface Summarized<Kind, Summary> {
 	readonly column: string;
 	readonly kind: Kind;
 	readonly overall: Summary;
 	/** In the order of the table's groups. */
 	readonly groups: readonly Summary[];
-	/** Present if values are hidden to protect a small cell. The row then has no comparison. */
+	/** Present if values are hidden to protect a small cell. The row then has no comparison, except for Fisher's test of counts that are all shown. */
 	readonly hasHidden?: true;
 	/** The absolute standardized mean difference, averaged over all pairs of groups. */
 	readonly standardizedDifference?: number;
-	readonly test?: HypothesisTest;
+	readonly test?: TableTest;
+	/** Present for a number that the job lists under `skewed`. Its test is a rank test, and tables omit its mean. */
+	readonly isSkewed?: true;
 }
 
 export type TableOneRow =

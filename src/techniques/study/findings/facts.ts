@@ -198,6 +198,7 @@ const TABLE_ONE_FACTS = {
 	"study.withheld/few_values": { smallestCell, guardsMissing: flag },
 	"study.withheld/rare_value": { smallestCell },
 	"study.withheld/small_level": { smallestCell },
+	"study.fisher_too_large": { column },
 	"study.small_expected_counts": { column, minExpected: number },
 	"study.sites_joined": { smallestCell },
 	"study.repeated_persons/table": {},

@@ -1,5 +1,6 @@
 /** The analysis `table_one`. */
 import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { levelIn } from "../cohort/needs.ts";
 import type { TableOne } from "../contract/answer.ts";
 import { type AnalysisKind, analysisName } from "../contract/kind.ts";
@@ -33,6 +34,22 @@ const keys = z
 			.describe(
 				"The columns to summarize. Numbers and dates get a mean, a standard deviation and quartiles. Categories and yes-no columns get counts and proportions.",
 			),
+		skewed: z
+			.array(column)
+			.min(1)
+			.max(MAX_COLUMNS)
+			.optional()
+			.describe(
+				"Numbers or dates among `columns` that are shown by their median and quartiles alone, and get Wilcoxon's rank-sum test or the Kruskal-Wallis test. Rare values are ranked in bins, and the result then bounds the p-value. It needs an exact study.",
+			),
+		fisher: z
+			.array(column)
+			.min(1)
+			.max(MAX_COLUMNS)
+			.optional()
+			.describe(
+				"Categories or yes-no columns among `columns` that get Fisher's exact test. A table that is too large for it gets the chi-squared test and a warning. It needs an exact study.",
+			),
 	})
 	.describe("Table 1: counts, missing values, summaries, standardized differences and tests.");
 
@@ -50,12 +67,23 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	columns: (spec, setting) => layoutOf(spec, setting).names,
 	needs: ({ by }, setting) => (by === undefined ? [] : [levelIn(groupsBy(setting, by))]),
 	exact: (spec, setting) => exactTable(layoutOf(spec, setting), setting),
-	private: (spec, setting, bounds) => privateTable(layoutOf(spec, setting), bounds),
+	private(spec, setting, bounds) {
+		if (spec.skewed === undefined && spec.fisher === undefined)
+			return privateTable(layoutOf(spec, setting), bounds);
+		throw new AlthingError(
+			"job.invalid",
+			"Rank tests and Fisher's test have no differentially private form. Remove `skewed` and `fisher`, or set privacy.mechanism to none.",
+		);
+	},
 	foresee: (spec, setting, prospect) => foreseeTable(layoutOf(spec, setting), setting.hasPersons, prospect),
 	reveals,
 	disclosedAs: {
 		id: "table_one_sums",
-		describe: () => "for Table 1, counts, means, variances, and the values at and near the quartiles",
+		describe(analyses) {
+			const hasRanks = analyses.some(({ spec }) => isRanked(spec as TableOneSpec));
+			const ranks = hasRanks ? ", and for a rank test a fine histogram of the column" : "";
+			return `for Table 1, counts, means, variances, and the values at and near the quartiles${ranks}`;
+		},
 	},
 	summed: ({ columns, by }, setting) =>
 		columns.map((name) =>
@@ -66,7 +94,21 @@ export const tableOneKind: AnalysisKind<TableOneSpec, TableOne> = {
 	loadReport: async () => (await import("./report.ts")).tableOneReport,
 };
 
-function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[] {
+function isRanked({ by, skewed }: TableOneSpec): boolean {
+	return by !== undefined && skewed !== undefined;
+}
+
+/** The sums of exact/rankBins.ts and exact/rankTests.ts. */
+function describeRankSums({ skewed = [] }: TableOneSpec, { smallestCell }: StudySetting): string[] {
+	return [
+		`for the rank tests of ${skewed.join(", ")}, a histogram of all groups together, in records and persons; an interval is halved only if it has ${2 * smallestCell} of them, or divided in up to ten if it has ${smallestCell} and no organization has two different values in it; a part may then hold a single record, such as the largest, and with whole or rounded numbers its value can follow`,
+		`for each interval with at least ${smallestCell} records or persons, how many organizations have a value below its upper end, and how many have two different values in it`,
+		`each group's sum of ranks, in which at least ${smallestCell} records or persons share each rank; if a column has only a few distinct values, their counts in each group can follow from it with the mean and the variance`,
+	];
+}
+
+function reveals(spec: TableOneSpec, setting: StudySetting): string[] {
+	const { by, columns } = spec;
 	const where =
 		by === undefined
 			? ""
@@ -76,6 +118,7 @@ function reveals({ by, columns }: TableOneSpec, setting: StudySetting): string[]
 		"for each numeric column, how many organizations have more than two distinct values; if none has, its overall mean and the counts on each side of it, even if the column is then withheld",
 		`for each numeric column that is not withheld${where}: the mean, the variance, the one or two values that define each quartile, and the numbers of values up to or below at most 550 thresholds that close in on those values`,
 		"from those thresholds, which lie within two standard deviations of the mean, the approximate or exact values near each quartile; no sum asks for a minimum or a maximum, but one that lies in this range can be bounded or found",
+		...(isRanked(spec) ? describeRankSums(spec, setting) : []),
 		...(setting.behaviors.hidesFewMissing && setting.hasPersons
 			? [`the number of persons who lack a value in each column${where}, however small`]
 			: []),

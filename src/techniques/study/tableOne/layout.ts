@@ -7,11 +7,13 @@ export interface NumberColumn {
 	readonly name: string;
 	readonly kind: "number" | "date";
 	readonly bounds: readonly [number, number];
+	readonly isSkewed?: true;
 }
 
 /** A category, a yes-no column, or a number with listed levels. */
 export interface LevelColumn extends Grouping {
 	readonly kind: "category";
+	readonly usesFisher?: true;
 }
 
 export interface Layout {
@@ -33,18 +35,18 @@ export interface Layout {
 	readonly exposed?: readonly string[];
 }
 
-/** @throws AlthingError `job.invalid` for an unknown or repeated column, or one with too many levels */
-export function layoutOf(
-	spec: { readonly by?: string | undefined; readonly columns: readonly string[] },
-	setting: StudySetting,
-): Layout {
+interface Keys {
+	readonly by?: string | undefined;
+	readonly columns: readonly string[];
+	readonly skewed?: readonly string[] | undefined;
+	readonly fisher?: readonly string[] | undefined;
+}
+
+/** @throws AlthingError `job.invalid` for an unknown or repeated column, too many levels, or a test of the wrong kind */
+export function layoutOf(spec: Keys, setting: StudySetting): Layout {
 	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
-	const columns = spec.columns.map((name): NumberColumn | LevelColumn => {
-		const column = columnOf(setting, name);
-		return "bounds" in column && column.listed === undefined
-			? column
-			: { ...groupingOf(column), kind: "category" };
-	});
+	checkTests(spec);
+	const columns = spec.columns.map((name) => describeColumn(name, spec, setting));
 	const names = [...(by?.columns ?? []), ...columns.map(({ name }) => name)];
 	const repeated = names.find((name, index) => names.indexOf(name) < index);
 	if (repeated !== undefined)
@@ -65,4 +67,37 @@ export function layoutOf(
 		categories,
 		smallestCell: setting.smallestCell,
 	};
+}
+
+function checkTests({ by, columns, skewed = [], fisher = [] }: Keys): void {
+	const stray = [...skewed, ...fisher].find((name) => !columns.includes(name));
+	if (stray !== undefined)
+		throw new AlthingError(
+			"job.invalid",
+			`"${stray}" is under \`${skewed.includes(stray) ? "skewed" : "fisher"}\`, but not under \`columns\`. Add it there.`,
+		);
+	if (fisher.length > 0 && by === undefined)
+		throw new AlthingError("job.invalid", "Fisher's test compares groups. Set `by`, or remove `fisher`.");
+}
+
+function describeColumn(
+	name: string,
+	{ skewed, fisher }: Keys,
+	setting: StudySetting,
+): NumberColumn | LevelColumn {
+	const column = columnOf(setting, name);
+	if ("bounds" in column && column.listed === undefined) {
+		if (!fisher?.includes(name)) return skewed?.includes(name) ? { ...column, isSkewed: true } : column;
+		throw new AlthingError(
+			"job.invalid",
+			`Fisher's test needs a column with levels, but "${name}" is a ${column.kind}. Remove it from \`fisher\`, or list a number's values under the job's \`levels\`.`,
+		);
+	}
+
+	if (skewed?.includes(name))
+		throw new AlthingError(
+			"job.invalid",
+			`"${name}" has levels, so it has no median. Remove it from \`skewed\`, or derive a number from it.`,
+		);
+	return { ...groupingOf(column), kind: "category", ...(fisher?.includes(name) && { usesFisher: true }) };
 }

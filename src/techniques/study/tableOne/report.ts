@@ -11,12 +11,15 @@ export const tableOneReport: KindReport<TableOne> = {
 	startsWithCounts: true,
 };
 
+const BINNED_NOTE = "The test is of binned values. Exact ranks would give a p-value in this range.";
+
 /** The rows for all records have no group. */
 function tableRows({ groups, rows }: TableOne): TidyRow[] {
 	const sizes = groups.flatMap((one) => fieldRows(one, COUNTS, { group: one.group }));
 	const summaries = rows.flatMap((row): TidyRow[] => {
 		const term = row.column;
 		if (row.kind === "withheld") return [{ quantity: "withheld", term, note: describeFinding(row.reason) }];
+		const bounds = row.test?.pValueBounds;
 		const note = row.kind === "date" ? "Dates are days since 1970-01-01." : undefined;
 		return [
 			...[row.overall, ...row.groups].flatMap((one, at) =>
@@ -27,6 +30,9 @@ function tableRows({ groups, rows }: TableOne): TidyRow[] {
 			...[...fieldRows(row, ["standardizedDifference"], { term }), ...testRows(row.test, term)].map((one) =>
 				withMissingNote(one, row.overall),
 			),
+			...(bounds
+				? [{ quantity: "pValueBounds", term, lower: bounds[0], upper: bounds[1], note: BINNED_NOTE }]
+				: []),
 			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
 		];
 	});

@@ -19,6 +19,7 @@ import { sortByName } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
+import { BINNED, describeBinnedRanks, diagnoseRanks, findBounds } from "./rankText.ts";
 import { shownTable } from "./shownCells.ts";
 import { wideBounds } from "./wideBounds.ts";
 
@@ -35,6 +36,7 @@ export const tableOnePresentation: KindPresentation<AnalysisSpec, TableOne> = {
 	method: tableText,
 	sectionWarnings: (table, { isPrivate, setting, rowsPerUnit }) =>
 		isPrivate ? wideBounds(table, setting, rowsPerUnit) : [],
+	diagnose: diagnoseRanks,
 	sortSites,
 };
 
@@ -57,6 +59,7 @@ function comparisonOf(
 	);
 	if (counts.flat().some(Number.isNaN)) return row;
 	const { isSparse, ...compared } = compareCounts(counts);
+	if (row.test) return { ...compared, test: row.test, mark: JOINED };
 	return isSparse ? row : { ...compared, mark: JOINED };
 }
 
@@ -93,7 +96,7 @@ function tableOneSection(answer: TableOne, context: Context): SectionBody {
 				-2,
 				2,
 				fixed(standardizedDifference, row.overall.hasFewMissing ? 2 : 3) + mark,
-				pText(test?.pValue) + mark,
+				pText(test?.pValue) + (test?.pValueBounds ? BINNED : mark),
 			);
 		for (const line of linesOf(row, context)) indented.push(rows.push(padded(line)) - 1);
 	}
@@ -109,7 +112,7 @@ function linesOf(row: Shown, context: Context): Line[] {
 	return [
 		...(row.kind === "category"
 			? levelLines([row.overall, ...row.groups], (level) => levelLabel(row.column, level, context), context)
-			: numberLines([row.overall, ...row.groups], row.kind === "date")),
+			: numberLines([row.overall, ...row.groups], row)),
 		...(missing.some((count) => count !== 0) ? [["Missing", ...missingCells(row, context)]] : []),
 	];
 }
@@ -154,10 +157,13 @@ function levelLines(
 	]);
 }
 
-function numberLines(summaries: readonly NumberSummary[], isDate: boolean): Line[] {
-	const { standardDeviation, mean } =
+function numberLines(summaries: readonly NumberSummary[], { kind, isSkewed }: Shown): Line[] {
+	const isDate = kind === "date";
+	const { standardDeviation, mean, lowerQuartile, upperQuartile } =
 		summaries.find(({ count, hasFewMissing }) => count || hasFewMissing) ?? summaries[0]!;
-	const decimals = isDate ? 0 : decimalsOf(standardDeviation || mean, 3);
+	// A long tail inflates the standard deviation, which would cost the quartiles their digits.
+	const spread = (isSkewed && upperQuartile! - lowerQuartile!) || standardDeviation;
+	const decimals = isDate ? 0 : decimalsOf(spread || mean, 3);
 	const text = (value: number | null, places = decimals) =>
 		isDate && value !== null ? dateText(Math.round(value)) : fixed(value, places);
 	const meanText = (one: NumberSummary) => {
@@ -172,7 +178,7 @@ function numberLines(summaries: readonly NumberSummary[], isDate: boolean): Line
 	];
 	const hasInterval = summaries.some(({ meanInterval }) => meanInterval !== undefined);
 	return [
-		line(isDate ? "Mean (SD in days)" : "Mean (SD)", meanText),
+		...(isSkewed ? [] : [line(isDate ? "Mean (SD in days)" : "Mean (SD)", meanText)]),
 		...(hasInterval
 			? [
 					line(
@@ -225,6 +231,7 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 					"A number with few missing values is summarized without them, and rounded to hide how many they are.",
 				]
 			: []),
+		...describeBinnedRanks(table, context),
 		...(tests.length === 0 ? [] : [`Tests: ${tests.join("; ")}.`]),
 		...table.rows.flatMap((row) =>
 			row.kind === "withheld"
@@ -236,7 +243,13 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 
 function tableText(table: TableOne, context: Context): string {
 	const { isPrivate } = context;
-	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles, and categories by counts and percentages`;
+	const skewed = table.rows.some((row) => row.kind !== "withheld" && row.isSkewed)
+		? " (skewed ones by quartiles alone)"
+		: "";
+	const binned = table.rows.some(findBounds)
+		? `, with rare values ranked in bins of at least ${context.setting.smallestCell} records or persons`
+		: "";
+	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles${skewed}, and categories by counts and percentages`;
 	if (table.groups.length < 2) return summarized;
-	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (test.startsWith("Welch") ? test : `the ${test}`))])}`;
+	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (/^(Welch|Fisher)/.test(test) ? test : `the ${test}`))])}${binned}`;
 }

@@ -110,6 +110,7 @@ def _column_rows(column: Answer, groups: Sequence[Answer]) -> Iterator[Row]:
         return
     test = column.get("test", {})
     comparison = {**numbers(column, ["standardizedDifference"]), "test": test.get("name"), **numbers(test, ["pValue"])}
+    comparison |= dict(zip(("pValueLower", "pValueUpper"), test.get("pValueBounds", ())))
     for row in _summary_rows(column["overall"]):
         yield {"column": name, "group": None, **row, **comparison}
     for group, summary in zip(groups, column["groups"], strict=True):

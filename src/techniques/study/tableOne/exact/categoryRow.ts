@@ -5,8 +5,9 @@ import type { LevelSummary } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { unitsTogether } from "../../regression/smallCounts.ts";
 import { differenceOfProportions } from "../differences.ts";
+import type { LevelColumn } from "../layout.ts";
 import { hiddenCells } from "./suppression.ts";
-import { comparison, testOfCounts } from "./tests.ts";
+import { comparison, testCountsExactly, testOfCounts } from "./tests.ts";
 
 /** Cochran's rule for the chi-squared approximation. */
 export const MIN_EXPECTED = 5;
@@ -32,11 +33,12 @@ interface Line extends Omit<GroupCells, "fewMissing"> {
 }
 
 /**
- * A row with a hidden or joined cell has no comparison, whose digits would give the cell away.
+ * A row with a hidden or joined cell has no comparison, whose digits would give the cell away. Only Fisher's test is also
+ * taken of joined cells, if all counts that enter it are printed.
  * @param shown the groups that the table lists
  */
 export function categoryRow(
-	{ name, levels }: { readonly name: string; readonly levels: readonly string[] },
+	{ name, levels, usesFisher }: Pick<LevelColumn, "name" | "levels" | "usesFisher">,
 	groups: readonly GroupCells[],
 	shown: readonly number[],
 	rules: CellRules,
@@ -54,17 +56,22 @@ export function categoryRow(
 		rules,
 		lines.map(({ joined }) => joined),
 	);
-	const hasHidden = hidden.flat().includes(true) || overall.joined.length > 0;
+	const isPrinted = !hidden.flat().includes(true);
+	const hasHidden = !isPrinted || overall.joined.length > 0;
 
-	const { isSparse, ...compared } = compareCounts(shown.map((group) => lines[group]!.rows));
+	const counts = shown.map((group) => lines[group]!.rows);
+	const { isSparse, ...compared } = compareCounts(counts);
+	const exact = usesFisher && isPrinted ? testCountsExactly(counts) : undefined;
+	const test = exact === "too large" ? undefined : exact;
 	const row = {
 		column: name,
 		kind: "category" as const,
 		overall: summaryOf(overall, levels, hidden.at(-1)!),
 		groups: shown.map((group) => summaryOf(lines[group]!, levels, hidden[group]!)),
 		...(hasHidden ? { hasHidden } : compared),
+		...(test && { test }),
 	};
-	return { row, isSparse: !hasHidden && isSparse };
+	return { row, isSparse: !hasHidden && !test && isSparse, isTooLarge: exact === "too large" };
 }
 
 /** @param counts by group and level */

@@ -1,7 +1,8 @@
-/** Table 1 without noise: guarded counts, then moments, then the search for quartiles. */
+/** Table 1 without noise: guarded counts, then moments, then the searches for quartiles and ranks. */
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../../contract/analysis.ts";
-import type { NumberSummary, TableOne, TableOneRow } from "../../contract/answer.ts";
+import type { NumberSummary, TableOne, TableOneRow, TableTest } from "../../contract/answer.ts";
+import { together } from "../../contract/composition.ts";
 import type { Finding } from "../../contract/finding.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { createFinding } from "../../findings/shared.ts";
@@ -23,6 +24,8 @@ import {
 import { HIDDEN_NUMBER, hideFewMissing } from "./fewMissing.ts";
 import { MAX_MOMENT_SUMS, type Moments, pooledMoments, sampleMoments } from "./moments.ts";
 import { MAX_SEARCH_SLOTS, MAX_SEARCH_SUMS, quartilesOf } from "./quartiles.ts";
+import { MAX_BIN_SLOTS } from "./rankBins.ts";
+import { MAX_RANK_SUMS, testRanks } from "./rankTests.ts";
 import { joinSmallSites, MAX_JOINING_SUMS } from "./smallSites.ts";
 import { comparison, testOfMeans } from "./tests.ts";
 
@@ -32,6 +35,8 @@ interface Measured {
 	readonly group?: number;
 	readonly moments: Moments;
 	readonly quartiles: readonly number[];
+	/** Of a skewed column, in the entry of all groups. */
+	readonly rankTest?: TableTest | undefined;
 }
 
 /** The groups that the table shows, and the number of records in every group. */
@@ -42,7 +47,7 @@ interface Groups {
 
 /**
  * Measures every numeric column that passed the guards, in each group that has enough values. If none has too
- * few, it also measures all groups together.
+ * few, it also measures all groups together, and tests a skewed column's ranks.
  */
 function* measure(layout: Layout, counts: Counts, participants: number): Steps<ExactSum, Measured[]> {
 	const sampleOf = (column: NumberColumn, count: number, group?: number): Sample => ({
@@ -64,12 +69,34 @@ function* measure(layout: Layout, counts: Counts, participants: number): Steps<E
 		.filter(([column, groups]) => groups.length > 1 && !countsOf(column).hasFew.includes(true))
 		.map(([column, groups]) => ({ column, moments: pooledMoments(groups.map((one) => one.moments)) }));
 	const all = [...overall, ...byGroup];
-	const quartiles = yield* quartilesOf(
+	const searching = quartilesOf(
 		[...overall.map((one) => sampleOf(one.column, one.moments.count)), ...samples],
 		all.map((one) => one.moments),
 		participants,
 	);
-	return all.map((one, index) => ({ ...one, quartiles: quartiles[index]! }));
+	const ranked = overall.flatMap(({ column, moments }) =>
+		column.isSkewed && moments.variance > 0
+			? { name: column.name, moments, sizes: countsOf(column).values }
+			: [],
+	);
+	if (ranked.length === 0) {
+		const quartiles = yield* searching;
+		return all.map((one, index) => ({ ...one, quartiles: quartiles[index]! }));
+	}
+
+	const ranking = testRanks(layout, ranked, {
+		participants,
+		hasRepeats: counts.units < sumOf(counts.groups),
+	});
+	const [quartiles, tests] = (yield* together<unknown>([searching, ranking])) as [
+		number[][],
+		Map<string, TableTest>,
+	];
+	return all.map((one, index) => ({
+		...one,
+		quartiles: quartiles[index]!,
+		rankTest: "group" in one ? undefined : tests.get(one.column.name),
+	}));
 }
 
 function numberSummary(records: number, measured: Measured | undefined): NumberSummary {
@@ -88,7 +115,7 @@ function numberSummary(records: number, measured: Measured | undefined): NumberS
 
 /** @param measured the column's, beginning with all groups together or with the only group that has values */
 function numberRow(
-	{ name, kind }: NumberColumn,
+	{ name, kind, isSkewed }: NumberColumn,
 	measured: readonly Measured[],
 	{ hasFew, fewMissing }: ColumnCounts,
 	{ shown, sizes }: Groups,
@@ -97,14 +124,16 @@ function numberRow(
 	const groups = shown.map((group) => measured.find((one) => one.group === group));
 	const moments = groups.flatMap((one) => one?.moments ?? []);
 	const hasHidden = hasFew.includes(true);
+	const test = isSkewed ? measured[0]?.rankTest : testOfMeans(moments);
 	const row = {
 		column: name,
 		kind,
+		...(isSkewed && { isSkewed }),
 		overall: hasHidden ? HIDDEN_NUMBER : numberSummary(sumOf(sizes), measured[0]),
 		groups: shown.map((group, index) =>
 			hasFew[group] ? HIDDEN_NUMBER : numberSummary(sizes[group]!, groups[index]),
 		),
-		...(hasHidden ? { hasHidden } : comparison(differenceOfMeans(moments), testOfMeans(moments))),
+		...(hasHidden ? { hasHidden } : comparison(differenceOfMeans(moments), test)),
 	};
 
 	const listed = (shown.length > 0 ? shown : [0]).map((group) => ({
@@ -154,7 +183,8 @@ function* steps(stated: Layout, setting: StudySetting): Steps<ExactSum, TableOne
 				rareValueReason(layout),
 			);
 		}
-		const { row, isSparse } = categoryRow(column, cellsOf(column, own, sizes), shown, setting);
+		const { row, isSparse, isTooLarge } = categoryRow(column, cellsOf(column, own, sizes), shown, setting);
+		if (isTooLarge) warnings.push(createFinding("study.fisher_too_large", { column: column.name }));
 		if (isSparse)
 			warnings.push(
 				createFinding("study.small_expected_counts", { column: column.name, minExpected: MIN_EXPECTED }),
@@ -181,14 +211,16 @@ export function exactTable(layout: Layout, setting: StudySetting): ExactAnalysis
 	const gaps = setting.behaviors.hidesFewMissing && setting.hasPersons ? columns.length : 0;
 	const far = setting.behaviors.keepsOutsideValues ? numbers.length : 0;
 	const parts = 1 + gaps + far + 2 * numbers.length + sumOf(categories.map(({ levels }) => levels.length));
+	const skewed = groups.length > 1 ? numbers.filter(({ isSkewed }) => isSkewed).length : 0;
 	return {
 		maxSums:
 			(joinsSites(layout, setting) ? MAX_JOINING_SUMS : 0) +
 			MAX_COUNT_SUMS +
-			(numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0),
+			(numbers.length > 0 ? MAX_MOMENT_SUMS + MAX_SEARCH_SUMS : 0) +
+			(skewed > 0 ? MAX_RANK_SUMS : 0),
 		maxLength: Math.max(
 			2 * (groups.length * parts + columns.length + 2),
-			numbers.length * (groups.length + 1) * MAX_SEARCH_SLOTS,
+			numbers.length * (groups.length + 1) * MAX_SEARCH_SLOTS + skewed * MAX_BIN_SLOTS,
 		),
 		steps: () => steps(layout, setting),
 	};

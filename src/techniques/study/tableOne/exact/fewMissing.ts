@@ -1,11 +1,5 @@
 /** Hides small numbers of missing values in a finished row: a number's, or any row of a stored answer. */
-import type {
-	HypothesisTest,
-	LevelSummary,
-	NumberSummary,
-	TableOne,
-	TableOneRow,
-} from "../../contract/answer.ts";
+import type { LevelSummary, NumberSummary, TableOne, TableOneRow, TableTest } from "../../contract/answer.ts";
 import type { StudySetting } from "../../contract/table.ts";
 import { findColumn } from "../../formula/columns.ts";
 import { isSmall } from "../../regression/smallCounts.ts";
@@ -110,7 +104,7 @@ function countsAtBounds(
 
 /** All digits would give the counts back: as a mean's denominator, as the overall mean's weights, or by a test. */
 function roundedRow(row: NumberRow, groups: readonly Group[], { smallestCell }: CellRules): NumberRow {
-	const { column, kind, standardizedDifference: difference, test } = row;
+	const { column, kind, isSkewed, standardizedDifference: difference, test } = row;
 	const coarse = (summary: NumberSummary, records: number) =>
 		leavesOneMissing(records, smallestCell) ? HIDDEN_NUMBER : roundedSummary(summary, records);
 	const fewest = Math.min(...groups.flatMap(({ records, hasFewMissing }) => (hasFewMissing ? records : [])));
@@ -118,11 +112,12 @@ function roundedRow(row: NumberRow, groups: readonly Group[], { smallestCell }: 
 	return {
 		column,
 		kind,
+		...(isSkewed && { isSkewed }),
 		overall,
 		groups: row.groups.map((one, at) => (groups[at]!.hasFewMissing ? coarse(one, groups[at]!.records) : one)),
 		...(overall.mean === null
 			? { hasHidden: true }
-			: comparison(difference && roundedAt(difference, -2), test && roundedTest(test))),
+			: comparison(difference && roundedAt(difference, -2), test && roundedTest(test, isSkewed))),
 	};
 }
 
@@ -147,13 +142,16 @@ function roundedSummary(summary: NumberSummary, records: number): NumberSummary 
 	};
 }
 
-/** The last degrees of freedom follow from the counts. A p-value stays on its side of 0.05. */
-function roundedTest({ name, statistic, degreesOfFreedom, pValue }: HypothesisTest): HypothesisTest {
+/** The last degrees of freedom of a test of means follow from the counts. A p-value stays on its side of 0.05. */
+function roundedTest(test: TableTest, isOfRanks = false): TableTest {
+	const { name, statistic, degreesOfFreedom, pValue, pValueBounds: bounds } = test;
 	const rounded = roundedAt(pValue, placeOfDigit(pValue, pValue < 0.01 ? 1 : 2));
+	const shown = pValue < 0.05 ? Math.min(rounded, 0.049) : rounded;
 	return {
 		name,
 		statistic: roundedAt(statistic, Math.max(-1, placeOfDigit(statistic, 2))),
-		degreesOfFreedom: degreesOfFreedom.slice(0, -1),
-		pValue: pValue < 0.05 ? Math.min(rounded, 0.049) : rounded,
+		degreesOfFreedom: isOfRanks ? degreesOfFreedom : degreesOfFreedom.slice(0, -1),
+		pValue: shown,
+		...(bounds && { pValueBounds: [Math.min(bounds[0], shown), Math.max(bounds[1], shown)] }),
 	};
 }

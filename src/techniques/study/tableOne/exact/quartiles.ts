@@ -41,12 +41,12 @@ interface Probe {
 }
 
 /** The decimal as a file would give it: 3 × 0.1 is not 0.3. */
-function decimal(digits: number, exponent: number): number {
+export function decimal(digits: number, exponent: number): number {
 	return Number(`${digits}e${exponent}`);
 }
 
 /** Returns the multiples strictly between two values, of the smallest power of ten that has at most nine there. */
-function thresholdsBetween(low: number, high: number): number[] {
+export function thresholdsBetween(low: number, high: number): number[] {
 	for (let exponent = Math.floor(log10(high - low)) - 1; ; exponent++) {
 		const first = Math.floor(low / decimal(1, exponent));
 		const inside = Array.from({ length: MAX_THRESHOLDS + 3 }, (_, step) =>

@@ -1,10 +1,14 @@
-/** Tests of whether groups differ, as R's t.test, aov and chisq.test compute them by default. */
+/** Tests of whether groups differ, as R's t.test, aov, chisq.test and fisher.test compute them by default. */
 import { fTail, studentTail } from "../../../../statistics/distributions.ts";
+import { computeFisherTest } from "../../../../statistics/fisher.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
-import type { HypothesisTest } from "../../contract/answer.ts";
+import type { HypothesisTest, TableTest } from "../../contract/answer.ts";
 import { TEST_NAMES } from "../../released/testNames.ts";
 import { chiSquaredTest } from "../../survival/curves.ts";
 import { type Moments, pooledMoments } from "./moments.ts";
+
+/** This name is certified. */
+const FISHER = "Fisher's exact test";
 
 function welchTest(one: Moments, other: Moments): HypothesisTest {
 	const [a, b] = [one.variance / one.count, other.variance / other.count];
@@ -58,7 +62,24 @@ export function testOfCounts(
 	return { test: chiSquaredTest(name, statistic, degrees), leastExpected };
 }
 
+/**
+ * Returns Fisher's test over the groups and levels that occur, or undefined for fewer than two of either.
+ * @param counts by group and level
+ */
+export function testCountsExactly(
+	counts: readonly (readonly number[])[],
+): HypothesisTest | "too large" | undefined {
+	const occurring = counts
+		.filter((own) => sumOf(own) > 0)
+		.map((own) => own.filter((_, level) => counts.some((group) => group[level]! > 0)));
+	if (occurring.length < 2 || occurring[0]!.length < 2) return undefined;
+
+	const test = computeFisherTest(occurring);
+	if (test === undefined) return "too large";
+	return { name: FISHER, statistic: test.probability, degreesOfFreedom: [], pValue: test.pValue };
+}
+
 /** Returns the fields of a row that compare its groups. */
-export function comparison(standardizedDifference: number | undefined, test: HypothesisTest | undefined) {
+export function comparison(standardizedDifference: number | undefined, test: TableTest | undefined) {
 	return { ...(standardizedDifference !== undefined && { standardizedDifference }), ...(test && { test }) };
 }

@@ -1,0 +1,49 @@
+/** What a Table 1 says about rank tests that are approximate or missing. */
+import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
+import type { TableOne, TableOneRow } from "../contract/answer.ts";
+import { type Context, labelOf } from "../presentation/context.ts";
+
+export const BINNED = "‡";
+
+const LEVEL = 0.05;
+const MIN_PRINTED = 0.001;
+
+export function findBounds(row: TableOneRow): readonly [number, number] | undefined {
+	return row.kind === "withheld" ? undefined : row.test?.pValueBounds;
+}
+
+function describeBounds([lower, upper]: readonly [number, number]): string {
+	if (upper < MIN_PRINTED) return `below ${MIN_PRINTED}`;
+	return lower < MIN_PRINTED ? `at most ${upper}` : `between ${lower} and ${upper}`;
+}
+
+/** Returns the note that explains {@link BINNED}, or none. */
+export function describeBinnedRanks({ rows }: TableOne, context: Context): string[] {
+	const ranges = rows.flatMap((row) => {
+		const bounds = findBounds(row);
+		return bounds ? [`${describeBounds(bounds)} for ${labelOf(row.column, context)}`] : [];
+	});
+	if (ranges.length === 0) return [];
+	return [
+		`${BINNED}: approximate, because rare values share a rank in bins of at least ${context.setting.smallestCell} records or persons. Whatever the order within the bins, exact ranks would give a p-value ${ranges.join("; ")}.`,
+	];
+}
+
+/** Warns if the bins could have moved a p-value across 0.05, or have left a column without its test. */
+export function diagnoseRanks({ rows }: TableOne): AnswerWarning[] {
+	return rows.flatMap((row) => {
+		if (row.kind === "withheld" || !row.isSkewed) return [];
+		if (row.test === undefined && row.standardizedDifference !== undefined)
+			return {
+				code: "study.no_rank_test",
+				message: `"${row.column}" has no rank test, because too few of its values differ from the rest. Widen the cohort.`,
+			};
+
+		const bounds = findBounds(row);
+		if (bounds === undefined || bounds[0] >= LEVEL || bounds[1] < LEVEL) return [];
+		return {
+			code: "study.binned_ranks",
+			message: `The rank test of "${row.column}" is approximate, because rare values share a rank to protect single records. It is a valid test of the binned values, but exact ranks could give a p-value on either side of ${LEVEL}: ${describeBounds(bounds)}.`,
+		};
+	});
+}
