@@ -58,6 +58,13 @@ test_that("a multinomial fit equals multinom", {
   expect_error(predict(fit), "`newdata` is required")
 })
 
+test_that("the fits describe their terms, and drop1 counts a term's coefficients at all levels", {
+  expect_equal(labels(terms(study$unordered))[1:2], c("horTh", "log1p(pnodes)"))
+  expect_equal(drop1(study$unordered, test = "Wald")$Df, c(2, 2, 4))
+  expect_equal(colnames(model.matrix(study$ordered)), names(coef(study$ordered)))
+  expect_error(residuals(study$ordered), class = "study.no_records")
+})
+
 test_that("plots leave out the thresholds, and show one level of a multinomial fit", {
   grDevices::pdf(NULL)
   on.exit(grDevices::dev.off())

@@ -1,8 +1,10 @@
 /** The members of a kind that are the same for every model of an outcome with several levels. */
 import { levelIn, needsOf } from "../cohort/needs.ts";
 import type { Need } from "../contract/kind.ts";
-import type { Quantity, Summed } from "../contract/summed.ts";
+import type { Input, Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { columnsIn } from "../formula/variables.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
 import { nameLevel } from "../released/trialNames.ts";
 import { summedModel } from "../summedSets.ts";
@@ -22,7 +24,7 @@ export function shareKind<Spec extends CategoricalKeys>(
 		disclosedAs: discloseAsModel(
 			"for an outcome with several levels, counts and sums of the terms in each level",
 		),
-		summed: (spec: Spec, setting: StudySetting) => [describeSums(buildModel(spec, setting))],
+		summed: (spec: Spec, setting: StudySetting) => [describeSums(buildModel(spec, setting), setting)],
 		clusters: "errors" as const,
 		// The result has no count but those that the study itself hides.
 		smallCells: { listCounts: () => ({ groups: [], events: [] }), hideFields: () => ({}) },
@@ -35,19 +37,30 @@ function listNeeds({ design, response, outcome }: CategoricalDesign, setting: St
 }
 
 /** The sums hold each level's indicator, and not the index that stands for the level in a frame. */
-function describeSums({ design, outcome }: CategoricalDesign): Summed {
+function describeSums({ design, outcome }: CategoricalDesign, setting: StudySetting): Summed {
 	const summed = summedModel(design, {});
 	const [response, ...others] = summed.quantities;
 	const indicators = outcome.levels.map(
 		(level, index): Quantity => ({
 			...response!,
 			name: nameLevel(outcome.name, level),
+			column: outcome.column?.name,
+			input: outcome.name,
 			groups: [1],
 			values: (table) =>
 				response!.values(table).map((own) => (Number.isNaN(own) ? own : Number(own === index))),
 		}),
 	);
-	return { ...summed, quantities: [...indicators, ...others] };
+
+	// The design lists each of the outcome's columns once as an input whose levels no guard counts.
+	const { name, base, values } = outcome;
+	const columns = columnsIn(parseFormula(design.formula).response, setting);
+	const uncounted = columns.map((column) => design.inputs.find((one) => one.name === column && !one.values));
+	const inputs: Input[] = [
+		{ name, columns, role: "counted", base, values },
+		...design.inputs.filter((one) => !uncounted.includes(one)),
+	];
+	return { ...summed, quantities: [...indicators, ...others], inputs };
 }
 
 /**

@@ -49,7 +49,7 @@ function orderLevels(factor: Factor, { order }: OrdinalSpec): Outcome {
 	const { name, column, levels } = factor;
 	const all = [...levels.keys()];
 	if (order === undefined) {
-		if (column?.kind === "number")
+		if (column?.kind === "number" && levels.every((level) => Number.isFinite(Number(level))))
 			return withLevels(
 				factor,
 				all.sort((a, b) => Number(levels[a]) - Number(levels[b])),

@@ -153,6 +153,19 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 		expect(() => checkAnyJob({ ...file, privacy })).toThrow("no differentially private form");
 	});
 
+	it("passes the local trial with merged levels, unless other sums separate them", {
+		tags: ["slow"],
+	}, async () => {
+		const rows = makeRows((y, index) => ({ grade: y === "severe" && index < 3 ? "fatal" : y }));
+		const table = { grade: rows.map(({ grade }) => grade!), x: rows.map(({ x }) => x!) };
+		const derive = { y: { expression: "case when grade = 'fatal' then 'severe' else grade end" } };
+		const tryBeside = async (other: object) =>
+			(await tryOn(table, jobOf(schemaOf(table), { derive, analyses: [spec("x"), other] }))).findings;
+
+		expect(await tryBeside({ kind: "table_one", by: "y", columns: ["x", "grade"] })).toEqual([]);
+		expect(await tryBeside({ kind: "glm", formula: "x ~ 1", where: "grade = 'severe'" })).not.toEqual([]);
+	});
+
 	it("is flagged by the local trial if it singles out a few records", { tags: ["slow"] }, async () => {
 		const table = TABLES.gbsg2!;
 		const fit = {
