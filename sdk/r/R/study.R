@@ -10,7 +10,7 @@
 #' @param node A node, from [althing_connect()].
 #' @param analyses A list of [analyses][study_analyses]. Its names name the results.
 #' @param data The name under which every organization registered its dataset.
-#' @param where The cohort, in the syntax of job files, such as `"age >= 18"`.
+#' @param where The cohort, as a one-sided formula such as `~ age >= 18 & arm != "none"`, or as a text in SQL.
 #' @param epsilon The privacy budget of the whole study. With `NULL` or `Inf` the results are exact, without
 #'   differential privacy, which the charter and policies must allow. If the schema names a person, epsilon protects all
 #'   rows of a person.
@@ -30,6 +30,10 @@
 #' @param purpose The purpose of the job, which approvers see and a standing approval can cover.
 #' @param partial If some analyses wait for a privacy officer, return the others as soon as they are ready. They are also
 #'   returned if the officer declines.
+#' @param derive New columns for all analyses and for `where`, such as `list(band = ~ cut(age, c(0, 50, 70, Inf)))`. Each is
+#'   a one-sided formula, a text in SQL, or a list of `expression` and `bounds`. A number in SQL needs its bounds.
+#' @param small_levels With `"merge"`, a level that has too few records joins its neighbor, and does not refuse the
+#'   analysis. The result warns of it. This does not apply to an analysis that imputes.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
 #'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
@@ -51,13 +55,15 @@
 althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
                           rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
                           force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL,
-                          purpose = NULL, partial = FALSE) {
+                          purpose = NULL, partial = FALSE, derive = NULL, small_levels = NULL) {
   if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
-  if (!is.null(where) && !is_text(where)) stop(invalid("`where` must be one text, such as \"age >= 18\"."))
+  if (!is.null(where)) where <- job_expression(where, WHERE_ADVICE)
+  analyses <- with_small_levels(named_analyses(analyses), small_levels)
   bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
   spec <- structure(class = c("althing_study_job", "list"), given(
-    name = name, description = purpose, technique = "study", data = given(set = data, where = where),
-    privacy = study_privacy(node, data, epsilon, bounds), analyses = named_analyses(analyses),
+    name = name, description = purpose, technique = "study",
+    data = given(set = data, where = where, derive = derived_columns(derive)),
+    privacy = study_privacy(node, data, epsilon, bounds), analyses = analyses,
     labels = if (length(labels) > 0) as.list(labels), levels = if (length(levels) > 0) lapply(levels, as.list),
     smallestCell = smallest_cell
   ))

@@ -62,13 +62,13 @@ cox_analysis <- function(formula, weights = NULL, errors = NULL, ridge = NULL, r
 #' @rdname study_analyses
 #' @export
 kaplan_meier_analysis <- function(formula, step = NULL, horizon = NULL, weights = NULL, ...) {
-  advice <- "Write the formula with plain columns, as in Surv(months, died) ~ arm or Surv(months, died) ~ 1."
+  advice <- "Write the formula with one group or none, as in Surv(months, died) ~ arm or Surv(months, died) ~ 1."
   sides <- sides_of(formula)
   if (!is_call(sides$left, "Surv")) stop(invalid(advice))
   response <- tryCatch(match.call(function(time, event) NULL, sides$left), error = function(error) stop(invalid(advice)))
   analysis_keys(
-    kind = "kaplan_meier", time = column_name(response$time, advice), event = column_name(response$event, advice),
-    by = if (!identical(sides$right, 1)) group_name(sides$right, advice), step = step, horizon = horizon,
+    kind = "kaplan_meier", time = column_text(response$time, advice), event = column_text(response$event, advice),
+    by = if (!identical(sides$right, 1)) term_text(sides$right, advice), step = step, horizon = horizon,
     weights = weights_name(weights), ...
   )
 }
@@ -80,11 +80,11 @@ cumulative_incidence_analysis <- function(formula, ...) replace(kaplan_meier_ana
 #' @rdname study_analyses
 #' @export
 table_one_analysis <- function(formula, ...) {
-  advice <- "Write the formula with plain columns, as in ~ age + sex or ~ age + sex | arm."
+  advice <- "Write the formula as in ~ age + sex or ~ age + sex | arm, with arithmetic inside I()."
   sides <- sides_of(formula)
   if (is.null(sides$left) && is_call(sides$right, "|")) sides <- list(left = sides$right[[3]], right = sides$right[[2]])
-  columns <- function(sum) if (is_call(sum, "+")) unlist(lapply(as.list(sum)[-1], columns)) else column_name(sum, advice)
-  analysis_keys(kind = "table_one", by = if (!is.null(sides$left)) group_name(sides$left, advice), columns = I(columns(sides$right)), ...)
+  columns <- function(sum) if (is_call(sum, "+")) unlist(lapply(as.list(sum)[-1], columns)) else term_text(sum, advice)
+  analysis_keys(kind = "table_one", by = if (!is.null(sides$left)) term_text(sides$left, advice), columns = I(columns(sides$right)), ...)
 }
 
 #' @rdname study_analyses
@@ -112,12 +112,11 @@ analysis_keys <- function(...) {
   for (key in intersect(c("skewed", "fisher"), names(keys))) {
     keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) all.vars(keys[[key]]) else unname(keys[[key]]))
   }
+  if (!is.null(keys[["where"]])) keys$where <- analysis_conditions(keys$where)
   if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))
   if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
   keys
 }
-
-group_name <- function(expression, advice) if (identical(expression, quote(site()))) "site()" else column_name(expression, advice)
 
 given <- function(...) Filter(Negate(is.null), list(...))
 invalid <- function(...) refusal(paste0(...), "job.invalid")
@@ -159,7 +158,7 @@ sides_of <- function(formula) {
 # Turns survival::Surv into Surv and splines::ns into ns, because the node knows no packages.
 without_packages <- function(expression) {
   if (!is.call(expression)) return(expression)
-  if (is_call(expression, "::") && as.character(expression[[2]]) %in% c("survival", "splines")) return(expression[[3]])
+  if (is_call(expression, "::") && as.character(expression[[2]]) %in% c("survival", "splines", "forcats", "dplyr")) return(expression[[3]])
   as.call(lapply(expression, without_packages))
 }
 

@@ -17,7 +17,8 @@ NULL
 
 # A formula never reaches eval(): the answer names these functions, and no others are looked up.
 FORMULA_FUNCTIONS <- c(
-  "+", "-", "*", "/", "^", "==", "!=", "<", "<=", ">", ">=", "&", "|", "log", "log2", "log10", "log1p", "sqrt", "exp", "abs"
+  "+", "-", "*", "/", "^", "==", "!=", "<", "<=", ">", ">=", "&", "|", "log", "log2", "log10", "log1p", "sqrt", "exp", "abs",
+  "pmin", "pmax", "is.na"
 )
 
 #' @rdname study_predict
@@ -82,7 +83,15 @@ value_of <- function(expression, data) {
   }
   operands <- lapply(as.list(unclass(expression$of)), value_of, data)
   if (expression$call == "%in%") return(operands[[1]] %in% unlist(operands[-1]))
+  if (expression$call == "ifelse") return(ifelse(rep_len(operands[[1]], nrow(data)), operands[[2]], operands[[3]]))
+  if (expression$call %in% c("lookup", "cut")) return(level_indices(expression$call, as.numeric(operands[[1]]), unlist(operands[-1])))
   do.call(get(match.arg(expression$call, FORMULA_FUNCTIONS), baseenv()), operands)
+}
+
+# given: the table of `lookup`, or the two flags and the breaks of `cut`.
+level_indices <- function(call, x, given) {
+  if (call == "lookup") return(replace(given, given < 0, NA)[x + 1])
+  .bincode(x, given[-(1:2)], right = given[1] == 1, include.lowest = given[2] == 1) - 1
 }
 
 # Numbers, days since 1970, or positions among `levels` from 0.

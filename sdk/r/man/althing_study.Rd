@@ -22,7 +22,9 @@ althing_study(
   levels = NULL,
   smallest_cell = NULL,
   purpose = NULL,
-  partial = FALSE
+  partial = FALSE,
+  derive = NULL,
+  small_levels = NULL
 )
 
 study_result(node, job, partial = FALSE)
@@ -34,7 +36,7 @@ study_result(node, job, partial = FALSE)
 
 \item{data}{The name under which every organization registered its dataset.}
 
-\item{where}{The cohort, in the syntax of job files, such as \code{"age >= 18"}.}
+\item{where}{The cohort, as a one-sided formula such as \code{~ age >= 18 & arm != "none"}, or as a text in SQL.}
 
 \item{epsilon}{The privacy budget of the whole study. With \code{NULL} or \code{Inf} the results are exact, without
 differential privacy, which the charter and policies must allow. If the schema names a person, epsilon protects all
@@ -66,6 +68,12 @@ any other raises an error of class \code{job.not_submitted}.}
 
 \item{partial}{If some analyses wait for a privacy officer, return the others as soon as they are ready. They are also
 returned if the officer declines.}
+
+\item{derive}{New columns for all analyses and for \code{where}, such as \code{list(band = ~ cut(age, c(0, 50, 70, Inf)))}. Each is
+a one-sided formula, a text in SQL, or a list of \code{expression} and \code{bounds}. A number in SQL needs its bounds.}
+
+\item{small_levels}{With \code{"merge"}, a level that has too few records joins its neighbor, and does not refuse the
+analysis. The result warns of it. This does not apply to an analysis that imputes.}
 
 \item{job}{A study's id. It may have been submitted from anywhere.}
 }

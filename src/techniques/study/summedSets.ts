@@ -35,7 +35,16 @@ export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsB
 
 function listGroupInputs(by: ReturnType<typeof groupsBy> | undefined): Input[] {
 	if (by === undefined || by.columns.length === 0) return [];
-	return [{ name: by.name, columns: by.columns, role: "counted", base: by.name, values: by.values }];
+	return [
+		{
+			name: by.name,
+			columns: by.columns,
+			role: "counted",
+			base: by.name,
+			levels: by.levels,
+			values: by.values,
+		},
+	];
 }
 
 function quantitiesOf(column: StudyColumn): Quantity[] {

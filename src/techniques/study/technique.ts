@@ -30,6 +30,8 @@ import {
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { requireFileValidation } from "./performance/validationStudy.ts";
+import { translateMarked } from "./recoding/formulaKeys.ts";
+import { hasNewerExpression } from "./recoding/needsEdition.ts";
 import { presentStudy } from "./results/presentStudy.ts";
 import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";
@@ -50,7 +52,7 @@ export const studies: Technique<StudyJob, ResolvedStudyJob, StudyPlan> = {
 		return spec;
 	},
 	resolved: (spec, own) => {
-		const job = described(spec, own, "statistics");
+		const job = described(translateMarked(spec, own), own, "statistics");
 		requireFreeNames(job);
 		requireFileValidation(job);
 		// Building the analyses refuses a bad formula or column before anyone is asked to approve.
@@ -89,7 +91,7 @@ function listNeededCapabilities(spec: StudyJob): JobCapability[] {
 		studies: true,
 		"large-studies": (sumBits ?? contributionTimeoutMs) !== undefined,
 		// A modified submitter can sign a newer kind with any revision.
-		"edition-5": hasNewerKind(spec),
+		"edition-5": hasNewerKind(spec) || hasNewerExpression(spec),
 	});
 	return [...new Set([...ofKeys, ...listCapabilities(spec.revision)])];
 }
@@ -105,7 +107,7 @@ function proposed(
 		clusteredErrors: clustersErrors(spec),
 		imputation: imputingAnalyses(spec) > 0,
 		newerKeys: !isReleased(spec),
-		newerKind: hasNewerKind(spec),
+		newerKind: hasNewerKind(spec) || hasNewerExpression(spec),
 	};
 	const revision = chooseRevision(spec, uses, allSupport);
 	return {

@@ -40,18 +40,23 @@ test_that("a formula reaches the node whole", {
   for (formula in list(~x, 3, NULL)) expect_error(glm_analysis(formula), class = "job.invalid")
 })
 
-test_that("curves and Table 1 take plain columns, and refuse all else", {
+test_that("curves and Table 1 take columns and expressions, and refuse other formulas", {
   expect_identical(
     kaplan_meier_analysis(Surv(event = died, months) ~ arm), list(kind = "kaplan_meier", time = "months", event = "died", by = "arm")
   )
   expect_null(kaplan_meier_analysis("Surv(months, died) ~ 1")$by)
-  for (formula in c(t ~ a, Surv(t) ~ a, Surv(s, t, e) ~ a, Surv(t / 12, e) ~ a, Surv(t, e) ~ a + b, Surv(t, e) ~ 0)) {
-    expect_error(kaplan_meier_analysis(formula), "plain columns", class = "job.invalid")
+  for (formula in c(t ~ a, Surv(t) ~ a, Surv(s, t, e) ~ a, Surv(t, e) ~ a + b, Surv(t, e) ~ 0)) {
+    expect_error(kaplan_meier_analysis(formula), "one group or none", class = "job.invalid")
   }
   expect_identical(json_of(table_one_analysis(~age)), '{"kind":"table_one","columns":["age"]}')
   expect_identical(json_of(table_one_analysis(~ a + `b c` + d | arm)), '{"kind":"table_one","by":"arm","columns":["a","b c","d"]}')
   expect_identical(table_one_analysis(arm ~ a + b), table_one_analysis(~ a + b | arm))
-  for (formula in c(~., ~ log(a), ~ a - b, ~ a | b + c, a ~ b | c)) expect_error(table_one_analysis(formula), class = "job.invalid")
+  expect_identical(
+    kaplan_meier_analysis(Surv(left - entered, status == 2) ~ forcats::fct_other(a, "x"), where = list(~ age > 50, "died")),
+    list(kind = "kaplan_meier", time = "left - entered", event = "status == 2", by = 'fct_other(a, "x")', where = list("I(age > 50)", "died"))
+  )
+  expect_identical(json_of(table_one_analysis(~ log(a) | cut(b, 1:3))), '{"kind":"table_one","by":"cut(b, 1:3)","columns":["log(a)"]}')
+  for (formula in c(~., ~ a - b, ~ a | b + c, a ~ b | c)) expect_error(table_one_analysis(formula), class = "job.invalid")
 })
 
 test_that("Table 1 takes its skewed and exactly tested columns as names or as a formula", {

@@ -3,12 +3,13 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
+import type { Factor } from "../formula/factors.ts";
 import { levelIndex } from "../formula/numbers.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { invalid, textOf } from "../formula/syntax.ts";
 import { MAX_PARAMETERS } from "../formula/terms.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
-import { type Factor, factorOf } from "../formula/variables.ts";
+import { factorOf } from "../formula/variables.ts";
 import type { CategoricalKeys } from "./keys.ts";
 
 export const MIN_LEVELS = 3;

@@ -1,7 +1,7 @@
 /** What an analysis needs of a row, from which the cohort flow tells why a row was dropped. */
 import type { Need } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { type Grouping, SITE } from "../formula/columns.ts";
+import { findColumn, type Grouping, SITE } from "../formula/columns.ts";
 import { modelOf } from "../formula/model.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { startsTooLate } from "../formula/response.ts";
@@ -61,9 +61,11 @@ export function needsOf(
 		...(start ? [{ ...finite({ ...start, columns }), cause: "bad_start" } as const] : []),
 		...(start && horizon !== undefined ? [startBefore(horizon, start)] : []),
 		{ ...finite({ ...response, columns }), ...(response.levels && { cause: "not_a_level" }) },
-		...[...variables, ...strata].map((one) =>
-			"column" in one && one.column ? levelIn({ ...one, name: one.column.name }) : finite(one),
-		),
+		...[...variables, ...strata].map((one) => {
+			if (!("levels" in one) || one.base === undefined) return finite(one);
+			const hasLevels = one.column !== undefined || findColumn(setting, one.base)?.kind === "number";
+			return hasLevels ? levelIn({ ...one, name: one.base }) : finite(one);
+		}),
 		...(offset ? [finite(offset)] : []),
 		...(weights ? [weightIn(weights.name, weights.values)] : []),
 		...[design.grouping, design.errorClusters].flatMap((name) =>

@@ -10,6 +10,8 @@ export interface Counted {
 	/** The number of organizations with a complete record. Like `flow`, it is only in a revised exact study. */
 	readonly contributors?: number;
 	readonly flow?: CohortFlow;
+	/** Present if `smallLevels: merge` has merged some. Each entry's levels count as one, named as in `III + IV`. */
+	readonly mergedLevels?: readonly { readonly factor: string; readonly levels: readonly string[] }[];
 	readonly warnings: readonly Warning[];
 }
 

@@ -48,7 +48,11 @@ export type Expression =
 	| number
 	/** A column's number, or the index of its value among `levels`. The column `site()` holds peer ids. */
 	| { readonly column: string; readonly levels?: readonly string[] }
-	/** An operator or function of formulas. `%in%` looks for its first operand among the others. */
+	/**
+	 * An operator or function of formulas. `%in%` looks for its first operand among the others, and `lookup` uses it as an
+	 * index into them, where -1 stands for a missing value. `cut` takes a number, the flags `right` and `include.lowest`
+	 * and the breaks, and gives the index of an interval. Indices count from 0.
+	 */
 	| { readonly call: string; readonly of: readonly Expression[] }
 	/** The natural cubic spline that has these values at these knots. */
 	| { readonly spline: Expression; readonly knots: readonly number[]; readonly values: readonly number[] };

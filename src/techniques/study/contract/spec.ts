@@ -10,6 +10,8 @@ export interface AnalysisSpec {
 	/** ../cohort/withCohort.ts adds these two to every kind, and applies them. */
 	readonly where?: string | readonly string[] | undefined;
 	readonly onePerPerson?: { readonly first: string } | { readonly last: string } | undefined;
+	/** ../recoding/smallLevels.ts adds it to the kinds that have factors or groups. */
+	readonly smallLevels?: "merge" | undefined;
 }
 
 /** How a kind reads the terms of a formula that name clusters. */

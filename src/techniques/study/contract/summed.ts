@@ -31,6 +31,8 @@ export interface Input {
 	readonly role?: "counted" | "tabulated" | undefined;
 	/** Present if each of its levels is a union of this column's levels, and any other value is missing. */
 	readonly base?: string | undefined;
+	/** Present for a factor. They are in the order that they had before any reference was chosen. */
+	readonly levels?: readonly string[] | undefined;
 	/** Without it, the sums may tell any two values of the columns apart. */
 	readonly values?: Quantity["values"] | undefined;
 }

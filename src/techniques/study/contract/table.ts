@@ -71,6 +71,8 @@ export interface StudySetting {
 	readonly hasFixedSweeps?: boolean;
 	/** The number of the study's analyses that impute. They share the room in its state. The default is 1. */
 	readonly imputingAnalyses?: number;
+	/** The groups of levels that the pooled counts have merged, by the name of a formula's factor or of `by`. */
+	readonly merges?: ReadonlyMap<string, readonly (readonly string[])[]>;
 	/** The knots that earlier sums have placed, with the boundary knots, by the text of a formula's `ns()`. */
 	readonly knots?: ReadonlyMap<string, readonly number[]>;
 }

@@ -133,6 +133,7 @@ const COHORT_FACTS = {
 	"study.not_a_level/possible": { column },
 	"study.not_finite": { term: name },
 	"study.tied_rows": {},
+	"study.levels_merged": { factor: name, levels: names, smallestCell },
 };
 
 const SURVIVAL_FACTS = {

@@ -1,4 +1,5 @@
 /** What to write instead of a function that formulas do not have, or not in that place. */
+import { CUT_FUNCTIONS, FACTOR_FUNCTIONS, FORCATS_FUNCTIONS } from "./spellings.ts";
 import { invalid, type SyntaxOf } from "./syntax.ts";
 
 const ADVICE: readonly (readonly [readonly string[], string])[] = [
@@ -7,9 +8,16 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["ns"], "It makes several columns, so use it as a term, outside any calculation."],
 	[["cbind"], "Give each trial its own row, or use a 0/1 response with a column of counts as `weights`."],
 	[["scale"], "Write the constants, as in I((age - 60) / 10)."],
-	[["cut"], "Write comparisons, as in I(age >= 50), or group the values in a derived column."],
-	[["ifelse", "pmin", "pmax"], "Multiply by a comparison, as in I(x * (x > 0)), or use a derived column."],
-	[["as.numeric", "as.integer"], "Write arithmetic inside I(), as in I(1 * (age > 50))."],
+	[
+		["quantile", "ntile", "cut_number", "pd.qcut", "median", "mean"],
+		"It depends on all records. Take the values from a Table 1, and write them, as in cut(age, c(0, 50, 70, Inf)).",
+	],
+	[
+		["fct_lump", "fct_lump_min", "fct_lump_n", "fct_lump_prop"],
+		'Name the levels, as in fct_other(x, keep = c("a", "b")), or give the analysis `smallLevels: merge`.',
+	],
+	[["recode", "case_match"], 'Write fct_collapse(x, new = c("a", "b")).'],
+	[["as.integer"], "Write as.numeric(), or group the values with cut()."],
 	[["interaction"], "Write a:b."],
 	[["ordered", "as.ordered"], "Write factor(), which has treatment contrasts."],
 	[["frailty"], "Write strata(), cluster() or a fixed effect."],
@@ -17,7 +25,7 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["Surv"], "It is the response of a cox analysis."],
 	[["offset", "strata", "cluster"], "Add it to the right side as a term of its own."],
 	[
-		["factor", "as.factor", "C", "relevel", "site"],
+		[...FACTOR_FUNCTIONS, ...CUT_FUNCTIONS, ...FORCATS_FUNCTIONS, "relevel", "site"],
 		"It makes a factor, so use it as a term, outside any calculation.",
 	],
 ];
@@ -25,6 +33,6 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 export function unsupported(call: SyntaxOf<"call">): Error {
 	const advice =
 		ADVICE.find(([names]) => names.includes(call.name))?.[1] ??
-		"Use I(), log(), log2(), log10(), log1p(), sqrt(), exp(), abs() or a derived column.";
+		"Use I(), log(), log2(), log10(), log1p(), sqrt(), exp(), abs(), cut(), ifelse() or a derived column.";
 	return invalid(call, `${call.name}() is not supported here. ${advice}`);
 }

@@ -4,13 +4,14 @@ import type { Input } from "../contract/summed.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { combinations, type Part, productsOf } from "./contrasts.ts";
+import { describeCode, type Factor, restoreOrder, withLevels } from "./factors.ts";
 import { frameOf } from "./frame.ts";
 import { productBounds } from "./intervals.ts";
 import { type Model, modelOf } from "./model.ts";
-import type { Numeric } from "./numbers.ts";
+import { isZeroOrOne } from "./numbers.ts";
 import type { Computed } from "./response.ts";
 import type { Bounds, Design, DesignOptions, DesignTerm, Frame } from "./types.ts";
-import { type Factor, type Variable, withLevels } from "./variables.ts";
+import type { Variable } from "./variables.ts";
 
 /**
  * Returns the design of a formula. It depends on public facts only.
@@ -73,9 +74,11 @@ function designFrom(model: Model): Design {
 
 function listInputs({ variables, strata, strataColumns, otherColumns }: Model): Input[] {
 	const ofTerms = variables.map((variable): Input => {
-		const { name, columns, values } = variable;
-		if ("levels" in variable) return { name, columns, values, role: "counted", base: variable.base };
-		return { name, columns, values, role: isZeroOrOne(variable) ? "counted" : undefined };
+		const { name, columns } = variable;
+		if (!("levels" in variable))
+			return { name, columns, values: variable.values, role: isZeroOrOne(variable) ? "counted" : undefined };
+		const { values, levels, base } = restoreOrder(variable);
+		return { name, columns, values, levels, base, role: "counted" };
 	});
 	const ofStrata = strata.flatMap(({ name, base, values }) =>
 		base ? { name, columns: [base], values } : [],
@@ -83,10 +86,6 @@ function listInputs({ variables, strata, strataColumns, otherColumns }: Model): 
 	const isComputed = strata.some(({ base, isSite }) => base === undefined && !isSite);
 	const others = [...otherColumns, ...(isComputed ? strataColumns : [])];
 	return [...ofTerms, ...ofStrata, ...others.map((name) => ({ name, columns: [name] }))];
-}
-
-function isZeroOrOne({ type, bounds }: Numeric): boolean {
-	return type !== "real" && bounds[0] >= 0 && bounds[1] <= 1;
 }
 
 function described<Described>({
@@ -148,8 +147,9 @@ function pieceOf(variable: Variable, { level = 0, basis }: Part, factors: readon
 	};
 }
 
-function indicatorOf({ name, column, levels, expression }: Factor, level: number): Expression {
-	if (expression === undefined) return { call: "==", of: [{ column: column?.name ?? name, levels }, level] };
+function indicatorOf(factor: Factor, level: number): Expression {
+	const { levels, expression } = factor;
+	if (expression === undefined) return { call: "==", of: [describeCode(factor), level] };
 	return { call: "==", of: [expression, Number(["1", "TRUE"].includes(levels[level]!))] };
 }
 

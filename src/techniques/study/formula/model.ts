@@ -5,13 +5,14 @@ import type { StudySetting } from "../contract/table.ts";
 import { findErrorClusters, findLocalStrata } from "./clusterCalls.ts";
 import { columnOf, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { expressionOf } from "./expressions.ts";
+import type { Factor } from "./factors.ts";
 import { columnAt, combined, type Numeric, numericColumn, numericOf } from "./numbers.ts";
 import { parseExpression, parseFormula } from "./parse.ts";
 import { type Computed, type Outcome, outcomeOf } from "./response.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
 import { expand } from "./terms.ts";
 import type { Design, DesignOptions, Quantity } from "./types.ts";
-import { columnsIn, type Factor, factorOf, type Variable, variableOf, withReferences } from "./variables.ts";
+import { columnsIn, factorOf, type Variable, variableOf, withMerges, withReferences } from "./variables.ts";
 
 /** Combinations of the levels in `strata()`. */
 export const MAX_STRATA = 1000;
@@ -76,7 +77,9 @@ export function modelOf(formula: string, setting: StudySetting, options: DesignO
 	return {
 		formula,
 		...outcome,
-		variables: withReferences(variables, setting, Object.fromEntries(references)),
+		variables: withReferences(variables, setting, Object.fromEntries(references)).map((one) =>
+			withMerges(one, setting),
+		),
 		terms: terms.map((term) => term.map((node) => used.indexOf(node))),
 		hasIntercept: expansion.hasIntercept || outcome.time !== undefined,
 		...(offset && { offset }),

@@ -1,11 +1,13 @@
 /** Compiles a formula's arithmetic and comparisons, with R's rules for missing values, which are NaN. */
 
 import { categoryLookup } from "../../../data/features/cellCodes.ts";
-import { wordsOf } from "../../../data/features/featureColumns.ts";
+import { dayOf, wordsOf } from "../../../data/features/featureColumns.ts";
 import { normalText } from "../../../data/features/text.ts";
 import { exp, log, log1p, log2, log10, pow } from "../../../statistics/elementary.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { unsupported } from "./advice.ts";
+import { chooseResults, readBranches } from "./branches.ts";
 import { choicesFor, columnOf, findColumn } from "./columns.ts";
 import {
 	absoluteBounds,
@@ -16,7 +18,17 @@ import {
 	quotientBounds,
 	sumBounds,
 } from "./intervals.ts";
-import { argumentsOf, invalid, isCall, located, type Syntax, type SyntaxOf, textOf } from "./syntax.ts";
+import { BRANCH_FUNCTIONS } from "./spellings.ts";
+import {
+	argumentsOf,
+	invalid,
+	isCall,
+	isMissing,
+	located,
+	type Syntax,
+	type SyntaxOf,
+	textOf,
+} from "./syntax.ts";
 import type { Bounds } from "./types.ts";
 
 export interface Numeric {
@@ -27,6 +39,14 @@ export interface Numeric {
 	values(table: StudyTable): Float64Array;
 }
 
+/** A number, with its description for clients. */
+export type Described = Numeric & { readonly expression: Expression };
+
+/** The parts of a calculation that read a factor. variables.ts compiles them first, because factors are built on numbers. */
+export const COMPILED = new WeakMap<Syntax, Described>();
+
+const DAY_MS = 86_400_000;
+
 type Operation = (a: number, b: number) => number;
 
 const ARITHMETIC = new Map<string, readonly [Operation, (a: Bounds, b: Bounds) => Bounds]>([
@@ -35,6 +55,8 @@ const ARITHMETIC = new Map<string, readonly [Operation, (a: Bounds, b: Bounds) =
 	["*", [(a, b) => a * b, productBounds]],
 	["/", [(a, b) => a / b, quotientBounds]],
 	["^", [pow, powerBounds]],
+	["pmin", [Math.min, (a, b) => [Math.min(a[0], b[0]), Math.min(a[1], b[1])]]],
+	["pmax", [Math.max, (a, b) => [Math.max(a[0], b[0]), Math.max(a[1], b[1])]]],
 ]);
 
 function test(holds: (a: number, b: number) => boolean): Operation {
@@ -91,10 +113,15 @@ export function numericColumn(column: Exclude<StudyColumn, { kind: "category" }>
 
 /** @throws AlthingError `job.invalid` */
 export function numericOf(node: Syntax, setting: StudySetting): Numeric {
+	if (COMPILED.has(node)) return COMPILED.get(node)!;
 	switch (node.kind) {
 		case "number":
 		case "logical":
-			return constant(Number(node.value));
+			if (Number.isFinite(Number(node.value))) return constant(Number(node.value));
+			throw invalid(
+				node,
+				`${textOf(node)} cannot be calculated with. Test for a missing value with is.na(), and put a column of this name in backticks.`,
+			);
 		case "name": {
 			const column = columnAt(node, setting);
 			if (column.kind !== "category") return numericColumn(column);
@@ -142,6 +169,7 @@ function constant(value: number): Numeric {
 function operationOf(node: SyntaxOf<"binary">, setting: StudySetting): Numeric {
 	const { operator, left, right } = node;
 	if (operator === ":") throw invalid(node, "In a calculation, multiply with * and list values with c().");
+	if (operator === "~") throw invalid(node, "~ belongs in case_when(), between a condition and its result.");
 	if (operator === "%in%") return membershipOf(node, setting);
 	const isEquality = operator === "==" || operator === "!=";
 	const operands = isEquality
@@ -183,7 +211,75 @@ function membershipOf({ left, right }: SyntaxOf<"binary">, setting: StudySetting
 	return { bounds: [0, 1], type: "logical", values };
 }
 
+/** @throws AlthingError `job.invalid` unless the node is true or false in each row */
+export function requireCondition<Value extends Numeric>(node: Syntax, value: Value): Value {
+	if (isZeroOrOne(value)) return value;
+	throw invalid(node, `${textOf(node)} is not a condition. Compare it with a value, as in age > 50.`);
+}
+
+export function isZeroOrOne({ type, bounds }: Numeric): boolean {
+	return type !== "real" && bounds[0] >= 0 && bounds[1] <= 1;
+}
+
+function compileChoice(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
+	const branches = readBranches(call);
+	const conditions = branches.conditions.map((node) => requireCondition(node, numericOf(node, setting)));
+	const results = branches.results.map((node) => (isMissing(node) ? undefined : numericOf(node, setting)));
+	const known = results.filter((one) => one !== undefined);
+	if (known.length === 0) throw invalid(call, "Every result is missing. Give one a value.");
+
+	const ends = known.flatMap(({ bounds }) => bounds);
+	const isLogical = branches.results.every(
+		(node, at) => node.kind === "logical" || (results[at]?.type ?? "logical") === "logical",
+	);
+	const whole = isLogical ? "logical" : "integer";
+	return {
+		bounds: [Math.min(...ends), Math.max(...ends)],
+		type: known.some(({ type }) => type === "real") ? "real" : whole,
+		values: (table) =>
+			chooseResults(
+				conditions.map(({ values }) => values(table)),
+				results.map((one) => (one ?? constant(Number.NaN)).values(table)),
+				branches.skipsMissing,
+			),
+	};
+}
+
+/** An unlisted category is missing too, as it is everywhere in a formula. */
+function compileMissingTest(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
+	const node = argumentsOf(call, ["x"], "Write is.na(x).")[0]!;
+	const name = node.kind === "name" ? columnAt(node, setting).name : undefined;
+	const read: Numeric["values"] = name ? (table) => table.values(name) : numericOf(node, setting).values;
+	const values = (table: StudyTable) => read(table).map((value) => Number(Number.isNaN(value)));
+	return { bounds: [0, 1], type: "logical", values };
+}
+
+/** Returns the days since 1970 of a call such as `as.Date("2020-01-31")`. */
+export function readDate(call: SyntaxOf<"call">): number {
+	const usage = 'Write as.Date("2020-01-31").';
+	const node = argumentsOf(call, ["x"], usage)[0]!;
+	const text = node.kind === "text" && /^\d{4}-\d\d-\d\d$/.test(node.value) ? node.value : "";
+	const day = text === "" ? Number.NaN : dayOf(text);
+	if (Number.isFinite(day) && new Date(day * DAY_MS).toISOString().startsWith(text)) return day;
+	throw invalid(node, usage);
+}
+
 function callOf(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
+	const operands = (...names: string[]) =>
+		argumentsOf(call, names, `Write ${call.name}(${names.join(", ")}).`).map((one) =>
+			numericOf(one, setting),
+		);
+	if ((BRANCH_FUNCTIONS as readonly string[]).includes(call.name)) return compileChoice(call, setting);
+	if (call.name === "is.na") return compileMissingTest(call, setting);
+	if (call.name === "as.Date") return constant(readDate(call));
+	if (call.name === "pmin" || call.name === "pmax")
+		return combined(call.name, ...(operands("x", "y") as [Numeric, Numeric]));
+	if (call.name === "as.numeric" || call.name === "as.integer") {
+		const operand = operands("x")[0]!;
+		if (operand.type !== "real") return { ...operand, type: "integer" };
+		if (call.name === "as.numeric") return operand;
+	}
+
 	const increasing = INCREASING.get(call.name);
 	if (increasing === undefined && call.name !== "I" && call.name !== "abs") throw unsupported(call);
 	const usage = `Write ${call.name}(x)${call.name === "log" ? ", log2(x) or log10(x)" : ""}.`;

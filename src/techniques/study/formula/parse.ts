@@ -1,5 +1,6 @@
 /** Parses a formula with the precedence of R's operators. */
-import { type Argument, invalid, type Place, type Syntax } from "./syntax.ts";
+import { BRANCH_FUNCTIONS, CONSTANTS, CUT_FUNCTIONS, NUMPY_FUNCTIONS } from "./spellings.ts";
+import { type Argument, invalid, type Place, type Syntax, textOf } from "./syntax.ts";
 import { type Token, tokensOf } from "./tokens.ts";
 
 /** Parentheses, calls and operands within one another. */
@@ -16,6 +17,11 @@ const BINARY = [
 	[":"],
 	["^"],
 ];
+const RECODING: readonly string[] = [...CUT_FUNCTIONS, ...BRANCH_FUNCTIONS];
+/** A method of pandas, with the column before it unless that is in backticks. */
+const METHOD = /^(.*)\.(replace|isin)$/;
+const REPLACE_USAGE = 'Write x.replace({"old": "new"}).';
+
 const levelOf = (operator: string) => BINARY.findIndex((level) => level.includes(operator));
 
 /** @throws AlthingError `job.invalid` */
@@ -45,6 +51,7 @@ class Parser {
 	#depth = 0;
 	/** Only there can `||` mark uncorrelated random effects. It is not an operator of calculations. */
 	#isAmongTerms = false;
+	#hasConstants = false;
 
 	constructor(tokens: readonly Token[]) {
 		this.#tokens = tokens;
@@ -102,7 +109,7 @@ class Parser {
 		const token = this.#tokens[this.#next++]!;
 		const { kind, value, ...place } = token;
 		if (kind === "text") return { ...place, kind, value };
-		if (kind === "name") return { ...place, kind, name: value };
+		if (kind === "name") return this.#quoted({ ...place, kind, name: value });
 		if (kind === "word") return this.#word(value, place);
 		if (kind === "number") {
 			if (Number(value) < 1e308) return { ...place, kind, value: Number(value) };
@@ -112,6 +119,7 @@ class Parser {
 			const operand = this.expression(levelOf(value === "!" ? "==" : "^"));
 			return { ...place, kind: "unary", operator: value, operand };
 		}
+		if (value === "[") return { ...place, kind: "call", name: "c", args: this.#arguments("c", "]") };
 		if (value !== "(") throw unexpected(token, "Write a column, a number or a function here.");
 		const operand = this.expression();
 		this.expect(")", "Close the parenthesis.");
@@ -121,21 +129,81 @@ class Parser {
 	#word(name: string, place: Place): Syntax {
 		if (name === ".") return { ...place, kind: "dot" };
 		if (name === "TRUE" || name === "FALSE") return { ...place, kind: "logical", value: name === "TRUE" };
-		if (!this.take("(")) return { ...place, kind: "name", name };
-		const args: Argument[] = [];
-		const wasAmongTerms = this.#isAmongTerms;
-		this.#isAmongTerms = false;
-		while (!this.take(")")) {
-			if (args.length > 0) this.expect(",", `Close the parenthesis of ${name}().`);
-			args.push(this.#argument());
+		if (!this.take("(")) {
+			const value = this.#hasConstants ? CONSTANTS.get(name) : undefined;
+			if (value === undefined) return { ...place, kind: "name", name };
+			return typeof value === "number"
+				? { ...place, kind: "number", value }
+				: { ...place, kind: "logical", value };
 		}
-		this.#isAmongTerms = wasAmongTerms;
-		return { ...place, kind: "call", name, args };
+
+		const [, column, method] = METHOD.exec(name) ?? [];
+		if (column) return this.#method({ ...place, kind: "name", name: column }, method!);
+		return {
+			...place,
+			kind: "call",
+			name: NUMPY_FUNCTIONS.get(name) ?? name,
+			args: this.#arguments(name, ")"),
+		};
+	}
+
+	#quoted(column: Syntax): Syntax {
+		const [, before, method] = (this.#token.kind === "word" && METHOD.exec(this.#token.value)) || [];
+		if (before !== "" || this.#symbolAt(1) !== "(") return column;
+		this.#next += 2;
+		return this.#method(column, method!);
+	}
+
+	/** Reads the arguments of a method of pandas, and returns the same in R's terms. */
+	#method(column: Syntax, method: string): Syntax {
+		const place = { key: column.key, position: column.position };
+		if (method === "isin") {
+			const right = this.expression();
+			this.expect(")", "Close the parenthesis of isin().");
+			const value: Syntax = { ...place, kind: "binary", operator: "%in%", left: column, right };
+			return { ...place, kind: "call", name: "I", args: [{ value }] };
+		}
+
+		const args: Argument[] = [{ value: column }];
+		this.expect("{", REPLACE_USAGE);
+		do {
+			const value = this.expression(levelOf("^"));
+			this.expect(":", REPLACE_USAGE);
+			const label = this.expression(levelOf("^"));
+			if (label.kind !== "text" && label.kind !== "number") throw invalid(label, REPLACE_USAGE);
+			args.push({ name: label.kind === "text" ? label.value : textOf(label), value });
+		} while (this.take(","));
+		this.expect("}", REPLACE_USAGE);
+		this.expect(")", REPLACE_USAGE);
+		return { ...place, kind: "call", name: "fct_collapse", args };
+	}
+
+	#arguments(name: string, closing: string): Argument[] {
+		const args: Argument[] = [];
+		const [wasAmongTerms, hadConstants] = [this.#isAmongTerms, this.#hasConstants];
+		this.#isAmongTerms = false;
+		this.#hasConstants ||= RECODING.includes(name);
+		while (!this.take(closing)) {
+			if (args.length > 0)
+				this.expect(",", closing === ")" ? `Close the parenthesis of ${name}().` : "Close the bracket.");
+			args.push(name === "case_when" ? this.#branch() : this.#argument());
+		}
+		[this.#isAmongTerms, this.#hasConstants] = [wasAmongTerms, hadConstants];
+		return args;
+	}
+
+	#branch(): Argument {
+		const argument = this.#argument();
+		const { key, position } = this.#token;
+		if (!this.take("~")) return argument;
+		const value = { key, position, operator: "~", left: argument.value, right: this.expression() };
+		return { ...argument, value: { ...value, kind: "binary" } };
 	}
 
 	#argument(): Argument {
 		const { kind, value: name } = this.#token;
-		if (kind !== "word" || this.#symbolAt(1) !== "=") return { value: this.expression() };
+		const isName = kind === "word" || kind === "name" || kind === "text";
+		if (!isName || this.#symbolAt(1) !== "=") return { value: this.expression() };
 		this.#next += 2;
 		return { name, value: this.expression() };
 	}

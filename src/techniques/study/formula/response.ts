@@ -3,10 +3,11 @@ import type { StudySetting } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import { binaryOf, type Grouping } from "./columns.ts";
 import { followUpOf } from "./followUp.ts";
-import { columnAt, type Numeric, numericOf } from "./numbers.ts";
+import { columnAt, type Numeric } from "./numbers.ts";
+import { FACTOR_FUNCTIONS } from "./spellings.ts";
 import { argumentsOf, invalid, isCall, located, type Syntax, textOf } from "./syntax.ts";
 import type { Design, DesignOptions, Response } from "./types.ts";
-import { columnsIn, FACTOR_FUNCTIONS, factorOf } from "./variables.ts";
+import { columnsIn, compileNumber, factorOf, isFactor } from "./variables.ts";
 
 /** A public description, with the way to compute it. */
 export type Computed<Described> = Described & Pick<Numeric, "values">;
@@ -51,7 +52,7 @@ export function hasStart(node: Syntax): boolean {
 }
 
 function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
-	const { bounds, type, values } = numericOf(node, setting);
+	const { bounds, type, values } = compileNumber(node, setting);
 	if (type !== "real") throw invalid(node, `The time must be a number column. ${SURV_USAGE}`);
 	return { name: textOf(node), bounds, values };
 }
@@ -102,9 +103,8 @@ export function startsTooLate(start: number, horizon: number | undefined): boole
 
 function responseOf(node: Syntax, setting: StudySetting): Computed<Response> {
 	const kind = node.kind === "name" ? columnAt(node, setting).kind : undefined;
-	if (kind === "category" || kind === "yes-no" || isCall(node, ...FACTOR_FUNCTIONS, "relevel"))
-		return eventOf(node, setting);
-	const { bounds, type, values } = numericOf(node, setting);
+	if (kind === "yes-no" || isFactor(node, setting)) return eventOf(node, setting);
+	const { bounds, type, values } = compileNumber(node, setting);
 	return type === "logical" ? eventOf(node, setting) : { name: textOf(node), bounds, values };
 }
 
@@ -121,10 +121,10 @@ function twoLevelsOf(node: Syntax, setting: StudySetting): Omit<Grouping, "name"
 		const column = columnAt(node, setting);
 		return located(node, () => binaryOf(column));
 	}
-	if (isCall(node, "relevel")) return factorOf(node, setting);
-	if (isCall(node, ...FACTOR_FUNCTIONS))
+	if (isCall(node, ...FACTOR_FUNCTIONS) && node.args.length === 1)
 		return twoLevelsOf(argumentsOf(node, ["x"], "Write the column alone.")[0]!, setting);
-	const { bounds, type, values } = numericOf(node, setting);
+	if (isFactor(node, setting)) return factorOf(node, setting);
+	const { bounds, type, values } = compileNumber(node, setting);
 	if (type === "logical") return { levels: ["FALSE", "TRUE"], values };
 	return {
 		levels: bounds[0] === 0 && bounds[1] === 1 ? ["0", "1"] : [],

@@ -3,7 +3,7 @@ import { AlthingError, hasCode } from "../../../../crypto/error.ts";
 
 export interface Place {
 	/** The key of the job that holds the text. */
-	readonly key: "formula" | "offset" | "outcome";
+	readonly key: "formula" | "offset" | "outcome" | "expression";
 	/** Counts code points from 1. */
 	readonly position: number;
 }
@@ -30,6 +30,7 @@ export type SyntaxOf<Kind extends Syntax["kind"]> = Extract<Syntax, { kind: Kind
 
 const PLAIN_NAME = /^(?:\p{L}|\.(?!\d))[\p{L}\p{M}\p{N}._]*$/u;
 const RESERVED = /^(?:if|else|repeat|while|function|for|in|next|break|TRUE|FALSE|NULL|Inf|NaN|NA|\.)$/;
+const FLAGS = ["right", "include.lowest"];
 const UNSPACED = ["/", "^", ":"];
 
 export function invalid({ key, position }: Place, problem: string): AlthingError {
@@ -57,11 +58,28 @@ export function isCall<Name extends string>(
  * @param usage the sentence that says what to write instead
  */
 export function argumentsOf(call: SyntaxOf<"call">, parameters: readonly string[], usage: string): Syntax[] {
+	return matchArguments(call, parameters, parameters.length, usage) as Syntax[];
+}
+
+/**
+ * Matches a call's arguments as {@link argumentsOf} does, but only the first parameters are required.
+ * @param usage the sentence that says what to write instead
+ */
+export function matchArguments(
+	call: SyntaxOf<"call">,
+	parameters: readonly string[],
+	required: number,
+	usage: string,
+): (Syntax | undefined)[] {
 	const unnamed = call.args.filter(({ name }) => name === undefined);
 	const matched = parameters.map((name) => call.args.find((one) => one.name === name) ?? unnamed.shift());
-	if (call.args.length !== parameters.length || matched.includes(undefined))
+	if (matched.filter(Boolean).length !== call.args.length || matched.slice(0, required).includes(undefined))
 		throw invalid(call, `${call.name}() does not take these arguments. ${usage}`);
-	return matched.map((one) => one!.value);
+	return matched.map((one) => one?.value);
+}
+
+export function isMissing(node: Syntax): boolean {
+	return node.kind === "number" && Number.isNaN(node.value);
 }
 
 /** Returns every name in a tree, other than those of functions and parameters. */
@@ -69,7 +87,9 @@ export function namesIn(node: Syntax): SyntaxOf<"name">[] {
 	if (node.kind === "name") return [node];
 	if (node.kind === "group" || node.kind === "unary") return namesIn(node.operand);
 	if (node.kind === "binary") return [...namesIn(node.left), ...namesIn(node.right)];
-	return node.kind === "call" ? node.args.flatMap(({ value }) => namesIn(value)) : [];
+	if (node.kind !== "call") return [];
+	// R's T and F can stand for the flags of cut().
+	return node.args.flatMap(({ name = "", value }) => (FLAGS.includes(name) ? [] : namesIn(value)));
 }
 
 /** Returns what R's `deparse` does. It identifies a variable, and names its coefficients. */
@@ -104,11 +124,12 @@ export function quotedName(name: string): string {
 }
 
 function argumentText({ name, value }: Argument): string {
-	return name === undefined ? textOf(value) : `${name} = ${textOf(value)}`;
+	return name === undefined ? textOf(value) : `${quotedName(name)} = ${textOf(value)}`;
 }
 
 /** R prints 15 digits, in scientific notation if that is shorter. */
 function numberText(value: number): string {
+	if (!Number.isFinite(value)) return Number.isNaN(value) ? "NA" : "Inf";
 	const rounded = Number(value.toPrecision(15));
 	const scientific = rounded.toExponential().replace(/(?<=e[+-])\d$/, "0$&");
 	const fixed = String(rounded);

@@ -1,10 +1,20 @@
 /** Compiles the variables of a formula into numbers and factors. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { Expression } from "../contract/modelTerms.ts";
-import type { StudyColumn, StudySetting } from "../contract/table.ts";
-import { choicesFor, findColumn, type Grouping, groupingOf, MAX_LEVELS } from "./columns.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { readBranches } from "./branches.ts";
+import { findColumn, groupingOf, MAX_LEVELS } from "./columns.ts";
+import { compileCut } from "./cut.ts";
 import { expressionOf } from "./expressions.ts";
-import { columnAt, levelIndex, type Numeric, numericOf } from "./numbers.ts";
+import { describeCode, type Factor, mergeLevels, withLevels, withReference } from "./factors.ts";
+import { COMPILED, columnAt, type Described, type Numeric, numericOf } from "./numbers.ts";
+import {
+	compileFactorCall,
+	compileForcats,
+	compileTextChoice,
+	type Operands,
+	readLevels,
+} from "./recodings.ts";
+import { BRANCH_FUNCTIONS, CUT_FUNCTIONS, FACTOR_FUNCTIONS, FORCATS_FUNCTIONS } from "./spellings.ts";
 import { type Spline, splineOf } from "./splines.ts";
 import {
 	argumentsOf,
@@ -18,21 +28,8 @@ import {
 } from "./syntax.ts";
 import type { DesignOptions } from "./types.ts";
 
-export interface Factor extends Grouping {
-	/** The column whose values are the levels, if there is one. */
-	readonly column?: StudyColumn;
-	/** The name of the column of whose levels each level is a union, if there is one. */
-	readonly base?: string | undefined;
-	/** Whether the job chose the first level as the reference. */
-	readonly isChosen?: boolean;
-	readonly isSite?: boolean;
-	/** Present if the levels stand for the values 0 and 1 of a calculation. */
-	readonly expression?: Expression;
-}
-
 /** For a spline, the number that it is a function of. */
-interface NumberVariable extends Numeric {
-	readonly expression: Expression;
+interface NumberVariable extends Described {
 	readonly spline?: Spline;
 }
 
@@ -41,7 +38,6 @@ export type Variable = { readonly name: string; readonly columns: readonly strin
 	| Factor
 );
 
-export const FACTOR_FUNCTIONS = ["factor", "as.factor", "C"] as const;
 const RELEVEL_USAGE = 'Write relevel(x, ref = "level"), with the level in quotes.';
 
 /** Returns the columns that a part of a formula reads. */
@@ -51,11 +47,9 @@ export function columnsIn(node: Syntax, setting: StudySetting): string[] {
 
 /** @throws AlthingError `job.invalid` */
 export function variableOf(node: Syntax, setting: StudySetting): Variable {
-	const isCategory = node.kind === "name" && columnAt(node, setting).kind === "category";
-	const isFactor = isCategory || isCall(node, ...FACTOR_FUNCTIONS, "relevel", "site");
-	const compiled = isFactor ? factorOf(node, setting) : numberOrLogical(node, setting);
+	const compiled = isFactor(node, setting) ? factorOf(node, setting) : numberOrLogical(node, setting);
 	const columns = columnsIn(node, setting);
-	if (!isFactor && columns.length === 0)
+	if (!isFactor(node, setting) && columns.length === 0)
 		throw invalid(node, `${textOf(node)} is the same in every row. Remove it, or name a column.`);
 	return { ...compiled, name: textOf(node), columns };
 }
@@ -66,10 +60,9 @@ function numberOrLogical(node: Syntax, setting: StudySetting): NumberVariable | 
 		return { ...spline.x, expression: expressionOf(spline.argument, setting), spline };
 	}
 
-	const numeric = numericOf(node, setting);
-	const expression = expressionOf(node, setting);
-	if (numeric.type !== "logical") return { ...numeric, expression };
-	return { name: textOf(node), levels: ["FALSE", "TRUE"], values: numeric.values, expression };
+	const numeric = compileNumber(node, setting);
+	const { type, values, expression } = numeric;
+	return type === "logical" ? { name: textOf(node), levels: ["FALSE", "TRUE"], values, expression } : numeric;
 }
 
 /**
@@ -85,13 +78,33 @@ export function factorOf(node: Syntax, setting: StudySetting): Factor {
 	}
 	if (isCall(node, "site")) return organizationsOf(node, setting);
 	if (isCall(node, "relevel")) return releveled(node, setting);
-	if (isCall(node, ...FACTOR_FUNCTIONS)) {
-		const usage = `Write ${node.name}(x), and choose its reference with relevel() or the key \`reference\`.`;
-		return factorOf(argumentsOf(node, ["x"], usage)[0]!, setting);
-	}
+	if (isFactor(node, setting) && node.kind === "call") return compileRecoding(node, setting);
 	const compiled = numberOrLogical(node, setting);
 	if ("levels" in compiled) return compiled;
-	throw invalid(node, "A factor needs a column or a comparison. Put the calculation in a derived column.");
+	throw invalid(
+		node,
+		"A factor needs a column or a comparison. Group the values with cut(), or put the calculation in a derived column.",
+	);
+}
+
+function compileRecoding(call: SyntaxOf<"call">, setting: StudySetting): Factor {
+	const isAmong = (names: readonly string[]) => names.includes(call.name);
+	const operands: Operands = {
+		setting,
+		number: (node) => compileNumber(node, setting),
+		factor(node) {
+			const factor = factorOf(node, setting);
+			const isPlain = call.args.length === 1 && isAmong(FACTOR_FUNCTIONS);
+			if (factor.isSite && !isPlain)
+				throw invalid(node, "site() cannot be recoded. Write it as a term of its own.");
+			return factor;
+		},
+	};
+	if (isAmong(FACTOR_FUNCTIONS)) return compileFactorCall(call, operands);
+	if (isAmong(FORCATS_FUNCTIONS)) return compileForcats(call, operands);
+	if (isAmong(CUT_FUNCTIONS)) return compileCut(call, setting, operands.number);
+	if (isAmong(BRANCH_FUNCTIONS)) return withPossibleLevels(compileTextChoice(call, operands), call, setting);
+	return operands.factor(argumentsOf(call, ["x"], `Write ${call.name}(x).`)[0]!);
 }
 
 function organizationsOf(call: SyntaxOf<"call">, { organizations }: StudySetting): Factor {
@@ -116,26 +129,103 @@ function releveled(call: SyntaxOf<"call">, setting: StudySetting): Factor {
 	return located(level, () => withReference(factor, level.value));
 }
 
-function withReference<Kind extends Factor>(factor: Kind, level: string): Kind {
-	const { column, levels } = factor;
-	const name = column?.name ?? factor.name;
-	if (factor.isChosen)
-		throw new AlthingError("job.invalid", `The reference of "${name}" is chosen twice. Keep one.`);
-	const index = levelIndex(column, levels, level);
-	if (index < 0)
-		throw new AlthingError("job.invalid", `"${name}" has no level "${level}". ${choicesFor(level, levels)}`);
+/** Whether a part of a formula gives levels, and not a number. */
+export function isFactor(node: Syntax, setting: StudySetting): boolean {
+	if (node.kind === "name") return columnAt(node, setting).kind === "category";
+	if (isCall(node, "I")) return node.args[0]?.value.kind === "call" && isFactor(node.args[0].value, setting);
+	if (isCall(node, ...BRANCH_FUNCTIONS))
+		return readBranches(node).results.some((result) => result.kind === "text" || isFactor(result, setting));
+	return isCall(
+		node,
+		...FACTOR_FUNCTIONS,
+		...CUT_FUNCTIONS,
+		...FORCATS_FUNCTIONS,
+		"relevel",
+		"as.character",
+		"site",
+	);
+}
+
+/**
+ * Compiles a calculation, which may compare a factor with its levels, or take their numbers.
+ * @throws AlthingError `job.invalid`
+ */
+export function compileNumber(node: Syntax, setting: StudySetting): Described {
+	const prepared = compileFactorUses(node, setting);
+	return { ...numericOf(prepared, setting), expression: expressionOf(prepared, setting) };
+}
+
+/** Returns a copy of a calculation, in which the parts that read a computed factor are {@link COMPILED}. */
+function compileFactorUses(node: Syntax, setting: StudySetting): Syntax {
+	const within = (part: Syntax) => compileFactorUses(part, setting);
+	const compiled = compileFactorUse(node, setting);
+	if (compiled !== undefined) {
+		const copy = { ...node };
+		COMPILED.set(copy, compiled);
+		return copy;
+	}
+	if (node.kind === "group" || node.kind === "unary") return { ...node, operand: within(node.operand) };
+	if (node.kind === "binary") return { ...node, left: within(node.left), right: within(node.right) };
+	if (node.kind !== "call") return node;
+	return { ...node, args: node.args.map((one) => ({ ...one, value: within(one.value) })) };
+}
+
+function compileFactorUse(node: Syntax, setting: StudySetting): Described | undefined {
+	// The organizations are not known when a job is checked, so nothing may be compared with them.
+	const isComputed = (part: Syntax) =>
+		part.kind === "call" && namesIn(part).length > 0 && isFactor(part, setting);
+	if (isCall(node, "as.numeric", "as.integer") && node.args.length === 1 && isComputed(node.args[0]!.value)) {
+		const factor = factorOf(node.args[0]!.value, setting);
+		// R would number only the values that occur, which the schema does not tell.
+		if (factor.code === undefined && factor.column?.kind !== "category")
+			throw invalid(
+				node,
+				"List the factor's levels, as in factor(x, levels = c(1, 2, 4)), or write the number itself.",
+			);
+		const values: Numeric["values"] = (table) => factor.values(table).map((level) => level + 1);
+		const expression = { call: "+", of: [describeCode(factor), 1] };
+		return { type: "integer", bounds: [1, factor.levels.length], values, expression };
+	}
+	if (node.kind !== "binary" || !["==", "!=", "%in%"].includes(node.operator) || !isComputed(node.left))
+		return undefined;
+
+	const { operator, left, right } = node;
+	const factor = factorOf(left, setting);
+	const listed = readLevels(right, factor, setting);
+	if (operator !== "%in%" && listed.length > 1) throw invalid(right, "Compare with several levels by %in%.");
+	const holds = (level: number) =>
+		Number.isNaN(level) && operator !== "%in%"
+			? level
+			: Number(listed.includes(level) === (operator !== "!="));
 	return {
-		...withLevels(factor, [index, ...[...levels.keys()].filter((one) => one !== index)]),
-		isChosen: true,
+		type: "logical",
+		bounds: [0, 1],
+		values: (table) => factor.values(table).map(holds),
+		expression: { call: operator, of: [describeCode(factor), ...listed] },
 	};
 }
 
-/** Keeps the given levels, in the given order. The others become missing. */
-export function withLevels<Kind extends Factor>(factor: Kind, kept: readonly number[]): Kind {
-	const indices = factor.levels.map((_, level) => (kept.includes(level) ? kept.indexOf(level) : Number.NaN));
-	const values: Factor["values"] = (table) =>
-		factor.values(table).map((level) => indices[level] ?? Number.NaN);
-	return { ...factor, levels: kept.map((level) => factor.levels[level]!), values };
+/** Leaves out the levels that no row can have, if the factor follows from one category. */
+function withPossibleLevels(factor: Factor, node: Syntax, setting: StudySetting): Factor {
+	const [name, ...others] = columnsIn(node, setting);
+	const column = others.length === 0 ? findColumn(setting, name ?? "") : undefined;
+	if (column?.kind !== "category") return factor;
+
+	const codes = Float64Array.from([...column.levels.keys(), Number.NaN]);
+	const read = () => codes;
+	const table = {
+		rows: codes.length,
+		values: read,
+		codes: read,
+		outside: () => 0,
+		unitStarts: new Uint32Array(),
+		organization: 0,
+	};
+	const possible = new Set(factor.values(table));
+	return withLevels(
+		factor,
+		[...factor.levels.keys()].filter((level) => possible.has(level)),
+	);
 }
 
 /**
@@ -151,7 +241,9 @@ export function withReferences(
 	for (const [name, level] of Object.entries(reference)) {
 		const column = findColumn(setting, name);
 		const isNamed = (one: Variable): one is Variable & Factor =>
-			"levels" in one && column !== undefined && one.column === column;
+			"levels" in one &&
+			column !== undefined &&
+			(one.code === undefined ? one.column === column : one.columns.join() === column.name);
 		if (!changed.some(isNamed))
 			throw new AlthingError(
 				"job.invalid",
@@ -160,4 +252,11 @@ export function withReferences(
 		changed = changed.map((one) => (isNamed(one) ? withReference(one, String(level)) : one));
 	}
 	return changed;
+}
+
+/** Applies the merges that the pooled counts have decided. */
+export function withMerges(variable: Variable, { merges }: StudySetting): Variable {
+	const groups = merges?.get(variable.name);
+	if (groups === undefined || !("levels" in variable)) return variable;
+	return { ...mergeLevels(variable, groups), columns: variable.columns };
 }

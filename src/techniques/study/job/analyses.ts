@@ -24,7 +24,7 @@ import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { findWeightSource, KINDS } from "./kinds.ts";
-import { labelsOf } from "./labels.ts";
+import { readLabels } from "./labels.ts";
 import {
 	boundsOf,
 	hasFixedSweeps,
@@ -96,8 +96,6 @@ export function requireConsistentStudy(
  */
 export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] = PLACEHOLDERS): Study {
 	const setting = settingOf(job, organizations);
-	// A bad label must refuse the job now, and not the presentation of its answer.
-	labelsOf(job.labels, setting);
 	const analyses = job.analyses.map((spec, index) => {
 		try {
 			return built(job, index, setting);
@@ -108,6 +106,8 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 			throw new AlthingError("job.invalid", message, facts, { cause });
 		}
 	});
+	// A bad label must refuse the job now, and not the presentation of its answer.
+	readLabels(job, setting);
 	const values = analyses.reduce((sum, { analysis }) => sum + analysis.maxLength, 0);
 	if (values > MAX_VALUES)
 		throw new AlthingError(

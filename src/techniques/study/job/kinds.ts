@@ -3,6 +3,8 @@
 import type { z } from "zod";
 import { type KindWithCohort, withCohort } from "../cohort/withCohort.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import { withSmallLevels } from "../recoding/smallLevels.ts";
+import { withExpressions } from "../recoding/withExpressions.ts";
 import { withTerms } from "../terms/withTerms.ts";
 import * as allKinds from "./allKinds.ts";
 
@@ -14,7 +16,7 @@ function readName({ keys }: AnalysisKind): string {
 export const KINDS = Object.fromEntries(
 	Object.values<AnalysisKind>(allKinds)
 		.sort((a, b) => (readName(a) < readName(b) ? -1 : 1))
-		.map((kind) => [readName(kind), withCohort(withTerms(kind))]),
+		.map((kind) => [readName(kind), withCohort(withSmallLevels(withExpressions(withTerms(kind))))]),
 ) as Readonly<Record<AnalysisSpec["kind"], KindWithCohort>>;
 
 /** Returns the index of the analysis whose weights `spec` names, if there is one. */

@@ -2,10 +2,12 @@
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { normalText } from "../../../data/features/text.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
 import type { ColumnLabels } from "../contract/presentation.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findColumn, groupingOf } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
+import { listComputedColumns, withColumns } from "../recoding/computedColumns.ts";
 
 const name = z.string().min(1).max(256);
 const label = z
@@ -29,14 +31,23 @@ export const labelsKey = z
 		'How tables and figures name columns and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
 	);
 
+/** As {@link labelsOf}, where the expressions of curves and tables count as columns. */
+export function readLabels(
+	job: {
+		readonly labels?: z.infer<typeof labelsKey> | undefined;
+		readonly analyses: readonly AnalysisSpec[];
+	},
+	setting: StudySetting,
+): Map<string, ColumnLabels> {
+	const computed = job.analyses.flatMap((spec) => listComputedColumns(spec, setting));
+	return labelsOf(job.labels, withColumns(setting, computed));
+}
+
 /**
  * Returns the labels by the schema's name of their column.
  * @throws AlthingError `job.invalid` for an unknown column or level
  */
-export function labelsOf(
-	labels: z.infer<typeof labelsKey> = {},
-	setting: StudySetting,
-): Map<string, ColumnLabels> {
+function labelsOf(labels: z.infer<typeof labelsKey> = {}, setting: StudySetting): Map<string, ColumnLabels> {
 	const byColumn = new Map<string, ColumnLabels>();
 	for (const [written, given] of Object.entries(labels)) {
 		const invalid = (problem: string) =>

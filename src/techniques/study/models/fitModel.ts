@@ -16,6 +16,7 @@ import { kindOf, settingOf } from "../job/analyses.ts";
 import { analysisTitle } from "../job/analysisText.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { restoreSetting } from "../recoding/computedColumns.ts";
 import { fittedDesign } from "../terms/describeTerms.ts";
 import { findObstacle, type ModelResult } from "./listFits.ts";
 import { compileSum } from "./predictorSteps.ts";
@@ -69,7 +70,10 @@ export function buildFitModel(fit: StudyFit): FitModel {
 	const knots = new Map(
 		result.splines?.map(({ term, knots, boundaryKnots: [low, high] }) => [term, [low, ...knots, high]]),
 	);
-	const setting = { ...settingOf(job, sites.length > 0 ? sites : undefined), knots };
+	const setting = {
+		...restoreSetting(settingOf(job, sites.length > 0 ? sites : undefined), spec, result),
+		knots,
+	};
 	const { outcome, notes } = kindOf(spec).model!.describe(result, spec, setting);
 	const design = fittedDesign(buildDesign(fit, outcome, setting), result);
 	if (design === undefined)

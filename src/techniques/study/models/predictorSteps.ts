@@ -118,6 +118,22 @@ class Compiler {
 				return list.apply("and", isTrue(a), isTrue(b));
 			case "|":
 				return list.apply("or", isTrue(a), isTrue(b));
+			case "is.na":
+				return list.apply("isNull", a);
+			case "ifelse":
+				return list.apply("if", list.apply("isNull", a), null, list.apply("if", a, b, operands[2] ?? null));
+			case "pmin":
+			case "pmax": {
+				const isFirst = name === "pmin" ? list.apply("less", a, b) : list.apply("less", b, a);
+				return this.#call("ifelse", [isFirst, a, b]);
+			}
+			case "lookup":
+				return list.lookup(a, [
+					null,
+					...(operands.slice(1) as number[]).map((one) => (one < 0 ? null : one)),
+				]);
+			case "cut":
+				return this.#cut(a, operands.slice(1) as number[]);
 			case "log1p":
 				return list.apply("ln", list.apply("add", 1, a));
 			// As in R and in the fit, a missing value is in no list.
@@ -128,6 +144,18 @@ class Compiler {
 			default:
 				return list.apply(OPERATORS[name as keyof typeof OPERATORS], ...operands);
 		}
+	}
+
+	/** The greatest double stands for an infinite break, which is left out because an ONNX graph may not hold it. */
+	#cut(x: Term, [isRightClosed, includesEnd, ...breaks]: readonly number[]): Term {
+		const passed = breaks.map((end, at): Term => {
+			if (Math.abs(end) === Number.MAX_VALUE) return Number(end < 0);
+			const isOuter = at === (isRightClosed ? 0 : breaks.length - 1);
+			return this.#call(Boolean(isRightClosed) === Boolean(includesEnd && isOuter) ? ">=" : ">", [x, end]);
+		});
+		const { list } = this;
+		const count = list.apply("if", list.apply("isNull", x), 0, list.sum(...passed));
+		return list.lookup(count, [null, null, ...breaks.slice(1).keys(), null]);
 	}
 
 	/** Adds up what each piece has risen by x, which stays precise however unevenly the knots lie. */

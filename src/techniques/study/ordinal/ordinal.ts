@@ -12,7 +12,10 @@ import type { CategoricalFit } from "../categorical/result.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { type Factor, withLevels } from "../formula/variables.ts";
+import { type Factor, withLevels } from "../formula/factors.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { CUT_FUNCTIONS } from "../formula/spellings.ts";
+import { isCall } from "../formula/syntax.ts";
 import type { OrdinalSpec } from "./keys.ts";
 import { buildOrdinalLikelihood } from "./likelihood.ts";
 import { countTestWords, type ProportionalOdds, testProportionalOdds } from "./oddsTest.ts";
@@ -45,10 +48,11 @@ export function buildOrdinalModel(spec: OrdinalSpec, setting: StudySetting): Cat
 }
 
 /** A schema often lists a category's values alphabetically, so their order there says nothing. */
-function orderLevels(factor: Factor, { order }: OrdinalSpec): Outcome {
+function orderLevels(factor: Factor, { formula, order }: OrdinalSpec): Outcome {
 	const { name, column, levels } = factor;
 	const all = [...levels.keys()];
 	if (order === undefined) {
+		if (isCall(parseFormula(formula).response, ...CUT_FUNCTIONS)) return factor;
 		if (column?.kind === "number" && levels.every((level) => Number.isFinite(Number(level))))
 			return withLevels(
 				factor,

@@ -4,10 +4,11 @@ import type { JobOutcome } from "../../../jobs/results/presentation.ts";
 import { type AnalysisAnswer, HELD, type StudyAnswer } from "../contract/answer.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
-import { labelsOf } from "../job/labels.ts";
+import { readLabels } from "../job/labels.ts";
 import { boundsOf, type ResolvedStudyJob } from "../job/studyJob.ts";
 import type { Context } from "../presentation/context.ts";
 import { boundTotals } from "../presentation/printedTotals.ts";
+import { restoreSetting } from "../recoding/computedColumns.ts";
 
 /** Returns one context for each analysis. */
 export function contextsOf(
@@ -17,10 +18,16 @@ export function contextsOf(
 ): Context[] {
 	const setting = settingOf(job);
 	const rules = { setting, isPrivate: job.privacy.mechanism !== "none" };
-	const labels = labelsOf(job.labels, setting);
+	const labels = readLabels(job, setting);
+	const settings = job.analyses.map((spec, at) => {
+		const answer = analyses[at];
+		return restoreSetting(setting, spec, answer === undefined || "refused" in answer ? {} : answer);
+	});
 
-	const counts = analyses.map((one) =>
-		"refused" in one ? undefined : kindOf(one).smallCells.listCounts(one, rules),
+	const counts = analyses.map((one, at) =>
+		"refused" in one
+			? undefined
+			: kindOf(one).smallCells.listCounts(one, { ...rules, setting: settings[at] ?? setting }),
 	);
 	const bounds = boundTotals(analyses, job.analyses, counts, earlier, rules);
 
@@ -28,11 +35,14 @@ export function contextsOf(
 	const isEarly =
 		job.partOf !== undefined || analyses.some((one) => "refused" in one && one.refused.code === HELD);
 	const listHidden = (field: "hiddenColumns" | "hiddenMissing") =>
-		isEarly ? setting.columns.map(({ name }) => name) : counts.flatMap((one) => one?.cells?.[field] ?? []);
+		isEarly
+			? [...new Set(settings.flatMap(({ columns }) => columns.map(({ name }) => name)))]
+			: counts.flatMap((one) => one?.cells?.[field] ?? []);
 	const [hiddenColumns, hiddenMissing] = [listHidden("hiddenColumns"), listHidden("hiddenMissing")];
 
 	return job.analyses.map((spec, at) => ({
 		...rules,
+		setting: settings[at]!,
 		...bounds[at],
 		externalRecords: counts[at]?.externalRecords,
 		hasOthers: isEarly || job.analyses.length > 1,

@@ -99,6 +99,8 @@ interface Analysis {
 	readonly selection?: Selection;
 	/** Those of its own `where`. */
 	readonly conditions?: readonly Expression[];
+	/** Whether it has `smallLevels: merge`. */
+	readonly mergesRare?: boolean;
 	/** The index of the analysis whose rows alone have weights. */
 	readonly weightsFrom?: number | undefined;
 }
@@ -148,6 +150,7 @@ export function triedStudy(job: ResolvedStudyJob, other?: OtherJob): TriedJob {
 			sets: summedBy(spec, setting, columns),
 			selection,
 			conditions: conditionsOf(spec, setting),
+			mergesRare: spec.smallLevels !== undefined,
 			weightsFrom,
 		};
 	});
@@ -167,20 +170,23 @@ function triedJob(
 	const standing = { isNew: other === undefined, isAccepted: other?.isAccepted === true };
 	const origins = traceOrigins(schema, setting, settingFor(registeredSchemaOf(schema)));
 	const derivation = digestOf(derivationKeysOf(schema));
-	const parts = analyses.map(({ definition, name, sets, selection, conditions: own = [] }, place) => {
-		const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
-		const key = digestOf([derivation, definition]);
-		const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
-		const shared = { ...standing, place, conditions, codings, readJob: read };
-		return sets.map((set, at) =>
-			partOf(
-				set,
-				{ ...shared, key: key + at, name: { analysis: name, subject: set.subject } },
-				origins,
-				setting,
-			),
-		);
-	});
+	const parts = analyses.map(
+		({ definition, name, sets, selection, conditions: own = [], mergesRare = false }, place) => {
+			const conditions = origins.sourcesOf([...origins.cohortColumns, ...(selection?.columns ?? [])]);
+			const key = digestOf([derivation, definition]);
+			const codings = origins.codeSelection(own, Object.values(name.onePerPerson ?? {}));
+			const shared = { ...standing, place, conditions, codings, readJob: read };
+			return sets.map((set, at) =>
+				partOf(
+					set,
+					{ ...shared, key: key + at, name: { analysis: name, subject: set.subject } },
+					origins,
+					setting,
+					mergesRare,
+				),
+			);
+		},
+	);
 	const names = analyses.flatMap(({ sets, selection }) => [
 		...sets.flatMap(({ columns }) => columns),
 		...(selection?.columns ?? []),
@@ -226,12 +232,13 @@ function partOf(
 	>,
 	{ isDerived, sourcesOf, definitionsOf, coder }: Origins,
 	setting: StudySetting,
+	mergesRare: boolean,
 ): Part {
 	const values: Value[] = [];
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
 	const unlisted = columns.filter((name) => !inputs.some((input) => input.columns.includes(name)));
 	const own = [...inputs, ...unlisted.map((name) => ({ name, columns: [name] }))].flatMap((input) =>
-		coder.codeInput(input, false),
+		coder.codeInput(input, mergesRare),
 	);
 	const codings = [...own, ...shared.codings];
 	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized, codings };

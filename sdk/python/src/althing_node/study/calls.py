@@ -30,8 +30,11 @@ class StudyOptions(TypedDict, total=False):
     """The options of `glm`, `coxph` and `study`. None is the same as leaving one out.
 
     Attributes:
-        where: an SQL condition that selects the rows.
-        derive: derived columns, as under `data.derive` in a job file.
+        where: an SQL condition that selects the rows, or a formula's condition inside `I()`.
+        derive: derived columns, as under `data.derive` in a job file, such as
+            `{"band": {"expression": "I(pd.cut(age, [0, 50, 70, 110]))"}}`.
+        small_levels: with `merge`, a level that has too few records joins its neighbor, and does not refuse the
+            analysis. The result warns of it. This does not apply to an analysis that imputes.
         labels: how tables and figures name columns, as in a job file.
         levels: the levels of numeric columns, such as `{"dose": [0.5, 1, 2]}`.
         smallest_cell: the fewest records or persons in a cell of an exact study. The default is the charter's.
@@ -45,7 +48,8 @@ class StudyOptions(TypedDict, total=False):
     """
 
     where: str | None
-    derive: Sequence[Mapping[str, Any]] | None
+    derive: Sequence[Mapping[str, Any]] | Mapping[str, Mapping[str, Any]] | None
+    small_levels: Literal["merge"] | None
     labels: Mapping[str, Any] | None
     levels: Mapping[str, Sequence[float]] | None
     smallest_cell: int | None
@@ -220,7 +224,7 @@ class StudyCalls(ABC):
             "technique": "study",
             "data": _given(set=data, where=options.get("where"), derive=options.get("derive")),
             "privacy": self._privacy(data, options),
-            "analyses": analyses,
+            "analyses": [_with_small_levels(one, options.get("small_levels")) for one in analyses],
             **_given(labels=options.get("labels"), levels=options.get("levels"), smallestCell=options.get("smallest_cell")),
         }
         check = self._request("job.check", file=json.dumps(spec, allow_nan=False, ensure_ascii=False))
@@ -299,6 +303,13 @@ def _is_ready(status: Mapping[str, Any], partial: bool) -> bool:
     if status["state"] in ENDED:
         return part_state is None or part_state in ENDED
     return partial and part_state == "completed"
+
+
+def _with_small_levels(analysis: Mapping[str, Any], small_levels: str | None) -> Mapping[str, Any]:
+    """Sets the key in an analysis that has factors or groups. An imputing one cannot merge."""
+    if small_levels is None or analysis.get("impute") not in (None, False) or not {"formula", "by"} & analysis.keys():
+        return analysis
+    return {**analysis, "smallLevels": small_levels}
 
 
 def _given(**keys: Any) -> dict[str, Any]:

@@ -16,7 +16,7 @@ from .rows import with_site_names
 FUNCTIONS = {
     **{"+": "add", "-": "subtract", "*": "multiply", "/": "divide", "^": "power"},
     **{"==": "equal", "!=": "not_equal", "<": "less", "<=": "less_equal", ">": "greater", ">=": "greater_equal"},
-    **{"&": "logical_and", "|": "logical_or"},
+    **{"&": "logical_and", "|": "logical_or", "pmin": "minimum", "pmax": "maximum"},
     **{name: name for name in ("log", "log2", "log10", "log1p", "sqrt", "exp", "abs")},
 }
 # As in R, one operand with this truth value decides, even if the other is missing.
@@ -75,8 +75,25 @@ def _values(expression: Any, data: pandas.DataFrame) -> Any:
     if call == "%in%":
         return (operands[1:] == operands[0]).any(axis=0).astype(float)
     is_missing = numpy.isnan(operands)
+    if call == "is.na":
+        return is_missing[0].astype(float)
+    if call == "ifelse":
+        return numpy.where(is_missing[0], numpy.nan, numpy.where(operands[0] != 0, operands[1], operands[2]))
+    if call == "lookup":
+        table = {at: index for at, index in enumerate(expression["of"][1:]) if index >= 0}
+        return pandas.Series(operands[0]).map(table).to_numpy(dtype=float)
+    if call == "cut":
+        return _find_intervals(operands[0], *expression["of"][1:])
     is_decided = (~is_missing & ((operands != 0) == DECIDING[call])).any(axis=0) if call in DECIDING else False
     return numpy.where(is_missing.any(axis=0) > is_decided, numpy.nan, getattr(numpy, FUNCTIONS[call])(*operands))
+
+
+def _find_intervals(x: Any, is_right_closed: float, includes_end: float, *breaks: float) -> Any:
+    """Returns the index of each number's interval, or NaN."""
+    index = numpy.searchsorted(numpy.array(breaks, dtype=float), x, side="left" if is_right_closed else "right") - 1.0
+    if includes_end:
+        index[x == breaks[0 if is_right_closed else -1]] = 0 if is_right_closed else len(breaks) - 2
+    return numpy.where(numpy.isfinite(x) & (index >= 0) & (index < len(breaks) - 1), index, numpy.nan)
 
 
 def _column(data: pandas.DataFrame, name: str, levels: Sequence[str] | None) -> Any:

@@ -58,7 +58,6 @@ describe("a formula is refused with its position and a remedy", () => {
 		["y ~ log(z, 2)", 5, "log2(x)"],
 		["y ~ factor(x / 2)", 14, "derived column"],
 		["y ~ factor(größe.cm)", 12, "at most 40 integers"],
-		["y ~ C(a, Treatment('hi'))", 5, "relevel()"],
 		["y ~ relevel(factor(grade), ref = 2)", 34, "in quotes"],
 		["y ~ x:offset(z)", 7, "term of its own"],
 		["y ~ x - offset(z)", 9, "cannot be removed"],

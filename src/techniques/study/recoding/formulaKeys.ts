@@ -1,0 +1,106 @@
+/**
+ * Lets `where` and `derive` take the expressions of formulas, inside `I()`. They are translated into SQL before the job is
+ * signed. The marker keeps the two languages apart, because some texts mean other things in each, as `log(x)` does.
+ */
+import { AlthingError } from "../../../../crypto/error.ts";
+import { effectiveSchema, registeredSchemaOf } from "../../../data/derivation/effectiveSchema.ts";
+import type { DerivedColumn } from "../../../data/features/derivationKeys.ts";
+import type { DatasetSchema } from "../../../data/schema.ts";
+import { described } from "../../../jobs/keys/describedRecords.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { findColumn } from "../formula/columns.ts";
+import { describeCode } from "../formula/factors.ts";
+import { isZeroOrOne, requireCondition } from "../formula/numbers.ts";
+import { parseExpression } from "../formula/parse.ts";
+import { compileNumber, factorOf, isFactor } from "../formula/variables.ts";
+import { settingOf } from "../job/analyses.ts";
+import type { StudyJob } from "../job/studyJob.ts";
+import { SqlWriter } from "./sqlText.ts";
+
+const MARKED = /^\s*I\(/;
+
+/**
+ * Returns the job with every marked expression in SQL.
+ * @param own as in `described`
+ * @throws AlthingError `job.invalid`, and as `described`
+ */
+export function translateMarked(job: StudyJob, own: DatasetSchema | undefined): StudyJob {
+	const { set, description, where, derive = [] } = job.data;
+	const texts = [where, ...derive.map((one) => one.expression), ...job.analyses.flatMap((one) => one.where)];
+	if (!texts.some((text) => MARKED.test(text ?? ""))) return job;
+
+	const data = { set, ...(description && { description: registeredSchemaOf(description) }) };
+	const registered = described({ data }, own).data.description;
+	const translated: DerivedColumn[] = [];
+	const findSetting = (): StudySetting => {
+		const schema = effectiveSchema(
+			registered,
+			translated.length > 0 ? { derive: translated } : {},
+			"statistics",
+		);
+		const unlisted = { ...job, levels: undefined, data: { description: schema } };
+		const setting = settingOf(unlisted);
+		// `levels` may also name columns that are derived later.
+		const levels = Object.entries(job.levels ?? {}).filter(([name]) => findColumn(setting, name));
+		return settingOf({ ...unlisted, levels: Object.fromEntries(levels) });
+	};
+	for (const column of derive) {
+		const setting = MARKED.test(column.expression) ? findSetting() : undefined;
+		translated.push(
+			setting ? underKey(`data.derive.${column.name}`, () => translateColumn(column, setting)) : column,
+		);
+	}
+
+	const setting = findSetting();
+	const translate = (key: string, text: string) =>
+		MARKED.test(text) ? underKey(key, () => translateCondition(text, setting)) : text;
+	return {
+		...job,
+		data: {
+			...job.data,
+			...(where !== undefined && { where: translate("data.where", where) }),
+			...(translated.length > 0 && { derive: translated }),
+		},
+		analyses: job.analyses.map((spec, index) => {
+			if (spec.where === undefined) return spec;
+			const conditions = [spec.where].flat().map((text) => translate(`analyses.${index}.where`, text));
+			return { ...spec, where: typeof spec.where === "string" ? conditions[0] : conditions };
+		}),
+	};
+}
+
+function underKey<Result>(key: string, action: () => Result): Result {
+	try {
+		return action();
+	} catch (cause) {
+		if (!(cause instanceof AlthingError)) throw cause;
+		throw new AlthingError("job.invalid", `${key}: ${cause.message}`, { key }, { cause });
+	}
+}
+
+function translateCondition(text: string, setting: StudySetting): string {
+	const node = parseExpression(text, "expression");
+	return new SqlWriter(setting).writeCondition(
+		requireCondition(node, compileNumber(node, setting)).expression,
+	);
+}
+
+/** A number gets the bounds that follow from its columns', unless it states some. */
+function translateColumn(column: DerivedColumn, setting: StudySetting): DerivedColumn {
+	const node = parseExpression(column.expression, "expression");
+	const writer = new SqlWriter(setting);
+	if (isFactor(node, setting)) {
+		const factor = factorOf(node, setting);
+		if (factor.isSite)
+			throw new AlthingError("job.invalid", "site() cannot be a derived column. Write it as a term.");
+		return { ...column, expression: writer.writeFactor(describeCode(factor), factor.levels) };
+	}
+
+	const number = compileNumber(node, setting);
+	if (isZeroOrOne(number) && column.bounds === undefined)
+		return { ...column, expression: writer.writeCondition(number.expression) };
+	const [least, largest] = number.bounds;
+	const hasRange = Number.isFinite(largest - least) && least < largest;
+	const bounds = column.bounds ?? (hasRange ? ([least, largest] as [number, number]) : undefined);
+	return { ...column, expression: writer.writeNumber(number.expression), ...(bounds && { bounds }) };
+}
