@@ -49,6 +49,8 @@ analysis_result <- function(answer, spec, section, about) {
   common <- c(list(kind = answer$kind), about)
   if (!is.null(answer$refused)) {
     refused <- list(code = answer$refused$code, message = paste("The analysis was refused:", printable(answer$refused$reason)))
+    refused$remedy <- plain_analysis(answer$refused[["remedy"]])
+    refused$message <- paste0(refused$message, remedy_line(refused$remedy))
     return(structure(c(common, refused), class = "althing_refused"))
   }
   shown <- shown_answer(answer, section, about$site_names)

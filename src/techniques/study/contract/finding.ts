@@ -31,6 +31,8 @@ export interface Cause {
 	readonly code: string;
 	readonly facts?: Facts;
 	readonly reason?: string;
+	/** The job's view adds the nearest analysis that avoids the cause, with the keys of a job file. `reason` ends with it. */
+	readonly remedy?: Readonly<Record<string, unknown>>;
 }
 
 /** An analysis returns a {@link Finding}. The job's view replaces it with its sentence. */

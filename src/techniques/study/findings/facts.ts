@@ -20,6 +20,8 @@ const subject = name;
 const terms = names;
 /** Absent if ../cohort/countedWarnings.ts has hidden it. */
 const hideableCount = number.optional();
+/** Whether two levels are common, so that `smallLevels: merge` would avoid the refusal. */
+const canMerge = flag.optional();
 
 const GUARD_FACTS = {
 	"study.disclosive/few_units": { smallestCell },
@@ -31,6 +33,7 @@ const GUARD_FACTS = {
 		levels: names,
 		hasMore: flag,
 		comparison: name.optional(),
+		canMerge,
 	},
 	"study.disclosive/rare_combination": { subject, smallestCell },
 	"study.disclosive/rare_value": { subject, smallestCell },
@@ -143,7 +146,7 @@ const SURVIVAL_FACTS = {
 	"study.disclosive/few_at_risk": { stratum: name.optional(), smallestCell },
 	"study.disclosive/curve_sites": { smallestCell, unit },
 	"study.disclosive/curve_cohort": { by: name.optional(), smallestCell, unit },
-	"study.disclosive/curve_groups": { by: name, groups: names, smallestCell, unit },
+	"study.disclosive/curve_groups": { by: name, groups: names, smallestCell, unit, canMerge },
 	"study.disclosive/curve_weights": { group: name, smallestCell },
 	"study.underflow/weights": {},
 	"study.underflow/times": {},
@@ -195,7 +198,7 @@ const SITE_FACTS = {
 const TABLE_ONE_FACTS = {
 	"study.disclosive/table_cohort": { smallestCell },
 	"study.disclosive/table_site": { subject, smallestCell },
-	"study.disclosive/table_group": { subject, smallestCell },
+	"study.disclosive/table_group": { subject, smallestCell, canMerge },
 	"study.withheld/few_values": { smallestCell, guardsMissing: flag },
 	"study.withheld/rare_value": { smallestCell },
 	"study.withheld/small_level": { smallestCell },

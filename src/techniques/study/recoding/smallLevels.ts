@@ -7,7 +7,7 @@ import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Grouping } from "../formula/columns.ts";
-import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 
 const MERGING_SUMS = 2;
 
@@ -178,9 +178,9 @@ function* chooseMerges(
  * two analyses' merged levels differ by holds a level that one of them found common.
  */
 function groupLevels(units: Float64Array, smallestCell: number): number[][] {
-	const common = [...units.keys()].filter((level) => units[level]! >= smallestCell);
-	if (common.length < 2) return [];
+	if (!canMergeLevels(units, smallestCell)) return [];
 
+	const common = [...units.keys()].filter((level) => units[level]! >= smallestCell);
 	const rare = [...units.keys()].filter((level) => isSmall(units[level]!, smallestCell));
 	const byNeighbor = Map.groupBy(rare, (level) => common.findLast((one) => one < level) ?? common[0]!);
 	return [...byNeighbor].map(([neighbor, own]) => [neighbor, ...own].sort((one, other) => one - other));

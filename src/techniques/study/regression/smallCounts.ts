@@ -28,6 +28,11 @@ export function isSmall(count: number, smallestCell: number): boolean {
 	return count > 0 && count < smallestCell;
 }
 
+/** Whether at least two levels would remain once the rare ones have joined common ones. */
+export function canMergeLevels(units: Iterable<number>, smallestCell: number): boolean {
+	return [...units].filter((count) => count >= smallestCell).length >= 2;
+}
+
 /** Returns the fewest units that several cells can have together. A person may be in all of them. */
 export function unitsTogether(cells: readonly number[], hasPersons: boolean): number {
 	return cells.reduce((all, units) => (hasPersons ? Math.max(all, units) : all + units), 0);
@@ -82,6 +87,7 @@ function refuseRareLevels(factor: DesignFactor, units: Float64Array, smallestCel
 		levels: rare.slice(0, MAX_NAMED_LEVELS),
 		hasMore: rare.length > MAX_NAMED_LEVELS,
 		...(comparison !== undefined && { comparison }),
+		canMerge: canMergeLevels(units, smallestCell),
 	});
 }
 

@@ -5,8 +5,9 @@ import { writeSentences } from "../findings/writeSentences.ts";
 import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { addRemedy } from "../remedies/remedies.ts";
 
-/** Writes each finding's sentence, and adds the warnings that follow from the numbers. A second call changes nothing. */
+/** Writes each finding's sentence, and adds the remedies of refusals and the warnings that follow from the numbers. A second call changes nothing. */
 export function showStudyAnswer(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
 	const analyses = answer.analyses.map((one, index) =>
 		addDiagnoses(job, writeSentences(one, kindOf(one).findings), index),
@@ -15,7 +16,7 @@ export function showStudyAnswer(job: ResolvedStudyJob, answer: StudyAnswer): Stu
 }
 
 function addDiagnoses(job: ResolvedStudyJob, answer: AnalysisAnswer, index: number): AnalysisAnswer {
-	if ("refused" in answer) return answer;
+	if ("refused" in answer) return { ...answer, refused: addRemedy(job, index, answer.refused) };
 	const found =
 		kindOf(answer).presentation.diagnose?.(answer, job.analyses[index]!, findBehaviors(job)) ?? [];
 	const added = found.filter(({ code }) => !answer.warnings.some((known) => known.code === code));

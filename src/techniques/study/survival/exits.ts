@@ -7,7 +7,7 @@ import { createFinding, createRefusal } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import { outsideWarnings } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
-import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { checkTimes } from "./chosenTimes.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import type { SurvivalRecords } from "./survivalRecords.ts";
@@ -162,7 +162,12 @@ function guardGroups(
 		throw createRefusal("study.disclosive/curve_cohort", { by: spec.by, ...few });
 	const small = records.groups.filter((_, group) => isSmall(sizes[group]!, smallestCell));
 	if (small.length > 0)
-		throw createRefusal("study.disclosive/curve_groups", { by: spec.by!, groups: small, ...few });
+		throw createRefusal("study.disclosive/curve_groups", {
+			by: spec.by!,
+			groups: small,
+			...few,
+			canMerge: canMergeLevels(sizes, smallestCell),
+		});
 }
 
 /**

@@ -79,7 +79,11 @@ class Study:
         answer = self._analyses[index]
         if "refused" in answer:
             refused = answer["refused"]
-            raise RefusedError(printable(refused["reason"]), code=refused["code"], facts={"job": self.id, "analysis": key})
+            message, facts = printable(refused["reason"]), {"job": self.id, "analysis": key}
+            if "remedy" in refused:
+                message += f"\nIn Python, pass these analyses to node.study(): {printable(repr([refused['remedy']]))}"
+                facts["remedy"] = refused["remedy"]
+            raise RefusedError(message, code=refused["code"], facts=facts)
         summary = self._summary([self._view["sections"][index]])
         return KINDS.get(answer["kind"], Analysis)(self, answer, summary, self._shown[index])
 

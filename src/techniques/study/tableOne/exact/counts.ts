@@ -10,7 +10,7 @@ import { createFinding, createRefusal } from "../../findings/shared.ts";
 import { SITE } from "../../formula/columns.ts";
 import { isBeyondBounds } from "../../regression/farValues.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
-import { isSmall, unitsByPart } from "../../regression/smallCounts.ts";
+import { canMergeLevels, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
 import { leavesOneMissing } from "./fewMissing.ts";
 
@@ -207,7 +207,12 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	const hasSmallGroup = tallies[0]!.hasSmall.includes(true);
 	if (hasSmallGroup && by === SITE)
 		throw createRefusal("study.disclosive/table_site", { subject: by, smallestCell });
-	if (hasSmallGroup) throw createRefusal("study.disclosive/table_group", { subject: by!, smallestCell });
+	if (hasSmallGroup)
+		throw createRefusal("study.disclosive/table_group", {
+			subject: by!,
+			smallestCell,
+			canMerge: canMergeLevels(tallies[0]!.units.flat(), smallestCell),
+		});
 	const reason = createFinding("study.withheld/few_values", {
 		smallestCell,
 		guardsMissing: behaviors.hidesFewMissing,
