@@ -19,6 +19,8 @@ import { studyDisclosure } from "./disclosure.ts";
 import { describeOutdated } from "./imputation/outdated.ts";
 import { kindOf, requireConsistentStudy, studyOf } from "./job/analyses.ts";
 import { analysisTitle } from "./job/analysisText.ts";
+import { translateMarked } from "./job/markedExpressions.ts";
+import { hasNewerExpression } from "./job/newerExpressions.ts";
 import { clustersErrors, hasNewerKind, isReleased } from "./job/released.ts";
 import {
 	boundsOf,
@@ -30,8 +32,6 @@ import {
 } from "./job/studyJob.ts";
 import { BLOCK_ROWS, type StudyPasses } from "./passes/question.ts";
 import { requireFileValidation } from "./performance/validationStudy.ts";
-import { translateMarked } from "./recoding/formulaKeys.ts";
-import { hasNewerExpression } from "./recoding/needsEdition.ts";
 import { presentStudy } from "./results/presentStudy.ts";
 import { showStudyAnswer } from "./results/shownAnswer.ts";
 import { NOISE_TAIL } from "./rounds/noisePlan.ts";

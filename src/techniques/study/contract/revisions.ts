@@ -55,8 +55,6 @@ const FIRST_REVISIONS = {
 	groupsPrivateTimes: 5,
 	/** The answer of a Cox model has a baseline hazard, with which it predicts risks. */
 	estimatesBaselineHazard: 5,
-	/** An analysis may merge its rare levels, and then says so. */
-	mergesSmallLevels: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;

@@ -131,6 +131,9 @@ function built(job: ResolvedStudyJob, index: number, setting: StudySetting): Bui
 			"job.invalid",
 			"A column has the same name, so `weights` could mean either. Rename the analysis.",
 		);
+	// The answer of a released revision would lack the warning that names the merged levels.
+	if (spec.smallLevels !== undefined && findReleasedRevision(job) !== undefined)
+		throw new AlthingError("job.invalid", "`smallLevels` needs revision 5. Set `revision: 5`.");
 	const weightsFrom = weightSource(spec, job.analyses.slice(0, index), setting);
 	if (weightsFrom !== undefined) requireWithin(spec, job.analyses[weightsFrom]!, setting);
 	const mode =

@@ -92,8 +92,6 @@ export function withMerged(setting: StudySetting, merged: Merges = []): StudySet
  */
 function listFactors(kind: AnalysisKind, spec: AnalysisSpec, setting: StudySetting): Grouping[] {
 	if (spec.smallLevels === undefined) return [];
-	if (!setting.behaviors.mergesSmallLevels)
-		throw invalid("`smallLevels` needs revision 5. Remove `revision`.");
 	if ("impute" in spec && spec.impute)
 		throw invalid(
 			"Imputation models each column's own levels, so `smallLevels` cannot be used with `impute`. Merge the levels in a derived column.",

@@ -104,7 +104,7 @@ describe("an expression", { tags: "slow" }, () => {
 		[{ kind: "table_one", by: "site()", columns: ["age"] }, false],
 	])("in %j needs the newest members: %s", (analysis, isNeeded) => {
 		const job = { ...resolveStudy([analysis]), revision: 4 as const };
-		expect(studies.capabilities(job).includes("edition-5")).toBe(isNeeded);
+		expect(studies.capabilities!(job).includes("edition-5")).toBe(isNeeded);
 	});
 });
 
@@ -159,6 +159,9 @@ describe("smallLevels: merge", { tags: "slow" }, () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
 		expect(() => resolveStudy(merging, { privacy })).toThrow("Remove `smallLevels`");
 		expect(() => resolveStudy([{ ...merging[2], impute: true }])).toThrow("derived column");
+		expect(() => studies.resolved({ ...resolveStudy(merging), revision: 4 }, undefined)).toThrow(
+			"revision 5",
+		);
 	});
 
 	it("passes the trial, unless other sums separate the rare level from its neighbor", async () => {

@@ -55,6 +55,19 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 		["grid_interval", cox("age", { baseline: "common", step: 10 }), { baseline: "common" }],
 		["knots", glm("days ~ ns(age, 3)", { where: "days < 35" }), { formula: "days ~ age" }],
 		["site_term", glm("days ~ site() + I(age > 87)"), { formula: "days ~ I(age > 87) + strata(site())" }],
+		["curve_sites", curves("site()", { where: "days < 40" }), {}],
+		["curve_cohort", curves("route", { where: "days < 25" }), {}],
+		[
+			"knots",
+			glm("days ~ ns(as.numeric(pmax(age, 88)), 3)"),
+			{ formula: "days ~ as.numeric(pmax(age, 88))" },
+		],
+		[
+			"outcome_cells",
+			{ kind: "multinomial", formula: "route ~ died + I(age > 87)", where: COMMON },
+			{ formula: "route ~ died" },
+		],
+		["outcome_levels", { kind: "ordinal", formula: "cut(days, c(0, 300, 600, 900)) ~ age + months" }, {}],
 	])("for %s in %j", (variant, analysis, change) => {
 		const job = resolveStudy([analysis]);
 		const answer = answerStudy(job);
@@ -75,6 +88,21 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 			reason: expect.stringMatching(/missing values\.$/),
 		});
 	});
+});
+
+it("the line for an expression without a finite range defines a column", { tags: "slow" }, () => {
+	const line = /derive: (.*)$/;
+	const summarize = (column: string, data = {}) =>
+		resolveStudy([{ kind: "table_one", columns: [column] }], { data });
+	expect.assertions(1);
+	try {
+		summarize("days / age");
+	} catch (error) {
+		const derive = parse(line.exec((error as Error).message)![1]!);
+		expect(answerStudy(summarize("value", { derive })).analyses[0]).toMatchObject({
+			rows: [{ overall: { count: 600 } }],
+		});
+	}
 });
 
 it.each([

@@ -13,9 +13,9 @@ import { describeCode } from "../formula/factors.ts";
 import { isZeroOrOne, requireCondition } from "../formula/numbers.ts";
 import { parseExpression } from "../formula/parse.ts";
 import { compileNumber, factorOf, isFactor } from "../formula/variables.ts";
-import { settingOf } from "../job/analyses.ts";
-import type { StudyJob } from "../job/studyJob.ts";
-import { SqlWriter } from "./sqlText.ts";
+import { SqlWriter } from "../recoding/sqlText.ts";
+import { settingOf } from "./analyses.ts";
+import type { StudyJob } from "./studyJob.ts";
 
 const MARKED = /^\s*I\(/;
 

@@ -7,8 +7,8 @@ import { parseExpression, parseFormula } from "../formula/parse.ts";
 import { FACTOR_FUNCTIONS } from "../formula/spellings.ts";
 import { isCall, type Syntax } from "../formula/syntax.ts";
 import { tokensOf } from "../formula/tokens.ts";
-import type { StudyJob } from "../job/studyJob.ts";
-import { listColumnTexts } from "./computedColumns.ts";
+import { listColumnTexts } from "../recoding/computedColumns.ts";
+import type { StudyJob } from "./studyJob.ts";
 
 const RELEASED_FACTORS = [...FACTOR_FUNCTIONS, "relevel"];
 const RELEASED_CALCULATIONS = ["I", "log", "log2", "log10", "log1p", "sqrt", "exp", "abs"];
@@ -29,7 +29,6 @@ export function hasNewerExpression({ analyses, data: { description } }: StudyJob
 	return analyses.some((spec) => {
 		const { formula, offset } = spec as { readonly formula?: string; readonly offset?: string };
 		return (
-			spec.smallLevels !== undefined ||
 			!listColumnTexts(spec).every(isColumn) ||
 			(formula !== undefined && isNewerText(formula, () => Object.values(parseFormula(formula)))) ||
 			(offset !== undefined &&
