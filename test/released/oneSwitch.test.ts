@@ -54,7 +54,14 @@ const FEATURE_KEY =
 const VALIDATION_KEY =
 	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
 /** The keys of the methods that analyses have gained. */
-const METHOD_KEYS = ["analyses.smallLevels", "analyses.link", "analyses.skewed", "analyses.fisher"];
+const METHOD_KEYS = [
+	"analyses.smallLevels",
+	"analyses.order",
+	"analyses.proportionalOddsTest",
+	"analyses.link",
+	"analyses.skewed",
+	"analyses.fisher",
+];
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 	it("one capability, and no protocol version", () => {
