@@ -29,6 +29,27 @@ class TestFits(unittest.TestCase):
         self.assertEqual((fit.pearson_chi2, fit.df_resid, fit.pearson_dispersion), (2680, 670, 4))
         assert_allclose(STUDY["odds"].pearson_dispersion, float("nan"))
 
+    def test_reads_theta(self) -> None:
+        job = copy.deepcopy(JOB)
+        for theta, expected in [((2.5, 0.25), (2.5, 0.25)), ((None, None), (float("inf"), float("nan")))]:
+            job["answer"]["analyses"][0]["theta"] = dict(zip(("estimate", "standardError"), theta))
+            fit = quietly(job)["odds"]
+            assert_allclose((fit.theta, fit.theta_se), expected)
+        assert_allclose(STUDY["odds"].theta, float("nan"))
+
+    def test_predicts_with_the_inverse_link(self) -> None:
+        job = copy.deepcopy(JOB)
+        answer = job["answer"]["analyses"][0]
+        del answer["ratio"]
+        answer.update(family="gamma", link="inverse")
+        fit = quietly(job)["odds"]
+        linear = fit.predict(NEW, "link", se_fit=True)
+        means = 1 / linear["fit"].where(linear["fit"] > 0)
+        found = fit.predict(NEW, "response", se_fit=True)
+        self.assertTrue(means.notna().any())
+        assert_allclose(found["fit"], means)
+        assert_allclose(found["se_fit"], linear["se_fit"] * means**2)
+
     def test_predicts_as_r_does(self) -> None:
         for name, scale in [("odds", "response"), ("size", "response"), ("hazards", "link")]:
             found = STUDY[name].predict(NEW, scale, se_fit=True)
