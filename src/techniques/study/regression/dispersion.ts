@@ -9,8 +9,8 @@ import type { StudySetting } from "../contract/table.ts";
 import type { Design } from "../formula/types.ts";
 import { hasScale } from "./dispersedFamilies.ts";
 import type { Contribution } from "./families.ts";
-import type { FittedGlm } from "./glmFit.ts";
 import { type GlmModel, rowReader, valuesAt } from "./glmModel.ts";
+import type { Solution } from "./newton.ts";
 import { preciseSum } from "./preciseSum.ts";
 import { MAX_THETA_SUMS } from "./theta.ts";
 
@@ -70,7 +70,15 @@ export function* measureDispersion(
 }
 
 /** Returns the residuals of a fit without random intercepts. */
-export function findResiduals({ model, solution, residualDegrees }: FittedGlm): Residuals {
+export function findResiduals({
+	model,
+	solution,
+	residualDegrees,
+}: {
+	readonly model: GlmModel;
+	readonly solution: Solution;
+	readonly residualDegrees: number;
+}): Residuals {
 	return {
 		degreesOfFreedom: residualDegrees,
 		deviance: 2 * model.weightUnit * Math.abs(solution.logLikelihood),
