@@ -9,7 +9,7 @@ const STUDIES = "src/techniques/study";
 const NOT_IN_STATES = [
 	"findings/**",
 	"{held,job,kinds,models,passes,presentation,results,trial}/**",
-	"*/{kind,section,clusterSection,wideBounds}.ts",
+	"*/{kind,section,clusterSection,componentSection,wideBounds}.ts",
 	"!(privateRegression)/report.ts",
 	"{cox,glm}/model.ts",
 	"{disclosure,technique,workerTasks}.ts",
@@ -24,7 +24,8 @@ const NOT_IN_STATES = [
 	"rounds/{noisePlan,replay,studyState}.ts",
 ];
 /** The functions and constants with such text in other files. */
-const DECLARATIONS_NOT_IN_STATES = /reveal|^foresee|^(contradictionOf|EXCLUDED_RECORDS|SURV_USAGE)$/i;
+const DECLARATIONS_NOT_IN_STATES =
+	/reveal|^foresee|^(contradictionOf|findRandomConflict|EXCLUDED_RECORDS|SURV_USAGE)$/i;
 const MIN_WORDS = 4;
 
 interface SyntaxNode {

@@ -55,6 +55,7 @@ const VALIDATION_KEY =
 	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
 /** The keys of the methods that analyses have gained. */
 const METHOD_KEYS = [
+	"analyses.clusterEffects",
 	"analyses.smallLevels",
 	"analyses.order",
 	"analyses.proportionalOddsTest",

@@ -5,6 +5,7 @@ import type { Cause } from "./finding.ts";
 export type * from "./counts.ts";
 export type * from "./estimates.ts";
 export type * from "./fits.ts";
+export type * from "./randomEffects.ts";
 export type * from "./siteResults.ts";
 export type * from "./summaries.ts";
 

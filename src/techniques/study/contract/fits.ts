@@ -3,6 +3,7 @@ import type { Counted } from "./counts.ts";
 import type { Estimate, HypothesisTest } from "./estimates.ts";
 import type { Remark } from "./finding.ts";
 import type { ModelTerms, ProportionalHazards } from "./modelTerms.ts";
+import type { ClusterEffects, VarianceComponents } from "./randomEffects.ts";
 
 export interface Coefficient extends Estimate {
 	/** As R names it, such as `(Intercept)`, `stageII` or `age:armB`. */
@@ -102,6 +103,10 @@ export interface GlmFit extends Fit {
 	readonly nullDeviance?: number;
 	readonly aic?: number;
 	readonly randomIntercepts?: RandomIntercepts;
+	/** Present instead of `randomIntercepts` with random slopes, with two levels, or with a grouping such as `clinic:arm`. */
+	readonly varianceComponents?: VarianceComponents;
+	/** One for each group whose clusters have public names, from revision 5. */
+	readonly clusterEffects?: readonly ClusterEffects[];
 	/** With `strata(site())`, the number of organizations that have an intercept of their own. None is among the coefficients. */
 	readonly siteStrata?: number;
 }

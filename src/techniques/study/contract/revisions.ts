@@ -55,6 +55,10 @@ const FIRST_REVISIONS = {
 	groupsPrivateTimes: 5,
 	/** The answer of a Cox model has a baseline hazard, with which it predicts risks. */
 	estimatesBaselineHazard: 5,
+	/** A linear model with random intercepts takes the sums of one with random slopes. */
+	searchesComponents: 5,
+	/** The answer has the organizations' random effects, unless the job says otherwise. */
+	reportsSiteEffects: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;

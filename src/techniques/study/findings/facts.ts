@@ -89,6 +89,27 @@ const CLUSTER_FACTS = {
 	},
 };
 
+/** A group is named as in the formula, such as `clinic:region`. */
+const COMPONENT_FACTS = {
+	"study.disclosive/level_small_site": { group: name, smallestCell },
+	"study.disclosive/level_small_clusters": { group: name, smallestCell, minClusters: number },
+	"study.disclosive/slope_small_cells": { group: name, smallestCell, minClusters: number },
+	"study.disclosive/slope_few_persons": { group: name, slope: name, smallestCell },
+	"study.disclosive/levels_nearly_equal": { inner: name, outer: name, minShared: number },
+	"study.too_few_records/level": { group: name },
+	"study.too_few_records/level_residuals": { group: name, effects: number, hasPerson: flag, smallestCell },
+	"study.not_nested": { inner: name, outer: name },
+	"study.collinear/levels": { inner: name, outer: name },
+	"study.collinear/components": {},
+	"study.not_converged/components": {},
+	"study.not_converged/near_maximum": {},
+	"study.singular/components": {},
+	"study.few_clusters/level": { group: name, clusters: number },
+	"study.model_errors/components": {},
+	"study.withheld/small_cluster": { smallestCell },
+	"study.advice/simpler_model": { formula: name, dropsReml: flag },
+};
+
 const FIT_FACTS = {
 	"study.outcome/out_of_range": { outcome: name, family },
 	"study.outcome/fractional": { outcome: name, family },
@@ -255,6 +276,7 @@ const NOISE_FACTS = {
 export const FACTS = {
 	...GUARD_FACTS,
 	...CLUSTER_FACTS,
+	...COMPONENT_FACTS,
 	...FIT_FACTS,
 	...COHORT_FACTS,
 	...SURVIVAL_FACTS,

@@ -3,6 +3,7 @@ import type { Cause, Finding, FindingTable, Remark, Warning } from "../contract/
 import { FACTS, type SharedSentences } from "./facts.ts";
 import { CLUSTER_SENTENCES } from "./sentences/clusters.ts";
 import { COHORT_SENTENCES } from "./sentences/cohort.ts";
+import { COMPONENT_SENTENCES } from "./sentences/components.ts";
 import { FIT_SENTENCES } from "./sentences/fits.ts";
 import { GUARD_SENTENCES } from "./sentences/guards.ts";
 import { IMPUTATION_SENTENCES } from "./sentences/imputation.ts";
@@ -16,6 +17,7 @@ import { defineFindings, StudyRefusal, withAdvice, writeSentence } from "./table
 export const SENTENCES: SharedSentences = {
 	...GUARD_SENTENCES,
 	...CLUSTER_SENTENCES,
+	...COMPONENT_SENTENCES,
 	...FIT_SENTENCES,
 	...COHORT_SENTENCES,
 	...SURVIVAL_SENTENCES,

@@ -8,6 +8,7 @@ import { withImputation } from "../imputation/imputedKind.ts";
 import { clusterReveals } from "../mixed/clusterDisclosures.ts";
 import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
 import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
+import { withComponents } from "../mixed/withComponents.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
@@ -74,7 +75,7 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	loadReport: async () => (await import("./report.ts")).glmReport,
 };
 
-export const glmKind = withImputation(ofCompleteRecords, glmDesign);
+export const glmKind = withImputation(withComponents(ofCompleteRecords), glmDesign);
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {
 	if (hasScale(spec.family)) return describeScaleSums(withFamily(spec, setting), setting);
@@ -97,6 +98,6 @@ function checkedTerm(spec: StatedGlm, setting: StudySetting): ClusterTerm | unde
 		return term;
 	throw new AlthingError(
 		"job.invalid",
-		"`reml` applies only to the gaussian family with random intercepts. Remove it.",
+		"`reml` applies only to the gaussian family with random effects. Remove it.",
 	);
 }

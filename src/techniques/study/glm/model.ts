@@ -27,7 +27,9 @@ export const glmAsModel: KindModel<StatedGlm, GlmFit> = {
 	}),
 };
 
-function describeClusters({ randomIntercepts, family }: GlmFit): string[] {
+function describeClusters({ randomIntercepts, varianceComponents, family }: GlmFit): string[] {
+	if (varianceComponents !== undefined)
+		return ["Predictions are for a new cluster whose random effects are 0, as with re.form = NA in lme4."];
 	if (randomIntercepts === undefined) return [];
 	return [
 		"Predictions are for a new cluster whose random intercept is 0, as with re.form = NA in lme4. No cluster's own intercept is used.",

@@ -14,6 +14,7 @@ import { decimalsOf, fixed } from "../presentation/numbers.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 import { clusterMethod, clusterNotes, clusterTables } from "./clusterSection.ts";
+import { describeComponentMethod, listComponentNotes, listComponentTables } from "./componentSection.ts";
 
 const REGRESSIONS = {
 	gaussian: "linear",
@@ -34,13 +35,17 @@ export const glmPresentation: KindPresentation<StatedGlm, GlmFit> = {
 	section: (fit, context) =>
 		fitSection(fit, context, {
 			outcomeClause: levelClause(fit.eventLevel),
-			tables: clusterTables(fit),
+			tables: [...clusterTables(fit), ...listComponentTables(fit, context)],
 			measures: [...describeFit(fit), ...describeTheta(fit), ...describeDispersion(fit, context)],
-			notes: [...(fit.link === "inverse" ? [INVERSE_LINK] : []), ...clusterNotes(fit)],
+			notes: [
+				...(fit.link === "inverse" ? [INVERSE_LINK] : []),
+				...clusterNotes(fit),
+				...listComponentNotes(fit),
+			],
 		}),
 	method(fit, context) {
 		const how = context.isPrivate ? " by noisy Newton steps that bound each record's influence" : "";
-		return `fitted the ${REGRESSIONS[fit.family]} regression ${fit.formula}${describeLink(fit)}${how}${clusterMethod(fit)}${fitText(fit, context)}`;
+		return `fitted the ${REGRESSIONS[fit.family]} regression ${fit.formula}${describeLink(fit)}${how}${clusterMethod(fit)}${describeComponentMethod(fit, context)}${fitText(fit, context)}`;
 	},
 	diagnose: diagnoseDispersion,
 	sortSites: sortSiteCoefficients,
@@ -61,6 +66,7 @@ export const glmCells: SmallCells<GlmFit> = {
 
 function formatTitle(fit: GlmFit | undefined): string {
 	if (fit === undefined) return "Regression";
+	if (fit.varianceComponents) return "Linear mixed model";
 	return `${capitalized(REGRESSIONS[fit.family])} regression${describeLink(fit)}${fit.randomIntercepts ? " with random intercepts" : ""}`;
 }
 

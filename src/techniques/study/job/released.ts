@@ -7,7 +7,7 @@ import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { splineCalls } from "../formula/splines.ts";
 import { isCall } from "../formula/syntax.ts";
-import { hasClusterTerm } from "../mixed/clusterTerm.ts";
+import { hasClusterTerm, hasComponents } from "../mixed/clusterTerm.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
 import type { StudyJob } from "./studyJob.ts";
 
@@ -25,7 +25,7 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
 /** Keys that those kinds have gained since. */
-const NEWER_KEYS = ["smallLevels", "link", "skewed", "fisher"];
+const NEWER_KEYS = ["clusterEffects", "smallLevels", "link", "skewed", "fisher"];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */
 export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
@@ -33,9 +33,19 @@ export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
 }
 
 function isNewer(spec: StudyJob["analyses"][number]): boolean {
-	if (!KINDS_OF_0_4.includes(spec.kind)) return true;
+	if (!KINDS_OF_0_4.includes(spec.kind) || hasNewerRandomTerms(spec)) return true;
 	if ("family" in spec && hasScale(spec.family)) return true;
 	return Object.entries(spec).some(([key, value]) => value !== undefined && NEWER_KEYS.includes(key));
+}
+
+function hasNewerRandomTerms(spec: object): boolean {
+	try {
+		return "formula" in spec && hasComponents(spec.formula as string);
+	} catch (error) {
+		// Building the analysis reports this, with the analysis's name.
+		if (hasCode(error, "job.invalid")) return false;
+		throw error;
+	}
 }
 
 /** Whether release 0.3 reads the study. */

@@ -6,6 +6,7 @@ import { callsIn, findErrorClusters, findLocalStrata } from "../formula/clusterC
 import { parseFormula } from "../formula/parse.ts";
 import { isCall } from "../formula/syntax.ts";
 import { type ClusterTerm, clusterTermOf } from "./clusterTerm.ts";
+import { listComponentHeadlines } from "./componentDisclosures.ts";
 
 const CONSTANT = "the part of the log likelihood that depends on the outcomes and weights alone";
 
@@ -73,7 +74,8 @@ export function clusterHeadlines(models: readonly Model[], setting: StudySetting
 		({ clusters, formula }) => (clusters === "intercepts" && clusterTermOf(formula, setting)) || [],
 	);
 	const calls = models.flatMap((model) => clusterCallsReveal(model, setting));
-	return [...new Set([...terms.map(headlineOf), ...calls.map(({ headline }) => headline)])];
+	const components = models.flatMap((model) => listComponentHeadlines(model, setting));
+	return [...new Set([...terms.map(headlineOf), ...components, ...calls.map(({ headline }) => headline)])];
 }
 
 function headlineOf({ cluster, column, isRandom }: ClusterTerm): string {

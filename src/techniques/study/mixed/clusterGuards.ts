@@ -13,7 +13,7 @@ import { TermRefusal } from "../regression/refusedTerm.ts";
 import { isSmall, refuseManyParameters } from "../regression/smallCounts.ts";
 import type { Cluster } from "./clusterTerm.ts";
 
-const FEW_CLUSTERS = 10;
+export const FEW_CLUSTERS = 10;
 const SMALL_STRATUM = 20;
 
 /**

@@ -1,11 +1,11 @@
-/** Splits the term that gives each cluster an intercept, such as `(1 | person)` or `strata(site())`, off a formula. */
+/** Splits the terms that give each cluster an effect, such as `(1 | person)` or `strata(site())`, off a formula. */
 
 import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { requireClusterColumn } from "../formula/clusterCalls.ts";
 import { findColumn } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
-import { invalid, isCall, type Syntax, textOf } from "../formula/syntax.ts";
+import { invalid, isCall, type Syntax, type SyntaxOf, textOf } from "../formula/syntax.ts";
 import { type Token, tokensOf } from "../formula/tokens.ts";
 
 /** All rows of a cluster are at one organization. */
@@ -24,16 +24,34 @@ export function hasClusterTerm(predictors: Syntax): boolean {
 	return candidatesIn(predictors).length > 0;
 }
 
-/** @throws AlthingError `job.invalid` for several such terms, a random slope or another grouping */
+type Bar = SyntaxOf<"group"> & { readonly operand: SyntaxOf<"binary"> };
+
+/** Returns the random terms of a formula's right side. */
+export function listBars(predictors: Syntax): Bar[] {
+	return candidatesIn(predictors).filter(isBar);
+}
+
+/** Whether a formula's random terms are more than the intercepts of one name. randomTerms.ts reads those. */
+export function hasComponents(formula: string): boolean {
+	return listBars(parseFormula(formula).predictors).some(
+		({ operand: { left, operator, right } }, at) =>
+			at > 0 ||
+			operator === "||" ||
+			textOf(left) !== "1" ||
+			right.kind === "binary" ||
+			right.kind === "group",
+	);
+}
+
+/**
+ * Returns undefined for a formula without such a term, or with {@link hasComponents}.
+ * @throws AlthingError `job.invalid` for strata beside another such term, or for another grouping
+ */
 export function clusterTermOf(formula: string, setting: StudySetting): ClusterTerm | undefined {
 	const term = onlyCandidate(formula);
 	if (term === undefined) return undefined;
 
-	if (term.kind === "group" && term.operand.kind === "binary") {
-		const { left, right } = term.operand;
-		if (textOf(left) !== "1") throw invalid(left, NO_SLOPES);
-		return { ...clusterOf(right, setting), isRandom: true };
-	}
+	if (isBar(term)) return { ...clusterOf(term.operand.right, setting), isRandom: true };
 	if (textOf(term) === "strata(site())") return { cluster: "site", isRandom: false };
 	const advice =
 		"A glm takes only strata(site()) or a column of clusters, so write another column as a term.";
@@ -52,22 +70,21 @@ export function groupingName(formula: string): string | undefined {
 }
 
 function groupsIn(term: Syntax): Syntax {
-	if (term.kind === "group" && term.operand.kind === "binary") return term.operand.right;
+	if (isBar(term)) return term.operand.right;
 	return term.kind === "call" && term.args.length === 1 ? term.args[0]!.value : term;
 }
 
-/** Returns the formula of a `glm` with blanks for that term, so that errors still point to the right character. */
+/** Returns the formula of a `glm` with blanks for those terms, so that errors still point to the right character. */
 export function sharedFormula(formula: string): string {
-	const term = onlyCandidate(formula);
-	if (term === undefined) return formula;
-
 	const tokens = tokensOf(formula, "formula");
-	const first = tokens.findIndex(({ position }) => position === term.position);
-	const before = tokens[first - 1]!;
-	const start = before.value === "+" ? before.position : term.position;
-	const end = closingOf(tokens.slice(first)).position;
-	const characters = [...formula].fill(" ", start - 1, end);
-	if (before.value !== "+") characters[start - 1] = "1";
+	const characters = [...formula];
+	for (const term of listCandidates(formula)) {
+		const first = tokens.findIndex(({ position }) => position === term.position);
+		const before = tokens[first - 1]!;
+		const start = before.value === "+" ? before.position : term.position;
+		characters.fill(" ", start - 1, closingOf(tokens.slice(first)).position);
+		if (before.value !== "+") characters[start - 1] = "1";
+	}
 	return characters.join("");
 }
 
@@ -76,27 +93,35 @@ export function formulaOfTerms(formula: string, { clusters }: ClusterUse): strin
 	return clusters === "intercepts" ? sharedFormula(formula) : formula;
 }
 
-const ONE_GROUPING =
-	"A model takes one grouping, so crossed and nested effects are not supported. For persons within organizations, write site() + (1 | person).";
-const NO_SLOPES =
-	"Random slopes are not supported. Write (1 | site) or (1 | person), or let an effect vary between organizations with `kind: meta_analysis`.";
+function listCandidates(formula: string): Syntax[] {
+	const terms = candidatesIn(parseFormula(formula).predictors);
+	if (terms.length === 1 || terms.every(isBar)) return terms;
+	throw invalid(
+		terms[1]!,
+		"A glm takes strata() only once, and not beside random terms. For persons within organizations, write site() + (1 | person).",
+	);
+}
 
 function onlyCandidate(formula: string): Syntax | undefined {
-	const [term, second] = candidatesIn(parseFormula(formula).predictors);
-	if (second !== undefined) throw invalid(second, ONE_GROUPING);
-	return term;
+	const [term] = listCandidates(formula);
+	return hasComponents(formula) ? undefined : term;
+}
+
+function isBar(node: Syntax): node is Bar {
+	return (
+		node.kind === "group" && node.operand.kind === "binary" && ["|", "||"].includes(node.operand.operator)
+	);
 }
 
 /** Returns the added terms that have the form `(a | b)` or `strata(...)`. */
 function candidatesIn(node: Syntax): Syntax[] {
 	if (node.kind === "binary" && node.operator === "+") return [node.left, node.right].flatMap(candidatesIn);
 	if (node.kind === "binary" && node.operator === "-") return candidatesIn(node.left);
-	const isBar = node.kind === "group" && node.operand.kind === "binary" && node.operand.operator === "|";
-	return isBar || isCall(node, "strata") ? [node] : [];
+	return isBar(node) || isCall(node, "strata") ? [node] : [];
 }
 
-function clusterOf(node: Syntax, setting: StudySetting): Omit<ClusterTerm, "isRandom"> {
-	if (node.kind === "binary") throw invalid(node, ONE_GROUPING);
+/** @throws AlthingError `job.invalid` unless the node names the organization, the person or a column of clusters */
+export function clusterOf(node: Syntax, setting: StudySetting): Omit<ClusterTerm, "isRandom"> {
 	if (textOf(node) === "site()") return { cluster: "site" };
 	const name = node.kind === "name" ? node.name : undefined;
 	if (name !== undefined && name === setting.personColumn) return { cluster: "person" };

@@ -1,37 +1,26 @@
 /** A GLM in which each cluster has an intercept: a random one, or except for persons a fixed one. */
 
 import { AlthingError } from "../../../../crypto/error.ts";
-import { log, log1p } from "../../../statistics/elementary.ts";
-import { multiplyVector, sandwich } from "../../../statistics/matrices.ts";
+import { log } from "../../../statistics/elementary.ts";
 import type { ExactAnalysis, ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { GlmFit } from "../contract/answer.ts";
-import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { adviseRefusal, createFinding, createRefusal } from "../findings/shared.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { adviseRefusal, createFinding } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
-import { findColumn } from "../formula/columns.ts";
 import type { Design, DesignOptions } from "../formula/types.ts";
-import { describeMeans } from "../regression/columnMeans.ts";
 import { countDispersionSums, findResiduals, measureDispersion } from "../regression/dispersion.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
-import {
-	fitLength,
-	fitModel,
-	guardGlm,
-	MAX_FIT_SUMS,
-	profileLikelihood,
-	uncentering,
-} from "../regression/glmFit.ts";
-import { type GlmModel, lossSize, solve } from "../regression/glmModel.ts";
+import { fitLength, fitModel, guardGlm, MAX_FIT_SUMS, profileLikelihood } from "../regression/glmFit.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
 import { clusterGuardSums } from "../regression/localGuards.ts";
-import { preciseSum } from "../regression/preciseSum.ts";
-import { waldTable } from "../regression/wald.ts";
-import { countRandomClusters, countStrata, randomWarnings, strataWarnings } from "./clusterGuards.ts";
-import { type Cluster, type ClusterTerm, groupingName, sharedFormula } from "./clusterTerm.ts";
-import { findConditionalResiduals } from "./conditionalResiduals.ts";
-import { fitCounts } from "./countIntercepts.ts";
+import { countEffectWords, MAX_EFFECT_SUMS } from "./clusterEffects.ts";
+import { countStrata, strataWarnings } from "./clusterGuards.ts";
+import { type ClusterTerm, groupingName, sharedFormula } from "./clusterTerm.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
-import { fitLinear, linearLength } from "./linearIntercepts.ts";
+import { linearLength } from "./linearIntercepts.ts";
+import { findRandomConflict, sumConstant } from "./randomFit.ts";
+import { fitRandomIntercepts } from "./randomIntercepts.ts";
+import { readLevels } from "./randomTerms.ts";
 import { stratifiedModel } from "./siteStrata.ts";
 
 /** Returns the keys of the same model without its cluster term. */
@@ -53,18 +42,25 @@ export function clusteredGlm(
 	const event = design.response.levels && { eventLevel: design.response.levels[1] };
 	const isLinear = term.isRandom && spec.family === "gaussian";
 	const terms = design.terms.length;
+	const grouping = term.isRandom ? readLevels(stated.formula, setting)[0]!.grouping : undefined;
+	const effectWords = grouping ? countEffectWords([grouping], 1, spec, setting) : 0;
 	return {
 		maxSums:
 			MAX_FIT_SUMS +
 			MAX_SEARCH_SUMS +
 			2 +
 			clusterGuardSums(design) +
+			(effectWords > 0 ? MAX_EFFECT_SUMS : 0) +
 			countDispersionSums(spec.family, design, setting),
 		// A precise sum may take two words for each value.
-		maxLength: Math.max(fitLength(design) + 2 * (terms + 3), isLinear ? 2 * linearLength(terms) : 0),
+		maxLength: Math.max(
+			fitLength(design) + 2 * (terms + 3),
+			isLinear ? 2 * linearLength(terms) : 0,
+			effectWords,
+		),
 		*steps(weights) {
-			const fit = term.isRandom
-				? yield* fitRandom(spec, design, term.cluster, setting)
+			const fit = grouping
+				? yield* fitRandomIntercepts(spec, design, grouping, setting)
 				: yield* fitStrata(spec, design, setting, weights);
 			return { kind: "glm", family: spec.family, ...event, ...fit, formula: stated.formula };
 		},
@@ -89,14 +85,7 @@ function contradictionOf(
 
 	const instead =
 		cluster !== "person" ? `write ${strata}` : "remove the term: errors are clustered by person";
-	if (design.errorClusters !== undefined)
-		return "Random intercepts have model errors only. Keep either them or cluster().";
-	if (spec.errors === "robust")
-		return `Random intercepts have model errors only. Remove \`errors\`, or ${instead}.`;
-	if (spec.ridge) return `Random intercepts do not take a penalty. Remove \`ridge\`, or ${instead}.`;
-	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
-		return `Random intercepts do not take propensity weights. Remove \`weights\`, or ${instead}.`;
-	return undefined;
+	return findRandomConflict(spec, design, setting, instead);
 }
 
 type Fitted = Omit<GlmFit, "kind" | "family">;
@@ -146,86 +135,4 @@ function* withinStrata<Result>(
 		if (!isRefusal(error, "study.collinear")) throw error;
 		throw adviseRefusal(error, [createFinding("study.advice/within_strata", { column })]);
 	}
-}
-
-function* fitRandom(
-	spec: GlmSpec,
-	design: Design,
-	cluster: Cluster,
-	setting: StudySetting,
-): Steps<ExactSum, Fitted> {
-	const model = yield* guardGlm({ ...spec, errors: "model" }, design, setting);
-	const { data, family } = model;
-	const clusters = yield* countRandomClusters(model, cluster);
-	const pooled = yield* solve(model);
-	if (!family && Math.abs(pooled.logLikelihood) < 1e-20 * lossSize(model))
-		throw createRefusal("study.outcome/random_perfect_fit");
-
-	const isRestricted = !family && spec.reml !== false;
-	const fit = family
-		? yield* fitCounts({ model, cluster, clusters }, pooled)
-		: yield* fitLinear({ model, pooled, cluster, clusters, isRestricted });
-	// A linear fit has measured its likelihood with weights of mean 1.
-	const constant = (yield* sumConstant(model)) - (family ? 0 : (data.records * log(model.weightUnit)) / 2);
-
-	const pooledDeviance = 2 * model.weightUnit * Math.abs(pooled.logLikelihood);
-	const pearson = yield* measureDispersion(
-		model,
-		findConditionalResiduals(model, fit, cluster, pooledDeviance),
-	);
-
-	const toOwnScale = uncentering(model);
-	const estimates = multiplyVector(toOwnScale, fit.beta);
-	estimates[0]! += model.shift;
-	const terms = data.design.terms.map(({ name }) => name);
-	const { standardDeviation, residualVariance } = fit;
-	const between = standardDeviation * standardDeviation;
-	const within = residualVariance ?? latentVariance(model);
-	const logLikelihood = fit.logLikelihood + constant;
-	const randomIntercepts = {
-		cluster,
-		...(design.grouping !== undefined && { column: design.grouping }),
-		clusters,
-		method: isRestricted ? "reml" : "ml",
-		standardDeviation,
-		intraclassCorrelation: between / (between + within),
-	} as const;
-	return {
-		formula: design.formula,
-		records: data.records,
-		dropped: data.dropped,
-		...(setting.hasPersons && { persons: data.units }),
-		...waldTable(terms, estimates, sandwich(toOwnScale, fit.covariance), { hasRatio: !!family }),
-		errors: "model",
-		...(family?.ratio && { ratio: family.ratio }),
-		references: data.design.references,
-		...describeMeans(data),
-		warnings: [...data.warnings, ...randomWarnings(randomIntercepts, data)],
-		randomIntercepts,
-		dispersion: residualVariance ?? 1,
-		...pearson,
-		logLikelihood,
-		aic: 2 * (terms.length + (family ? 1 : 2) - logLikelihood),
-	};
-}
-
-/** The variance within clusters, on the scale of the linear predictor (Nakagawa, Johnson and Schielzeth, 2017). */
-function latentVariance({ family, data }: GlmModel): number {
-	return family?.ratio === "odds" ? (Math.PI * Math.PI) / 3 : log1p(1 / data.response.mean);
-}
-
-/** Returns the part of the log likelihood that no parameter changes. */
-function* sumConstant({ data, family }: GlmModel): Steps<ExactSum, number> {
-	const isZero = !data.design.weights && (!family || family.ratio === "odds");
-	if (isZero) return 0;
-
-	const local = (table: StudyTable) => {
-		const { rows, y, weight } = data.frameOf(table);
-		let sum = 0;
-		for (let row = 0; row < rows; row++)
-			sum += family ? family.saturated(y[row]!, weight[row]!) : log(weight[row]!) / 2;
-		return Float64Array.of(sum);
-	};
-	const span = 32 * data.records * (family && family.ratio !== "odds" ? data.weight.mean : 1);
-	return (yield* preciseSum({ name: "constant", length: 1, span, local }, data.organizations)).total[0]!;
 }

@@ -1,7 +1,20 @@
-/** The Pearson residuals of a model with random intercepts, given each cluster's most likely intercept, as in lme4. */
+/** Each cluster's most likely intercept in a model of counts, and the Pearson residuals given it, as in lme4. */
+
+import type { Scans } from "../contract/scan.ts";
 import type { Residuals, SquareResidual } from "../regression/dispersion.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
-import { contributionOf, modeFrom, overClusters, type Passes, type Rows, sumsAt } from "./clusters.ts";
+import { indexClusters } from "../regression/localClusters.ts";
+import type { Modes } from "./clusterEffects.ts";
+import {
+	contributionOf,
+	modeFrom,
+	overClusters,
+	type Passes,
+	type Rows,
+	scanClusters,
+	scanSite,
+	sumsAt,
+} from "./clusters.ts";
 import type { Cluster } from "./clusterTerm.ts";
 import type { RandomFit } from "./deviationSearch.ts";
 
@@ -15,8 +28,7 @@ export function findConditionalResiduals(
 	cluster: Cluster,
 	deviance: number,
 ): Residuals {
-	// The prior competes with the weights as they are.
-	const own = { ...model, weightUnit: 1, maxExpected: model.maxExpected * model.weightUnit };
+	const own = withOwnWeights(model);
 	return {
 		degreesOfFreedom: model.data.records - beta.length - 1,
 		deviance,
@@ -25,6 +37,23 @@ export function findConditionalResiduals(
 				addSquares(own, standardDeviation, square, totals),
 			),
 	};
+}
+
+/** Describes the intercepts of organizations, or of the clusters of a column. */
+export function describeModes(model: GlmModel, { beta, standardDeviation }: RandomFit): Modes {
+	const own = withOwnWeights(model);
+	const start = () => findMode(own, standardDeviation);
+	function* find(): Scans<number[][]> {
+		if (model.data.design.grouping === undefined) return [[yield* scanSite(own, beta, start())]];
+		const modes = yield* scanClusters(own, beta, yield* indexClusters(own.data, "grouping"), start);
+		return modes.map((mode) => [mode]);
+	}
+	return { sizes: [standardDeviation || 1], find };
+}
+
+/** The prior competes with the weights as they are. */
+function withOwnWeights(model: GlmModel): GlmModel {
+	return { ...model, weightUnit: 1, maxExpected: model.maxExpected * model.weightUnit };
 }
 
 function* addSquares(

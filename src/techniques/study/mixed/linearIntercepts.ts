@@ -1,3 +1,4 @@
+/** The linear model with random intercepts of revisions 1 to 4. Later ones use componentSearch.ts. */
 import { log, log1p } from "../../../statistics/elementary.ts";
 import {
 	addOuterProduct,
@@ -22,6 +23,7 @@ import {
 	RESOLVED_PIVOT,
 	searchDeviation,
 } from "./deviationSearch.ts";
+import { findFirstBasis, readEstimates } from "./leastSquares.ts";
 
 const MAX_RELATIVE_DEVIATION = 1e5;
 
@@ -41,19 +43,10 @@ export function linearLength(terms: number): number {
 
 /** @throws AlthingError `study.collinear`, `study.not_converged` */
 export function* fitLinear(problem: LinearProblem): Steps<ExactSum, RandomFit> {
-	const { beta, basis, logLikelihood } = problem.pooled;
-	const start = bordered(basis, beta.length, 1 / Math.sqrt(2 * Math.abs(logLikelihood)));
 	return yield* searchDeviation(
-		yield* evaluate(problem, 1, start, "intercepts start"),
+		yield* evaluate(problem, 1, findFirstBasis(problem.pooled), "intercepts start"),
 		MAX_RELATIVE_DEVIATION,
 	);
-}
-
-/** Appends a row and a column that are zero except for their corner. */
-function bordered(square: Float64Array, size: number, corner: number): Float64Array {
-	const larger = new Float64Array((size + 1) * (size + 1));
-	for (let i = 0; i < size; i++) larger.set(square.subarray(i * size, (i + 1) * size), i * (size + 1));
-	return larger.fill(corner, -1);
 }
 
 /** @param basis upper triangular, and whitens the previous A */
@@ -107,7 +100,10 @@ function* evaluate(
 		rounding: rounding * HEADROOM * Math.sqrt(records),
 		isResolved,
 		move: (to, share, nextName) => evaluate(problem, deviation + share * (to - deviation), next, nextName),
-		fitAt: (at) => ({ ...estimatesOf(problem, next, degrees, at), logLikelihood }),
+		fitAt(at) {
+			const { variance, ...estimates } = readEstimates(problem, next, degrees);
+			return { ...estimates, standardDeviation: at * Math.sqrt(variance), logLikelihood };
+		},
 	};
 }
 
@@ -157,23 +153,4 @@ function logDeterminant(basis: Float64Array, first: Float64Array, second: Float6
 		for (let j = 0; j < block; j++) orders[2] -= first[i * size + j]! * first[i * size + j]!;
 	}
 	return orders;
-}
-
-/** The last column of the basis that whitens A is (-coefficients, 1) over the root of the residual sum of squares. */
-function estimatesOf(
-	{ model, pooled }: LinearProblem,
-	basis: Float64Array,
-	degrees: number,
-	deviation: number,
-) {
-	const terms = pooled.beta.length;
-	const corner = basis.at(-1)!;
-	const variance = 1 / (corner * corner * degrees);
-	const root = pooled.basis.map((_, at) => basis[at + Math.floor(at / terms)]!);
-	return {
-		beta: pooled.beta.map((value, j) => value - basis[j * (terms + 1) + terms]! / corner),
-		covariance: multiply(root, transpose(root)).map((entry) => entry * variance),
-		standardDeviation: deviation * Math.sqrt(variance),
-		residualVariance: variance * model.weightUnit,
-	};
 }

@@ -10,7 +10,7 @@ import { SITE } from "../formula/columns.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, quotedName, type Syntax, textOf } from "../formula/syntax.ts";
 import { type RefusedTerm, TermRefusal } from "../regression/refusedTerm.ts";
-import { clusterTermOf, hasClusterTerm } from "./clusterTerm.ts";
+import { clusterTermOf, hasClusterTerm, hasComponents } from "./clusterTerm.ts";
 
 interface Keys extends ClusterUse {
 	readonly formula?: string;
@@ -77,7 +77,8 @@ function adviseNearest(spec: Keys, refused: RefusedTerm, setting: StudySetting):
 
 function findChangedKey(spec: Keys, refused: RefusedTerm, formula: string) {
 	if (spec.clusters === "baselines" && refused === "site") return "per_site_baseline";
-	return spec.reml !== undefined && !formula.includes("(1 |") ? "no_reml" : "none";
+	const isMixed = formula.includes("(1 |") || hasComponents(formula);
+	return spec.reml !== undefined && !isMixed ? "no_reml" : "none";
 }
 
 /** Strata absorb a term that describes the clusters. No sum has shown whether there is one, so the user must choose. */
@@ -112,7 +113,7 @@ function isRefused(
 }
 
 function isRandom(node: Syntax): boolean {
-	return node.kind === "binary" && node.operator === "|";
+	return node.kind === "binary" && ["|", "||"].includes(node.operator);
 }
 
 /** Whether it is a random term, or strata of clusters alone. */
@@ -158,7 +159,7 @@ function prune(node: Syntax, isRemoved: (node: Syntax) => boolean): Syntax | und
 		const operand = prune(node.operand, isRemoved);
 		return operand && { ...node, operand };
 	}
-	if (node.kind !== "binary" || node.operator === "|") return node;
+	if (node.kind !== "binary" || isRandom(node)) return node;
 
 	const left = prune(node.left, isRemoved);
 	if (node.operator === "^")

@@ -51,12 +51,18 @@ export const glmKeys = z.strictObject({
 		)
 		.optional(),
 	formula: text.describe(
-		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A column under the schema's `clusters` can have `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
+		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A linear model also takes random slopes and two nested levels, as in `(age | person)` or `(1 | site/person)`. A column under the schema's `clusters` can have `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
 	),
 	reml: z
 		.boolean()
 		.describe(
-			"Whether a linear model with random intercepts is fitted by restricted maximum likelihood, which is the default. Set it to false to compare the likelihoods of models with different terms.",
+			"Whether a linear model with random effects is fitted by restricted maximum likelihood, which is the default. Set it to false to compare the likelihoods of models with different terms.",
+		)
+		.optional(),
+	clusterEffects: z
+		.boolean()
+		.describe(
+			"Whether the result has the predicted random effects of named clusters. By default it has those of organizations. True adds those of a column of clusters that the schema also lists as a category, and false leaves out all.",
 		)
 		.optional(),
 	weights: weightsKey.optional(),

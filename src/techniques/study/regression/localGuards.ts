@@ -18,7 +18,7 @@ const MANY_CLUSTERS = 10;
 /** With fewer, clustered errors are known to be too small (Cameron and Miller, 2015). */
 const RELIABLE_CLUSTERS = 30;
 /** Bounds the sums that an organization holds for all its random intercepts at once, at a usual number of nodes. */
-const MAX_HELD_SUMS = 2 ** 22;
+export const MAX_HELD_SUMS = 2 ** 22;
 const USUAL_NODES = 32;
 
 /** Returns the most sums that these guards take. */
@@ -75,7 +75,7 @@ export function* guardErrorClusters(
 	return { ...data, errorClusters: { column, clusters }, warnings: [...data.warnings, ...warnings] };
 }
 
-function clustersThatHideScores(parameters: number): number {
+export function clustersThatHideScores(parameters: number): number {
 	return Math.max(MANY_CLUSTERS, parameters + 2);
 }
 

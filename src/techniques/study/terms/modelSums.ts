@@ -2,7 +2,8 @@
 import type { AnalysisSpec, SpecWithKind, SumsItem } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { clusterHeadlines } from "../mixed/clusterDisclosures.ts";
-import { clusterTermOf, formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { formulaOfTerms } from "../mixed/clusterTerm.ts";
+import { showsOwnEffects } from "../mixed/componentDisclosures.ts";
 import { usesSite } from "../regression/fitDisclosures.ts";
 
 /** @param addition a noun phrase for what this kind reveals beyond a model's sums */
@@ -13,8 +14,7 @@ export function discloseAsModel(addition?: string): SumsItem {
 function showsOwnTotals({ spec, kind }: SpecWithKind, setting: StudySetting): boolean {
 	const model = { ...(spec as AnalysisSpec & { formula: string }), clusters: kind.clusters };
 	if (usesSite(formulaOfTerms(model.formula, model))) return true;
-	const term = kind.clusters === "intercepts" ? clusterTermOf(model.formula, setting) : undefined;
-	return term?.cluster === "site" && term.isRandom;
+	return showsOwnEffects(model, setting);
 }
 
 function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySetting): string {

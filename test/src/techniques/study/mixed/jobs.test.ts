@@ -66,11 +66,7 @@ describe("a cluster term", () => {
 
 describe("before approval, a study refuses", () => {
 	it.each([
-		["y ~ x + (1 | site) + (1 | person)", {}, "crossed and nested"],
-		["y ~ x + (1 | site/person)", {}, "crossed and nested"],
 		["y ~ x + strata(site()) + (1 | person)", {}, "site() + (1 | person)"],
-		["y ~ x + (x | site)", {}, "Random slopes"],
-		["y ~ x + (1 + x | person)", {}, "Random slopes"],
 		["y ~ x + (1 | ward)", {}, "Write (1 | site()) or (1 | id)"],
 		["y ~ x * (1 | site)", {}, "term of its own"],
 		["y ~ x + strata(ward)", {}, "only strata(site())"],
