@@ -62,6 +62,11 @@ const METHOD_KEYS = [
 	"analyses.link",
 	"analyses.skewed",
 	"analyses.fisher",
+	"analyses.standardize",
+	"analyses.restrictedMean",
+	"analyses.competing",
+	"analyses.splitAt",
+	"analyses.splitTerms",
 ];
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {

@@ -1,8 +1,9 @@
 /** The results of regression models. */
+import type { Standardized } from "./contrasts.ts";
 import type { Counted } from "./counts.ts";
 import type { Estimate, HypothesisTest } from "./estimates.ts";
 import type { Remark } from "./finding.ts";
-import type { ModelTerms, ProportionalHazards } from "./modelTerms.ts";
+import type { Expression, ModelTerms, ProportionalHazards, TermTest } from "./modelTerms.ts";
 import type { ClusterEffects, VarianceComponents } from "./randomEffects.ts";
 
 export interface Coefficient extends Estimate {
@@ -59,6 +60,8 @@ export interface Fit extends Counted, ModelTerms {
 	readonly logLikelihood?: number;
 	/** Present if the fit pools several imputed copies. */
 	readonly imputation?: Imputation;
+	/** Present with the key `standardize`, unless a warning says why not. */
+	readonly standardized?: Standardized;
 }
 
 /** Pearson's estimate of the dispersion of counts. The numbers are null if there are too few degrees of freedom. */
@@ -124,13 +127,30 @@ export interface RandomIntercepts {
 	readonly intraclassCorrelation: number;
 }
 
+/**
+ * A stratum's cumulative hazard H at one of the fit's `times`. For a record with the terms x, the logarithm of its own
+ * cumulative hazard has the variance `variance` / H² + (x − `means`)ᵀ covariance (x − `means`).
+ */
+export interface TimedHazard {
+	readonly time: number;
+	/** It counts the events up to the time, so it is more precise than the line between the stratum's points. */
+	readonly cumulative: number;
+	readonly variance: number;
+	/** Each term's risk-weighted mean among those at risk, averaged over the hazard up to the time. */
+	readonly means: readonly number[];
+}
+
 /** A cumulative hazard that is linear between its points, and starts from 0 at time 0. */
 export interface StratumHazard {
 	/** Such as `stage=II`. Absent without `strata()`. */
 	readonly stratum?: string;
+	/** Present with `stratum` in an exact study. A record is in the stratum if all of these are 1. */
+	readonly conditions?: readonly Expression[];
 	/** Ascending. The last is the end of the follow-up. Empty if the stratum has too few events. */
 	readonly times: readonly number[];
 	readonly cumulative: readonly number[];
+	/** For each of the fit's `times` that the stratum's follow-up reaches. */
+	readonly atTimes?: readonly TimedHazard[];
 }
 
 /** A record's risk by time t is 1 - exp(-H(t) exp(linear predictor - `center`)), with the H of its stratum. */
@@ -155,6 +175,15 @@ export interface CoxFit extends Fit {
 	readonly proportionalHazards?: ProportionalHazards;
 	/** Present from revision 5, unless the model has too many strata or imputed copies. */
 	readonly baselineHazard?: FittedBaseline;
+	/** Those of the key `times` that passed the guards. */
+	readonly times?: readonly number[];
+	/** Present in a Fine-Gray model: the levels of the competing events. The ratios are then subdistribution hazard ratios. */
+	readonly competing?: readonly string[];
+	/**
+	 * Present with `splitAt`. Each coefficient of these terms is replaced by one for each period, named as in `age:(0,90]`
+	 * and `age:(90,Inf)`. A term's test is that its coefficients are the same in all periods.
+	 */
+	readonly split?: { readonly times: readonly number[]; readonly terms: readonly TermTest[] };
 }
 
 export interface Propensity extends Fit {

@@ -112,5 +112,5 @@ export interface AnalysisKind<
 	/** Whether its formula may have `Surv(start, stop, event)`. */
 	readonly takesStart?: true;
 	/** Returns how many further fits keep their matrices until it ends, if it refits its model. The plan reserves memory for them. */
-	countRefits?(spec: Spec, setting: StudySetting): number;
+	countRefits?(spec: Spec, setting: StudySetting): number | undefined;
 }

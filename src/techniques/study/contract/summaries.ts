@@ -1,4 +1,5 @@
 /** The results that describe a cohort: curves and Table 1. */
+import type { GroupComparison, GroupContrast } from "./contrasts.ts";
 import type { Counted } from "./counts.ts";
 import type { Estimate, HypothesisTest } from "./estimates.ts";
 import type { Remark } from "./finding.ts";
@@ -42,6 +43,10 @@ export interface KaplanMeier extends CurveAnalysis {
 	readonly eventLevel?: string;
 	readonly curves: readonly SurvivalCurve[];
 	readonly logRank?: HypothesisTest;
+	/** Compares one minus the survival at each of `times`. Present with several groups, in an exact study from revision 5. */
+	readonly riskContrasts?: readonly GroupContrast[];
+	/** Present with `restrictedMean`. A group whose follow-up ends earlier has null. */
+	readonly restrictedMeans?: GroupComparison;
 }
 
 export interface CumulativeIncidence extends CurveAnalysis {

@@ -1,5 +1,6 @@
 /** The analysis `cox`. */
 
+import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
@@ -11,14 +12,19 @@ import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { privateCox } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
+import { withStandardization } from "../risks/withStandardization.ts";
 import { listModelSets } from "../summedSets.ts";
 import { planBaseline } from "../survival/baselineHazard.ts";
 import { exactCox } from "../survival/cox.ts";
+import { EXACT_KEYS } from "../survival/coxAdditions.ts";
 import { coxDesignOf, coxModelOf } from "../survival/coxModel.ts";
+import { coxFindings } from "../survival/findings.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
+import { addSets, describeAddedSums } from "./addedSums.ts";
 import { coxAsModel } from "./model.ts";
 import { coxCells, coxPresentation } from "./section.ts";
+import { coxAveraging } from "./standardization.ts";
 
 declare module "../contract/answer.ts" {
 	interface ResultsByKind {
@@ -31,21 +37,35 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	budgetWeight: 4,
 	columns: (spec, setting) => coxDesignOf(spec, setting).columns,
 	needs: (spec, setting) => needsOf(coxDesignOf(spec, setting), setting),
-	private: (spec, setting, bounds) => privateCox(spec, coxDesignOf(spec, setting), setting, bounds),
+	private(spec, setting, bounds) {
+		const key = EXACT_KEYS.find((one) => spec[one] !== undefined);
+		if (key === undefined) return privateCox(spec, coxDesignOf(spec, setting), setting, bounds);
+		throw new AlthingError(
+			"job.invalid",
+			`\`${key}\` has no differentially private form in a Cox model. Remove it, or set privacy.mechanism to none.`,
+		);
+	},
+	findings: coxFindings,
 	foresee: (spec, setting, prospect) => foreseeIntervals(coxDesignOf(spec, setting), prospect),
 	exact: (spec, setting) => exactCox(spec, setting, { predicts: true, copies: countCopies(spec) }),
-	reveals: (spec, setting) => [...listFitSums(spec, setting), ...listBaselineSums(spec, setting)],
+	reveals: (spec, setting) => [
+		...listFitSums(spec, setting),
+		...listBaselineSums(spec, setting),
+		...describeAddedSums(spec, setting),
+	],
 	disclosedAs: discloseAsModel(),
-	summed: (spec, setting) => listModelSets(coxDesignOf(spec, setting), spec, setting),
+	summed: (spec, setting) => addSets(listModelSets(coxDesignOf(spec, setting), spec, setting), spec, setting),
 	clusters: "baselines",
 	takesStart: true,
+	// Periods multiply both the rows and the terms.
+	countRefits: ({ splitAt }) => splitAt && 2 * (splitAt.length + 1) ** 2,
 	smallCells: coxCells,
 	presentation: coxPresentation,
 	model: coxAsModel,
 	loadReport: async () => (await import("./report.ts")).coxReport,
 };
 
-export const coxKind = withImputation(ofCompleteRecords, coxDesignOf);
+export const coxKind = withImputation(withStandardization(ofCompleteRecords, coxAveraging), coxDesignOf);
 
 function countCopies(spec: CoxSpec & Imputing): number {
 	return imputingOf(spec)?.copies ?? 1;
@@ -81,8 +101,12 @@ export function listFitSums(spec: CoxSpec, setting: StudySetting): string[] {
 						`at every step, the risk-weighted sum of every term over each interval's events and over its censorings (each has at least ${setting.smallestCell} records or persons, but the sums can single out one with a rare level and reveal its values)`,
 					]
 			: [
-					"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
-					"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
+					...(spec.competing
+						? []
+						: [
+								"the number of pairs of records whose order of events is known, and of those that the model orders correctly",
+								"how many participants stream their records, in which case the numbers of pairs cover only the others, possibly one organization",
+							]),
 					// Since revision 4 it goes on contributing, and ../disclosure.ts states what that shows.
 					...(setting.behaviors.containsStreamingLimits
 						? []

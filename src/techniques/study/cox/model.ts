@@ -16,6 +16,12 @@ const LATE_ENTRY =
 	"Risks are for a record that is followed from time 0, and whose terms keep their values until the horizon.";
 
 export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
+	findObstacle({ competing, split }) {
+		if (competing !== undefined)
+			return "A Fine-Gray model has no baseline hazard to predict with. For each group's risk, use a cumulative_incidence analysis.";
+		if (split === undefined) return undefined;
+		return "With `splitAt`, a record has another score in each period. Fit the model without it, and put the terms that change in strata().";
+	},
 	describe(fit, spec, setting) {
 		const baseline = fit.baselineHazard?.strata.some(({ times }) => times.length > 0)
 			? fit.baselineHazard

@@ -1,7 +1,8 @@
 /** The section and the methods sentence of a Cox model. */
 
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import { capitalized } from "../../../jobs/results/presentation.ts";
+import { listText } from "../../../jobs/results/methods.ts";
+import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { type Context, levelClause } from "../presentation/context.ts";
@@ -14,9 +15,10 @@ import {
 } from "../presentation/fitSection.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import { listLateEventWarnings } from "../presentation/lateEvents.ts";
-import { testText } from "../presentation/numbers.ts";
+import { fixed, pText, testText } from "../presentation/numbers.ts";
 import { diagnoseRidge } from "../presentation/ridgeWarning.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
+import { namePeriods } from "../survival/splitFollowUp.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 
 const BASELINES: Record<CoxFit["method"], string> = {
@@ -26,15 +28,16 @@ const BASELINES: Record<CoxFit["method"], string> = {
 };
 
 export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
-	title: () => "Proportional hazards regression",
+	title: (fit) => (fit?.competing ? "Fine-Gray regression" : "Proportional hazards regression"),
 	plainName: () => "survival regression",
 	section: (fit, context) =>
 		fitSection(fit, context, {
 			outcomeClause: levelClause(fit.eventLevel),
-			summary: [baselineText(fit)],
+			summary: [baselineText(fit), ...describeAdditions(fit)],
+			tables: tabulateChanges(fit),
 			measures: describeFit(fit),
 		}),
-	method: (fit, context) => `fitted ${coxText(fit, context)}${fitText(fit, context)}`,
+	method: (fit, context) => `fitted ${coxText(fit, context)}${describePeriods(fit)}${fitText(fit, context)}`,
 	statesEvents: true,
 	sectionWarnings: (_, context) => listLateEventWarnings(context),
 	diagnose: (fit, spec) => [...diagnoseRidge(fit, spec), ...diagnoseBaseline(fit)],
@@ -65,17 +68,49 @@ function baselineText({ method, clusterStrata }: CoxFit): string {
 	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
 }
 
-function describeFit({ concordance, logLikelihood, method, imputation, tests = [] }: CoxFit): string[] {
+function describeAdditions({ competing, split }: CoxFit): string[] {
+	return [
+		...(competing
+			? [
+					`Competing events: ${competing.map((level) => `"${level}"`).join(", ")}. The ratios are those of the subdistribution hazard.`,
+				]
+			: []),
+		...(split ? [`The follow-up is split into the periods ${listText(namePeriods(split))}.`] : []),
+	];
+}
+
+function tabulateChanges({ split }: CoxFit): PrintedTable[] {
+	const rows = (split?.terms ?? []).flatMap(({ term, test }) =>
+		test ? [[term, fixed(test.statistic, 2), test.degreesOfFreedom.join(", "), pText(test.pValue)]] : [],
+	);
+	const title = "Wald tests of equal hazard ratios in all periods";
+	return rows.length === 0 ? [] : [{ title, columns: ["Term", "Statistic", "df", "p"], rows }];
+}
+
+function describeFit({
+	concordance,
+	logLikelihood,
+	method,
+	imputation,
+	competing,
+	tests = [],
+}: CoxFit): string[] {
 	return [
 		...describeMeasures([
 			["concordance", concordance, 3],
 			["log partial likelihood", logLikelihood, 1],
 		]),
-		...(method === "stratified" && concordance === undefined && !imputation
+		...(method === "stratified" && concordance === undefined && !imputation && !competing
 			? ["There is no concordance: it needs comparable pairs, and every organization's records in memory."]
 			: []),
 		...tests.map((test) => `${capitalized(test.name)} test: ${testText(test)}.`),
 	];
+}
+
+function describePeriods({ split }: CoxFit): string {
+	if (split === undefined) return "";
+	const terms = listText(split.terms.map(({ term }) => term));
+	return `, with hazard ratios of ${terms} for each of the periods ${listText(namePeriods(split))}`;
 }
 
 function coxText(fit: CoxFit, context: Context): string {
@@ -91,5 +126,7 @@ function coxText(fit: CoxFit, context: Context): string {
 		method === "stratified"
 			? `stratified by ${clusterStrata ? countedText(clusterStrata) : "organization"}`
 			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
+	if (fit.competing)
+		return `the Fine-Gray model ${formula} with ${listText([...fit.competing])} as competing, ${baseline}${horizonText(context)}, with Kaplan-Meier weights for censoring within each stratum (treated as known), using Efron's method for ties`;
 	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using Efron's method for ties`;
 }

@@ -16,11 +16,13 @@ import { countDispersionSums } from "../regression/dispersion.ts";
 import { describeDispersionSum, describeScaleSums, glmReveals } from "../regression/fitDisclosures.ts";
 import { exactGlm, glmDesign, withFamily } from "../regression/glm.ts";
 import { glmKeys, type StatedGlm } from "../regression/keys.ts";
+import { withStandardization } from "../risks/withStandardization.ts";
 import { listModelSets } from "../summedSets.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
 import { checkFamily, requireBasicFamily } from "./familyLimits.ts";
 import { glmAsModel } from "./model.ts";
 import { glmCells, glmPresentation } from "./section.ts";
+import { glmAveraging } from "./standardization.ts";
 
 declare module "../contract/answer.ts" {
 	interface ResultsByKind {
@@ -75,7 +77,7 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	loadReport: async () => (await import("./report.ts")).glmReport,
 };
 
-export const glmKind = withImputation(withComponents(ofCompleteRecords), glmDesign);
+export const glmKind = withImputation(withStandardization(withComponents(ofCompleteRecords), glmAveraging), glmDesign);
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {
 	if (hasScale(spec.family)) return describeScaleSums(withFamily(spec, setting), setting);

@@ -33,7 +33,8 @@ function rankOf(key: string): number {
 }
 
 function valueText(value: unknown): string {
-	if (Array.isArray(value)) return value.join(", ");
+	if (Array.isArray(value))
+		return value.map((one) => (isMapping(one) ? `{${valueText(one)}}` : one)).join(", ");
 	if (typeof value !== "object" || value === null) return String(value);
 	return Object.entries(value)
 		.map(([key, one]) => `${key} = ${isMapping(one) ? `{${valueText(one)}}` : one}`)

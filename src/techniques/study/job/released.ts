@@ -25,7 +25,7 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
 /** Keys that those kinds have gained since. */
-const NEWER_KEYS = ["clusterEffects", "smallLevels", "link", "skewed", "fisher"];
+const NEWER_KEYS = ["clusterEffects", "smallLevels", "link", "skewed", "fisher", "standardize", "restrictedMean", "competing", "splitAt", "splitTerms"];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */
 export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
@@ -34,6 +34,7 @@ export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
 
 function isNewer(spec: StudyJob["analyses"][number]): boolean {
 	if (!KINDS_OF_0_4.includes(spec.kind) || hasNewerRandomTerms(spec)) return true;
+	if (spec.kind === "cox" && "times" in spec && spec.times !== undefined) return true;
 	if ("family" in spec && hasScale(spec.family)) return true;
 	return Object.entries(spec).some(([key, value]) => value !== undefined && NEWER_KEYS.includes(key));
 }

@@ -1,10 +1,12 @@
 /** The analysis `kaplan_meier`. */
+import { AlthingError } from "../../../../crypto/error.ts";
 import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { AnalysisKind, Need, SumsItem } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { foreseeKaplanMeier, privateKaplanMeier } from "../privateSurvival/privateKaplanMeier.ts";
 import { listCurveSets } from "../summedSets.ts";
+import { curveFindings } from "../survival/findings.ts";
 import { exactKaplanMeier } from "../survival/kaplanMeier.ts";
 import { type CurveKeys, type KaplanMeierSpec, kaplanMeierKeys } from "../survival/survivalKeys.ts";
 import { type SurvivalRecords, survivalRecordsOf } from "../survival/survivalRecords.ts";
@@ -28,7 +30,14 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	columns: (spec, setting) => survivalRecordsOf(spec, setting).columns,
 	needs: (spec, setting) => curveNeeds(survivalRecordsOf(spec, setting)),
 	exact: exactKaplanMeier,
-	private: privateKaplanMeier,
+	private(spec, setting, bounds) {
+		if (spec.restrictedMean === undefined) return privateKaplanMeier(spec, setting, bounds);
+		throw new AlthingError(
+			"job.invalid",
+			"`restrictedMean` has no differentially private form. Remove it, or set privacy.mechanism to none.",
+		);
+	},
+	findings: curveFindings,
 	foresee: foreseeKaplanMeier,
 	reveals: (spec, setting) =>
 		curvesReveal(spec, setting, `whether it ended in ${spec.event} or was censored`),

@@ -6,6 +6,7 @@ import type { KaplanMeier } from "../contract/answer.ts";
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { COUNTS, eventRows, fieldRows, pointRows, testRows } from "../presentation/commonRows.ts";
 import { type Context, labelOf, withUnit } from "../presentation/context.ts";
+import { listComparisonRows } from "../presentation/contrastTables.ts";
 import { pStatement, timeText } from "../presentation/numbers.ts";
 import { shownGroupEvents } from "../presentation/smallCells.ts";
 import { atRiskTexts, type Curves, groupLabel, lastTime, riskTimes, weightNotes } from "./section.ts";
@@ -54,7 +55,10 @@ export function curveFigures(
 	);
 }
 
-function curveRows({ curves, logRank }: KaplanMeier, context: Context): TidyRow[] {
+function curveRows(
+	{ curves, logRank, riskContrasts = [], restrictedMeans }: KaplanMeier,
+	context: Context,
+): TidyRow[] {
 	return [
 		...curves.flatMap((curve) => [
 			...pointRows(curve, "survival"),
@@ -64,5 +68,7 @@ function curveRows({ curves, logRank }: KaplanMeier, context: Context): TidyRow[
 			}),
 		]),
 		...testRows(logRank),
+		...listComparisonRows("risk", { estimates: [], contrasts: riskContrasts }),
+		...(restrictedMeans ? listComparisonRows("restrictedMean", restrictedMeans) : []),
 	];
 }

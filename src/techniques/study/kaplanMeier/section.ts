@@ -6,6 +6,7 @@ import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { type Context, groupTitle, type SectionBody, withUnit } from "../presentation/context.ts";
+import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import { listLateEventWarnings } from "../presentation/lateEvents.ts";
 import {
@@ -145,9 +146,12 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 				? [`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}: ${testText(logRank)}.`]
 				: []),
 		],
-		tables: [medians, atRisk, estimates("Survival in percent (95% CI)", 1)].filter(
-			({ rows }) => rows.length > 0,
-		),
+		tables: [
+			medians,
+			atRisk,
+			estimates("Survival in percent (95% CI)", 1),
+			...listContrastTables(result, context),
+		].filter(({ rows }) => rows.length > 0),
 		notes: [
 			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
 			...hiddenNotes(medians.rows, context),
@@ -155,6 +159,27 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 			...weightNotes(context),
 		],
 	};
+}
+
+function listContrastTables(
+	{ by, time, riskContrasts, restrictedMeans }: KaplanMeier,
+	context: Context,
+): PrintedTable[] {
+	const layout = {
+		timeTitle: withUnit(time, context),
+		label: (group: string) => (by === undefined ? "All records" : groupTitle(by, group, context)),
+	};
+	return [
+		...tabulateContrasts(riskContrasts ?? [], { ...layout, title: "Comparison of risks", isPercent: true }),
+		...tabulateEstimates(restrictedMeans?.estimates ?? [], {
+			...layout,
+			title: "Restricted mean time without the event",
+		}),
+		...tabulateContrasts(restrictedMeans?.contrasts ?? [], {
+			...layout,
+			title: "Comparison of restricted means",
+		}),
+	];
 }
 
 /** Gives the events of all groups together, if those of every group are hidden. */
@@ -182,7 +207,18 @@ function survivalMethod(result: KaplanMeier, context: Context): string {
 	const variance = isWeighted ? "a robust variance (the infinitesimal jackknife)" : "Greenwood's variance";
 	const bands = context.isPrivate ? "pointwise bands" : `pointwise log-log bands from ${variance}`;
 	const test = isWeighted ? "weighted log-rank test with a robust variance" : "log-rank test";
-	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}` : ""}`;
+	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}` : ""}${describeContrasts(result)}`;
+}
+
+function describeContrasts({ riskContrasts, restrictedMeans }: KaplanMeier): string {
+	const end = restrictedMeans?.estimates[0]?.time;
+	const parts = [
+		...(riskContrasts ? ["risk differences and risk ratios"] : []),
+		...(end === undefined ? [] : [`the restricted mean time without the event up to ${timeText(end)}`]),
+	];
+	return parts.length === 0
+		? ""
+		: `. From the curves, we derived ${parts.join(", and ")}, with Wald intervals`;
 }
 
 /** States the grid, the horizon and the weights. */

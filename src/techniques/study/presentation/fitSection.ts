@@ -25,7 +25,9 @@ function errorsText({ errors, errorClusters }: Pick<Fit, "errors" | "errorCluste
 }
 
 /** Such as `Odds ratio`. */
-export function effectName({ ratio }: Pick<Fit, "ratio">): string {
+export function effectName(fit: Pick<Fit, "ratio">): string {
+	if ("competing" in fit) return "Subdistribution hazard ratio";
+	const { ratio } = fit;
 	return ratio === undefined ? "Coefficient" : `${capitalized(ratio)} ratio`;
 }
 

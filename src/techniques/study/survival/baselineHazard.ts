@@ -6,6 +6,7 @@ import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { FittedBaseline, StratumHazard } from "../contract/fits.ts";
 import { isRefusal } from "../findings/table.ts";
+import { combinations } from "../formula/contrasts.ts";
 import { listSharedStrata } from "../formula/strata.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
@@ -28,18 +29,20 @@ export const MAX_BASELINE_SUMS = MAX_INTERVAL_SUMS + 1;
 const MAX_ALL_BINS = 2000;
 const MIN_BINS = 16;
 /** An interval's events, their weight, the risk of those followed in it, and for tied events their own risk. */
-const INTERVAL_VALUES = 4;
+export const INTERVAL_VALUES = 4;
 /** The span of a sum, per record. */
 const SPAN = 256;
 /** The largest rounding error of an interval's risk, as a share of it. */
 const MAX_ROUNDING = 1e-4;
 
 /**
- * Returns undefined if the model takes no sums for a baseline: its grid already gives one, or it has too many strata.
+ * Returns undefined if the model takes no sums for a baseline: its grid already gives one, it has too many strata, or it
+ * has competing events or periods, with which it does not predict.
  * @param copies the number of imputed copies that are fitted side by side, or 1
  */
 export function planBaseline({ spec, setting, design }: CoxModel, copies: number): BaselinePlan | undefined {
 	if (!setting.behaviors.estimatesBaselineHazard || spec.step !== undefined) return undefined;
+	if (spec.competing !== undefined || spec.splitAt !== undefined) return undefined;
 
 	const { names, findStratum } = listSharedStrata(design);
 	const strata = Math.max(1, names.length);
@@ -71,7 +74,7 @@ export function* tryIntervals(
 }
 
 /** Returns the linear predictor, with the offset, of the mean record. */
-function findCenter({ terms, offset }: Guarded, beta: Float64Array): number {
+export function findCenter({ terms, offset }: Guarded, beta: Float64Array): number {
 	return sumOf(terms.map(({ mean }, j) => mean * beta[j]!)) + offset.mean;
 }
 
@@ -81,21 +84,27 @@ export function describeBaseline(
 	beta: Float64Array,
 	hazards: readonly StratumHazard[],
 ): FittedBaseline {
-	const { names } = listSharedStrata(pool.design);
+	const { names, factors } = listSharedStrata(pool.design);
+	const conditions = combinations(factors.map(({ indicators }) => indicators));
 	const strata = hazards.map((hazard, at) => ({
-		...(names.length > 0 && { stratum: names[at]! }),
+		...(names.length > 0 && { stratum: names[at]!, conditions: conditions[at]! }),
 		...hazard,
 	}));
 	return { center: findCenter(pool, beta), strata };
 }
 
-/** Returns each stratum's cumulative hazard at the center, or undefined if there are no intervals or no precise sums. */
+export interface SummedStratum extends StratumIntervals {
+	/** The {@link INTERVAL_VALUES} of each interval, with the risks relative to that of the mean record. */
+	readonly totals: Float64Array;
+}
+
+/** Returns undefined if there are no intervals or no precise sums. */
 export function* sumHazards(
 	pool: Guarded,
 	plan: BaselinePlan,
 	strata: readonly StratumIntervals[],
 	beta: Float64Array,
-): Steps<ExactSum, StratumHazard[] | undefined> {
+): Steps<ExactSum, SummedStratum[] | undefined> {
 	const starts = [0];
 	for (const { intervals } of strata) starts.push(starts.at(-1)! + INTERVAL_VALUES * intervals.length);
 	const length = starts.at(-1)!;
@@ -121,10 +130,11 @@ export function* sumHazards(
 	const isImprecise = (value: number, at: number) =>
 		at % INTERVAL_VALUES === 2 && !(rounding * span <= MAX_ROUNDING * value);
 	if (total.some(isImprecise)) return undefined;
-	return strata.map((stratum, at) => accumulateHazard(stratum, total.subarray(starts[at])));
+	return strata.map((stratum, at) => ({ ...stratum, totals: total.subarray(starts[at], starts[at + 1]) }));
 }
 
-function addRow(
+/** Adds a row to the {@link INTERVAL_VALUES} of each interval. */
+export function addRow(
 	sums: Float64Array,
 	intervals: readonly Interval[],
 	frame: Frame,
@@ -150,7 +160,7 @@ function addRow(
 }
 
 /** The hazard is constant within an interval. Tied events make it jump, by Efron's increment. */
-function accumulateHazard({ intervals, end }: StratumIntervals, totals: Float64Array): StratumHazard {
+export function accumulateHazard({ intervals, end, totals }: SummedStratum): StratumHazard {
 	const points: [time: number, cumulative: number][] = [];
 	let reached = 0;
 	for (const [at, { from, to, lastFrom, isTie }] of intervals.entries()) {

@@ -8,12 +8,15 @@ import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import type { CellTotals } from "./efron.ts";
 import { ownRisks, type Risks, type StreamedRisks } from "./partialLikelihood.ts";
-import { ownRiskSets, type RiskSets, withOwnStrata } from "./riskSets.ts";
+import { ownRiskSets, type RiskRows, type RiskSets, withOwnStrata } from "./riskSets.ts";
 import { streamedOwnRisks } from "./streamedBaseline.ts";
+
+/** Rows in the table's order, whose pairs cannot be ranked. */
+type UnsortedRows = RiskRows & Pick<RiskSets, "eventWeight">;
 
 /** A participant's risks at one point, and the totals of the risk sets that it belongs to. */
 export interface LocalRisks {
-	inMemory(table: StudyTable): readonly [Risks<RiskSets>, CellTotals];
+	inMemory(table: StudyTable): readonly [Risks<RiskSets | UnsortedRows>, CellTotals];
 	streamed(): Scans<StreamedRisks>;
 	/** Present if all organizations share them. */
 	readonly totals?: CellTotals;

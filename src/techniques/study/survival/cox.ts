@@ -23,6 +23,7 @@ import {
 import { preciseSum } from "../regression/preciseSum.ts";
 import { unitsByPart } from "../regression/smallCounts.ts";
 import {
+	accumulateHazard,
 	countBaselineWords,
 	describeBaseline,
 	MAX_BASELINE_SUMS,
@@ -32,9 +33,12 @@ import {
 } from "./baselineHazard.ts";
 import type { BaselinePlan } from "./baselineIntervals.ts";
 import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
+import { countAdditions, countFurther, guardAdditions } from "./coxAdditions.ts";
 import { type CoxModel, coxModelOf } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
+import { subdistributionBaselines } from "./fineGray.ts";
+import { addTimes, countTimedWords, MAX_TIMED_SUMS } from "./hazardsAtTimes.ts";
 import { hazardsTestLength, MAX_HAZARDS_TEST_SUMS, testHazards } from "./proportionalHazards.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { censored } from "./timeGrid.ts";
@@ -67,10 +71,12 @@ export function exactCox(
 			(common?.maxSums ?? 0) +
 			testSums +
 			(plan ? MAX_BASELINE_SUMS : 0) +
+			(spec.times ? MAX_TIMED_SUMS : 0) +
 			clusterGuardSums(design),
 		maxLength:
 			Math.max(
-				guardLength(design, EXTRA_COUNTS),
+				guardLength(design, EXTRA_COUNTS + countFurther(model)),
+				spec.times ? countTimedWords(design, spec.times.length) : 0,
 				newtonLength(p),
 				testSums && hazardsTestLength(p),
 				common?.maxLength ?? 0,
@@ -91,18 +97,22 @@ function* stepsOf(
 	{ plan, readsGrid }: BaselineSource,
 	weights: RowWeights | undefined,
 ): Steps<ExactSum, CoxFit> {
-	const { spec, setting, design, common } = model;
-	const local = (frame: Frame) => eventCounts(censored(frame, spec.horizon));
+	const { spec, setting, design, common, competing } = model;
+	const local = (frame: Frame, table: StudyTable) => [
+		...eventCounts(censored(frame, spec.horizon)),
+		...countAdditions(model, frame, table),
+	];
 	const guarded = yield* guard({
 		design,
 		setting,
 		weights,
 		perOrganization: common !== undefined && design.usesSite,
-		extra: { length: EXTRA_COUNTS, local },
+		extra: { length: EXTRA_COUNTS + countFurther(model), local },
 	});
 	const [events = 0, eventUnits = 0, fractions = 0] = guarded.extra;
 	if (eventUnits < setting.smallestCell)
 		throw createRefusal("study.disclosive/few_events", { smallestCell: setting.smallestCell });
+	const additions = guardAdditions(model, guarded.extra.subarray(EXTRA_COUNTS));
 	// With a mean weight of 1, every sum has a known size. The result undoes the scaling.
 	const frameOf = (table: StudyTable) => {
 		const frame = censored(guarded.frameOf(table), spec.horizon);
@@ -116,8 +126,9 @@ function* stepsOf(
 	const clusterStrata =
 		design.grouping === undefined ? undefined : yield* guardClusterStrata(pool, [0, Infinity]);
 
-	const baselines = common ? yield* common.prepare(pool, events) : ownBaselines(pool);
-	const hasCaseWeights = weights === undefined && fractions === 0;
+	const own = competing ? subdistributionBaselines(pool, competing) : ownBaselines(pool);
+	const baselines = common ? yield* common.prepare(pool, events) : own;
+	const hasCaseWeights = weights === undefined && fractions === 0 && competing === undefined;
 	const isRobust =
 		spec.errors === undefined
 			? setting.hasPersons || !hasCaseWeights || pool.errorClusters !== undefined
@@ -131,17 +142,22 @@ function* stepsOf(
 	const summary = yield* pastGuards(summarize(fit, solution, { initial, final }, isRobust));
 
 	const ofGrid = readsGrid ? baselines.readHazards?.(final) : undefined;
-	const hazards = plan ? yield* sumHazards(pool, plan, intervals, solution.beta) : ofGrid;
+	const summed = plan && (yield* sumHazards(pool, plan, intervals, solution.beta));
+	const hazards = plan ? summed?.map(accumulateHazard) : ofGrid;
+	const counted = { ...pool, ...additions, warnings: [...pool.warnings, ...additions.warnings] };
 	const result = {
-		...coxResult({ ...fit, solution, summary, hasCaseWeights }),
+		...coxResult({ ...fit, pool: counted, solution, summary, hasCaseWeights }),
 		...(clusterStrata && { clusterStrata }),
 		...(hazards && { baselineHazard: describeBaseline(pool, solution.beta, hazards) }),
 	};
-	if (!spec.proportionalHazardsTest) return result;
+	const timed = spec.times
+		? yield* addTimes(result, { pool, summed, beta: solution.beta }, spec.times)
+		: result;
+	if (!spec.proportionalHazardsTest) return timed;
 
 	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
 	const test = yield* testHazards({ ...fit, solution, risks: yield* risksAt(fit, solution) }, transform);
-	return { ...result, ...test, warnings: [...result.warnings, ...test.warnings] };
+	return { ...timed, ...test, warnings: [...timed.warnings, ...test.warnings] };
 }
 
 function eventCounts(frame: Frame): number[] {
@@ -200,19 +216,19 @@ function* maximize(fit: Fitting): Steps<ExactSum, { solution: Solution; initial:
 }
 
 /** Explains Newton's refusals by the strata and the order of events, and returns other errors as they are. */
-function inCoxTerms(error: unknown, { common, design }: CoxModel): unknown {
+function inCoxTerms(error: unknown, { common, competing, design }: CoxModel): unknown {
 	if (!hasCode(error, "study.collinear") && !hasCode(error, "study.separation")) return error;
 	const terms = error.facts.terms as readonly string[];
 	if (error.code === "study.separation") return createRefusal("study.separation/cox", { terms });
 
 	const within = [
 		...(common ? [] : ["organization" as const]),
-		...(design.strata.length > 0 || design.grouping ? ["stratum" as const] : []),
+		...(design.strataFactors.length > 0 || design.grouping ? ["stratum" as const] : []),
 	];
 	return createRefusal("study.collinear/cox", {
 		terms,
 		within,
-		allowsCommonBaseline: !common && !design.grouping,
+		allowsCommonBaseline: !common && !design.grouping && !competing,
 	});
 }
 
@@ -224,7 +240,7 @@ function* summarize(
 ): Steps<ExactSum, CoxSummary> {
 	const { model, pool, events } = fit;
 	// Pairs across organizations cannot be compared, and a common baseline's concordance would need them.
-	const hasConcordance = model.common === undefined;
+	const hasConcordance = model.common === undefined && model.competing === undefined;
 	const values = localSummary({
 		pool,
 		events,

@@ -9,7 +9,10 @@ import type { Guarded } from "../regression/guards.ts";
 import { adaptiveBaseline, adaptiveLength } from "./adaptiveBaseline.ts";
 import type { Baselines } from "./baselines.ts";
 import { commonBaseline, commonLength } from "./commonBaseline.ts";
+import { checkAdditions } from "./coxAdditions.ts";
+import { type CompetingEvents, findCompetingEvents } from "./fineGray.ts";
 import { MAX_INTERVAL_SUMS } from "./intervals.ts";
+import { readSplit, type Split, splitDesign } from "./splitFollowUp.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { checkHorizon, timeGridOf } from "./timeGrid.ts";
 
@@ -29,7 +32,11 @@ interface CommonBaseline {
 export interface CoxModel {
 	readonly spec: CoxSpec;
 	readonly setting: StudySetting;
+	/** With `split`, it has the periods' terms and strata. */
 	readonly design: Design;
+	readonly split: Split | undefined;
+	/** Present in a Fine-Gray model. */
+	readonly competing: CompetingEvents | undefined;
 	/** Present if the baseline is common. */
 	readonly common: CommonBaseline | undefined;
 }
@@ -80,7 +87,12 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
 	checkHorizon(design.time!.bounds, spec.horizon);
-	return { spec, setting, design, common: commonOf(spec, design) };
+	checkAdditions(spec, design);
+
+	const split = spec.splitAt && readSplit(design, spec.splitAt, spec.splitTerms);
+	const fitted = split ? splitDesign(design, split) : design;
+	const competing = spec.competing && findCompetingEvents(spec.formula, spec.competing, setting);
+	return { spec, setting, design: fitted, split, competing, common: commonOf(spec, fitted) };
 }
 
 function commonOf(

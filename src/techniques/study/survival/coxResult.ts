@@ -19,6 +19,7 @@ import { contrastTest } from "../terms/jointTests.ts";
 import type { Baselines } from "./baselines.ts";
 import type { CoxModel } from "./coxModel.ts";
 import { chiSquaredTest } from "./curves.ts";
+import { describePeriods } from "./splitFollowUp.ts";
 
 /** The totals of the last sum. Like the solution, they are for weights that are scaled to a mean of 1. */
 export interface CoxSummary {
@@ -72,7 +73,10 @@ export function coxResult(fitted: Fitted): CoxFit {
 		errors: scatter === undefined ? "model" : hasPersons || clustered ? "clustered" : "robust",
 		ratio: "hazard",
 		references: design.references,
-		...describeMeans(pool),
+		// The means of a split frame are over periods, and not over records.
+		...(!model.split && describeMeans(pool)),
+		...(model.competing && { competing: model.competing.levels }),
+		...(model.split && describePeriods(design, model.split, table, !model.spec.ridge)),
 		logLikelihood: scale * (solution.logLikelihood - summary.eventWeight * log(scale)),
 		...(concordance === undefined ? {} : { concordance }),
 		// A penalty changes the distribution of both statistics.

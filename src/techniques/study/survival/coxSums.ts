@@ -61,7 +61,9 @@ export function localSummary(fit: Summarized): LocalValues {
 			return Float64Array.from([
 				eventsLogRisk(nullRisks) - efronBaseline(nullTotals, sets.eventWeight, p).logRisk,
 				sets.eventWeight.reduce((sum, weight) => sum + weight, 0),
-				...(hasConcordance ? concordantPairs(sets, predictorsOf(sets, beta)) : [0, 0]),
+				...(hasConcordance && "groupStarts" in sets
+					? concordantPairs(sets, predictorsOf(sets, beta))
+					: [0, 0]),
 				...(isByUnit ? scoreScatterOf(risks, efronBaseline(totals, sets.eventWeight, p)) : []),
 				...(pool.errorClusters
 					? scanTable(

@@ -19,6 +19,11 @@ export interface CellTotals {
 	readonly carry: Float64Array;
 	/** By cell: the time of its events. Only a participant's own baseline has it. */
 	readonly times?: Float64Array | undefined;
+	/**
+	 * Present in a Fine-Gray model. By cell: the share of the competing events' weight that stays at risk after it, or 0 at
+	 * the end of a stratum. The baseline then has the further group 2 (cells + c) + 1 for the competing events of cell c.
+	 */
+	readonly uncensored?: Float64Array;
 }
 
 /** What the risk sets contribute to the partial likelihood. A row of `means` or `drift` has p values. */
@@ -38,7 +43,7 @@ export interface Baseline {
  * @param onMean receives the mean of each risk set that this participant's events see, with their weight
  */
 export function efronBaseline(
-	{ sums, events, eventWeight, carry }: CellTotals,
+	{ sums, events, eventWeight, carry, uncensored }: CellTotals,
 	ownWeight: Float64Array,
 	p: number,
 	onMean?: (mean: Float64Array, weight: number) => void,
@@ -72,7 +77,42 @@ export function efronBaseline(
 	}
 	accumulate(hazard, 1, carry);
 	accumulate(drift, p, carry);
-	return { logRisk, means, hazard, drift };
+	if (uncensored === undefined) return { logRisk, means, hazard, drift };
+	return {
+		logRisk,
+		means,
+		hazard: addCompeting(hazard, 1, uncensored),
+		drift: addCompeting(drift, p, uncensored),
+	};
+}
+
+/** Appends what a competing event accumulates: all that a survivor of its cell does, and a shrinking share of the rest. */
+function addCompeting(byGroup: Float64Array, width: number, uncensored: Float64Array): Float64Array {
+	const all = new Float64Array(2 * byGroup.length);
+	all.set(byGroup);
+	for (let cell = uncensored.length - 1; cell >= 0; cell--)
+		for (let j = 0; j < width; j++) {
+			const [at, share] = [(2 * cell + 1) * width + j, uncensored[cell]!];
+			const later = share > 0 ? all[byGroup.length + at + 2 * width]! - byGroup[at]! : 0;
+			all[byGroup.length + at] = byGroup[at]! + share * later;
+		}
+	return all;
+}
+
+/** Returns by cell the variance of a survivor's cumulative hazard. The rows have no weights, and a stratum has one scale. */
+export function sumHazardVariances({ sums, events, carry }: CellTotals, p: number): Float64Array {
+	const variances = new Float64Array(events.length);
+	for (let cell = events.length - 1, atRisk = 0; cell >= 0; cell--) {
+		const [dying, d] = [sums[2 * cell * (p + 1)]!, events[cell]!];
+		atRisk = atRisk * carry[cell]! + dying + sums[(2 * cell + 1) * (p + 1)]!;
+		forTiedEvents(d, (k, count) => {
+			const risk = atRisk - (k / d) * dying;
+			variances[cell]! += count / (risk * risk);
+		});
+	}
+	for (let cell = 1; cell < events.length; cell++)
+		variances[cell]! += variances[cell - 1]! * carry[cell - 1]!;
+	return variances;
 }
 
 /** Adds to both groups of each cell what the survivors of the previous cell have accumulated. */

@@ -3,8 +3,10 @@ import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { withTimes } from "./chosenTimes.ts";
+import { checkRestriction, compareRestrictedMeans, compareRisks } from "./curveContrasts.ts";
 import { curveOf, type GroupCounts, logRankTest } from "./curves.ts";
 import { exitsAnalysis, type GroupExits } from "./exits.ts";
+import { curveFindings } from "./findings.ts";
 import { weightedCurve, weightedLogRank } from "./jackknife.ts";
 import type { KaplanMeierSpec } from "./survivalKeys.ts";
 import { survivalRecordsOf } from "./survivalRecords.ts";
@@ -13,12 +15,21 @@ import { survivalRecordsOf } from "./survivalRecords.ts";
 export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): ExactAnalysis<KaplanMeier> {
 	const records = survivalRecordsOf(spec, setting);
 	const isWeighted = spec.weights !== undefined;
+	const { times, restrictedMean } = spec;
+	if (restrictedMean !== undefined)
+		checkRestriction(restrictedMean, Math.min(records.bounds[1], spec.horizon ?? Number.POSITIVE_INFINITY));
 	return exitsAnalysis(spec, records, setting, ({ groups, grid, summary }) => {
 		const { time, event, warnings, ...counts } = summary;
 		const curves = groups.map((one) =>
 			isWeighted ? weightedCurve(one, grid.timeOf) : curveOf(countsOf(one), grid.timeOf),
 		);
 		const logRank = isWeighted ? weightedLogRank(groups) : logRankTest(groups.map(countsOf));
+		const comparesRisks = times && groups.length > 1 && setting.behaviors.comparesCurves;
+		const means =
+			restrictedMean === undefined ? undefined : compareRestrictedMeans(groups, grid, restrictedMean);
+		const short = means?.estimates.some(({ estimate }) => estimate === null)
+			? [curveFindings.create("study.short_follow_up/restricted_mean", { time: restrictedMean! })]
+			: [];
 		// Release 0.3 must write the same bytes, so the order of the fields matters.
 		return {
 			kind: "kaplan_meier",
@@ -28,7 +39,9 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 			...counts,
 			curves: curves.map((curve) => withTimes(curve, spec, 1)),
 			...(logRank && { logRank }),
-			warnings,
+			...(comparesRisks && { riskContrasts: compareRisks(groups, grid, times) }),
+			...(means && { restrictedMeans: means }),
+			warnings: [...warnings, ...short],
 		};
 	});
 }

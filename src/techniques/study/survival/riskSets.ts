@@ -4,6 +4,7 @@ import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { indexClusters } from "../regression/localClusters.ts";
+import type { Pool } from "../regression/valueGuards.ts";
 
 /** The cells of one or more strata, each in the order of time. */
 export interface Cells {
@@ -74,8 +75,13 @@ export function withEntries(frame: Frame): TimedRows {
 	};
 }
 
+/** The complete rows of a design. */
+export type FramedRows = Pick<Guarded, "design" | keyof Pool>;
+
 /** Crosses the formula's strata with this participant's clusters, if it has a `grouping`, and counts them. */
-export function* withOwnStrata(pool: Guarded): Scans<Guarded & { readonly strata: number }> {
+export function* withOwnStrata<Rows extends FramedRows>(
+	pool: Rows,
+): Scans<Rows & { readonly strata: number }> {
 	const stated = Math.max(1, pool.design.strata.length);
 	if (pool.design.grouping === undefined) return { ...pool, strata: stated };
 

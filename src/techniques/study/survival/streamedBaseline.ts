@@ -109,12 +109,12 @@ function* layoutOf(pool: Guarded, strata: number): Scans<Layout> {
 	const reach = maxima.slice(0, p + 1).map((distance) => 2 * Math.max(0, distance));
 	if (!isSparse) return { times, cells: strata * (times.length + 1), centers, reach };
 
-	const kept = yield* findOwnCells(pool, times, strata, maxTimes);
+	const kept = yield* findEventCells(pool, times, strata, maxTimes);
 	return { times, cells: kept.length, kept, centers, reach };
 }
 
 /** Clusters are many, and each has events at few of the times. Returns {@link Layout.kept}. */
-function* findOwnCells(
+function* findEventCells(
 	{ frameOf }: Guarded,
 	times: Float64Array,
 	strata: number,
@@ -193,7 +193,7 @@ function rowsOf(
 	};
 }
 
-function countUpTo(ascending: Float64Array, value: number): number {
+export function countUpTo(ascending: Float64Array, value: number): number {
 	let [low, high] = [0, ascending.length];
 	while (low < high) {
 		const middle = (low + high) >> 1;

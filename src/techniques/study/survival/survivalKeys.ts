@@ -10,6 +10,18 @@ const duration = z.number().positive();
 const horizon = duration
 	.optional()
 	.describe("The end of follow-up, in the unit of the time. Records that last longer are censored there.");
+const MAX_RISK_TIMES = 10;
+const MAX_SPLITS = 5;
+const MAX_LISTED = 40;
+
+function listTimes(limit: number) {
+	return z
+		.array(duration)
+		.min(1)
+		.max(limit)
+		.refine((times) => times.every((time, at) => time > (times[at - 1] ?? 0)), "must be in ascending order")
+		.optional();
+}
 
 export const kaplanMeierKeys = z
 	.strictObject({
@@ -24,13 +36,14 @@ export const kaplanMeierKeys = z
 				"Times are rounded up to multiples of this, and a larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
 			),
 		horizon,
-		times: z
-			.array(duration)
-			.min(1)
-			.max(MAX_TIMES)
-			.refine((times) => times.every((time, at) => time > (times[at - 1] ?? 0)), "must be in ascending order")
+		times: listTimes(MAX_TIMES).describe(
+			"The times at which to report each curve with its interval, such as `[365, 1825]`.",
+		),
+		restrictedMean: duration
 			.optional()
-			.describe("The times at which to report each curve with its interval, such as `[365, 1825]`."),
+			.describe(
+				"Reports each group's mean time without the event up to this time, and its difference from and ratio to that of the first group. Only in an exact study.",
+			),
 		weights: column
 			.optional()
 			.describe(
@@ -41,9 +54,10 @@ export const kaplanMeierKeys = z
 
 export type KaplanMeierSpec = z.infer<typeof kaplanMeierKeys>;
 
-export type CurveKeys = Omit<KaplanMeierSpec, "kind">;
+export type CurveKeys = Omit<KaplanMeierSpec, "kind" | "restrictedMean">;
 
 export const cumulativeIncidenceKeys = kaplanMeierKeys
+	.omit({ restrictedMean: true })
 	.extend({
 		kind: z
 			.literal("cumulative_incidence")
@@ -99,6 +113,26 @@ export const coxKeys = z
 				"With `baseline: common`, rounds times up to multiples of this, instead of choosing the intervals from the events. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
 			),
 		horizon,
+		times: listTimes(MAX_RISK_TIMES).describe(
+			"The times at which `standardize` reports risks, and at which R and Python predict survival with intervals. Only in an exact study.",
+		),
+		competing: z
+			.array(z.union([column, z.number()]))
+			.min(1)
+			.max(MAX_LISTED)
+			.optional()
+			.describe(
+				'Fits a Fine-Gray model. It lists the levels of the event\'s column that prevent the event, such as `[transplant]` for `Surv(days, status == "dead")`. Only in an exact study.',
+			),
+		splitAt: listTimes(MAX_SPLITS).describe(
+			"Splits the follow-up at these times, and estimates hazard ratios for each period, as with R's `survSplit`. Only in an exact study.",
+		),
+		splitTerms: z
+			.array(column)
+			.min(1)
+			.max(MAX_LISTED)
+			.optional()
+			.describe("The terms of the formula whose hazard ratios change at `splitAt`. By default, all do."),
 		proportionalHazardsTest: z
 			.literal([true, false, "identity", "log"], {
 				error: "must be true, false, identity or log (R's km and rank would reveal every event's time)",

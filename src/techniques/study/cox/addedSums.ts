@@ -1,0 +1,70 @@
+/** What the keys `times`, `competing` and `splitAt` add to a Cox model's disclosure statement and to its local trial. */
+import type { Quantity, Summed } from "../contract/summed.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { nameLevel } from "../released/trialNames.ts";
+import { summedModel } from "../summedSets.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
+import { findCompetingEvents } from "../survival/fineGray.ts";
+import type { CoxSpec } from "../survival/survivalKeys.ts";
+import { isBeyond } from "../survival/timeGrid.ts";
+
+export function describeAddedSums(
+	{ times, competing, splitAt }: CoxSpec,
+	{ smallestCell }: StudySetting,
+): string[] {
+	const ofTimes = [
+		"for each of `times`, in all and by stratum, the numbers of events up to it and of those who are followed until then, and the numbers at risk at the start of its interval of the baseline hazard and on average in it (these counts can be 1)",
+		`for each stratum and each of those times that ${smallestCell} records or persons reach, with as many events since the time before it, the risk-weighted mean of every term over the intervals of the baseline hazard up to it, which the answer has too (comparing them can single out a record with a rare level and reveal its values)`,
+	];
+	const ofCompeting = [
+		"the number of records or persons with a competing event, even a small one that stops the fit",
+		"compared with a Cox model of the same terms, weighted sums of the terms over those records, which can be a single record's values if few of them precede an event of their own organization and stratum",
+	];
+	const ofPeriods = [
+		"for each period of `splitAt`, the number of records or persons with an event, even a small one that stops the fit",
+		"the counts, means, variances and sums of the terms that change, separately for those who reach each period, and so for those who leave in it (among whom one record may have a level)",
+	];
+	return [...(times ? ofTimes : []), ...(competing ? ofCompeting : []), ...(splitAt ? ofPeriods : [])];
+}
+
+/** @param sets those of the model without these keys, with the complete records first */
+export function addSets(sets: readonly Summed[], spec: CoxSpec, setting: StudySetting): Summed[] {
+	const { times = [], splitAt = [], competing, horizon } = spec;
+	const [whole, ...others] = sets as [Summed, ...Summed[]];
+	const causes = competing ? listCauses(spec.formula, competing, setting) : [];
+	// A sum up to a time differs from one up to a nearby time as two horizons do.
+	const upTo = [...times, ...splitAt]
+		.filter((time) => time !== horizon)
+		.map((time) => summedModel(coxDesignOf(spec, setting), { ...spec, horizon: time }));
+	return [
+		{ ...whole, quantities: [...whole.quantities, ...causes] },
+		...others,
+		...upTo,
+		...splitAt.map((time) => keepFollowed(whole, time)),
+	];
+}
+
+function listCauses(
+	formula: string,
+	stated: readonly (string | number)[],
+	setting: StudySetting,
+): Quantity[] {
+	const { column, levels, values } = findCompetingEvents(formula, stated, setting);
+	// The guard counts the levels together, so only a single one is as safe as a registered column's level.
+	return [
+		{
+			name: nameLevel(column.name, levels.join(" or ")),
+			column: levels.length === 1 ? column.name : undefined,
+			groups: [1],
+			values,
+		},
+	];
+}
+
+/** Returns the rows that reach the period after a time. The first quantity is the time. */
+function keepFollowed(set: Summed, end: number): Summed {
+	const [time, ...others] = set.quantities as [Quantity, ...Quantity[]];
+	const values: Quantity["values"] = (table) =>
+		time.values(table).map((own) => (isBeyond(own, end) ? own : Number.NaN));
+	return { ...set, quantities: [{ ...time, values }, ...others] };
+}

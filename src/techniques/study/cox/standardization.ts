@@ -1,0 +1,40 @@
+/** How a Cox model is standardized. */
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { CoxFit } from "../contract/answer.ts";
+import { averageCox, OWN_VALUES } from "../risks/coxAverages.ts";
+import type { Averaging } from "../risks/withStandardization.ts";
+import { coxDesignOf } from "../survival/coxModel.ts";
+import type { CoxSpec } from "../survival/survivalKeys.ts";
+
+export const coxAveraging: Averaging<CoxSpec, CoxFit> = {
+	buildDesign(spec, setting) {
+		const invalid = (message: string) => new AlthingError("job.invalid", message);
+		if (spec.competing !== undefined || spec.splitAt !== undefined)
+			throw invalid(
+				`\`standardize\` cannot be combined with \`${spec.competing ? "competing" : "splitAt"}\`. Remove one of the two.`,
+			);
+		if (spec.times === undefined)
+			throw invalid(
+				"`standardize` needs the times at which to compare the risks. Add them, as in `times: [365]`.",
+			);
+
+		const design = coxDesignOf(spec, setting);
+		if (design.start === undefined) return design;
+		throw invalid(
+			"`standardize` cannot be combined with Surv(start, stop, event), whose rows are not followed from time 0. Remove one of the two.",
+		);
+	},
+	measure: ({ times, baseline }, { strata }) => ({
+		times: times!.length,
+		further: baseline === "common" ? Math.max(1, strata.length) : OWN_VALUES,
+	}),
+	average: (fit, result, { horizon }) => averageCox(fit, result, horizon),
+	reveals: ({ baseline }) =>
+		baseline === "common"
+			? [
+					"for each scenario, time and stratum, the sum of those slopes, which can be one record's in a small stratum",
+				]
+			: [
+					"for each scenario and time, the variance that the organizations' own baseline hazards add, and for each time the number of records in organizations or strata whose follow-up ends before it, which can be one organization's number of records",
+				],
+};

@@ -1,0 +1,25 @@
+/** The warnings of `standardize`. With these, the analysis still has its fit. */
+import { z } from "zod";
+import { defineFindings } from "../findings/table.ts";
+
+export const standardizationFindings = defineFindings(
+	{
+		"study.not_standardized/concentrated": { scenario: z.string(), smallestCell: z.number() },
+		"study.not_standardized/no_prediction": { scenario: z.string() },
+		"study.not_standardized/no_estimates": {},
+		"study.not_standardized/no_baseline": { times: z.array(z.number()) },
+		"study.extrapolated_risks": { time: z.number(), percent: z.number() },
+	},
+	{
+		"study.not_standardized/concentrated": ({ scenario, smallestCell }) =>
+			`There are no standardized estimates. In the scenario ${scenario}, fewer than ${smallestCell} records or persons would in effect decide the interval, which could reveal their values. Choose less extreme values.`,
+		"study.not_standardized/no_prediction": ({ scenario }) =>
+			`There are no standardized estimates, because the fit cannot predict in the scenario ${scenario}. Use a level that some records have, or a less extreme number for which every term is defined.`,
+		"study.not_standardized/no_estimates": () =>
+			"There are no standardized estimates, because the fit lacks a coefficient of its formula or a standard error. Simplify the model.",
+		"study.not_standardized/no_baseline": ({ times }) =>
+			`There are no standardized risks at ${times.join(", ")}, because a stratum has no baseline hazard then. Choose earlier \`times\`, or use fewer strata.`,
+		"study.extrapolated_risks": ({ time, percent }) =>
+			`Up to ${percent}% of the records are in an organization or stratum whose follow-up ends before ${time}. As in R, they keep their last risk, so the standardized risks from that time on are too low. Choose earlier \`times\`, or set \`baseline: common\`.`,
+	},
+);

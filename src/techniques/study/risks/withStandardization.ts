@@ -1,0 +1,179 @@
+/** Gives a kind of regression the key `standardize`. README.md has the method. */
+import type { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
+import type { AnalysisResult, Fit } from "../contract/answer.ts";
+import type { FindingTable } from "../contract/finding.ts";
+import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import type { Quantity, Summed } from "../contract/summed.ts";
+import type { StudySetting } from "../contract/table.ts";
+import { isRefusal } from "../findings/table.ts";
+import type { Design } from "../formula/types.ts";
+import { listComparisonRows } from "../presentation/contrastTables.ts";
+import { summedModel } from "../summedSets.ts";
+import { fittedDesign } from "../terms/describeTerms.ts";
+import { type Averaged, type AveragedResult, countAverageWords, MAX_AVERAGE_SUMS } from "./averages.ts";
+import { standardizationFindings } from "./findings.ts";
+import { applyScenario, listScenarios, type Standardizing, standardizeKey } from "./scenarios.ts";
+import { describeStandardization, withStandardizedTables } from "./section.ts";
+
+/** What differs between the kinds. */
+export interface Averaging<Spec, Result> {
+	/** @throws AlthingError `job.invalid` for a model that cannot be standardized */
+	buildDesign(spec: Spec, setting: StudySetting): Design;
+	/** Returns the number of times, or 1, and how many values the last sum adds to each estimate's gradient. */
+	measure(spec: Spec, design: Design): { readonly times: number; readonly further: number };
+	average(fit: Averaged, result: Result, spec: Spec, setting: StudySetting): Steps<ExactSum, AveragedResult>;
+	/** Returns noun phrases for what those further values reveal. */
+	reveals(spec: Spec): readonly string[];
+}
+
+type Keys = AnalysisSpec & Standardizing & { readonly impute?: unknown; readonly ridge?: number | undefined };
+
+const REVEALED = [
+	"to standardize, for each scenario and time, the mean and the variance of the predictions and of their slopes, even if one record's extreme prediction dominates them and stops the standardization",
+	"for each scenario and time, the sum of every term, weighted by those slopes; scenarios weight the records differently, so comparing several can reveal the values of a record with an extreme prediction",
+];
+
+export function withStandardization<Spec extends Keys, Result extends AnalysisResult & Fit>(
+	kind: AnalysisKind<Spec, Result>,
+	averaging: Averaging<Spec, Result>,
+): AnalysisKind<Spec & Standardizing, Result> {
+	const keys = (kind.keys as unknown as z.ZodObject).safeExtend({ standardize: standardizeKey.optional() });
+	const { presentation } = kind;
+	return {
+		...kind,
+		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,
+		findings: joinFindings(kind.findings, standardizationFindings),
+		exact(spec, setting) {
+			const fit = kind.exact(spec, setting);
+			if (spec.standardize === undefined) return fit;
+			if (spec.impute || spec.ridge)
+				throw invalid(
+					`\`standardize\` cannot be combined with \`${spec.impute ? "impute" : "ridge"}\`. Remove one of the two.`,
+				);
+
+			const design = averaging.buildDesign(spec, setting);
+			const { times, further } = averaging.measure(spec, design);
+			const estimates = times * listScenarios(spec.standardize, design, setting).length;
+			return {
+				maxSums: fit.maxSums + MAX_AVERAGE_SUMS,
+				maxLength: Math.max(fit.maxLength, countAverageWords(design.terms.length, estimates, further)),
+				*steps(weights) {
+					const result = yield* fit.steps(weights);
+					return yield* standardize(result, { spec, setting, design, weights }, averaging);
+				},
+			};
+		},
+		private(spec, setting, bounds) {
+			if (spec.standardize === undefined) return kind.private!(spec, setting, bounds);
+			throw invalid(
+				"`standardize` has no differentially private form. Remove it, or set privacy.mechanism to none.",
+			);
+		},
+		reveals: (spec, setting) => [
+			...kind.reveals(spec, setting),
+			...(spec.standardize === undefined ? [] : [...REVEALED, ...averaging.reveals(spec)]),
+		],
+		summed(spec, setting) {
+			const sets = kind.summed(spec, setting);
+			if (spec.standardize === undefined) return sets;
+			const further = listChangedTerms(spec, averaging.buildDesign(spec, setting), setting);
+			return sets.map(
+				(set, at): Summed => (at > 0 ? set : { ...set, quantities: [...set.quantities, ...further] }),
+			);
+		},
+		presentation: {
+			...presentation,
+			section: (result, context) =>
+				withStandardizedTables(presentation.section(result, context), result, context),
+			method: (result, context) => presentation.method(result, context) + describeStandardization(result),
+		},
+		async loadReport() {
+			const report = await kind.loadReport();
+			const listRows = ({ standardized }: Result) =>
+				standardized
+					? listComparisonRows(
+							standardized.quantity === "risk" ? "standardizedRisk" : "standardizedMean",
+							standardized,
+						)
+					: [];
+			return { ...report, rows: (result, context) => [...report.rows(result, context), ...listRows(result)] };
+		},
+	};
+}
+
+function invalid(message: string): AlthingError {
+	return new AlthingError("job.invalid", message);
+}
+
+function joinFindings(own: FindingTable | undefined, added: FindingTable): FindingTable {
+	return {
+		shapes: { ...own?.shapes, ...added.shapes },
+		sentences: { ...own?.sentences, ...added.sentences },
+	};
+}
+
+interface Fitted<Spec> {
+	readonly spec: Spec;
+	readonly setting: StudySetting;
+	readonly design: Design;
+	readonly weights: RowWeights | undefined;
+}
+
+function* standardize<Spec extends Keys, Result extends Fit>(
+	result: Result,
+	{ spec, setting, design: whole, weights }: Fitted<Spec>,
+	averaging: Averaging<Spec, Result>,
+): Steps<ExactSum, Result> {
+	try {
+		const design = fittedDesign(whole, result);
+		const beta = Float64Array.from(result.coefficients, ({ estimate }) => estimate ?? Number.NaN);
+		const covariance = Float64Array.from(result.covariance.flat(), (entry) => entry ?? Number.NaN);
+		if (design === undefined || beta.includes(Number.NaN) || covariance.includes(Number.NaN))
+			throw standardizationFindings.refuse("study.not_standardized/no_estimates");
+
+		const scenarios = listScenarios(spec.standardize!, design, setting);
+		const fit: Averaged = {
+			design,
+			beta,
+			covariance,
+			scenarios,
+			records: result.records,
+			units: result.persons ?? result.records,
+			organizations: setting.organizations.length,
+			smallestCell: setting.smallestCell,
+			frameOf: (table) => design.frame(table, weights),
+		};
+		const { warnings, ...averaged } = yield* averaging.average(fit, result, spec, setting);
+		const standardized = {
+			...averaged,
+			scenarios: scenarios.map(({ group, values }) => ({ group, values })),
+		};
+		return {
+			...result,
+			...(averaged.estimates.length > 0 && { standardized }),
+			warnings: [...result.warnings, ...warnings],
+		};
+	} catch (error) {
+		if (!isRefusal(error, "study.not_standardized")) throw error;
+		return { ...result, warnings: [...result.warnings, error.finding] };
+	}
+}
+
+/** Returns the interactions that a scenario changes without making them constant, for the local trial. */
+function listChangedTerms({ standardize }: Keys, design: Design, setting: StudySetting): Quantity[] {
+	const { quantities } = summedModel(design, {});
+	return listScenarios(standardize!, design, setting).flatMap((scenario) =>
+		design.terms
+			.filter(({ columns }) => new Set(columns.map((column) => scenario.codes.has(column))).size > 1)
+			.map(({ name }): Quantity => {
+				const { values } = quantities.findLast((one) => one.name === name)!;
+				return {
+					name: `${name} if ${scenario.group}`,
+					groups: [],
+					values: (table) => values(applyScenario(table, scenario)),
+				};
+			}),
+	);
+}

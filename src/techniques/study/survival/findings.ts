@@ -1,0 +1,38 @@
+/** The findings that only curves and Cox models report. */
+import { z } from "zod";
+import { defineFindings } from "../findings/table.ts";
+
+const smallestCell = z.number();
+
+export const curveFindings = defineFindings(
+	{ "study.short_follow_up/restricted_mean": { time: z.number() } },
+	{
+		"study.short_follow_up/restricted_mean": ({ time }) =>
+			`The follow-up of a group ends before ${time}, so that group has no restricted mean. Set \`restrictedMean\` to a time that every curve reaches.`,
+	},
+);
+
+export const coxFindings = defineFindings(
+	{
+		"study.omitted_times": { times: z.array(z.number()), smallestCell },
+		"study.no_baseline": {},
+		"study.repeated_persons/risks": {},
+		"study.disclosive/few_competing": { smallestCell },
+		"study.no_competing_events": {},
+		"study.disclosive/few_in_period": { period: z.string(), smallestCell },
+	},
+	{
+		"study.omitted_times": ({ times, smallestCell }) =>
+			`There are no risks at ${times.join(", ")}. Each time needs at least ${smallestCell} records or persons with an event since the time before it, and as many who are still followed. Choose other \`times\`.`,
+		"study.no_baseline": () =>
+			"The study could not estimate a pooled baseline hazard, so it cannot predict survival at `times`. Use fewer strata, or set a `horizon`.",
+		"study.repeated_persons/risks": () =>
+			"Some persons have several rows, which the variance of the baseline hazard treats as independent. If a person can have several events, the intervals of risks are too narrow. Keep one row with `onePerPerson`.",
+		"study.disclosive/few_competing": ({ smallestCell }) =>
+			`Fewer than ${smallestCell} records or persons have a competing event, and a Fine-Gray model would single them out. Remove \`competing\` to censor them.`,
+		"study.no_competing_events": () =>
+			"No record has a competing event, so the estimates are those of a Cox model. Check the levels in `competing`.",
+		"study.disclosive/few_in_period": ({ period, smallestCell }) =>
+			`Fewer than ${smallestCell} records or persons have an event in the period ${period}. Remove or move a time in \`splitAt\`.`,
+	},
+);
