@@ -10,6 +10,7 @@ import { submittedUnapproved } from "../../jobs/status/unapproved.ts";
 import { DERIVE_OPTION } from "../../training/derivationArguments.ts";
 import {
 	parseDelta,
+	parseHorizons,
 	parseInteger,
 	parseNonNegative,
 	parsePositive,
@@ -85,6 +86,15 @@ export function registerFit(program: Command, bind: Bind): void {
 			.option("--reference <column=level>", "reference level of a factor; repeat for each", repeated)
 			.option("--ridge <penalty>", "ridge penalty on the standardized coefficients", parseNonNegative)
 			.option("--horizon <time>", "end of follow-up in a survival model", parsePositive)
+			.option("--standardize <column>", "report the standardized risk or mean for each level of this column")
+			.option("--times <times>", "times of a survival model's risks, such as 365,1825", parseHorizons)
+			.option("--competing <level>", "competing event of a Fine-Gray model; repeat for each", repeated)
+			.option("--split-at <times>", "estimate hazard ratios before and after these times", parseHorizons)
+			.option(
+				"--split-term <term>",
+				"term that changes at --split-at; repeat for each (default: all)",
+				repeated,
+			)
 			.option("--epsilon <epsilon>", "fit with differential privacy, and spend this epsilon", parsePositive)
 			.option("--delta <delta>", "delta to spend (default: 1e-6)", parseDelta)
 			.option(

@@ -18,6 +18,11 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly reference?: readonly string[];
 	readonly ridge?: number;
 	readonly horizon?: number;
+	readonly standardize?: string;
+	readonly times?: readonly number[];
+	readonly competing?: readonly string[];
+	readonly splitAt?: readonly number[];
+	readonly splitTerm?: readonly string[];
 	readonly epsilon?: number;
 	readonly delta?: number;
 }
@@ -40,12 +45,17 @@ export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boole
 function analysisOf(formula: string, options: FitOptions): JsonObject {
 	const { family, link, order, weights, errors, reference, ridge, horizon } = options;
 	const isCox = family === undefined ? isCall(parseFormula(formula).response, "Surv") : family === "cox";
-	if (horizon !== undefined && !isCox)
-		throw badOption("--horizon", "requires a survival model, such as Surv(months, died) ~ age");
+	const { standardize, times, competing, splitAt, splitTerm: splitTerms } = options;
+	const ofSurvival = { horizon, times, competing, "split-at": splitAt, "split-term": splitTerms };
+	const [survivalOption] = Object.keys(given(ofSurvival));
+	if (survivalOption !== undefined && !isCox)
+		throw badOption(`--${survivalOption}`, "requires a survival model, such as Surv(months, died) ~ age");
 	if (link !== undefined && family !== "gamma") throw badOption("--link", "requires --family gamma");
 	if (order !== undefined && family !== "ordinal") throw badOption("--order", "requires --family ordinal");
 	const hasLevels = family === "ordinal" || family === "multinomial";
 	if (ridge !== undefined && hasLevels) throw badOption("--ridge", `does not apply to --family ${family}`);
+	if (standardize !== undefined && hasLevels)
+		throw badOption("--standardize", `does not apply to --family ${family}`);
 	const ofOutcome = hasLevels ? { kind: family } : { kind: "glm", family };
 	const model = isCox ? { kind: "cox" } : ofOutcome;
 	return given({
@@ -58,6 +68,11 @@ function analysisOf(formula: string, options: FitOptions): JsonObject {
 		reference: reference && levelsOf(reference),
 		ridge,
 		horizon,
+		standardize,
+		times,
+		competing,
+		splitAt,
+		splitTerms,
 	});
 }
 

@@ -115,7 +115,7 @@ analysis_keys <- function(...) {
   if (!is.null(keys[["where"]])) keys$where <- analysis_conditions(keys$where)
   if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))
   if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
-  keys
+  with_risk_keys(keys)
 }
 
 given <- function(...) Filter(Negate(is.null), list(...))

@@ -106,6 +106,10 @@ print.althing_kaplan_meier <- function(x, digits = max(3L, getOption("digits") -
     cat("\n")
     print(x$at_times, digits = digits, row.names = FALSE)
   }
+  if (any(c("riskContrasts", "restrictedMeans") %in% names(x$answer))) {
+    cat("\n")
+    print(absolute_effects(x), digits = digits, row.names = FALSE)
+  }
   grid <- if (is.null(x$promise)) "Times are rounded up to multiples of " else "The counts are for intervals of "
   print_footer(x, c(paste0(grid, x$step, "."), if (!is.null(x$test)) test_text(x$test, digits)))
   invisible(x)

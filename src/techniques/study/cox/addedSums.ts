@@ -4,7 +4,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { nameLevel } from "../released/trialNames.ts";
 import { summedModel } from "../summedSets.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
-import { findCompetingEvents } from "../survival/fineGray.ts";
+import { type CompetingEvents, findCompetingEvents } from "../survival/fineGray.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
@@ -31,34 +31,27 @@ export function describeAddedSums(
 export function addSets(sets: readonly Summed[], spec: CoxSpec, setting: StudySetting): Summed[] {
 	const { times = [], splitAt = [], competing, horizon } = spec;
 	const [whole, ...others] = sets as [Summed, ...Summed[]];
-	const causes = competing ? listCauses(spec.formula, competing, setting) : [];
 	// A sum up to a time differs from one up to a nearby time as two horizons do.
 	const upTo = [...times, ...splitAt]
 		.filter((time) => time !== horizon)
 		.map((time) => summedModel(coxDesignOf(spec, setting), { ...spec, horizon: time }));
 	return [
-		{ ...whole, quantities: [...whole.quantities, ...causes] },
+		competing ? addCauses(whole, findCompetingEvents(spec.formula, competing, setting)) : whole,
 		...others,
 		...upTo,
 		...splitAt.map((time) => keepFollowed(whole, time)),
 	];
 }
 
-function listCauses(
-	formula: string,
-	stated: readonly (string | number)[],
-	setting: StudySetting,
-): Quantity[] {
-	const { column, levels, values } = findCompetingEvents(formula, stated, setting);
+function addCauses(set: Summed, { column, levels, values }: CompetingEvents): Summed {
+	const name = nameLevel(column.name, levels.join(" or "));
 	// The guard counts the levels together, so only a single one is as safe as a registered column's level.
-	return [
-		{
-			name: nameLevel(column.name, levels.join(" or ")),
-			column: levels.length === 1 ? column.name : undefined,
-			groups: [1],
-			values,
-		},
-	];
+	const quantity = { name, column: levels.length === 1 ? column.name : undefined, groups: [1], values };
+	return {
+		...set,
+		quantities: [...set.quantities, quantity],
+		inputs: [...(set.inputs ?? []), { name, columns: [column.name], values }],
+	};
 }
 
 /** Returns the rows that reach the period after a time. The first quantity is the time. */

@@ -77,7 +77,10 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	loadReport: async () => (await import("./report.ts")).glmReport,
 };
 
-export const glmKind = withImputation(withStandardization(withComponents(ofCompleteRecords), glmAveraging), glmDesign);
+export const glmKind = withImputation(
+	withStandardization(withComponents(ofCompleteRecords), glmAveraging),
+	glmDesign,
+);
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {
 	if (hasScale(spec.family)) return describeScaleSums(withFamily(spec, setting), setting);

@@ -25,7 +25,18 @@ const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy"
 const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
 /** Keys that those kinds have gained since. */
-const NEWER_KEYS = ["clusterEffects", "smallLevels", "link", "skewed", "fisher", "standardize", "restrictedMean", "competing", "splitAt", "splitTerms"];
+const NEWER_KEYS = [
+	"clusterEffects",
+	"smallLevels",
+	"link",
+	"skewed",
+	"fisher",
+	"standardize",
+	"restrictedMean",
+	"competing",
+	"splitAt",
+	"splitTerms",
+];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */
 export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {

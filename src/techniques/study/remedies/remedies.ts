@@ -52,6 +52,13 @@ const forgetReference: Remedy = ({ level }, { reference = {} }) => {
 	return { reference: others.length > 0 ? Object.fromEntries(others) : undefined };
 };
 
+/** Joins a period with the next one, or the last period with the one before it. */
+const joinPeriods: Remedy = ({ index }, spec) => {
+	const { splitAt: times = [] } = spec as { splitAt?: readonly number[] };
+	const splitAt = times.toSpliced(Math.min(Number(index), times.length - 1), 1);
+	return splitAt.length > 0 ? { splitAt } : { splitAt: undefined, splitTerms: undefined };
+};
+
 /** By the finding's key, in the order of preference. */
 const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/rare_levels": [merge, dropSubject],
@@ -70,6 +77,8 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/grid_interval": [set({ step: undefined })],
 	"study.disclosive/chosen_interval": [stratify],
 	"study.disclosive/few_at_risk": [stratify],
+	"study.disclosive/few_competing": [set({ competing: undefined })],
+	"study.disclosive/few_in_period": [joinPeriods],
 	"study.disclosive/random_persons": [dropRandom],
 	"study.empty_level/one_level": [dropSubject],
 	"study.empty_level/reference": [forgetReference],

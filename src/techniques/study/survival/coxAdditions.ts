@@ -98,9 +98,13 @@ export function guardAdditions(
 	totals: Float64Array,
 ): { readonly records?: number; readonly warnings: readonly Finding[] } {
 	if (split) {
-		const period = namePeriods(split).find((_, at) => totals[1 + at]! < smallestCell);
-		if (period === undefined) return { records: totals[0]!, warnings: [] };
-		throw coxFindings.refuse("study.disclosive/few_in_period", { period, smallestCell });
+		const index = totals.subarray(1).findIndex((units) => units < smallestCell);
+		if (index < 0) return { records: totals[0]!, warnings: [] };
+		throw coxFindings.refuse("study.disclosive/few_in_period", {
+			period: namePeriods(split)[index]!,
+			index,
+			smallestCell,
+		});
 	}
 	if (competing === undefined) return { warnings: [] };
 

@@ -19,7 +19,7 @@ export const coxFindings = defineFindings(
 		"study.repeated_persons/risks": {},
 		"study.disclosive/few_competing": { smallestCell },
 		"study.no_competing_events": {},
-		"study.disclosive/few_in_period": { period: z.string(), smallestCell },
+		"study.disclosive/few_in_period": { period: z.string(), index: z.number(), smallestCell },
 	},
 	{
 		"study.omitted_times": ({ times, smallestCell }) =>

@@ -75,7 +75,16 @@ it("passes on the options, and protects persons if the schema names them", () =>
 	});
 });
 
+it("passes on the options for absolute risks, competing events and periods", () => {
+	const formula = "Surv(days, status == 2) ~ arm";
+	const keys = { standardize: "arm", times: [365], competing: ["1"], splitAt: [90] };
+	expect(specOf(formula, { ...keys, splitTerm: ["arm"] }).analyses).toStrictEqual([
+		{ kind: "cox", formula, ...keys, splitTerms: ["arm"] },
+	]);
+});
+
 it.each<[Partial<FitOptions>, string]>([
+	[{ splitAt: [90] }, "--split-at requires a survival model"],
 	[{ delta: 1e-6 }, "require --epsilon"],
 	[{ rowsPerPerson: 2 }, "require --epsilon"],
 	[{ horizon: 5 }, "requires a survival model"],

@@ -81,6 +81,7 @@ class StudyCalls(ABC):
         reference: Mapping[str, str | float] | None = None,
         ridge: float | None = None,
         reml: bool | None = None,
+        standardize: str | Sequence[Mapping[str, str | float]] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
         one_per_person: Mapping[str, str] | None = None,
         **options: Unpack[StudyOptions],
@@ -93,11 +94,13 @@ class StudyCalls(ABC):
             link: the link of the `gamma` family. The default is `inverse`, as in R.
             reference: the reference level of a factor, by column.
             reml: False fits a linear model with random intercepts by maximum likelihood.
+            standardize: a column whose levels get standardized risks or means, or scenarios such as
+                `[{"age": 50}, {"age": 70}]`. The fit has them in `absolute_effects`.
             impute: imputes missing values. True, or the options that a job file has.
             one_per_person: keeps one row of each person, such as `{"first": "admitted"}`.
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
-        keys |= _given(link=link, reml=reml, impute=impute, onePerPerson=one_per_person)
+        keys |= _given(link=link, reml=reml, standardize=standardize, impute=impute, onePerPerson=one_per_person)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(
@@ -113,6 +116,11 @@ class StudyCalls(ABC):
         step: float | None = None,
         horizon: float | None = None,
         proportional_hazards_test: bool | Literal["identity", "log"] | None = None,
+        times: Sequence[float] | None = None,
+        standardize: str | Sequence[Mapping[str, str | float]] | None = None,
+        competing: Sequence[str | float] | None = None,
+        split_at: Sequence[float] | None = None,
+        split_terms: Sequence[str] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
         one_per_person: Mapping[str, str] | None = None,
         **options: Unpack[StudyOptions],
@@ -124,10 +132,14 @@ class StudyCalls(ABC):
             baseline: each organization has its own baseline hazard, unless this is `common`.
             horizon: the end of follow-up, in the unit of the time.
             proportional_hazards_test: tests whether hazard ratios change with time (True), or with its logarithm.
-            impute, one_per_person: as for `glm`.
+            times: the times of standardized risks, and of `predict_survival` with intervals.
+            competing: the levels of the event's column that prevent the event. This fits a Fine-Gray model.
+            split_at: the times at which the hazard ratios of `split_terms` change. By default, all terms change.
+            standardize, impute, one_per_person: as for `glm`.
         """
         keys = _given(weights=weights, errors=errors, reference=reference, ridge=ridge, baseline=baseline, step=step, horizon=horizon)
         keys |= _given(proportionalHazardsTest=proportional_hazards_test, impute=impute, onePerPerson=one_per_person)
+        keys |= _given(times=times, standardize=standardize, competing=competing, splitAt=split_at, splitTerms=split_terms)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
 
     def polr(

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence
 from ..errors import AlthingError, warn
 from ..extras import require
 from . import plots
+from .effects import list_effects
 from .rows import Answer, number, numbers
 from .study import Analysis, data_frame, register_kind
 
@@ -45,6 +46,15 @@ class Fit(Analysis):
     def llf(self) -> float:
         """The log likelihood, or for Cox's model the log partial likelihood. NaN if the fit has none."""
         return number(self.answer.get("logLikelihood"))
+
+    @property
+    def absolute_effects(self) -> pandas.DataFrame | None:
+        """The standardized risks or means, if the analysis has `standardize`.
+
+        A row's `measure` is `estimate`, or a `difference` from or `ratio` to the group `reference`. The standard error of a
+        ratio is that of its logarithm.
+        """
+        return list_effects(self.answer)
 
     def conf_int(self, alpha: float = 0.05) -> pandas.DataFrame:
         """Returns the Wald intervals at level 1 - `alpha`, in the columns 0 and 1.
@@ -91,6 +101,8 @@ class Fit(Analysis):
         """
         if type not in ("response", "link"):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
+        if "split" in self.answer:
+            raise AlthingError("With `split_at`, a row has another score in each period, so the fit does not predict.", code="study.unsupported")
         self._field("predictor", "predictions, because it has strata(site()) or")
         require("notebook", "pandas")
         from .predictions import predictions
@@ -249,6 +261,43 @@ class CoxFit(Fit):
         """The table of R's `cox.zph`, if the analysis has `proportional_hazards_test`."""
         tests = self.answer.get("proportionalHazards")
         return None if tests is None else _test_frame([*tests["terms"], {"term": "GLOBAL", "test": tests.get("global")}])
+
+    @property
+    def equal_periods(self) -> pandas.DataFrame | None:
+        """Each term's Wald test that its hazard ratios are the same in all periods, if the analysis has `split_at`."""
+        return _test_frame(self.answer["split"]["terms"]) if "split" in self.answer else None
+
+    def predict_survival(self, newdata: Any, times: Sequence[float] | None = None, alpha: float = 0.05) -> pandas.DataFrame:
+        """Predicts survival in this process, from the baseline hazard of all organizations together.
+
+        Args:
+            newdata: as for `predict`, with the columns of the strata too.
+            times: by default, those of the analysis. Other times have less precise estimates, and no intervals.
+            alpha: the intervals have the level 1 - `alpha`. They are on the log scale, as in R's `survfit`.
+
+        Returns:
+            The `estimate`, `standardError`, `lower` and `upper` for each `row` and `time`.
+
+        Raises:
+            ValueError: as for `predict`, or there is no time, a negative one or an invalid `alpha`.
+            AlthingError: `study.unsupported` if the fit has no baseline hazard.
+        """
+        strata = self.answer.get("baselineHazard", {}).get("strata", ())
+        if not strata or (len(strata) > 1 and "conditions" not in strata[0]):
+            message = (
+                "This fit has no baseline hazard to predict survival with. That needs version 0.5.0 at every member, a finite bound on "
+                "the time, at most 125 strata (none in a private study), and neither `competing` nor `split_at`."
+            )
+            raise AlthingError(message, code="study.unsupported")
+        chosen = list(self.answer.get("times", ()) if times is None else times)
+        if not chosen or not all(time >= 0 for time in chosen):
+            raise ValueError("Pass `times`, which must be 0 or more. For intervals, pass them to coxph() too.")
+        if not 0 < alpha < 1:
+            raise ValueError(f"alpha must be between 0 and 1, not {alpha}.")
+        require("notebook", "pandas")
+        from .survival import predict_survival
+
+        return predict_survival(self.answer, newdata, chosen, alpha, self.job._sites)
 
 
 @register_kind("propensity")

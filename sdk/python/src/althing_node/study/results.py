@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from . import plots
+from .effects import list_effects
 from .rows import ESTIMATE, Answer, curve_rows, labeled_curves, numbers, with_site_names
 from .study import Analysis, data_frame, register_kind
 
@@ -56,6 +57,15 @@ class KaplanMeier(Curves):
             for curve, counts in zip(curves, self._shown.get("groups", curves), strict=True)
         ]
         return self._by_site(data_frame(rows).set_index("group"))
+
+    @property
+    def absolute_effects(self) -> pandas.DataFrame | None:
+        """The groups' risk differences and ratios at `times`, and their means with `restrictedMean`.
+
+        A row's `measure` is `estimate`, or a `difference` from or `ratio` to the group `reference`. The standard error of a
+        ratio is that of its logarithm.
+        """
+        return list_effects(self.answer)
 
     @property
     def log_rank(self) -> Answer | None:

@@ -24,7 +24,9 @@ function listRows(table: Table): Row[] {
 export const lung = listRows(TABLES.lung!);
 export const veteran = listRows(TABLES.veteran!);
 export const pbc = listRows(TABLES.pbc!);
-export const colon = listRows(TABLES.colon!).flatMap(({ id: _, etype, ...row }) => (etype === 2 ? row : []));
+export const colon = listRows(TABLES.colon!).flatMap(({ id: _, etype, ...row }) =>
+	etype === 2 ? [row] : [],
+);
 export const rotterdam = listRows(TABLES.rotterdam!);
 export const mgus = listRows(PAPER_TABLES.mgus2!);
 export const bmt = listRows(PAPER_TABLES.bmt!);

@@ -63,6 +63,15 @@ describe("a standardized GLM", { tags: ["slow"] }, () => {
 		expect(result.standardized).toBeUndefined();
 	});
 
+	it("gives the levels of a merged factor the same prediction", () => {
+		const { result } = run<GlmFit>(
+			lung,
+			glm("status ~ factor(ph.ecog)", "ph.ecog", { smallLevels: "merge" }),
+		);
+		const [, , second, third] = result.standardized!.estimates;
+		expect({ ...third, group: "ph.ecog=2" }).toEqual(second);
+	});
+
 	it("averages only the fitted rows, and counts persons", () => {
 		const rows = colon.map((row, at) => ({ ...row, id: at >> 1, rx: at % 9 === 0 ? null : row.rx! }));
 		const estimate = (own: typeof rows) =>
