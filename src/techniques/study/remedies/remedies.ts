@@ -30,7 +30,7 @@ const set =
 	() =>
 		change;
 const merge: Remedy = ({ canMerge }) => (canMerge === true ? { smallLevels: "merge" } : undefined);
-const ungroup = set({ by: undefined });
+const ungroup = set({ by: undefined, fisher: undefined });
 const stratify = set({ baseline: undefined, step: undefined });
 const overlap = set({ estimand: "overlap", stabilized: undefined });
 const shrink: Remedy = (_, spec) => ({
@@ -93,6 +93,8 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.separation/cox": [dropAll, shrink],
 	"study.separation/outcome_levels": [dropAll],
 	"study.not_converged/fit": [shrink],
+	"study.not_converged/inverse_link": [set({ link: "log" })],
+	"study.not_converged/theta": [set({ family: "quasipoisson" })],
 	"study.not_converged/random": [dropRandom],
 	"study.too_few_records/random_sites": [dropRandom],
 	"study.too_few_records/random_persons": [dropRandom],

@@ -39,6 +39,8 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 		["curve_groups", curves("ward"), {}],
 		["table_group", table("route"), MERGE],
 		["table_group", table("ward"), {}],
+		["table_group", { ...table("ward"), columns: ["died"], fisher: ["died"] }, {}],
+		["inverse_link", glm("days ~ died + offset(age / 100)", { family: "gamma" }), { link: "log" }],
 		[
 			"rare_combination",
 			glm("days ~ route * I(age > 87)", { where: COMMON }),
