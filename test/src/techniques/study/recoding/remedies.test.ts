@@ -70,6 +70,10 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 			{ formula: "route ~ died" },
 		],
 		["outcome_levels", { kind: "ordinal", formula: "cut(days, c(0, 300, 600, 900)) ~ age + months" }, {}],
+		["random_perfect_fit", glm("months ~ age + (1 | site)"), { formula: "months ~ age" }],
+		["rare_levels", { kind: "propensity", name: "ipw", formula: "died ~ route" }, MERGE],
+		["rare_levels", glm("days ~ route + (1 | site)"), MERGE],
+		["rare_levels", { kind: "ordinal", formula: "cut(days, c(0, 300, 600, 900)) ~ route" }, MERGE],
 	])("for %s in %j", (variant, analysis, change) => {
 		const job = resolveStudy([analysis]);
 		const answer = answerStudy(job);
