@@ -52,7 +52,7 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
     sample = c(
       spec[intersect(c("cohort", "where", "onePerPerson", "weights", "horizon", "step"), names(spec))],
       sub(" *~.*", "", answer$formula), regmatches(answer$formula, gregexpr("strata\\([^)]*\\)", answer$formula)),
-      answer[["randomIntercepts"]][c("cluster", "method")]
+      mixed_method(answer)
     )
   )
   tests <- answer[["proportionalHazards"]]
@@ -88,7 +88,7 @@ fit_link <- function(fit) fit$answer[["link"]] %||% switch(fit[["ratio"]] %||% "
 
 # The degrees of freedom of the log likelihood.
 count_parameters <- function(answer) {
-  intercepts <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% !is.null(answer[["randomIntercepts"]])
+  intercepts <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% count_variances(answer)
   length(answer$coefficients) + isTRUE(answer[["family"]] %in% c("gaussian", "gamma", "negative_binomial")) + if (answer$kind == "cox") 0 else intercepts
 }
 
@@ -96,7 +96,7 @@ count_parameters <- function(answer) {
 count_residual_degrees <- function(answer, penalized) {
   if (!is.null(answer[["pearson"]])) return(answer$pearson$degreesOfFreedom)
   if (answer$kind == "cox" || penalized) return(NULL)
-  variances <- if (is.null(answer[["randomIntercepts"]])) 0 else 1 + identical(answer$family, "gaussian")
+  variances <- if (is.null(mixed_method(answer))) 0 else count_variances(answer) + identical(answer$family, "gaussian")
   strata <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% 0
   answer$records - length(answer$coefficients) - strata - variances
 }
@@ -221,6 +221,7 @@ model_notes <- function(fit) {
       "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random[["column"]] %||% random[["cluster"]],
       toupper(random$method), random$clusters, random$standardDeviation
     ),
+    describe_components(fit$answer),
     sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies),
     if (identical(fit$family, "poisson") && !is.null(fit[["promise"]])) {
       "A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part."

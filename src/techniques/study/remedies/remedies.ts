@@ -37,7 +37,9 @@ const shrink: Remedy = (_, spec) => ({
 	ridge: Math.max(1, 10 * Number((spec as { ridge?: number }).ridge ?? 0)),
 });
 const dropRandom: Remedy = (_, { formula }) =>
-	formula === undefined ? undefined : { formula: dropRandomTerms(formula), reml: undefined };
+	formula === undefined
+		? undefined
+		: { formula: dropRandomTerms(formula), reml: undefined, clusterEffects: undefined };
 const straighten: Remedy = ({ spline }, { formula }) =>
 	formula === undefined ? undefined : { formula: straightenSpline(formula, String(spline)) };
 
@@ -89,6 +91,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.collinear/outcome_levels": [dropLast],
 	"study.collinear/knots": [straighten],
 	"study.collinear/random": [dropRandom],
+	"study.collinear/components": [dropRandom],
 	"study.separation/terms": [dropAll, shrink],
 	"study.separation/cox": [dropAll, shrink],
 	"study.separation/outcome_levels": [dropAll],
@@ -96,6 +99,7 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.not_converged/inverse_link": [set({ link: "log" })],
 	"study.not_converged/theta": [set({ family: "quasipoisson" })],
 	"study.not_converged/random": [dropRandom],
+	"study.not_converged/components": [dropRandom],
 	"study.too_few_records/random_sites": [dropRandom],
 	"study.too_few_records/random_persons": [dropRandom],
 	"study.too_few_records/random_clusters": [dropRandom],
@@ -103,15 +107,17 @@ const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.too_many_times/events": [set({ baseline: "common" })],
 };
 
-/** Follows the advice that ../mixed/nearest.ts has certified. */
-const followAdvice: Remedy = ({ advice }) => {
+/** Follows the advice that ../mixed/ has certified. */
+const followAdvice: Remedy = ({ advice }, spec) => {
 	const find = (variant: string) =>
 		[advice ?? []].flat().find((one: Finding) => one?.facts?.variant === variant)?.facts;
-	const { formula, change } = find("nearest_model") ?? {};
+	const { formula, change, dropsReml } = find("nearest_model") ?? find("simpler_model") ?? {};
 	if (formula === undefined) return undefined;
 	return {
 		formula,
-		...(change === "no_reml" && { reml: undefined }),
+		// The level whose effects the job asks for may be gone.
+		...("clusterEffects" in spec && spec.clusterEffects === true && { clusterEffects: undefined }),
+		...((change === "no_reml" || dropsReml === true) && { reml: undefined }),
 		...(change === "per_site_baseline" && { baseline: undefined, step: undefined }),
 	};
 };

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { presentJob } from "../../../../../src/catalog/techniques.ts";
+import type { Cause } from "../../../../../src/techniques/study/contract/finding.ts";
 import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
+import { addRemedy } from "../../../../../src/techniques/study/remedies/remedies.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
 import { tidyRows } from "../presentation/reporting.ts";
 import { refusalOf } from "../regression/fitting.ts";
@@ -124,6 +126,15 @@ describe("two levels are refused", () => {
 		const crossed = withRegions((clinic, row) => (row < 10 ? 3 : clinic % 6));
 		expect(findRefusal(crossed, "y ~ (1 | clinic) + (1 | region)")).toMatch(/crossed.*region\/clinic/);
 		expect(findRefusal(crossed, "y ~ (1 | region/clinic)")).toBeUndefined();
+	});
+
+	it("with a remedy that runs", () => {
+		const crossed = withRegions((clinic, row) => (row < 10 ? 3 : clinic % 6));
+		const spec = { formula: "y ~ (x | clinic) + (1 | region)" };
+		const { code, facts } = refusalOf(() => fitMixed(crossed, spec))!;
+		const { remedy } = addRemedy(jobWithClusters(crossed, spec), 0, { code, facts } as Cause);
+		expect(remedy).toMatchObject({ formula: "y ~ 1 + (x | clinic)" });
+		expect(fitMixed(crossed, remedy!).varianceComponents).toBeDefined();
 	});
 
 	it("if they have the same clusters", () => {
