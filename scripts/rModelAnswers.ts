@@ -1,6 +1,7 @@
 /**
  * Stores a study of the GBSG2 table for the R package's tests of model methods, as `job.show` returns it. It also has the
- * smaller models that `update`, `drop1` and `anova` ask for.
+ * smaller models that `update`, `drop1` and `anova` ask for. A second study, with crude effects and subgroups, is for
+ * the Python package too.
  *
  *   npx node scripts/rModelAnswers.ts
  */
@@ -49,17 +50,40 @@ const ANALYSES = [
 	{ ...LEVELS, name: "levels" },
 	...listWithout(LEVELS, ["age"]),
 	{ kind: "ordinal", name: "ordered", formula: "tgrade ~ age + tsize + pnodes", order: ["I", "II", "III"] },
+	{
+		kind: "glm",
+		name: "recoded",
+		formula: 'cens ~ cut(age, c(0, 50, 60, Inf)) + fct_collapse(tgrade, low = c("I", "II"))',
+	},
+	{
+		kind: "glm",
+		name: "merged",
+		formula: "cens ~ tgrade + horTh",
+		where: "tgrade <> 'I' OR pnodes > 8",
+		smallLevels: "merge",
+	},
 	{ kind: "glm", name: "sites", formula: "cens ~ tgrade + age + site()" },
 	{ kind: "glm", name: "strata", formula: "cens ~ tgrade + age + strata(site())" },
 	{ kind: "glm", name: "mixed", formula: "tsize ~ (1 | site) + tgrade + age" },
 	{ kind: "glm", name: "robust", formula: "cens ~ tgrade + age", errors: "robust" },
 ];
 
-const labels = { age: "Age (years)", tgrade: "Grade" };
-const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
-	finishedStudy(ANALYSES, undefined, { revision: 5, labels }),
-);
-writeFileSync(
-	join(import.meta.dirname, "../sdk/r/tests/testthat/models.json.gz"),
-	gzipSync(JSON.stringify({ id, state, technique, spec, participants, answer, presentation })),
-);
+const COMPARED = {
+	kind: "cox",
+	formula: "Surv(time, cens) ~ horTh + tgrade + pnodes",
+	crude: true,
+	levelCounts: true,
+	subgroups: { effect: "horTh", by: ["tgrade", "I(age >= 55)"] },
+};
+
+function store(analyses: readonly object[], files: readonly string[]): void {
+	const labels = { age: "Age (years)", tgrade: "Grade" };
+	const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
+		finishedStudy(analyses, undefined, { revision: 5, labels }),
+	);
+	const stored = gzipSync(JSON.stringify({ id, state, technique, spec, participants, answer, presentation }));
+	for (const file of files) writeFileSync(join(import.meta.dirname, "../sdk", file), stored);
+}
+
+store(ANALYSES, ["r/tests/testthat/models.json.gz"]);
+store([COMPARED], ["r/tests/testthat/comparisons.json.gz", "python/tests/comparisons.json.gz"]);

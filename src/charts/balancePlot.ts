@@ -3,12 +3,15 @@ import { GRID, MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
 	dashed,
+	drawLabel,
 	FIGURE_WIDTH_PX,
 	FLUSH_RIGHT,
 	horizontalAxis,
 	LABEL,
+	layOutRows,
 	pagesOf,
 	segment,
+	sumHeightsPx,
 } from "./figure.ts";
 import { linearScale, numberTicks } from "./scales.ts";
 import { element, svgDocument, text } from "./svg.ts";
@@ -34,7 +37,12 @@ export function balancePlots(rows: readonly BalanceRow[]): string[] {
 		1.05 * Math.max(2 * BALANCE_THRESHOLD, ...sorted.flatMap(({ before, after }) => [before, after]));
 	const x = linearScale([0, largest], [LEFT_PX, RIGHT_PX]);
 	return pagesOf(sorted, ROWS_PER_PAGE).map((page) => {
-		const plot = { x: LEFT_PX, y: 30, width: RIGHT_PX - LEFT_PX, height: page.length * ROW_PX + 4 };
+		const layout = layOutRows(
+			page.map(({ label }) => label),
+			LEFT_PX - 14,
+			ROW_PX,
+		);
+		const plot = { x: LEFT_PX, y: 30, width: RIGHT_PX - LEFT_PX, height: sumHeightsPx(layout) + 4 };
 		const bottom = plot.y + plot.height;
 		return svgDocument("Covariate balance before and after weighting", FIGURE_WIDTH_PX, bottom + AXIS_PX, [
 			unweighted(LEFT_PX + 4, 12),
@@ -43,11 +51,12 @@ export function balancePlots(rows: readonly BalanceRow[]): string[] {
 			text(LEFT_PX + 154, 16, "After weighting", LABEL),
 			segment([LEFT_PX, plot.y], [LEFT_PX, bottom]),
 			dashed([x(BALANCE_THRESHOLD), plot.y], [x(BALANCE_THRESHOLD), bottom], MUTED),
-			...page.flatMap(({ label, before, after }, at) => {
-				const y = plot.y + (at + 0.5) * ROW_PX;
+			...page.flatMap(({ before, after }, at) => {
+				const row = layout[at]!;
+				const y = plot.y + row.topPx + row.heightPx / 2;
 				return [
 					segment([LEFT_PX + 1, y], [RIGHT_PX, y], GRID),
-					text(LEFT_PX - 10, y + 4, label, { ...FLUSH_RIGHT, widthPx: LEFT_PX - 14 }),
+					...drawLabel(LEFT_PX - 10, y, row, FLUSH_RIGHT),
 					unweighted(x(before), y),
 					weighted(x(after), y),
 				];

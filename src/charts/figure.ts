@@ -1,7 +1,17 @@
 /** A chart with its caption, and the parts that the charts of a report share. Lengths are in pixels. */
 import { INK } from "./colors.ts";
 import type { Scale, Tick } from "./scales.ts";
-import { type Attributes, type Box, element, line, svgDocument, text } from "./svg.ts";
+import {
+	type Attributes,
+	type Box,
+	element,
+	line,
+	svgDocument,
+	type TextStyle,
+	text,
+	textWidthPx,
+	wrapText,
+} from "./svg.ts";
 
 export interface Figure {
 	readonly title: string;
@@ -32,7 +42,7 @@ export function horizontalAxis(plot: Box, scale: Scale, ticks: readonly Tick[], 
 			segment([scale(value), y], [scale(value), y + 4]),
 			text(scale(value), y + 17, label, { ...CENTERED, sizePx: 11 }),
 		]),
-		text(plot.x + plot.width / 2, y + 36, title, { ...CENTERED, widthPx: plot.width }),
+		text(plot.x + plot.width / 2, y + 36, title, shrinkToFit(title, plot.width, CENTERED)),
 	];
 }
 
@@ -45,8 +55,47 @@ export function verticalAxis(plot: Box, scale: Scale, ticks: readonly Tick[], ti
 			segment([x - 4, scale(value)], [x, scale(value)]),
 			text(x - 7, scale(value) + 4, label, { ...FLUSH_RIGHT, sizePx: 11 }),
 		]),
-		text(x - 48, y + height / 2, title, { ...CENTERED, widthPx: height, turnDegrees: 90 }),
+		text(x - 48, y + height / 2, title, shrinkToFit(title, height, { ...CENTERED, turnDegrees: 90 })),
 	];
+}
+
+/** Returns the style with a size at which the whole text fits on one line. */
+export function shrinkToFit(
+	content: string,
+	widthPx: number,
+	style: TextStyle & { readonly sizePx: number },
+): TextStyle {
+	return { ...style, sizePx: Math.min(style.sizePx, widthPx / textWidthPx(content, 1)) };
+}
+
+/** A row of a chart that is as tall as its label needs. */
+export interface LabeledRow {
+	readonly lines: readonly string[];
+	/** From the top of the first row. */
+	readonly topPx: number;
+	readonly heightPx: number;
+}
+
+const LINE_PX = 14;
+
+/** @param rowPx the height of a row whose label has one line */
+export function layOutRows(labels: readonly string[], widthPx: number, rowPx: number): LabeledRow[] {
+	let bottomPx = 0;
+	return labels.map((label) => {
+		const lines = wrapText(label, widthPx, LABEL.sizePx);
+		const heightPx = rowPx + (lines.length - 1) * LINE_PX;
+		bottomPx += heightPx;
+		return { lines, topPx: bottomPx - heightPx, heightPx };
+	});
+}
+
+export function sumHeightsPx(rows: readonly LabeledRow[]): number {
+	return rows.reduce((sum, { heightPx }) => sum + heightPx, 0);
+}
+
+/** Writes a row's label, centered on the height `y`. */
+export function drawLabel(x: number, y: number, { lines }: LabeledRow, style: TextStyle = LABEL): string[] {
+	return lines.map((line, at) => text(x, y + 4 + (at - (lines.length - 1) / 2) * LINE_PX, line, style));
 }
 
 export function segment(from: Point, to: Point, color: string = INK, widthPx = 1): string {
@@ -90,7 +139,12 @@ export function stackFigures(figures: readonly Figure[]): string {
 	let y = 0;
 	const parts = figures.flatMap(({ title, svg }) => {
 		const [, heightPx, content = ""] = /^<svg [^>]*? height="([\d.]+)"[^>]*>(.*)<\/svg>\s*$/s.exec(svg)!;
-		const heading = text(6, y + 22, title, { sizePx: 14, isBold: true, widthPx: FIGURE_WIDTH_PX - 12 });
+		const heading = text(
+			6,
+			y + 22,
+			title,
+			shrinkToFit(title, FIGURE_WIDTH_PX - 60, { sizePx: 14, isBold: true }),
+		);
 		const placed = element("g", { transform: `translate(0 ${y + titlePx})` }, [content]);
 		y += titlePx + Number(heightPx);
 		return [heading, placed];

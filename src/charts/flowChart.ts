@@ -1,7 +1,7 @@
 /** Flow charts as in CONSORT and STROBE: a column of stages, and beside each arrow the records that leave. */
 import { INK } from "./colors.ts";
 import { CENTERED, FIGURE_WIDTH_PX, FLUSH_RIGHT, LABEL, type Point, polygon, segment } from "./figure.ts";
-import { type Box, element, svgDocument, text, textWidthPx } from "./svg.ts";
+import { type Box, element, svgDocument, text, textWidthPx, wrapText } from "./svg.ts";
 
 interface Counted {
 	readonly label: string;
@@ -44,14 +44,12 @@ export function flowChart(stages: readonly FlowStage[]): string {
 function sideBox({ label, count }: Counted, y: number): { parts: string[]; height: number } {
 	const size = sizeText(count);
 	const widthPx = SIDE.width - 3 * PADDING_PX - textWidthPx(size, LABEL.sizePx);
-	const lines = wrapped(label, widthPx);
+	const lines = wrapText(label, widthPx, LABEL.sizePx);
 	const height = lines.length * LINE_PX + PADDING_PX;
 	const parts = [
 		...arrow([AXIS_X, y + height / 2], [SIDE.x, y + height / 2]),
 		frame({ ...SIDE, y, height }),
-		...lines.map((line, at) =>
-			text(SIDE.x + PADDING_PX, y + (at + 1) * LINE_PX + 1, line, { ...LABEL, widthPx }),
-		),
+		...lines.map((line, at) => text(SIDE.x + PADDING_PX, y + (at + 1) * LINE_PX + 1, line, LABEL)),
 		text(SIDE.x + SIDE.width - PADDING_PX, y + height / 2 + 4.5, size, FLUSH_RIGHT),
 	];
 	return { parts, height };
@@ -60,16 +58,6 @@ function sideBox({ label, count }: Counted, y: number): { parts: string[]; heigh
 /** Such as `n = 12` or `n < 10`. Words stay as they are. */
 function sizeText(count: string): string {
 	return count.replace(/^([<>]?)(?=\d)/, (sign) => `n ${sign || "="} `);
-}
-
-function wrapped(content: string, widthPx: number): string[] {
-	const lines: string[] = [];
-	for (const word of content.split(" ")) {
-		const longer = `${lines.at(-1)} ${word}`;
-		if (lines.length > 0 && textWidthPx(longer, LABEL.sizePx) <= widthPx) lines[lines.length - 1] = longer;
-		else lines.push(word);
-	}
-	return lines;
 }
 
 function frame(box: Box): string {

@@ -3,14 +3,19 @@ import { GRID, INK, MUTED, SERIES } from "./colors.ts";
 import {
 	AXIS_PX,
 	dashed,
+	drawLabel,
 	FIGURE_WIDTH_PX,
 	FLUSH_RIGHT,
 	horizontalAxis,
 	LABEL,
+	type LabeledRow,
+	layOutRows,
 	type Point,
 	pagesOf,
 	polygon,
 	segment,
+	shrinkToFit,
+	sumHeightsPx,
 } from "./figure.ts";
 import { type Interval, linearScale, numberText, numberTicks, type Scale, type Tick } from "./scales.ts";
 import { element, rectangle, svgDocument, text } from "./svg.ts";
@@ -22,6 +27,8 @@ export interface ForestRow {
 	/** For ratios, the logarithms, which cannot overflow. */
 	readonly estimate?: number | undefined;
 	readonly interval?: Interval | undefined;
+	/** For the column of counts, if the plot has one. */
+	readonly countText?: string;
 	readonly effectText?: string;
 	/** For the last column. */
 	readonly pText?: string;
@@ -36,14 +43,21 @@ export interface Forest {
 	readonly rows: readonly ForestRow[];
 	/** The titles of the first and last columns. The defaults are `Variable` and `p`. */
 	readonly titles?: readonly [string, string];
+	/** Adds a column of counts after the labels. */
+	readonly countTitle?: string;
 	/** The place of the dashed line. The default is 0. */
 	readonly neutral?: number;
 }
 
 const ROWS_PER_PAGE = 40;
 const ROW_PX = 21;
-const [LEFT_PX, RIGHT_PX] = [200, 480];
-const [EDGE_PX, EFFECT_PX, HEAD_PX] = [6, 496, 28];
+/** Where the labels end and the plot starts, without and with a column of counts between them. */
+const [PLAIN, COUNTED] = [
+	{ labelsPx: 200, leftPx: 200 },
+	{ labelsPx: 170, leftPx: 286 },
+];
+const [INDENT_PX, RIGHT_PX] = [14, 480];
+const [EDGE_PX, EFFECT_PX, HEAD_PX, LAST_TITLE_PX] = [6, 496, 28, 78];
 const MAX_LOG_RATIO = Math.log(1e4);
 const COLOR = SERIES[0];
 
@@ -53,32 +67,48 @@ export function forestPlots({
 	isRatio,
 	rows,
 	titles = ["Variable", "p"],
+	countTitle,
 	neutral = 0,
 }: Forest): string[] {
+	const { labelsPx, leftPx } = countTitle === undefined ? PLAIN : COUNTED;
 	const range = rangeOf(rows, isRatio, neutral);
-	const x = linearScale(range, [LEFT_PX, RIGHT_PX]);
+	const x = linearScale(range, [leftPx, RIGHT_PX]);
 	const ticks = isRatio ? ratioTicks(range) : numberTicks(range);
 	const bold = { ...LABEL, isBold: true };
+	const [lastTitle] = layOutRows([titles[1]], LAST_TITLE_PX, HEAD_PX);
+	const headPx = lastTitle!.heightPx;
+	const titlesY = headPx - 9;
 	return pagesOf(rows, ROWS_PER_PAGE).map((page) => {
-		const plot = { x: LEFT_PX, y: HEAD_PX, width: RIGHT_PX - LEFT_PX, height: page.length * ROW_PX + 6 };
+		const layout = layOutRows(
+			page.map(({ label }) => label),
+			labelsPx - EDGE_PX - INDENT_PX - 4,
+			ROW_PX,
+		);
+		const plot = { x: leftPx, y: headPx, width: RIGHT_PX - leftPx, height: sumHeightsPx(layout) + 6 };
 		const bottom = plot.y + plot.height;
-		const middleOf = (at: number) => plot.y + 3 + (at + 0.5) * ROW_PX;
+		const middleOf = (at: number) => plot.y + 3 + layout[at]!.topPx + layout[at]!.heightPx / 2;
 		const stripe = (at: number) => ({
 			x: 0,
-			y: middleOf(at) - ROW_PX / 2,
+			y: plot.y + 3 + layout[at]!.topPx,
 			width: FIGURE_WIDTH_PX,
-			height: ROW_PX,
+			height: layout[at]!.heightPx,
 		});
 		return svgDocument(`Forest plot: ${effect} with 95% interval`, FIGURE_WIDTH_PX, bottom + AXIS_PX, [
 			...page.flatMap((_, at) =>
 				at % 2 ? [element("rect", { ...stripe(at), fill: GRID, "fill-opacity": 0.5 })] : [],
 			),
-			text(EDGE_PX, 19, titles[0], bold),
-			text(EFFECT_PX, 19, `${effect} (95% CI)`, bold),
-			text(FIGURE_WIDTH_PX - EDGE_PX, 19, titles[1], { ...bold, anchor: "end" }),
-			segment([0, HEAD_PX], [FIGURE_WIDTH_PX, HEAD_PX]),
+			text(EDGE_PX, titlesY, titles[0], bold),
+			...(countTitle === undefined
+				? []
+				: [text(leftPx - 12, titlesY, countTitle, { ...bold, anchor: "end" })]),
+			text(EFFECT_PX, titlesY, `${effect} (95% CI)`, bold),
+			...drawLabel(FIGURE_WIDTH_PX - EDGE_PX, headPx / 2 + 1, lastTitle!, { ...bold, anchor: "end" }),
+			segment([0, headPx], [FIGURE_WIDTH_PX, headPx]),
 			dashed([x(neutral), plot.y], [x(neutral), bottom], MUTED),
-			...page.flatMap((row, at) => [...rowTexts(row, middleOf(at) + 4), ...rowMarks(row, x, middleOf(at))]),
+			...page.flatMap((row, at) => [
+				...rowTexts(row, layout[at]!, leftPx, middleOf(at)),
+				...rowMarks(row, x, leftPx, middleOf(at)),
+			]),
 			...horizontalAxis(plot, x, ticks, isRatio ? `${effect} (log scale)` : effect),
 		]);
 	});
@@ -109,29 +139,46 @@ export function ratioTicks(range: Interval): Tick[] {
 	const round = powers
 		.filter((_, at) => at % every === 0)
 		.flatMap((power) => factors.map((factor) => factor * power));
-	const ratios = high / low < 5 ? numberTicks([low, high]).map(({ value }) => value) : round;
+	// The usual ticks can all lie above 1.
+	const usual = numberTicks([low, high]);
+	const plain = low < 0.9 && usual.every(({ value }) => value >= 1) ? numberTicks([low, high], 8) : usual;
+	const ratios = high / low < 5 ? plain.map(({ value }) => value) : round;
 	return ratios
 		.filter((ratio) => ratio >= low && ratio <= high)
 		.map((ratio) => ({ value: Math.log(ratio), label: numberText(ratio, 12) }));
 }
 
-function rowTexts({ label, role, effectText, pText }: ForestRow, y: number): string[] {
-	const indent = EDGE_PX + (role === "level" || role === "reference" ? 14 : 0);
+function rowTexts(
+	{ role, countText, effectText, pText }: ForestRow,
+	layout: LabeledRow,
+	leftPx: number,
+	middle: number,
+): string[] {
+	const indent = EDGE_PX + (role === "level" || role === "reference" ? INDENT_PX : 0);
 	const color = role === "reference" ? MUTED : INK;
+	const y = middle + 4;
 	return [
-		text(indent, y, label, { ...LABEL, isBold: role === "pooled", widthPx: LEFT_PX - indent - 4 }),
+		...drawLabel(indent, middle, layout, { ...LABEL, isBold: role === "pooled" }),
+		...(countText
+			? [text(leftPx - 12, y, countText, shrinkToFit(countText, leftPx - 12 - COUNTED.labelsPx, FLUSH_RIGHT))]
+			: []),
 		...(effectText
-			? [text(EFFECT_PX, y, effectText, { sizePx: effectText.length > 27 ? 9.5 : 12, color, widthPx: 196 })]
+			? [text(EFFECT_PX, y, effectText, shrinkToFit(effectText, 184, { ...LABEL, color }))]
 			: []),
 		...(pText ? [text(FIGURE_WIDTH_PX - EDGE_PX, y, pText, FLUSH_RIGHT)] : []),
 	];
 }
 
-function rowMarks({ role, estimate, interval, weight }: ForestRow, x: Scale, y: number): string[] {
+function rowMarks(
+	{ role, estimate, interval, weight }: ForestRow,
+	x: Scale,
+	leftPx: number,
+	y: number,
+): string[] {
 	if (role === "reference") return [element("circle", { cx: x(0), cy: y, r: 2.5, fill: MUTED })];
 	if (estimate === undefined) return [];
 	const [from, to] = (interval ?? [estimate, estimate]).map(x) as [number, number];
-	const inside = (at: number) => Math.min(RIGHT_PX, Math.max(LEFT_PX, at));
+	const inside = (at: number) => Math.min(RIGHT_PX, Math.max(leftPx, at));
 	const arrow = (tip: number, back: number) =>
 		polygon(
 			[
@@ -142,7 +189,7 @@ function rowMarks({ role, estimate, interval, weight }: ForestRow, x: Scale, y: 
 			{ fill: COLOR },
 		);
 	const arrows = [
-		...(from < LEFT_PX ? [arrow(LEFT_PX - 1, 8)] : []),
+		...(from < leftPx ? [arrow(leftPx - 1, 8)] : []),
 		...(to > RIGHT_PX ? [arrow(RIGHT_PX + 1, -8)] : []),
 	];
 	if (role === "range") return [segment([inside(from), y], [inside(to), y], SERIES[1], 3), ...arrows];

@@ -4,13 +4,16 @@ import {
 	AXIS_PX,
 	band,
 	CENTERED,
+	drawLabel,
 	FIGURE_WIDTH_PX,
 	FLUSH_RIGHT,
 	horizontalAxis,
 	LABEL,
+	layOutRows,
 	type Point,
 	pagesOf,
 	segment,
+	sumHeightsPx,
 	verticalAxis,
 } from "./figure.ts";
 import { linearScale, numberTicks, type Scale, type Tick } from "./scales.ts";
@@ -82,11 +85,17 @@ function pageOf(
 	const y = linearScale([0, top], [bottom, plot.y]);
 	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps, isIncidence ? 0 : 1));
 	const tableTop = bottom + AXIS_PX + 8;
-	const riskRows = curves.flatMap(({ label, atRisk }, at) => {
-		const baseline = tableTop + (at + 1) * ROW_PX;
+	const layout = layOutRows(
+		curves.map(({ label }) => label),
+		labelPx + 1,
+		ROW_PX,
+	);
+	const riskRows = curves.flatMap(({ atRisk }, at) => {
+		const row = layout[at]!;
+		const baseline = tableTop + row.topPx + (row.heightPx + ROW_PX) / 2;
 		return [
 			segment([2, baseline - 4], [18, baseline - 4], COLORS[at], 3),
-			text(23, baseline, label, { ...LABEL, widthPx: labelPx + 1 }),
+			...drawLabel(23, baseline - 4, row),
 			...ticks.map(({ value }, column) =>
 				text(x(value), baseline, atRisk[column]!, { ...CENTERED, sizePx: 11 }),
 			),
@@ -102,7 +111,7 @@ function pageOf(
 			: text(plot.x + plot.width, plot.y + 12, words, FLUSH_RIGHT);
 	const quantity = isIncidence ? "Cumulative incidence" : "Survival";
 	const title = `${quantity} curves of ${curves.map(({ label }) => label).join(", ")}`;
-	return svgDocument(title, FIGURE_WIDTH_PX, tableTop + curves.length * ROW_PX + 8, [
+	return svgDocument(title, FIGURE_WIDTH_PX, tableTop + sumHeightsPx(layout) + 8, [
 		...shapes.flatMap(({ upper, lower }, at) => band(upper, lower, COLORS[at]!)),
 		...shapes.flatMap(({ estimate, censored }, at) => [
 			line(estimate, COLORS[at]!, 1.7),

@@ -107,6 +107,24 @@ export function textWidthPx(content: string, sizePx = TEXT_PX): number {
 	return [...content].reduce((width, letter) => width + sizePx * ems(letter), 0);
 }
 
+/** Breaks a text into lines of at most this width, between words, and within a word only if it is wider than a line. */
+export function wrapText(content: string, widthPx: number, sizePx: number): string[] {
+	const fits = (line: string) => textWidthPx(line, sizePx) <= widthPx;
+	const lines: string[] = [];
+	for (const word of content.split(" ")) {
+		if (lines.length > 0 && fits(`${lines.at(-1)} ${word}`)) {
+			lines[lines.length - 1] += ` ${word}`;
+			continue;
+		}
+		lines.push("");
+		for (const segment of word.match(/\P{M}\p{M}*|\p{M}+/gu) ?? []) {
+			if (lines.at(-1) !== "" && !fits(lines.at(-1) + segment)) lines.push("");
+			lines[lines.length - 1] += segment;
+		}
+	}
+	return lines;
+}
+
 /** Truncates in the middle, because names with a common prefix often differ at the end. */
 function shortened(content: string, widthPx: number, sizePx: number): string {
 	const letters = [...content];

@@ -67,6 +67,11 @@ const METHOD_KEYS = [
 	"analyses.competing",
 	"analyses.splitAt",
 	"analyses.splitTerms",
+	"analyses.crude",
+	"analyses.levelCounts",
+	"analyses.subgroups",
+	"analyses.subgroups.effect",
+	"analyses.subgroups.by",
 ];
 
 describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {

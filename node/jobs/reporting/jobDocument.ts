@@ -15,7 +15,12 @@ import { fittedTables } from "../../../src/documents/columnWidths.ts";
 import { withCorruption } from "../../../src/jobs/disclosure.ts";
 import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
 import { coveredMembers } from "../../../src/jobs/results/coverage.ts";
-import { dataSentences, disclosureParagraph, listText } from "../../../src/jobs/results/methods.ts";
+import {
+	dataSentences,
+	disclosureParagraph,
+	guaranteeParagraph,
+	listText,
+} from "../../../src/jobs/results/methods.ts";
 import {
 	type Cell,
 	capitalized,
@@ -60,7 +65,13 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 		ordered.flatMap(({ title, caption, svg, section: own }, index) =>
 			own === section ? [{ kind: "figure", title: `Figure ${index + 1}. ${title}.`, caption, svg }] : [],
 		);
-	const { sections = [], methods = generalMethods(job) } = job.presentation?.result ?? {};
+	const { sections = [], methods: own } = job.presentation?.result ?? {};
+	// A technique's own methods end with a summary of the statement, which the whole statement replaces.
+	const statement = own ? statementBlocks(job) : [];
+	const methods =
+		statement.length > 0
+			? own!.with(-1, guaranteeParagraph(disclosureOf(specOf(job))))
+			: (own ?? generalMethods(job));
 	const general = [...resultBlocks(job), ...figuresOf(undefined)];
 	const none = sections.length === 0 ? [paragraph("This organization received no result to show.")] : [];
 	return {
@@ -74,11 +85,7 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 			{ title: "Result", blocks: general.length === 0 ? none : general },
 			...sections.map((section, index) => sectionOf(section, figuresOf(index))),
 			{ title: "Methods", blocks: [...methods, ...describeEarlierParts(job)].map(paragraph) },
-			// A technique's own methods may only summarize the statement.
-			{
-				title: "Disclosure statement",
-				blocks: job.presentation?.result?.methods ? statementBlocks(job) : [],
-			},
+			{ title: "Disclosure statement", blocks: statement },
 		].filter(({ blocks }) => blocks.length > 0),
 	};
 }
@@ -144,7 +151,7 @@ function overviewOf(job: JobDetail): Field[] {
 		],
 		...costs.map(([label, value]): Field => [capitalized(label), value]),
 		...(job.disclosureCorrection
-			? [["Correction", "The disclosure statement has a later correction. See the methods."] as const]
+			? [["Correction", "The disclosure statement has a later correction, which follows it below."] as const]
 			: []),
 		["Job", job.id],
 		["Report made with", SOFTWARE],

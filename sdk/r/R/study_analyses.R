@@ -114,6 +114,7 @@ analysis_keys <- function(...) {
   }
   if (!is.null(keys[["where"]])) keys$where <- analysis_conditions(keys$where)
   if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))
+  if (is.list(keys[["subgroups"]])) keys$subgroups$by <- as.list(unname(keys$subgroups[["by"]]))
   if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
   with_risk_keys(keys)
 }

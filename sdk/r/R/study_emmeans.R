@@ -25,6 +25,13 @@ recover_data.althing_fit <- function(object, data = NULL, ...) {
 
 #' @exportS3Method emmeans::emm_basis
 emm_basis.althing_fit <- function(object, trms, xlev, grid, misc = NULL, ...) {
+  # The predictor reads a column's own levels, so one of them stands for each merged level.
+  for (factor in Filter(is_merged_column, fit_design(object)$factors)) {
+    name <- list_columns(factor$code)
+    own <- as.character(Find(function(one) one$name == name, fit_design(object)$columns)$levels)
+    merged <- recode_factor(factor, grid[name])
+    grid[[name]] <- own[match(merged, recode_factor(factor, stats::setNames(list(own), name)))]
+  }
   x <- predictor_rows(object, grid, hasOffset = FALSE)[, -1, drop = FALSE]
   if (ncol(x) != length(object$coefficients)) stop("emmeans does not support this kind of fit. Use predict().", call. = FALSE)
   colnames(x) <- names(object$coefficients)
@@ -120,6 +127,10 @@ stand_in_values <- function(name, fit, at) {
   if (identical(column$kind, "yes-no")) return(c(0, 1))
   if (identical(column$kind, "category")) {
     levels <- as.character(factor$levels %||% column$levels)
+    for (recoded in Filter(function(one) identical(list_columns(one[["code"]]), name), design$factors)) {
+      kept <- !is.na(recode_factor(recoded, stats::setNames(list(levels), name)))
+      levels <- if (is_merged_column(recoded)) as.character(recoded$levels) else levels[kept]
+    }
     # relevel() in a formula does not reorder the column.
     if (!is.null(factor) && is.call(str2lang(factor$name))) levels <- intersect(column$levels, levels)
     return(factor(levels, levels))

@@ -73,7 +73,7 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
     fit[c("theta", "SE.theta")] <- list(answer$theta[["estimate"]] %||% Inf, number_in(answer$theta, "standardError"))
   }
   fit$parameters <- count_parameters(answer)
-  c(fit, answer[intersect(copied, names(answer))])
+  c(fit, comparison_frames(shown), answer[intersect(copied, names(answer))])
 }
 
 # Every answer with a formula, coefficients and a covariance becomes a fit of the classes althing_KIND_fit and althing_fit.
@@ -202,7 +202,7 @@ print.summary.althing_fit <- function(x, digits = max(3L, getOption("digits") - 
     print(table, digits = digits)
   }
   if (fit$kind != "propensity") print_tables(fit$tables[-1])
-  print_footer(fit, c(measure_notes(fit, digits), model_notes(fit), withheld_notes(fit)))
+  print_footer(fit, c(measure_notes(fit, digits), model_notes(fit), hidden_count_notes(fit), withheld_notes(fit)))
   invisible(x)
 }
 

@@ -141,12 +141,30 @@ fixed_variables <- function(model, fit) {
 
     factor <- find_by_variable(factors, "name", variable)
     if (is.null(factor) || is_comparison(factor)) return(variable)
+    if (!is.null(factor[["code"]])) {
+      columns <- sapply(list_columns(factor$code), as.name, simplify = FALSE)
+      return(as.call(list(recode_factor, factor, as.call(c(quote(list), columns)))))
+    }
     values <- if (factor$name == "site()") quote(site) else if (is.null(factor[["column"]])) variable else as.name(factor$column)
     call("factor", values, levels = factor_levels(factor, fit))
   }))
 }
 
-is_comparison <- function(factor) is.null(factor[["column"]]) && identical(as.character(factor$levels), c("FALSE", "TRUE"))
+list_columns <- function(expression) {
+  if (is.list(expression)) unique(c(expression[["column"]], unlist(lapply(unname(expression), list_columns))))
+}
+
+# Computes a factor such as cut(age, ...) as the node does, with any levels that it merged.
+recode_factor <- function(factor, columns) {
+  levels <- as.character(factor$levels)
+  isMerged <- is_merged_column(factor) && all(columns[[1]] %in% c(levels, NA))
+  base::factor(if (isMerged) columns[[1]] else levels[value_of(factor$code, list2DF(columns)) + 1], levels)
+}
+
+# Whether the formula names a plain column, whose rare levels the node merged.
+is_merged_column <- function(factor) !is.null(factor[["code"]]) && is.name(str2lang(factor$name))
+
+is_comparison <- function(factor) is.null(factor[["column"]]) && is.null(factor[["code"]]) && identical(as.character(factor$levels), c("FALSE", "TRUE"))
 
 # A column of the model frame, with the job's label.
 empty_variable <- function(variable, fit) {
@@ -171,8 +189,9 @@ vif.althing_ordinal_fit <- function(mod, ...) {
 
 #' @exportS3Method broom.helpers::model_get_n
 model_get_n.althing_fit <- function(model) {
-  rows <- data.frame(term = names(model$coefficients), n_obs = NA_real_)
-  events <- if (model$kind == "cox") shown_count(model, "events")
+  rows <- count_by_coefficient(model)
+  counts <- model[["level_counts"]]
+  events <- if (model$kind == "cox") shown_count(model, "events") else if (NROW(counts) > 0) sum(counts$events[counts$term == counts$term[1]])
   structure(rows, N_obs = shown_count(model, "records"), N_event = events)
 }
 

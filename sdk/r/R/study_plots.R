@@ -7,6 +7,7 @@
 #' @param x One result of a [study][althing_study].
 #' @param term For a fit, the variable of a spline, such as `"age"`. A forest plot leaves splines out, so a fit with no other
 #'   terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.
+#' @param subgroups Whether to draw the fit's [subgroups][study_comparisons]. `term` may then name a coefficient of the effect.
 #' @param ... Graphical parameters, such as `main` or `xlab`.
 #' @return The plotted values as a data frame, invisibly.
 #' @name study_plots
@@ -14,7 +15,8 @@ NULL
 
 #' @rdname study_plots
 #' @export
-plot.althing_fit <- function(x, term = NULL, ...) {
+plot.althing_fit <- function(x, term = NULL, ..., subgroups = FALSE) {
+  if (subgroups) return(plot_subgroups(x, term, list(...)))
   splines <- Filter(function(one) !is.null(one$curve), unclass(x$answer[["splines"]]))
   rows <- tidy.althing_fit(x, conf.int = TRUE)
   for (one in x$answer[["splines"]]) rows <- rows[!grepl(one$term, rows$term, fixed = TRUE), ]
@@ -117,19 +119,35 @@ on_ratio_scale <- function(rows, ratio) {
   rows
 }
 
-plot_forest <- function(rows, labels, ratio, chosen) {
+# Breaks labels into lines that fit this width, so that the edge of the figure cuts none off.
+wrap_labels <- function(labels, widthInches) {
+  vapply(labels, USE.NAMES = FALSE, FUN.VALUE = "", function(label) {
+    share <- widthInches / graphics::strwidth(label, "inches")
+    if (share >= 1) return(label)
+    width <- max(4, floor(0.85 * share * nchar(label)))
+    broken <- gsub(sprintf("(\\S{%d})(?=\\S)", width), "\\1 ", label, perl = TRUE)
+    paste(strwrap(broken, width + 1), collapse = "\n")
+  })
+}
+
+# notes: a text for the right side of each row, and `heading` their title.
+plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NULL) {
   rows <- on_ratio_scale(rows, ratio)
   at <- rev(seq_len(nrow(rows)))
   none <- as.numeric(!is.null(ratio))
-  left <- min(max(graphics::strwidth(labels, "inches")) + 0.4, graphics::par("fin")[1] / 2)
-  before <- graphics::par(mai = replace(graphics::par("mai"), 2, left))
+  labels <- wrap_labels(labels, 0.45 * graphics::par("fin")[1] - 0.4)
+  margins <- replace(graphics::par("mai"), 2, max(graphics::strwidth(labels, "inches")) + 0.4)
+  if (!is.null(notes)) margins[4] <- max(graphics::strwidth(c(notes, heading), "inches")) + 0.4
+  before <- graphics::par(mai = margins)
   on.exit(graphics::par(before))
 
   open_plot(
     c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), chosen, log = if (none) "x" else "", yaxt = "n",
     xlab = effect_name(ratio, "Coefficient"), ylab = ""
   )
-  graphics::axis(2, at, labels, las = 1, tick = FALSE)
+  # axis() would leave out labels that overlap.
+  graphics::mtext(labels, 2, 1, at = at, las = 1, cex = graphics::par("cex"))
+  if (!is.null(notes)) graphics::mtext(c(heading, notes), 4, 1, at = c(nrow(rows) + 1, at), las = 1, cex = graphics::par("cex"))
   graphics::abline(v = none, lty = 2)
   graphics::segments(rows$conf.low, at, rows$conf.high)
   graphics::points(rows$estimate, at, pch = 15)
@@ -148,7 +166,9 @@ plot_times <- function(result, groups, start, title, ...) {
     ends <- if (is.null(result$promise)) c(steps[-1], nrow(levels)) else steps
     draw_band(c(0, curve$time)[ends], levels[steps, ], index)
   }
-  graphics::legend(if (start == 1) "bottomleft" else "topleft", unique(groups), col = seq_along(unique(groups)), lwd = 2, bty = "n")
+  labels <- wrap_labels(unique(groups), graphics::par("pin")[1] - 0.8)
+  spacing <- max(lengths(strsplit(labels, "\n", fixed = TRUE)))
+  graphics::legend(if (start == 1) "bottomleft" else "topleft", labels, col = seq_along(labels), lwd = 2, bty = "n", y.intersp = spacing)
   invisible(rows)
 }
 

@@ -21,7 +21,7 @@ FURTHER_RESULTS <- c("name", "proportionalHazardsTest", "proportionalOddsTest", 
 
 # Where a job file has the arguments of althing_study().
 JOB_KEYS <- list(
-  data = c("data", "set"), where = c("data", "where"), name = "name", purpose = "description", labels = "labels",
+  data = c("data", "set"), where = c("data", "where"), derive = c("data", "derive"), name = "name", purpose = "description", labels = "labels",
   levels = "levels", smallest_cell = "smallestCell"
 )
 PRIVACY_KEYS <- c(delta = "delta", rows_per_person = "rowsPerPerson", sites_per_person = "sitesPerPerson")
@@ -88,14 +88,17 @@ change_analysis <- function(analysis, changes) {
       next
     }
     value <- if (name %in% names(converters)) converters[[name]](changes[[name]]) else changes[[name]]
-    keys <- do.call(analysis_keys, stats::setNames(list(value %||% NA), name))
-    analysis[[names(keys)]] <- if (!is.null(value)) keys[[1]]
+    analysis[[camel_case(name)]] <- if (!is.null(value)) do.call(analysis_keys, stats::setNames(list(value), name))[[1]]
   }
   analysis
 }
 
+camel_case <- function(name) gsub("_(.)", "\\U\\1", name, perl = TRUE)
+
 change_request <- function(request, changes, node) {
   if (!is.null(changes[["data"]]) && !is_text(changes[["data"]])) stop(invalid("`data` must be the name of a registered dataset."))
+  if (!is.null(changes[["where"]])) changes$where <- job_expression(changes$where, WHERE_ADVICE)
+  if (!is.null(changes[["derive"]])) changes["derive"] <- list(derived_columns(changes$derive))
   if (length(changes[["labels"]]) > 0) changes$labels <- as.list(changes[["labels"]])
   if (length(changes[["levels"]]) > 0) changes$levels <- lapply(changes[["levels"]], as.list)
   for (name in intersect(names(changes), names(JOB_KEYS))) request[[JOB_KEYS[[name]]]] <- changes[[name]]
@@ -131,6 +134,7 @@ last_fits <- function(study, count) {
 refit_all <- function(fit, formulas, node) {
   analysis <- own_analysis(fit)
   analysis[FURTHER_RESULTS] <- NULL
+  if (!is.null(random_effects(fit))) analysis$clusterEffects <- FALSE
   analyses <- lapply(formulas, with_formula, analysis = analysis)
   batches <- split(analyses, ceiling(seq_along(analyses) / MAX_ANALYSES))
   fits <- lapply(batches, function(batch) last_fits(run_again(find_node(fit, node), fit$request, unname(batch)), length(batch)))

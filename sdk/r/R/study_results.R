@@ -137,9 +137,12 @@ counts_text <- function(result) {
 print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
   counts <- if (hasCounts) paste0(counts_text(result), ".")
   event <- if (hasCounts && (result$eventLevel %||% "TRUE") != "TRUE") paste0("The event is \"", result$eventLevel, "\".")
-  coverage <- result[["coverage"]]
+  # A study prints what holds for all of its analyses once, at its end.
+  isAlone <- !isTRUE(result[["isPart"]])
+  coverage <- if (isAlone) result[["coverage"]]
   warnings <- vapply(c(unclass(coverage$warnings), unclass(result$warnings)), function(one) paste("Warning:", one$message), "")
-  writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise_text(result$promise), warnings)), exdent = 2)))
+  promise <- if (isAlone) promise_text(result$promise)
+  writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise, warnings)), exdent = 2)))
 }
 
 #' @export
@@ -169,9 +172,15 @@ tidy.althing_analysis <- function(x, conf.level = 0.95, ...) {
 print.althing_study <- function(x, ...) {
   for (label in names(x)) {
     cat("$", printable(label), "\n", sep = "")
-    print(x[[label]], ...)
+    part <- x[[label]]
+    if (inherits(part, "summary.althing_fit")) part$fit$isPart <- TRUE else part$isPart <- TRUE
+    print(part, ...)
     cat("\n")
   }
+
+  first <- x[[1]][["fit"]] %||% x[[1]]
+  warnings <- vapply(first$coverage$warnings, function(one) paste("Warning:", one$message), "")
+  writeLines(strwrap(printable(c(first$coverage$summary, promise_text(first$promise), warnings)), exdent = 2))
   invisible(x)
 }
 

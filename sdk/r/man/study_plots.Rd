@@ -9,7 +9,7 @@
 \alias{plot.althing_validation}
 \title{Plot a study's result}
 \usage{
-\method{plot}{althing_fit}(x, term = NULL, ...)
+\method{plot}{althing_fit}(x, term = NULL, ..., subgroups = FALSE)
 
 \method{plot}{althing_kaplan_meier}(x, ...)
 
@@ -24,6 +24,8 @@
 
 \item{term}{For a fit, the variable of a spline, such as \code{"age"}. A forest plot leaves splines out, so a fit with no other
 terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.}
+
+\item{subgroups}{Whether to draw the fit's \link[=study_comparisons]{subgroups}. \code{term} may then name a coefficient of the effect.}
 
 \item{...}{Graphical parameters, such as \code{main} or \code{xlab}.}
 }

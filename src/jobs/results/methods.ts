@@ -67,6 +67,12 @@ export function disclosureParagraph({ items, statusReason }: Disclosure, nameOf:
 	].join(" ");
 }
 
+/** States the guarantee alone, for a document that has the whole statement in a section of its own. */
+export function guaranteeParagraph({ items }: Disclosure): string {
+	const sentences = guaranteeSentences(items.filter(({ protection }) => protection.kind !== "public_size"));
+	return [...sentences, "The disclosure statement below lists what was revealed."].join(" ");
+}
+
 function guaranteeSentences(items: readonly DisclosedItem[]): string[] {
 	const protections = items.map(({ protection }) => protection);
 	const guarantees = protections.filter((protection) => protection.kind === "differential_privacy");

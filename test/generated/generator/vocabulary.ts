@@ -130,6 +130,11 @@ function drawFormula(place: Place): string {
 	return `${response} ~ ${terms.join(" + ")}`;
 }
 
+function drawSubgroups({ dice, parent }: Place): unknown {
+	const effect = /~ (\w+)(?: |$)/.exec(String(parent.formula))?.[1];
+	return effect && { effect, by: dice.pick([["smoker"], ["arm", "I(age > 50)"]]) };
+}
+
 function drawWeights({ dice, job }: Place): unknown {
 	const propensity = (job.analyses as Mapping[] | undefined)?.find(({ kind }) => kind === "propensity");
 	return propensity?.name ?? dice.pick(["age", "cost", "change"]);
@@ -250,6 +255,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.horizons$/, drawHorizons],
 	[/^analyses\.thresholds$/, ({ length }) => spaced([0.05, 0.9], length)],
 	[/^analyses\.standardize$/, oneOf("arm", "smoker", [{}, { age: 60 }], [{ arm: "low", smoker: true }])],
+	[/^analyses\.subgroups$/, drawSubgroups],
 	[/^analyses\.competing$/, oneOf(["no"], [2])],
 	[/^analyses\.splitTerms$/, oneOf(["age"], ["arm", "smoker"])],
 	[/^analyses\.censored$/, oneOf("no", "yes")],

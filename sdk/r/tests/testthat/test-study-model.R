@@ -199,3 +199,17 @@ test_that("an outcome with several levels has terms and tests", {
   skip_if_not_installed("car")
   expect_equal(car::vif(study$ordered), car::vif(MASS::polr(tgrade ~ age + tsize + pnodes, g, Hess = TRUE)), tolerance = 1e-3)
 })
+
+test_that("recoded and merged factors are evaluated as the node does", {
+  g$low <- factor(g$tgrade == "III")
+  recoded <- glm(cens ~ cut(age, c(0, 50, 60, Inf)) + low, binomial, g, epsilon = 1e-14)
+  expect_equal(c(model.matrix(delete.response(terms(study$recoded)), g)), c(model.matrix(recoded)))
+  expect_identical(levels(model.frame(study$merged, g)$tgrade), c("I + II", "III"))
+
+  skip_if_not_installed("emmeans")
+  expect_error(emmeans::emmeans(study$recoded, ~tgrade), "at = list\\(age")
+  found <- predict(quietly(emmeans::emmeans(study$recoded, ~tgrade, at = list(age = 55))))
+  expect_equal(found, unname(predict(recoded, data.frame(age = 55, low = factor(c(FALSE, FALSE, TRUE))))), tolerance = 1e-5)
+  merged <- glm(cens ~ low + horTh, binomial, g, subset = tgrade != "I" | pnodes > 8, epsilon = 1e-14)
+  expect_equal(predict(emmeans::emmeans(study$merged, ~horTh)), predict(emmeans::emmeans(merged, ~horTh)), tolerance = 1e-5)
+})

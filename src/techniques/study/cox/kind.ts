@@ -2,6 +2,7 @@
 
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
+import { withComparisons } from "../comparisons/withComparisons.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -65,7 +66,10 @@ const ofCompleteRecords: AnalysisKind<CoxSpec, CoxFit> = {
 	loadReport: async () => (await import("./report.ts")).coxReport,
 };
 
-export const coxKind = withImputation(withStandardization(ofCompleteRecords, coxAveraging), coxDesignOf);
+export const coxKind = withComparisons(
+	withImputation(withStandardization(ofCompleteRecords, coxAveraging), coxDesignOf),
+	coxDesignOf,
+);
 
 function countCopies(spec: CoxSpec & Imputing): number {
 	return imputingOf(spec)?.copies ?? 1;

@@ -44,7 +44,12 @@ function designFrom(model: Model): Design {
 		...(start && { start: described(start) }),
 		...(offset && { offset: described(offset) }),
 		...(weights && { weights: described(weights) }),
-		factors: factors.map(({ name, levels, column }) => ({ name, levels, ...(column && { column }) })),
+		factors: factors.map(({ name, levels, column, code }) => ({
+			name,
+			levels,
+			...(column && { column }),
+			...(code !== undefined && { code }),
+		})),
 		references: factors
 			.filter((factor) => hasReference(model.variables.indexOf(factor), products))
 			.map(({ name, column, levels }) => ({ column: column?.name ?? name, level: levels[0]! })),

@@ -55,6 +55,8 @@ export interface DesignFactor {
 	readonly levels: readonly string[];
 	/** The column whose values are the levels, if there is one. */
 	readonly column?: StudyColumn;
+	/** Present if the factor is recoded. It computes the index of a row's level. */
+	readonly code?: Expression;
 }
 
 /** An argument of `strata()`. */

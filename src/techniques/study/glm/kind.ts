@@ -1,13 +1,15 @@
 /** The analysis `glm`. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
+import { withComparisons } from "../comparisons/withComparisons.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { withImputation } from "../imputation/imputedKind.ts";
 import { clusterReveals } from "../mixed/clusterDisclosures.ts";
 import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
-import { type ClusterTerm, clusterTermOf } from "../mixed/clusterTerm.ts";
+import { type ClusterTerm, clusterTermOf, hasComponents } from "../mixed/clusterTerm.ts";
+import { buildMixedDesign } from "../mixed/randomDesign.ts";
 import { withComponents } from "../mixed/withComponents.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
@@ -77,9 +79,13 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 	loadReport: async () => (await import("./report.ts")).glmReport,
 };
 
-export const glmKind = withImputation(
-	withStandardization(withComponents(ofCompleteRecords), glmAveraging),
-	glmDesign,
+export const glmKind = withComparisons(
+	withImputation(withStandardization(withComponents(ofCompleteRecords), glmAveraging), glmDesign),
+	(spec, setting) =>
+		hasComponents(spec.formula)
+			? buildMixedDesign(spec, setting).fixed
+			: glmDesign(sharedPart(spec), setting),
+	{ clusterEffects: false },
 );
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {

@@ -36,6 +36,9 @@ const NEWER_KEYS = [
 	"competing",
 	"splitAt",
 	"splitTerms",
+	"crude",
+	"levelCounts",
+	"subgroups",
 ];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */

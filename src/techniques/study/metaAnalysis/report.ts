@@ -7,11 +7,12 @@ import type { Coefficient, Estimate, MetaAnalysis } from "../contract/answer.ts"
 import type { KindReport } from "../contract/presentation.ts";
 import type { Context } from "../presentation/context.ts";
 import { listDispersionRows } from "../presentation/dispersionText.ts";
-import { effectName, effectText, INTERCEPT } from "../presentation/fitSection.ts";
+import { effectName, INTERCEPT } from "../presentation/fitSection.ts";
 import { fixed, percentText, pStatement } from "../presentation/numbers.ts";
 import { forestPlace, siteRows } from "../presentation/siteTables.ts";
 import { isOfSpline } from "../presentation/splineFigures.ts";
 import {
+	createPooledFormat,
 	type Heterogeneity,
 	isPooled,
 	labeled,
@@ -33,6 +34,7 @@ function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Figure[] {
 	const drawn = answer.pooled.filter((one) => isPooled(one) && !isOfSpline(one.term, answer));
 	const result = labeled({ ...answer, pooled: drawn }, context);
 	const [effect, isRatio] = [effectName(result), result.ratio !== undefined];
+	const effectText = createPooledFormat(answer);
 	const rowOf = (label: string, role: ForestRow["role"], one: Coefficient): ForestRow => ({
 		label,
 		role,

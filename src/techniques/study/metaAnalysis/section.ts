@@ -1,7 +1,7 @@
 /** A meta-analysis as tables and a methods sentence. */
 import { listText } from "../../../jobs/results/methods.ts";
 import type { PrintedTable } from "../../../jobs/results/presentation.ts";
-import type { FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
+import type { Coefficient, FittedSite, MetaAnalysis, PooledTerm } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
@@ -12,9 +12,9 @@ import {
 	hideDispersionFields,
 } from "../presentation/dispersionText.ts";
 import {
+	createEffectFormat,
 	ERRORS,
 	effectName,
-	effectText,
 	fitText,
 	horizonText,
 	INTERCEPT,
@@ -139,7 +139,15 @@ function metaAnalysisSection(answer: MetaAnalysis, context: Context): SectionBod
 	};
 }
 
+/** All of a meta-analysis's tables and figures have the same decimals. */
+export function createPooledFormat({ pooled }: MetaAnalysis): (one: Coefficient) => string {
+	return createEffectFormat(
+		pooled.flatMap(({ term, fixed, sites }) => [fixed, ...sites].map((one) => ({ ...one, term }))),
+	);
+}
+
 function pooledTable(result: MetaAnalysis): PrintedTable {
+	const effectText = createPooledFormat(result);
 	const cellsOf = (sites: readonly Site[], pooled: Pick<PooledTerm, "fixed" | "random">) => [
 		String(sites.length),
 		...[pooled.fixed, pooled.random].flatMap((one) => [effectText(one), pText(one.pValue)]),
@@ -177,6 +185,7 @@ function heterogeneityTable({ pooled }: MetaAnalysis): PrintedTable {
 }
 
 function estimatesTable(result: MetaAnalysis, context: Context): PrintedTable {
+	const effectText = createPooledFormat(result);
 	const rows = result.pooled.flatMap(({ term, sites }) => [
 		[term, "", "", ""],
 		...sites.map((one) => [

@@ -3,7 +3,8 @@
 import { normalText } from "../../../data/features/text.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { Context, SectionBody } from "../contract/presentation.ts";
-import { SITE, SITE_SEPARATOR } from "../formula/columns.ts";
+import { findColumn, SITE, SITE_SEPARATOR } from "../formula/columns.ts";
+import { nameLevel } from "../formula/levelNames.ts";
 import { countText } from "./numbers.ts";
 import { partText } from "./sizes.ts";
 import {
@@ -22,8 +23,9 @@ export function labelOf(column: string, { labels }: Context): string {
 }
 
 /** Returns a level's label, or else its name. The levels of `site()` are the participants' peer ids. */
-export function levelLabel(column: string, level: string, { labels, nameOf }: Context): string {
-	if (column !== SITE) return labels.get(normalText(column))?.ofLevel(level) ?? level;
+export function levelLabel(column: string, level: string, { labels, nameOf, setting }: Context): string {
+	if (column !== SITE)
+		return labels.get(normalText(column))?.ofLevel(level) ?? nameLevel(findColumn(setting, column), level);
 	return level
 		.split(SITE_SEPARATOR)
 		.map((peer) => nameOf(peer))

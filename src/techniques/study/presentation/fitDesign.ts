@@ -1,5 +1,6 @@
 /** Describes a fit's design, so that a client can build R's terms and model frame. It follows from the schema and the answer. */
 import type { Fit } from "../contract/answer.ts";
+import type { Expression } from "../contract/modelTerms.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
 import { matchDesign } from "../terms/describeTerms.ts";
 import { placesOfTerms } from "../terms/jointTests.ts";
@@ -15,6 +16,8 @@ export type FitDesign = {
 		readonly name: string;
 		readonly levels: readonly string[];
 		readonly column?: string;
+		/** Present if the factor is recoded. It computes the index of a row's level. */
+		readonly code?: Expression;
 	}[];
 	/** The columns that the terms read, with all of a category's levels in the schema. */
 	readonly columns: readonly {
@@ -39,10 +42,11 @@ export function describeDesign(whole: Fit, context: Context): FitDesign | undefi
 			term,
 			coefficients: equations.flatMap((_, at) => places.map((place) => at * fit.coefficients.length + place)),
 		})),
-		factors: design.factors.map(({ name, levels, column }) => ({
+		factors: design.factors.map(({ name, levels, column, code }) => ({
 			name,
 			levels,
 			...(column && { column: column.name }),
+			...(code !== undefined && { code }),
 		})),
 		columns: [...names].map((name) => {
 			const column = findColumn(context.setting, name)!;

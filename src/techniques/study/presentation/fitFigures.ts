@@ -2,12 +2,12 @@
 
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
 import { type ForestRow, forestPlots } from "../../../charts/forestPlot.ts";
-import type { Fit } from "../contract/answer.ts";
+import type { Coefficient, Fit } from "../contract/answer.ts";
 import type { Context } from "./context.ts";
 import {
 	cautionNotes,
+	createEffectFormat,
 	effectName,
-	effectText,
 	INTERCEPT,
 	noInterceptNote,
 	referenceText,
@@ -20,7 +20,8 @@ export function forestFigures(fit: Fit, context: Context): Figure[] {
 	const shown = termRows(fit, context).filter(
 		(row) => row.kind !== "term" || (row.label !== INTERCEPT && !isOfSpline(row.coefficient.term, fit)),
 	);
-	const rows = shown.map((row) => forestRow(row, fit));
+	const format = createEffectFormat(fit.coefficients);
+	const rows = shown.map((row) => forestRow(row, fit, format));
 	const effect = effectName(fit);
 	const hasHollow = rows.some(({ estimate, interval }) => estimate !== undefined && interval === undefined);
 	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect. The effect of a number is per unit.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
@@ -31,7 +32,7 @@ export function forestFigures(fit: Fit, context: Context): Figure[] {
 	];
 }
 
-function forestRow(row: TermRow, fit: Fit): ForestRow {
+function forestRow(row: TermRow, fit: Fit, format: (one: Coefficient) => string): ForestRow {
 	const { label } = row;
 	if (!("coefficient" in row))
 		return row.kind === "factor"
@@ -43,7 +44,7 @@ function forestRow(row: TermRow, fit: Fit): ForestRow {
 		role: row.kind === "level" ? "level" : "single",
 		estimate: estimate ?? undefined,
 		interval: lower === null || upper === null ? undefined : [lower, upper],
-		effectText: effectText(row.coefficient),
+		effectText: format(row.coefficient),
 		pText: pText(pValue),
 	};
 }

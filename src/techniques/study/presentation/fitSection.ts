@@ -7,7 +7,14 @@ import { describeFinding } from "../findings/shared.ts";
 import { SITE } from "../formula/columns.ts";
 import type { Context, SectionBody } from "./context.ts";
 import { imputationMethod, imputationNotes } from "./imputationText.ts";
-import { countText, decimalsOf, estimateText, fixed, pText } from "./numbers.ts";
+import {
+	chooseColumnDecimals,
+	countText,
+	createEstimateFormat,
+	decimalsOf,
+	fixed,
+	pText,
+} from "./numbers.ts";
 import { hidesDegrees } from "./sizes.ts";
 import { namedTerm, type TermRow, termRows } from "./termRows.ts";
 
@@ -31,13 +38,21 @@ export function effectName(fit: Pick<Fit, "ratio">): string {
 	return ratio === undefined ? "Coefficient" : `${capitalized(ratio)} ratio`;
 }
 
-/** Returns the ratio or else the coefficient, with its interval. */
-export function effectText(coefficient: Coefficient): string {
-	const text = estimateText(coefficient.ratio ?? coefficient, coefficient.ratio !== undefined);
-	return coefficient.caution === undefined ? text : `${text} †`;
+/**
+ * Returns a function that writes a ratio, or else a coefficient, with its interval.
+ * @param column all that are shown together, which get the same decimals. Baseline odds or rates do not add any
+ */
+export function createEffectFormat(column: readonly Coefficient[]): (one: Coefficient) => string {
+	const isRatio = column.some(({ ratio }) => ratio !== undefined);
+	const effects = column.filter(({ term }) => !isRatio || term !== INTERCEPT || column.length === 1);
+	const format = createEstimateFormat(
+		effects.map((one) => one.ratio ?? one),
+		isRatio,
+	);
+	return (one) => format(one.ratio ?? one) + (one.caution === undefined ? "" : " †");
 }
 
-/** Explains the marks of {@link effectText}. */
+/** Explains the marks of {@link createEffectFormat}. */
 export function cautionNotes({ coefficients }: Fit): string[] {
 	return [
 		...new Set(
@@ -88,6 +103,10 @@ export function coefficientTable(fit: Fit, context: Context): PrintedTable {
 		"SE",
 		"Term",
 	];
+	const format = createEffectFormat(fit.coefficients);
+	const countDecimals = ({ standardError, estimate }: Coefficient) =>
+		decimalsOf(standardError ?? estimate, 2);
+	const shared = chooseColumnDecimals(fit.coefficients.map(countDecimals), hasRatio ? 3 : 0);
 	const cellsOf = (row: TermRow): string[] => {
 		if (!("coefficient" in row))
 			return [
@@ -96,10 +115,10 @@ export function coefficientTable(fit: Fit, context: Context): PrintedTable {
 				row.joint ? pText(row.joint.pValue) : "",
 			];
 		const { term, estimate, standardError, pValue } = row.coefficient;
-		const decimals = decimalsOf(standardError ?? estimate, 2, hasRatio ? 3 : 0);
+		const decimals = Math.max(shared, countDecimals(row.coefficient));
 		return [
 			row.label,
-			effectText(row.coefficient),
+			format(row.coefficient),
 			pText(pValue),
 			...(hasRatio ? [fixed(estimate, decimals)] : []),
 			fixed(standardError, decimals),

@@ -4,7 +4,9 @@ import type { Estimate, HypothesisTest } from "../contract/answer.ts";
 /** Stands for a value that the data cannot support. */
 export const NO_VALUE = "–";
 const MAX_DECIMALS = 8;
+const MAX_COLUMN_DECIMALS = 6;
 const LARGEST_PLAIN = 1e12;
+const HUGE_RATIO = 1e5;
 
 export function countText(count: number): string {
 	return fixed(count, 0);
@@ -62,8 +64,42 @@ export function estimateText({ estimate, lower, upper }: Estimate, isRatio: bool
 	return `${text(estimate)} (${text(lower)} to ${text(upper)})`;
 }
 
+/** Returns the decimals of a table's column: the most that any of its values needs, unless that is more than a column may have. */
+export function chooseColumnDecimals(needed: readonly number[], least: number): number {
+	return Math.max(least, ...needed.filter((decimals) => decimals <= MAX_COLUMN_DECIMALS));
+}
+
+/**
+ * Returns a function that writes estimates as {@link estimateText} does, but all with the same decimals. Those show the
+ * narrowest interval. An estimate on a far smaller scale than a column can show keeps its own.
+ */
+export function createEstimateFormat(
+	column: readonly Estimate[],
+	isRatio: boolean,
+): (one: Estimate) => string {
+	const countNeeded = ({ estimate, lower, upper }: Estimate) => {
+		const width = lower === null || upper === null ? estimate : upper - lower;
+		if (!isRatio) return decimalsOf(width, 2);
+		return Math.max(decimalsOf(width && width / 2, 1), decimalsOf(estimate, 1));
+	};
+	const decimals = chooseColumnDecimals(column.map(countNeeded), isRatio ? 2 : 0);
+	const smallest = 10 ** -decimals;
+	const write = (value: number | null) => {
+		if (!isRatio || value === null) return fixed(value, decimals);
+		if (value >= HUGE_RATIO) return value.toExponential(1);
+		return value < smallest / 2 ? `<${fixed(smallest, decimals)}` : fixed(value, decimals);
+	};
+
+	return (one) => {
+		if (countNeeded(one) > MAX_COLUMN_DECIMALS) return estimateText(one, isRatio);
+		const { estimate, lower, upper } = one;
+		if (lower === null && upper === null) return `${write(estimate)} (no interval)`;
+		return `${write(estimate)} (${write(lower)} to ${write(upper)})`;
+	};
+}
+
 /** A ratio is never 0, so a small one keeps two significant digits. */
 function ratioText(ratio: number | null, decimals: number): string {
-	if (ratio !== null && ratio >= 1e5) return ratio.toExponential(1);
+	if (ratio !== null && ratio >= HUGE_RATIO) return ratio.toExponential(1);
 	return fixed(ratio, decimalsOf(ratio, 2, decimals));
 }

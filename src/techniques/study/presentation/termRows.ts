@@ -2,6 +2,7 @@
 import type { Coefficient, Fit, HypothesisTest } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
 import { designOfTerms } from "../formula/design.ts";
+import { findYesNoColumn, nameLevel, YES_NO } from "../formula/levelNames.ts";
 import { quotedName } from "../formula/syntax.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
@@ -9,7 +10,13 @@ import { isSurvival } from "../siteFits/siteModel.ts";
 import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
 import { jointTerms } from "./termSection.ts";
 
-export type TermRow = { readonly label: string } & (
+export type TermRow = {
+	readonly label: string;
+	/** R's label of the formula's term. A coefficient that the design does not have stands for itself. */
+	readonly term: string;
+	/** Present for a level or a reference, as the counts of levels name it. */
+	readonly level?: string;
+} & (
 	| { readonly kind: "factor" | "reference"; readonly joint?: HypothesisTest | undefined }
 	| { readonly kind: "term" | "level"; readonly coefficient: Coefficient }
 );
@@ -37,12 +44,15 @@ export function termLabeler(
 	const parts = new Map<string, string>();
 	for (const factor of designOfFit(fit, context).factors) {
 		const column = columnIn(factor, context);
-		if (!context.labels.has(column) && !factor.name.startsWith("`")) continue;
+		const isYesNo = factor.column?.kind === "yes-no";
+		if (!context.labels.has(column) && !factor.name.startsWith("`") && !isYesNo) continue;
 		for (const level of factor.levels) parts.set(factor.name + level, groupText(column, level, context));
 	}
 	for (const { name } of context.setting.columns)
 		if (context.labels.has(name) || quotedName(name) !== name)
 			parts.set(quotedName(name), labelOf(name, context));
+	for (const { name, kind } of context.setting.columns)
+		if (kind === "yes-no") parts.set(quotedName(name), groupText(name, YES_NO[1], context));
 	for (const { term, variable, knots } of fit.splines ?? [])
 		for (let k = 1; k <= knots.length + 1; k++)
 			parts.set(term + k, `${labelOf(variable, context)} (spline ${k})`);
@@ -81,10 +91,25 @@ export function termRows(fit: Fit, context: Context): TermRow[] {
 	);
 	return fit.coefficients.flatMap((coefficient, at): TermRow[] => {
 		const factor = owners[at];
-		if (factor === undefined) return [{ kind: "term", label: labelOfTerm(coefficient.term), coefficient }];
+		if (factor === undefined) {
+			const own = design.terms.find(({ name }) => name === coefficient.term);
+			const term = own?.label || coefficient.term;
+			const column = own && findYesNoColumn(own, context.setting);
+			if (column !== undefined) return listYesNoRows(term, column, coefficient, context);
+			return [{ kind: "term", term, label: labelOfTerm(coefficient.term), coefficient }];
+		}
+
 		const column = columnIn(factor, context);
-		const label = levelLabel(column, coefficient.term.slice(factor.name.length), context);
-		const level: TermRow = { kind: "level", label, coefficient };
+		const place = (own: string) => ({
+			term: factor.name,
+			level: nameLevel(factor.column, own),
+			label: levelLabel(column, own, context),
+		});
+		const level: TermRow = {
+			kind: "level",
+			...place(coefficient.term.slice(factor.name.length)),
+			coefficient,
+		};
 		if (owners[at - 1] === factor) return [level];
 		const reference = referenceOf(factor, column, fit);
 		const hasReference = reference !== undefined && !terms.has(factor.name + reference);
@@ -93,15 +118,24 @@ export function termRows(fit: Fit, context: Context): TermRow[] {
 		return [
 			{
 				kind: "factor",
+				term: factor.name,
 				label: heading === column && factor.name !== quotedName(column) ? factor.name : heading,
 				joint,
 			},
-			...(hasReference
-				? [{ kind: "reference", label: levelLabel(column, reference, context) } as const]
-				: []),
+			...(hasReference ? [{ kind: "reference", ...place(reference) } as const] : []),
 			level,
 		];
 	});
+}
+
+/** Its coefficient compares yes with no, so it is shown as a factor. */
+function listYesNoRows(term: string, column: string, coefficient: Coefficient, context: Context): TermRow[] {
+	const [no, yes] = YES_NO.map((level) => ({ term, level, label: levelLabel(column, level, context) }));
+	return [
+		{ kind: "factor", term, label: labelOf(column, context) },
+		{ kind: "reference", ...no! },
+		{ kind: "level", ...yes!, coefficient },
+	];
 }
 
 function isLevelOf({ name, levels }: DesignFactor, term: string): boolean {

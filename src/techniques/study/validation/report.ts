@@ -75,11 +75,12 @@ function siteForest(
 ): Figure[] {
 	const neutral = NEUTRAL[measure];
 	if (neutral === undefined || !sites.some(({ performance }) => performance[measure])) return [];
+	const column = [...sites.map(({ performance }) => performance[measure]), pooled?.[measure]];
 	const rowOf = ({ label, performance }: Labeled, role: ForestRow["role"]): ForestRow => ({
 		label,
 		role,
 		...(performance[measure] && forestPlace(performance[measure])),
-		effectText: measureText(performance[measure]),
+		effectText: measureText(performance[measure], column),
 		pText: partText(performance.records, context),
 	});
 	const rows = [

@@ -86,7 +86,12 @@ function validationSection(result: Validation, context: Context): SectionBody {
 		rows: all.map(({ label, performance }) => [
 			label,
 			...(hasCounts ? countCells(performance, context) : []),
-			...shown.map((measure) => measureText(performance[measure])),
+			...shown.map((measure) =>
+				measureText(
+					performance[measure],
+					all.map((one) => one.performance[measure]),
+				),
+			),
 		]),
 		indented: [...all.keys()].slice(result.crossValidated ? 2 : all.length),
 	});
@@ -115,14 +120,15 @@ function validationSection(result: Validation, context: Context): SectionBody {
 }
 
 function groupsTable({ label, performance }: Labeled, context: Context): PrintedTable {
+	const column = performance.calibration.map(({ observed }) => observed);
 	return {
 		title: `${label} calibration by group of predictions`,
 		columns: ["Group", "Records", "Predicted", "Observed (95% CI)"],
 		rows: performance.calibration.map(({ records, predicted, observed }, at) => [
 			String(at + 1),
 			partText(records, context),
-			fixed(predicted, decimalsFor(observed)),
-			measureText(observed),
+			fixed(predicted, chooseDecimals(column)),
+			measureText(observed, column),
 		]),
 	};
 }
@@ -173,12 +179,17 @@ function notesOf({
 	return notes.filter((note) => typeof note === "string");
 }
 
-export function measureText(measure: Estimate | undefined): string {
+/** @param column the measures that it is shown with, which all get the same decimals */
+export function measureText(measure: Estimate | undefined, column = [measure]): string {
 	if (measure === undefined) return NO_VALUE;
 	const [estimate, lower, upper] = [measure.estimate, measure.lower, measure.upper].map((value) =>
-		fixed(value, decimalsFor(measure)),
+		fixed(value, chooseDecimals(column)),
 	);
 	return measure.lower === null ? estimate! : `${estimate} (${lower} to ${upper})`;
+}
+
+function chooseDecimals(column: readonly (Estimate | undefined)[]): number {
+	return Math.max(...column.flatMap((measure) => (measure ? decimalsFor(measure) : [])));
 }
 
 function decimalsFor({ estimate, lower, upper }: Estimate): number {

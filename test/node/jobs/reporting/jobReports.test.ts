@@ -28,6 +28,7 @@ describe("the report of a study", () => {
 		expect(html).toContain("0.71 (0.55 to 0.92)");
 		expect(html).toContain("no differential privacy");
 		for (const { what } of job.disclosure!.items) expect(html).toContain(escapeXml(what));
+		expect(html.split("which can reveal single records")).toHaveLength(2);
 		expect(html).not.toMatch(/<script|src=|href="[^#]/);
 	});
 

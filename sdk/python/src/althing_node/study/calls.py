@@ -84,6 +84,9 @@ class StudyCalls(ABC):
         standardize: str | Sequence[Mapping[str, str | float]] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
         one_per_person: Mapping[str, str] | None = None,
+        crude: bool | None = None,
+        level_counts: bool | None = None,
+        subgroups: Mapping[str, Any] | None = None,
         **options: Unpack[StudyOptions],
     ) -> GlmFit:
         """Fits a generalized linear model across the federation. It waits, warns and raises as `study` does.
@@ -98,9 +101,13 @@ class StudyCalls(ABC):
                 `[{"age": 50}, {"age": 70}]`. The fit has them in `absolute_effects`.
             impute: imputes missing values. True, or the options that a job file has.
             one_per_person: keeps one row of each person, such as `{"first": "admitted"}`.
+            crude: also fits each term alone, for a table of crude and adjusted effects.
+            level_counts: also counts the records and events at each level.
+            subgroups: estimates one term's effect in subgroups, such as `{"effect": "arm", "by": ["sex", "stage"]}`.
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
         keys |= _given(link=link, reml=reml, standardize=standardize, impute=impute, onePerPerson=one_per_person)
+        keys |= _given(crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(
@@ -123,6 +130,9 @@ class StudyCalls(ABC):
         split_terms: Sequence[str] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
         one_per_person: Mapping[str, str] | None = None,
+        crude: bool | None = None,
+        level_counts: bool | None = None,
+        subgroups: Mapping[str, Any] | None = None,
         **options: Unpack[StudyOptions],
     ) -> CoxFit:
         """Fits Cox's model across the federation. It waits, warns and raises as `study` does.
@@ -135,11 +145,12 @@ class StudyCalls(ABC):
             times: the times of standardized risks, and of `predict_survival` with intervals.
             competing: the levels of the event's column that prevent the event. This fits a Fine-Gray model.
             split_at: the times at which the hazard ratios of `split_terms` change. By default, all terms change.
-            standardize, impute, one_per_person: as for `glm`.
+            standardize, impute, one_per_person, crude, level_counts, subgroups: as for `glm`.
         """
         keys = _given(weights=weights, errors=errors, reference=reference, ridge=ridge, baseline=baseline, step=step, horizon=horizon)
         keys |= _given(proportionalHazardsTest=proportional_hazards_test, impute=impute, onePerPerson=one_per_person)
         keys |= _given(times=times, standardize=standardize, competing=competing, splitAt=split_at, splitTerms=split_terms)
+        keys |= _given(crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
 
     def polr(

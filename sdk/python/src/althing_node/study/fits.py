@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence
 
 from ..errors import AlthingError, warn
 from ..extras import require
-from . import plots
+from . import comparisons, plots
 from .effects import list_effects
 from .rows import Answer, number, numbers
 from .study import Analysis, data_frame, register_kind
@@ -149,6 +149,48 @@ class Fit(Analysis):
             if "curve" in spline and term in (None, spline["variable"], spline["term"]):
                 return plots.spline_curve(spline, self.job.label(spline["variable"]), ratio, ax)
         raise ValueError("The fit has no such term to plot. `term` names the variable of a spline.")
+
+    @property
+    def crude(self) -> pandas.DataFrame | None:
+        """Each coefficient from a model without the other terms, if the analysis has `crude`."""
+        crude = self._shown.get("crude")
+        return None if crude is None else data_frame(comparisons.crude_rows(crude))
+
+    @property
+    def level_counts(self) -> pandas.DataFrame | None:
+        """The records and events at each level, if the analysis has `level_counts`. A hidden count is NaN."""
+        terms = self._shown.get("levelCounts")
+        return None if terms is None else data_frame(comparisons.count_rows(terms))
+
+    @property
+    def subgroups(self) -> pandas.DataFrame | None:
+        """The effect's coefficients in each subgroup, with the p-value of the interaction, if the analysis has `subgroups`."""
+        subgroups = self._shown.get("subgroups")
+        return None if subgroups is None else data_frame(comparisons.subgroup_rows(subgroups))
+
+    def plot_subgroups(self, term: str | None = None, ax: Any = None) -> Any:
+        """Draws the forest plot of the subgroups, with events/records and interaction p-values, and returns matplotlib's axes.
+
+        Args:
+            term: a coefficient of the effect. The default is its first.
+
+        Raises:
+            ValueError: the analysis has no `subgroups`, or the effect has no such coefficient.
+        """
+        subgroups = self.answer.get("subgroups")
+        if subgroups is None:
+            raise ValueError('The fit has no subgroups. Ask for them with subgroups={"effect": ..., "by": [...]}.')
+        (places,) = (one["coefficients"] for one in self._summary._sections[0]["design"]["terms"] if one["term"] == subgroups["effect"])
+        own = [self.answer["coefficients"][place] for place in places]
+        names = [one["term"] for one in own]
+        if term not in (None, *names):
+            raise ValueError(f"term must be one of {', '.join(names)}.")
+
+        index = names.index(term or names[0])
+        table = [one for one in self._summary.tables if one["columns"][0] == "Subgroup"][index]
+        ax = plots.forest(comparisons.label_subgroups(subgroups, own[index], index, table), self.answer.get("ratio"), ax)
+        ax.set_title(plots.plain_text(table["title"].partition(": ")[2]))
+        return ax
 
     def _term_labels(self) -> dict[str, str]:
         """Returns the labels by term, in the order of the node's table of coefficients. That lists a factor's levels under its name."""

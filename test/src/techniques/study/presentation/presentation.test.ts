@@ -3,7 +3,12 @@ import { presentation } from "../../../../../node/api/jobs/presentation.ts";
 import { resultText } from "../../../../../node/cli/jobs/resultText.ts";
 import { disclosureOf, presentJob } from "../../../../../src/catalog/techniques.ts";
 import { quotedName } from "../../../../../src/techniques/study/formula/syntax.ts";
-import { estimateText, fixed, pText } from "../../../../../src/techniques/study/presentation/numbers.ts";
+import {
+	createEstimateFormat,
+	estimateText,
+	fixed,
+	pText,
+} from "../../../../../src/techniques/study/presentation/numbers.ts";
 import { termRows } from "../../../../../src/techniques/study/presentation/termRows.ts";
 import { presentStudy } from "../../../../../src/techniques/study/results/presentStudy.ts";
 import { revealedParagraph } from "../../../../../src/techniques/study/results/revealed.ts";
@@ -180,4 +185,24 @@ test.each([
 	const { job, answer } = finishedStudy([{ kind: "kaplan_meier", time: "time", event: "cens" }], 8, keys);
 	const { warnings } = presentStudy(job, { answer, nameOf: String, contributors: 3 }).result!.sections![0]!;
 	expect(warnings.some(({ message }) => message.includes("`revised-studies`"))).toBe(warns);
+});
+
+test("the estimates of a column have the same decimals", () => {
+	const write = (isRatio: boolean, ...rows: [number, number, number][]) => {
+		const column = rows.map(([estimate, lower, upper]) => ({ estimate, lower, upper }));
+		return column.map(createEstimateFormat(column, isRatio));
+	};
+	expect(write(true, [1.0123, 0.9981, 1.0267], [2.5, 0.004, 1e7])).toEqual([
+		"1.01 (1.00 to 1.03)",
+		"2.50 (<0.01 to 1.0e+7)",
+	]);
+	expect(write(true, [1.0144, 1.01, 1.0189], [2.5, 2, 3])).toEqual([
+		"1.014 (1.010 to 1.019)",
+		"2.500 (2.000 to 3.000)",
+	]);
+	expect(write(false, [120, 100, 140], [-0.5, -0.75, -0.25], [3e-9, 2e-9, 4e-9])).toEqual([
+		"120.00 (100.00 to 140.00)",
+		"-0.50 (-0.75 to -0.25)",
+		"3.00e-9 (2.00e-9 to 4.00e-9)",
+	]);
 });
