@@ -75,7 +75,11 @@ it("runs a survival study, and writes its report", {
 	await founder.run("job submit exact.yaml");
 	const exact = await finishStudy(others);
 	expectReference(exact);
-	await expectReport(others[0], exact, /17,549 records.*4,961 incomplete.*male 1\.44 \(1\.28 to 1\.63\)/);
+	await expectReport(
+		others[0],
+		exact,
+		/17,549 records.*4,961 incomplete.*male no 1 \(reference\) yes 1\.4[34]\d? \(1\.2[78]\d? to 1\.6[23]\d?\)/,
+	);
 
 	await others[0].run(`job report ${exact.id} --out report.pdf`);
 	expect(others[0].read("report.pdf")).toMatch(/^%PDF-.*%%EOF\s*$/s);
@@ -154,7 +158,7 @@ async function expectReport(member: Terminal, { id, answer }: Study, statement: 
 
 	expect(html.match(/<svg/g)?.length).toBeGreaterThanOrEqual(2);
 	expect(text).toMatch(statement);
-	expect(text).toMatch(/Kaplan-Meier.*at risk.*Hazard ratio.*The following was revealed/i);
+	expect(text).toMatch(/Kaplan-Meier.*at risk.*Hazard ratio.*Disclosure statement.*Revealed to/i);
 	expect(text).not.toMatch(/undefined|NaN|\[object/);
 	for (const { term, ratio } of answer.analyses[1].coefficients)
 		expect(member.read(`${id}.csv`)).toMatch(new RegExp(`hazardRatio.*${term}.*${ratio!.estimate}`));

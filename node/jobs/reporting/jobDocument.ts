@@ -104,8 +104,10 @@ function statementBlocks({ disclosure, disclosureCorrection: correction }: JobDe
 		const assumed = assumes.length === 0 ? "" : ` This assumes ${assumes.join("; ")}.`;
 		return paragraph(`Revealed to ${to} (${protectionText}): ${what}.${assumed}`);
 	});
+	if (disclosure?.statusReason) items.push(paragraph(disclosure.statusReason));
 	if (correction === undefined) return items;
 	return [
+		paragraph("The job was approved under this disclosure statement."),
 		...items,
 		paragraph({ text: `Correction: ${correction.message}`, tone: "gap" }),
 		...correction.changes.map((change) => paragraph(change)),
