@@ -43,7 +43,7 @@ export interface CountedLevels<Level extends LevelCount = LevelCount> {
 	readonly levels: readonly Level[];
 }
 
-export interface Subgroup extends LevelCount {
+interface Subgroup extends LevelCount {
 	/** The effect's coefficients within this level. */
 	readonly coefficients: readonly Coefficient[];
 }

@@ -8,7 +8,7 @@ import type { Context } from "./context.ts";
 import { SITE_LEVEL } from "./siteOrder.ts";
 import { designOfFit } from "./termRows.ts";
 
-export type FitDesign = {
+type FitDesign = {
 	/** The formula's terms in R's order, each with the indices of its coefficients. */
 	readonly terms: readonly { readonly term: string; readonly coefficients: readonly number[] }[];
 	/** The levels are those that have records, with the reference first. `column` is the one whose values they are. */
