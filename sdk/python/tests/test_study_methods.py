@@ -29,6 +29,31 @@ class TestFits(unittest.TestCase):
         self.assertEqual((fit.pearson_chi2, fit.df_resid, fit.pearson_dispersion), (2680, 670, 4))
         assert_allclose(STUDY["odds"].pearson_dispersion, float("nan"))
 
+    def test_reads_variance_components_and_random_effects(self) -> None:
+        job = copy.deepcopy(JOB)
+        terms = ["(Intercept)", "age"]
+        component = {
+            "group": "site",
+            "terms": terms,
+            "standardDeviations": [3, 2],
+            "correlations": [[1, -0.5], [-0.5, 1]],
+        }
+        clusters = [{"site": job["participants"][0]["peer"], "labels": [], "estimates": [1, 2]}]
+        job["answer"]["analyses"][3] |= {
+            "dispersion": 4,
+            "varianceComponents": {"components": [component]},
+            "clusterEffects": [
+                {"group": "site", "terms": terms, "clusters": clusters},
+                {"group": "ward", "withheld": "Small."},
+            ],
+        }
+        fit = quietly(job)["size"]
+        assert_allclose(fit.variance_components[["vcov", "sdcor"]], [[9, 3], [4, 2], [-3, -0.5], [4, 2]])
+        self.assertEqual(list(fit.random_effects), ["site"])
+        self.assertEqual(fit.random_effects["site"].loc[job["participants"][0]["organization"], "age"], 2)
+        self.assertEqual(list(STUDY["mixed"].variance_components["var1"]), ["(Intercept)"])
+        self.assertTrue(STUDY["size"].variance_components.empty)
+
     def test_reads_theta(self) -> None:
         job = copy.deepcopy(JOB)
         for theta, expected in [((2.5, 0.25), (2.5, 0.25)), ((None, None), (float("inf"), float("nan")))]:

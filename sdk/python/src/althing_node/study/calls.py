@@ -81,6 +81,7 @@ class StudyCalls(ABC):
         reference: Mapping[str, str | float] | None = None,
         ridge: float | None = None,
         reml: bool | None = None,
+        cluster_effects: bool | None = None,
         standardize: str | Sequence[Mapping[str, str | float]] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
         one_per_person: Mapping[str, str] | None = None,
@@ -96,7 +97,8 @@ class StudyCalls(ABC):
             family: by default, the node chooses `binomial` or `gaussian` from the outcome's schema.
             link: the link of the `gamma` family. The default is `inverse`, as in R.
             reference: the reference level of a factor, by column.
-            reml: False fits a linear model with random intercepts by maximum likelihood.
+            reml: False fits a linear model with random effects by maximum likelihood.
+            cluster_effects: True reports the random effects of listed cluster labels too, and False not even those of organizations.
             standardize: a column whose levels get standardized risks or means, or scenarios such as
                 `[{"age": 50}, {"age": 70}]`. The fit has them in `absolute_effects`.
             impute: imputes missing values. True, or the options that a job file has.
@@ -106,7 +108,7 @@ class StudyCalls(ABC):
             subgroups: estimates one term's effect in subgroups, such as `{"effect": "arm", "by": ["sex", "stage"]}`.
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
-        keys |= _given(link=link, reml=reml, standardize=standardize, impute=impute, onePerPerson=one_per_person)
+        keys |= _given(link=link, reml=reml, clusterEffects=cluster_effects, standardize=standardize, impute=impute, onePerPerson=one_per_person)
         keys |= _given(crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 

@@ -9,6 +9,7 @@ from ..errors import AlthingError, warn
 from ..extras import require
 from . import comparisons, plots
 from .effects import list_effects
+from .mixed import list_variance_rows, tabulate_effects
 from .rows import Answer, number, numbers
 from .study import Analysis, data_frame, register_kind
 
@@ -279,6 +280,24 @@ class GlmFit(Fit):
     def random_intercepts(self) -> Answer | None:
         """Their `standardDeviation`, `intraclassCorrelation` and number of `clusters`, if the model has them."""
         return self.answer.get("randomIntercepts")
+
+    @property
+    def variance_components(self) -> pandas.DataFrame:
+        """Each random effect's variance and standard deviation, and each pair's covariance and correlation.
+
+        The columns are those of `as.data.frame(VarCorr(fit))` in lme4. A fit without random terms has no rows.
+        """
+        return data_frame(list_variance_rows(self.answer), columns=["grp", "var1", "var2", "vcov", "sdcor"])
+
+    @property
+    def random_effects(self) -> dict[str, pandas.DataFrame]:
+        """The predicted effects of organizations, and with `cluster_effects` those of listed labels, by group.
+
+        A frame's index has the organization, and for a column also the label. Persons' effects are never reported, and
+        `summary()` says if a small cluster has withheld a group's.
+        """
+        reported = [one for one in self.answer.get("clusterEffects", []) if "clusters" in one]
+        return {one["group"]: tabulate_effects(one) for one in reported}
 
 
 @register_kind("cox")
