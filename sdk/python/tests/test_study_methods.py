@@ -57,7 +57,7 @@ class TestFits(unittest.TestCase):
     def test_reads_theta(self) -> None:
         job = copy.deepcopy(JOB)
         for theta, expected in [((2.5, 0.25), (2.5, 0.25)), ((None, None), (float("inf"), float("nan")))]:
-            job["answer"]["analyses"][0]["theta"] = dict(zip(("estimate", "standardError"), theta))
+            job["answer"]["analyses"][0]["theta"] = dict(zip(("estimate", "standardError"), theta, strict=True))
             fit = quietly(job)["odds"]
             assert_allclose((fit.theta, fit.theta_se), expected)
         assert_allclose(STUDY["odds"].theta, float("nan"))

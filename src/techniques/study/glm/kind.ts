@@ -10,7 +10,6 @@ import { clusterReveals } from "../mixed/clusterDisclosures.ts";
 import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
 import { type ClusterTerm, clusterTermOf, hasComponents } from "../mixed/clusterTerm.ts";
 import { buildMixedDesign } from "../mixed/randomDesign.ts";
-import { withComponents } from "../mixed/withComponents.ts";
 import { privateGlm } from "../privateRegression/analyses.ts";
 import { foreseeIntervals } from "../privateRegression/foresee.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
@@ -25,6 +24,7 @@ import { checkFamily, requireBasicFamily } from "./familyLimits.ts";
 import { glmAsModel } from "./model.ts";
 import { glmCells, glmPresentation } from "./section.ts";
 import { glmAveraging } from "./standardization.ts";
+import { withComponents } from "./withComponents.ts";
 
 declare module "../contract/answer.ts" {
 	interface ResultsByKind {

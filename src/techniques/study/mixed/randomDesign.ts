@@ -13,7 +13,6 @@ import { invalid, isCall, quotedName, textOf } from "../formula/syntax.ts";
 import type { Design, DesignTerm } from "../formula/types.ts";
 import { glmDesign } from "../regression/glm.ts";
 import type { StatedGlm } from "../regression/keys.ts";
-import { summedModel } from "../summedSets.ts";
 import { sharedFormula } from "./clusterTerm.ts";
 import { countParameters } from "./componentCoordinates.ts";
 import type { Grouping } from "./groupings.ts";
@@ -38,7 +37,8 @@ export interface MixedDesign {
 	readonly levels: readonly LevelDesign[];
 	readonly parameters: number;
 	listNeeds(): Need[];
-	describeSums(): Summed;
+	/** @param describe returns the sums of one design, for the local trial */
+	describeSums(describe: (design: Design) => Summed): Summed;
 }
 
 /** @throws AlthingError `job.invalid` */
@@ -87,9 +87,9 @@ export function buildMixedDesign(spec: StatedGlm, setting: StudySetting): MixedD
 				],
 				({ subject, cause }) => `${cause} ${subject}`,
 			),
-		describeSums() {
+		describeSums(describe) {
 			const designs = [whole, ...others.map((design) => restrictRows(design, isComplete))];
-			const sets = designs.map((design) => summedModel(design, {}));
+			const sets = designs.map(describe);
 			// No guard counts the levels of a column that only divides clusters, so it is an input without values.
 			const inputs = [
 				...sets.slice(0, 1 + effects.length).flatMap((set) => set.inputs ?? []),

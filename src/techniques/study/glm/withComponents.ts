@@ -3,13 +3,14 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import { parseFormula } from "../formula/parse.ts";
+import { sharedPart } from "../mixed/clusteredGlm.ts";
+import { hasComponents, listBars } from "../mixed/clusterTerm.ts";
+import { componentsReveal, effectsReveal } from "../mixed/componentDisclosures.ts";
+import { buildMixedModel } from "../mixed/mixedModel.ts";
+import { buildMixedDesign } from "../mixed/randomDesign.ts";
 import { glmReveals } from "../regression/fitDisclosures.ts";
 import type { StatedGlm } from "../regression/keys.ts";
-import { sharedPart } from "./clusteredGlm.ts";
-import { hasComponents, listBars } from "./clusterTerm.ts";
-import { componentsReveal, effectsReveal } from "./componentDisclosures.ts";
-import { buildMixedModel } from "./mixedModel.ts";
-import { buildMixedDesign } from "./randomDesign.ts";
+import { summedModel } from "../summedSets.ts";
 
 type GlmKind = AnalysisKind<StatedGlm, GlmFit>;
 
@@ -24,7 +25,7 @@ export function withComponents(kind: GlmKind): GlmKind {
 			hasComponents(spec.formula) ? buildMixedDesign(spec, setting).listNeeds() : kind.needs!(spec, setting),
 		summed: (spec, setting) =>
 			hasComponents(spec.formula)
-				? [buildMixedDesign(spec, setting).describeSums()]
+				? [buildMixedDesign(spec, setting).describeSums((design) => summedModel(design, {}))]
 				: kind.summed(spec, setting),
 		reveals: (spec, setting) => [
 			...(hasComponents(spec.formula)
