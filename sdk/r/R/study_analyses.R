@@ -110,7 +110,7 @@ analysis_keys <- function(...) {
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
   names(keys) <- gsub("_(.)", "\\U\\1", names(keys), perl = TRUE)
   for (key in intersect(c("skewed", "fisher"), names(keys))) {
-    keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) all.vars(keys[[key]]) else unname(keys[[key]]))
+    keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) unclass(table_one_analysis(keys[[key]])$columns) else unname(keys[[key]]))
   }
   if (!is.null(keys[["where"]])) keys$where <- analysis_conditions(keys$where)
   if (!is.null(keys[["times"]])) keys$times <- as.list(unname(keys$times))

@@ -63,6 +63,7 @@ test_that("Table 1 takes its skewed and exactly tested columns as names or as a 
   spec <- submitted(study_table_one, ~ a + b + c | arm, "icu", skewed = ~ a + b, fisher = "c")
   expect_identical(lapply(spec$analyses[[1]][c("skewed", "fisher")], unlist), list(skewed = c("a", "b"), fisher = "c"))
   expect_match(json_of(table_one_analysis(~ a | arm, skewed = "a")), '"skewed":["a"]', fixed = TRUE)
+  expect_identical(table_one_analysis(~ I(a / b) | arm, skewed = ~ I(a / b))$skewed, list("I(a/b)"))
 })
 
 test_that("the job has every argument, with all digits", {
