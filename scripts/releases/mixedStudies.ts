@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { StudyAnswer } from "../../src/techniques/study/contract/answer.ts";
 import { REVISIONS } from "../../src/techniques/study/contract/revisions.ts";
-import { KINDS } from "../../src/techniques/study/job/kinds.ts";
+import { KINDS_OF_0_4 } from "../../src/techniques/study/job/released.ts";
 import type { Fleet, FleetNode } from "../../test/daemon/fleet.ts";
 import { completePinnedStudy, omitSentences } from "../../test/daemon/generatedStudies.ts";
 import { STUDY } from "../../test/daemon/rollingUpgrade.ts";
@@ -76,7 +76,11 @@ function requireCoverage(finished: readonly Finished[]): void {
 	const kinds = finished.flatMap(({ answer }) =>
 		answer.analyses.flatMap((one) => ("refused" in one ? [] : one.kind)),
 	);
-	assert.deepEqual(new Set(kinds), new Set(Object.keys(KINDS)), "Every kind of analysis must have a result.");
+	assert.deepEqual(
+		new Set(kinds),
+		new Set(KINDS_OF_0_4),
+		"Every kind of analysis that both builds run must have a result.",
+	);
 
 	for (const [mode, studies] of Map.groupBy(finished, ({ isExact }) => (isExact ? "exact" : "private"))) {
 		assert.ok(

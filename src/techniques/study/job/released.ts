@@ -22,7 +22,7 @@ const RELEASED_KEYS = new Map([
 const RELEASED_JOB_KEYS = ["name", "technique", "description", "data", "privacy", "analyses", "aggregation"];
 
 /** A new kind is never added here. */
-const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
+export const KINDS_OF_0_4 = [...RELEASED_KEYS.keys(), "cumulative_incidence", "meta_analysis", "validation"];
 
 /** Keys that those kinds have gained since. */
 const NEWER_KEYS = [
