@@ -19,7 +19,7 @@ function showsOwnTotals({ spec, kind }: SpecWithKind, setting: StudySetting): bo
 
 function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySetting): string {
 	const models = analyses.map(({ spec, kind }) => ({
-		...(spec as AnalysisSpec & { formula: string; baseline?: string }),
+		...(spec as AnalysisSpec & { formula: string; baseline?: string; family?: string }),
 		clusters: kind.clusters,
 	}));
 	const byKind = analyses.toSorted((a, b) => (a.spec.kind < b.spec.kind ? -1 : 1));
@@ -30,6 +30,11 @@ function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySett
 			: []),
 		...clusterHeadlines(models, setting),
 		...new Set(byKind.flatMap(({ kind }) => kind.disclosedAs.addition ?? [])),
+		...(models.some(({ family }) => family === "negative_binomial")
+			? [
+					"with the negative binomial family, how many records have each count, even a rare or the largest one",
+				]
+			: []),
 		...(models.some(({ baseline }) => baseline === "common")
 			? ["with a common baseline, counts and sums of the terms in each time interval"]
 			: []),

@@ -183,6 +183,15 @@ describe("such a family", () => {
 		expect(fitFirst(11)).toBeUndefined();
 	});
 
+	it("admits the distribution of negative binomial counts in the statement's summary, and not only in its details", () => {
+		const summarize = (spec: object) =>
+			disclosureOf(jobOn(simulated, spec))
+				.items.map(({ what }) => what)
+				.join();
+		expect(summarize(nb("days ~ arm"))).toContain("how many records have each count");
+		expect(summarize(glm("quasipoisson", "days ~ arm"))).not.toContain("each count");
+	});
+
 	it("has no private form", () => {
 		const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };
 		const study = { analyses: [nb("days ~ arm")], privacy };
