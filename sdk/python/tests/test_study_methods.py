@@ -34,6 +34,7 @@ class TestFits(unittest.TestCase):
         terms = ["(Intercept)", "age"]
         component = {
             "group": "site",
+            "cluster": "site",
             "terms": terms,
             "standardDeviations": [3, 2],
             "correlations": [[1, -0.5], [-0.5, 1]],
@@ -53,6 +54,16 @@ class TestFits(unittest.TestCase):
         self.assertEqual(fit.random_effects["site"].loc[job["participants"][0]["organization"], "age"], 2)
         self.assertEqual(list(STUDY["mixed"].variance_components["var1"]), ["(Intercept)"])
         self.assertTrue(STUDY["size"].variance_components.empty)
+
+        answer = job["answer"]["analyses"][3]
+        answer["varianceComponents"]["components"].append(component | {"group": "ward", "cluster": "column"})
+        with self.assertWarnsRegex(Warning, "effects of ward. Small."):
+            self.assertEqual(list(quietly(job)["size"].random_effects), ["site"])
+        del answer["clusterEffects"]
+        unasked = quietly(job)["size"]
+        for lacking, reason in [(unasked, "of site.*cluster_effects=True"), (STUDY["size"], "no random term")]:
+            with self.assertRaisesRegex(althing.AlthingError, reason):
+                _ = lacking.random_effects
 
     def test_reads_theta(self) -> None:
         job = copy.deepcopy(JOB)

@@ -3,7 +3,7 @@
 #' A fit with random terms answers `fixef()`, `VarCorr()` and `ranef()` of the packages nlme and lme4. Attach one of them,
 #' or write `nlme::VarCorr(fit)`.
 #'
-#' `ranef` gives the effects of organizations. With `cluster_effects = TRUE` in [study_glm()], it also gives those of a
+#' `ranef` needs `cluster_effects = TRUE` in [study_glm()]. It then gives the effects of organizations, and those of a
 #' column of clusters whose labels the schema lists as a category. The disclosure statement names both. One small cluster
 #' withholds the effects of its whole group, and the effects of persons never leave their organization.
 #'
@@ -98,12 +98,13 @@ tabulate_effects <- function(effects) {
 }
 
 explain_missing_effects <- function(component, effects) {
+  request <- "ask for them with update(fit, cluster_effects = TRUE), which submits a new study, or with `clusterEffects: true` in a job file."
   reason <- effects[["withheld"]] %||% switch(component$cluster,
     person = "They describe single persons, so they stay at their organizations.",
-    site = "The job set `clusterEffects` to false, or a member ran a version before 0.5.",
+    site = paste("They name the organizations, so you must", request),
     paste(
       "Its clusters' labels stay at their organizations unless the schema also lists the column as a category under",
-      "`features`. If it does, fit the model with cluster_effects = TRUE."
+      "`features`. If it does,", request
     )
   )
   printable(paste0("The fit does not report the effects of ", component$group, ". ", reason))

@@ -17,7 +17,9 @@ NULL
 MAX_ANALYSES <- 32
 
 # The keys that add results to a fit and do not change it.
-FURTHER_RESULTS <- c("name", "proportionalHazardsTest", "proportionalOddsTest", "standardize", "times", "crude", "levelCounts", "subgroups")
+FURTHER_RESULTS <- c(
+  "name", "proportionalHazardsTest", "proportionalOddsTest", "standardize", "times", "crude", "levelCounts", "subgroups", "clusterEffects"
+)
 
 # Where a job file has the arguments of althing_study().
 JOB_KEYS <- list(
@@ -134,7 +136,6 @@ last_fits <- function(study, count) {
 refit_all <- function(fit, formulas, node) {
   analysis <- own_analysis(fit)
   analysis[FURTHER_RESULTS] <- NULL
-  if (!is.null(random_effects(fit))) analysis$clusterEffects <- FALSE
   analyses <- lapply(formulas, with_formula, analysis = analysis)
   batches <- split(analyses, ceiling(seq_along(analyses) / MAX_ANALYSES))
   fits <- lapply(batches, function(batch) last_fits(run_again(find_node(fit, node), fit$request, unname(batch)), length(batch)))

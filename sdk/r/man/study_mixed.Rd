@@ -38,7 +38,7 @@ A fit with random terms answers \code{fixef()}, \code{VarCorr()} and \code{ranef
 or write \code{nlme::VarCorr(fit)}.
 }
 \details{
-\code{ranef} gives the effects of organizations. With \code{cluster_effects = TRUE} in \code{\link[=study_glm]{study_glm()}}, it also gives those of a
+\code{ranef} needs \code{cluster_effects = TRUE} in \code{\link[=study_glm]{study_glm()}}. It then gives the effects of organizations, and those of a
 column of clusters whose labels the schema lists as a category. The disclosure statement names both. One small cluster
 withholds the effects of its whole group, and the effects of persons never leave their organization.
 }

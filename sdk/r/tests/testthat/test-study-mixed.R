@@ -42,6 +42,7 @@ test_that("ranef gives the reported effects, and says why there are no others", 
   expect_equal(rownames(nlme::ranef(wards)$ward), c("Bergen:a", "Cork:a"))
 
   expect_error(nlme::ranef(intercepts()), "cluster_effects = TRUE", class = "study.no_cluster_effects")
+  expect_error(nlme::ranef(slopes()), "of site. They name the organizations.*update\\(fit, cluster_effects = TRUE\\)")
   withheld <- intercepts(', "clusterEffects": [{"group": "ward", "terms": ["(Intercept)"], "withheld": "Some cluster is small."}]')
   expect_error(nlme::ranef(withheld), "Some cluster is small")
   expect_error(nlme::ranef(mixed_fit('"records": 50')), "needs a fit with a random term")

@@ -29,7 +29,15 @@ export interface FurtherModels<Spec> {
 }
 
 /** The keys that add results to a fit and do not change it. The further models leave them out. */
-const OUTPUT_KEYS = ["crude", "levelCounts", "subgroups", "proportionalHazardsTest", "standardize", "times"];
+const OUTPUT_KEYS = [
+	"crude",
+	"levelCounts",
+	"subgroups",
+	"proportionalHazardsTest",
+	"standardize",
+	"times",
+	"clusterEffects",
+];
 /** Why each of these keys rules the comparisons out. */
 const OBSTACLES = {
 	impute: "each imputed copy has other records in each level",

@@ -23,18 +23,13 @@ const OUTCOMES: Readonly<Record<string, Counting["outcome"]>> = {
 	rate: "count",
 };
 
-/**
- * @param buildDesign returns the design whose complete rows the kind fits
- * @param furtherKeys turn off what the kind would otherwise add to each further model
- */
+/** @param buildDesign returns the design whose complete rows the kind fits */
 export function withComparisons<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>(
 	kind: AnalysisKind<Spec, Result>,
 	buildDesign: BuildDesign<Spec>,
-	furtherKeys: Partial<Spec> = {},
 ): AnalysisKind<Spec & Comparing, Result> {
 	const keys = (kind.keys as unknown as z.ZodObject).safeExtend(comparisonKeys);
-	const plan = (spec: Spec, setting: StudySetting) =>
-		planFurtherModels({ ...spec, ...furtherKeys }, setting, buildDesign);
+	const plan = (spec: Spec, setting: StudySetting) => planFurtherModels(spec, setting, buildDesign);
 	return {
 		...kind,
 		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,

@@ -57,8 +57,6 @@ const FIRST_REVISIONS = {
 	estimatesBaselineHazard: 5,
 	/** A linear model with random intercepts takes the sums of one with random slopes. */
 	searchesComponents: 5,
-	/** The answer has the organizations' random effects, unless the job says otherwise. */
-	reportsSiteEffects: 5,
 	/** Kaplan-Meier curves with `times` have the differences and ratios of their groups' risks. */
 	comparesCurves: 5,
 } as const satisfies Record<string, Revision>;

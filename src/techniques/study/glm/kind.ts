@@ -85,7 +85,6 @@ export const glmKind = withComparisons(
 		hasComponents(spec.formula)
 			? buildMixedDesign(spec, setting).fixed
 			: glmDesign(sharedPart(spec), setting),
-	{ clusterEffects: false },
 );
 
 function describeDispersionSums(spec: StatedGlm, setting: StudySetting): string[] {

@@ -1,5 +1,5 @@
 /**
- * The conditional modes of the random effects, for clusters that have public names: organizations and, on request, the
+ * The conditional modes of the random effects, on request, for clusters that have public names: organizations and the
  * listed levels of a column. A level's modes obey one linear equation for each term that is constant within its clusters.
  * A hidden mode could follow from the others, so one small cluster withholds them all.
  */
@@ -32,13 +32,8 @@ const MAX_LABELS = 1000;
 type Request = Pick<StatedGlm, "clusterEffects">;
 
 /** Whether the answer gives the effects of the grouping's clusters, unless one is small. */
-export function reportsEffects(
-	{ hasPerson, columns }: Grouping,
-	{ clusterEffects }: Request,
-	{ behaviors }: Pick<StudySetting, "behaviors">,
-): boolean {
-	if (hasPerson || !(clusterEffects ?? behaviors.reportsSiteEffects)) return false;
-	return clusterEffects ? columns.every(({ levels }) => levels !== undefined) : columns.length === 0;
+export function reportsEffects({ hasPerson, columns }: Grouping, { clusterEffects }: Request): boolean {
+	return clusterEffects === true && !hasPerson && columns.every(({ levels }) => levels !== undefined);
 }
 
 /**
@@ -51,7 +46,7 @@ export function countEffectWords(
 	request: Request,
 	setting: StudySetting,
 ): number {
-	const labels = groupings.filter((one) => reportsEffects(one, request, setting)).map(countLabels);
+	const labels = groupings.filter((one) => reportsEffects(one, request)).map(countLabels);
 	if (request.clusterEffects && labels.length === 0)
 		throw new AlthingError(
 			"job.invalid",
@@ -79,7 +74,7 @@ export function* guardEffects(
 	levels: readonly Level[],
 	request: Request,
 ): Steps<ExactSum, ReportedLevel[]> {
-	const reported = levels.filter(({ grouping }) => reportsEffects(grouping, request, data));
+	const reported = levels.filter(({ grouping }) => reportsEffects(grouping, request));
 	if (reported.length === 0) return [];
 
 	// One level's modes add up to those of the level around it, so its cells are those of both levels' slopes.

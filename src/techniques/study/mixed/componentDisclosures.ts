@@ -53,7 +53,7 @@ function describeLevel(level: StatedLevel, { smallestCell }: StudySetting): stri
 function listReported(model: Model, setting: StudySetting): Grouping[] {
 	return readLevels(model.formula, setting)
 		.map(({ grouping }) => grouping)
-		.filter((grouping) => reportsEffects(grouping, model, setting));
+		.filter((grouping) => reportsEffects(grouping, model));
 }
 
 export function effectsReveal(model: Model, setting: StudySetting): string[] {
@@ -96,6 +96,6 @@ function describeWorst(level: StatedLevel): string {
 export function showsOwnEffects(model: Model & ClusterUse, setting: StudySetting): boolean {
 	if (model.clusters !== "intercepts") return false;
 	return readLevels(model.formula, setting).some(
-		({ grouping }) => classifyGrouping(grouping) === "site" || reportsEffects(grouping, model, setting),
+		({ grouping }) => classifyGrouping(grouping) === "site" || reportsEffects(grouping, model),
 	);
 }

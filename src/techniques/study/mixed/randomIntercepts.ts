@@ -38,7 +38,7 @@ export function* fitRandomIntercepts(
 	const cluster = classifyGrouping(grouping);
 	const level = { grouping, blocks: [[INTERCEPT]] };
 	const counting = countRandomClusters(model, cluster);
-	const [clusters, reported] = reportsEffects(grouping, spec, setting)
+	const [clusters, reported] = reportsEffects(grouping, spec)
 		? ((yield* together<unknown>([counting, guardEffects(model, [level], spec)])) as [
 				number,
 				ReportedLevel[],

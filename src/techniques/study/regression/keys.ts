@@ -62,7 +62,7 @@ export const glmKeys = z.strictObject({
 	clusterEffects: z
 		.boolean()
 		.describe(
-			"Whether the result has the predicted random effects of named clusters. By default it has those of organizations. True adds those of a column of clusters that the schema also lists as a category, and false leaves out all.",
+			"Whether the result has the predicted random effects of named clusters: organizations, and a column of clusters that the schema also lists as a category. The default is false.",
 		)
 		.optional(),
 	weights: weightsKey.optional(),

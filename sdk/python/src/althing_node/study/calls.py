@@ -98,7 +98,7 @@ class StudyCalls(ABC):
             link: the link of the `gamma` family. The default is `inverse`, as in R.
             reference: the reference level of a factor, by column.
             reml: False fits a linear model with random effects by maximum likelihood.
-            cluster_effects: True reports the random effects of listed cluster labels too, and False not even those of organizations.
+            cluster_effects: Reports the predicted random effects of organizations and of listed cluster labels, by name.
             standardize: a column whose levels get standardized risks or means, or scenarios such as
                 `[{"age": 50}, {"age": 70}]`. The fit has them in `absolute_effects`.
             impute: imputes missing values. True, or the options that a job file has.

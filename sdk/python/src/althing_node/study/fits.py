@@ -9,7 +9,7 @@ from ..errors import AlthingError, warn
 from ..extras import require
 from . import comparisons, plots
 from .effects import list_effects
-from .mixed import list_variance_rows, tabulate_effects
+from .mixed import explain_missing_effects, list_variance_rows, tabulate_effects
 from .rows import Answer, number, numbers
 from .study import Analysis, data_frame, register_kind
 
@@ -291,12 +291,20 @@ class GlmFit(Fit):
 
     @property
     def random_effects(self) -> dict[str, pandas.DataFrame]:
-        """The predicted effects of organizations, and with `cluster_effects` those of listed labels, by group.
+        """The predicted effects of organizations and of listed labels, by group. They need `cluster_effects=True`.
 
-        A frame's index has the organization, and for a column also the label. Persons' effects are never reported, and
-        `summary()` says if a small cluster has withheld a group's.
+        A frame's index has the organization, and for a column also the label. Persons' effects are never reported.
+        A group that is left out gets the warning `study.no_cluster_effects`.
+
+        Raises:
+            AlthingError: `study.no_cluster_effects` if no group is left. The message says why.
         """
         reported = [one for one in self.answer.get("clusterEffects", []) if "clusters" in one]
+        reasons = " ".join(explain_missing_effects(self.answer))
+        if not reported:
+            raise AlthingError(reasons or "The fit has no random term, such as (1 | site()).", code="study.no_cluster_effects")
+        if reasons:
+            warn(reasons, "study.no_cluster_effects")
         return {one["group"]: tabulate_effects(one) for one in reported}
 
 

@@ -12,6 +12,16 @@ from .study import data_frame
 if TYPE_CHECKING:
     import pandas
 
+_REQUEST = "fit the model again with `cluster_effects=True`, or with `clusterEffects: true` in a job file."
+_REASONS = {
+    "person": "They describe single persons, so they stay at their organizations.",
+    "site": f"They name the organizations, so you must ask for them: {_REQUEST}",
+    "column": (
+        "Its clusters' labels stay at their organizations unless the schema also lists the column as a category under "
+        f"`features`. If it does, {_REQUEST}"
+    ),
+}
+
 
 def list_variance_rows(answer: Answer) -> list[list[Any]]:
     """Returns rows of a group, one effect or two, their variance or covariance, and its root or their correlation."""
@@ -36,7 +46,19 @@ def _list_components(answer: Answer) -> list[Answer]:
         return list(answer.get("varianceComponents", {}).get("components", []))
     effects = answer.get("clusterEffects")
     group = effects[0]["group"] if effects else intercepts.get("column", intercepts["cluster"])
-    return [{"group": group, "terms": ["(Intercept)"], "standardDeviations": [intercepts["standardDeviation"]]}]
+    cluster, deviation = intercepts["cluster"], intercepts["standardDeviation"]
+    return [{"group": group, "cluster": cluster, "terms": ["(Intercept)"], "standardDeviations": [deviation]}]
+
+
+def explain_missing_effects(answer: Answer) -> list[str]:
+    """Returns the reason for each group whose predicted effects the answer lacks."""
+    effects = {one["group"]: one for one in answer.get("clusterEffects", [])}
+    clusters = {one["group"]: one["cluster"] for one in _list_components(answer)}
+    return [
+        f"The fit does not report the effects of {group}. {effects.get(group, {}).get('withheld', _REASONS[cluster])}"
+        for group, cluster in clusters.items()
+        if "clusters" not in effects.get(group, {})
+    ]
 
 
 def tabulate_effects(effects: Answer) -> pandas.DataFrame:

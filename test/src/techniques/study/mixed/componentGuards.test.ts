@@ -196,9 +196,9 @@ describe("a job with random slopes or two levels", () => {
 	);
 
 	it("states what each level reveals", () => {
-		const statement = (table: Table, formula: string) =>
-			JSON.stringify(studyDisclosure(jobWithClusters(table, { formula })));
-		const nested = statement(clinics, "y ~ (1 | site) + (treated | clinic)");
+		const statement = (table: Table, formula: string, keys = {}) =>
+			JSON.stringify(studyDisclosure(jobWithClusters(table, { formula, ...keys })));
+		const nested = statement(clinics, "y ~ (1 | site) + (treated | clinic)", { clusterEffects: true });
 		for (const fact of [
 			"even if it is a single record",
 			"are nested",
@@ -206,6 +206,7 @@ describe("a job with random slopes or two levels", () => {
 			'"showsOwnTotals":true',
 		])
 			expect(nested).toContain(fact);
+		expect(statement(clinics, "y ~ (1 | site)")).not.toContain("predicted random effects");
 		const personal = statement(tables.visits!, "y ~ (time | id)");
 		expect(personal).toContain("the totals give each record");
 		expect(personal).not.toContain("by name");
@@ -233,7 +234,7 @@ describe("a job with random slopes or two levels", () => {
 	});
 
 	it("shows its variance components and its organizations' effects", () => {
-		const spec = { formula: "y ~ x + (1 | site) + (x | clinic)" };
+		const spec = { formula: "y ~ x + (1 | site) + (x | clinic)", clusterEffects: true };
 		const job = jobWithClusters(clinics, spec);
 		const answer = { analyses: [fitMixed(clinics, spec)], organizations: 3, rounds: 1 };
 		const answered = { answer, contributors: 3, nameOf: String };

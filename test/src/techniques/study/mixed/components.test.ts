@@ -96,7 +96,7 @@ describe("the clusters' own effects", { tags: "slow" }, () => {
 		"are lme4's for organizations: %s",
 		(terms) => {
 			const { spec, modes } = cases.find((one) => one.spec.formula === `y ~ x + ${terms}`)!;
-			const fit = fitMixed(tables.clinics!, spec);
+			const fit = fitMixed(tables.clinics!, { ...spec, clusterEffects: true });
 			expect(fit.clusterEffects).toHaveLength(1);
 			expectModes(
 				listModes(fit, "site").map(({ estimates }) => estimates),
@@ -106,7 +106,7 @@ describe("the clusters' own effects", { tags: "slow" }, () => {
 	);
 
 	it("are glmer's in a logistic model", () => {
-		const fit = fitMixed(tables.clinics!, { formula: "I(y > 0) ~ x + (1 | site)" });
+		const fit = fitMixed(tables.clinics!, { formula: "I(y > 0) ~ x + (1 | site)", clusterEffects: true });
 		expectModes(
 			listModes(fit, "site").map(({ estimates }) => estimates),
 			logisticModes.map((mode) => [mode]),
@@ -140,15 +140,27 @@ describe("the clusters' own effects", { tags: "slow" }, () => {
 		});
 	});
 
-	it("are withheld if an organization has 9 events, but not 10, and on request", () => {
-		const fitWith = (events: number, keys = {}) => {
+	it("are withheld if an organization has 9 events, but not 10", () => {
+		const fitWith = (events: number) => {
 			const rows = Array.from({ length: 150 }, (_, row) => row);
 			const y = rows.map((row) => Number(row % 50 < [events, 20, 30][Math.floor(row / 50)]!));
 			const table = { y, node: rows.map((row) => Math.floor(row / 50)) };
-			return fitMixed(table, { formula: "y ~ (1 | site)", ...keys }).clusterEffects?.[0];
+			return fitMixed(table, { formula: "y ~ (1 | site)", clusterEffects: true }).clusterEffects?.[0];
 		};
 		expect(fitWith(10)!.clusters).toHaveLength(3);
 		expect(fitWith(9)).not.toHaveProperty("clusters");
-		expect(fitWith(10, { clusterEffects: false })).toBeUndefined();
 	});
+
+	it.each(["y ~ x + (1 | site)", "treated ~ x + (1 | site)", "y ~ x + (x | site)"])(
+		"are neither summed nor reported unless the job asks: %s",
+		(formula) => {
+			const listOwnSums = (keys: object) => {
+				const sums: string[] = [];
+				const fit = fitMixed(tables.clinics!, { formula, ...keys }, { onSum: (name) => sums.push(name) });
+				return [fit.clusterEffects, /small clusters|cluster effects/.test(sums.join())];
+			};
+			expect(listOwnSums({})).toEqual([undefined, false]);
+			expect(listOwnSums({ clusterEffects: true })).toEqual([expect.any(Array), true]);
+		},
+	);
 });
