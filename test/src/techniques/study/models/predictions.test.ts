@@ -116,9 +116,8 @@ describe("a regression", { tags: "slow" }, () => {
 		const deaths = ROWS.filter(({ death }) => death === "1").length;
 		expect((await predictBoth(plain!, [PICKED[0]!])).onnx).toEqual([expect.closeTo(deaths / ROWS.length, 8)]);
 		const coefficients = plain!.result.coefficients.map((one) => ({ ...one, estimate: null }));
-		expect(() => buildFitModel({ ...plain!, result: { ...plain!.result, coefficients } })).toThrow(
-			/withheld/,
-		);
+		const result = Object.assign(structuredClone(plain!.result), { coefficients });
+		expect(() => buildFitModel({ ...plain!, result })).toThrow(/withheld/);
 	});
 });
 
