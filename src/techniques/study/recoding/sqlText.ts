@@ -164,7 +164,10 @@ export class SqlWriter {
 	}
 
 	/** Returns a condition that is true exactly where the code is one of these. Elsewhere it is false or null. */
-	#writeAmong(code: Expression, wanted: readonly number[]): string {
+	#writeAmong(code: Expression, listed: readonly number[]): string {
+		// A branch of ifelse() may have only the first of the result's levels.
+		const count = this.#isCondition(code) ? 2 : this.#countLevels(code);
+		const wanted = listed.filter((level) => count === undefined || level < count);
 		if (wanted.length === 0) return "false";
 		if (typeof code === "number") return String(wanted.includes(code));
 		if (this.#isCondition(code)) {

@@ -40,6 +40,19 @@ describe("an expression", { tags: "slow" }, () => {
 		expect(numbersOf(run(paper("band", {}, "stay"), { data: { derive } }))).toEqual(expected);
 	});
 
+	it.each([
+		'ifelse(age > 80, "unknown", route)',
+		'ifelse(age > 80, "old", cut(age, c(0, 50, 110)))',
+		'fct_collapse(ifelse(age > 80, "old", factor(died)), other = c("1", "old"))',
+		'fct_relevel(ifelse(age > 80, "old", factor(died)), "old")',
+	])("gives a derived column the levels of %s, which adds one after a factor's own", (text) => {
+		const countBy = (by: string, data = {}) => {
+			const [table] = run([{ kind: "table_one", by, columns: ["days"] }], { data, smallestCell: 3 });
+			return Object.fromEntries(table.groups.map(({ group, records }) => [group, records]));
+		};
+		expect(countBy("band", { derive: { band: { expression: `I(${text})` } } })).toEqual(countBy(text));
+	});
+
 	it("selects rows, and is signed as SQL", () => {
 		const where = [`I(${BANDS} != "(0,50]")`, 'I(route %in% c("a", "b") & entered >= as.Date("2015-06-01"))'];
 		const job = resolveStudy([{ kind: "table_one", columns: ["log(age + 1)"], where }], {
