@@ -11,7 +11,7 @@ import { findColumn, formsGroups, groupingOf } from "../formula/columns.ts";
 import { studyTable } from "../rounds/studyTable.ts";
 
 /** The code of a category's value that the schema does not list. */
-export const UNLISTED = -1;
+const UNLISTED = -1;
 
 /** One use of a registered column that has levels. */
 export interface Coding {
@@ -96,6 +96,13 @@ export class Coder {
 			return { ...coding, ...probe(column, codes) };
 		});
 	}
+}
+
+/** Returns the index of a record's code among the states, or -1 for a number that is not a level. */
+export function findState({ column, states }: Coding, code: number): number {
+	// Adding 0 turns -0 into 0.
+	const own = (column.kind === "category" ? Math.max(code, UNLISTED) : code) + 0;
+	return states.findIndex((state) => Object.is(state, own));
 }
 
 /** Returns the indices of the states in the same group as this one, or none if its rows are dropped. */

@@ -8,7 +8,7 @@ import type { Passes } from "./records.ts";
 import { describePart } from "./sentences.ts";
 import type { Slice } from "./slice.ts";
 import { Span } from "./span.ts";
-import { areMergesOfOneColumn, isRegistered, nameValue } from "./values.ts";
+import { areLevelsOfOneMerge, isRegistered, nameValue } from "./values.ts";
 
 const HIGH_LEVERAGE = 0.98;
 /** A unit does not count if the leading values alone give it this leverage. */
@@ -60,7 +60,7 @@ function* findIn(matrices: readonly Matrix[], census: Census): Passes<LeverageFi
 					throw unfinished(`the values of ${describePart(matrix.part.name)} are too large`);
 				if (leverage <= HIGH_LEVERAGE || leading >= EXPOSED_LEVERAGE) return;
 				const values = involved().map((column) => matrix.values[column - 1]!);
-				if (!areMergesOfOneColumn(values)) findings.push(findingOf(census, matrix.part, values, tag));
+				if (!areLevelsOfOneMerge(values)) findings.push(findingOf(census, matrix.part, values, tag));
 			});
 	};
 	return findings.filter((one) => !isAlreadyRevealed(one, [one]));
@@ -139,8 +139,8 @@ function keyOf(values: readonly Value[]): string {
 		.join();
 }
 
-function isRegisteredLevel({ registered, isMerged, groups, part, index }: Value, census: Census): boolean {
-	if (registered === undefined || isMerged) return false;
+function isRegisteredLevel({ registered, mergeKey, groups, part, index }: Value, census: Census): boolean {
+	if (registered === undefined || mergeKey !== undefined) return false;
 	if (groups.length > 0 || !("bounds" in registered)) return true;
 	const isNarrow = registered.bounds[1] - registered.bounds[0] <= MAX_CODE_RANGE;
 	return isNarrow && !census.sizeOf(part).values[index]!.isFarOutside;

@@ -3,10 +3,12 @@
  * count only the merged level, so they do not protect the difference.
  */
 import { type Census, distinctBy } from "./census.ts";
-import { type Coding, hasUnion, listGroup, UNLISTED } from "./codings.ts";
+import { type Coding, findState, hasUnion, listGroup } from "./codings.ts";
 import type { Finding } from "./findings.ts";
+import { AGREEMENT } from "./nearCopies.ts";
 import type { Part } from "./parts.ts";
 import type { Passes } from "./records.ts";
+import type { Slice } from "./slice.ts";
 
 interface Use {
 	readonly part: Part;
@@ -17,8 +19,25 @@ interface Merge extends Use {
 	readonly groups: readonly number[];
 	/** The other uses of the column. One of each pair belongs to the study on trial. */
 	readonly others: readonly Use[];
+	/** The same for the other columns with levels, if the pooled counts decide the merges. */
+	readonly unrelated: readonly Use[];
 	/** For each state, the tags of the part's units that have it, up to the smallest cell. */
 	readonly units: readonly number[][];
+}
+
+/** A merged level that the pooled counts may make, and a group of another column. */
+interface Cover {
+	readonly merge: Merge;
+	/** The state with a few units, and all states of the merged level. */
+	readonly state: number;
+	readonly joined: readonly number[];
+	readonly other: Use;
+	readonly group: number;
+	/** The units in only one of the two. */
+	readonly differing: number[];
+	/** The rows in both, and in neither. */
+	inside: number;
+	outside: number;
 }
 
 export function* findSplitMerges(census: Census): Passes<Finding[]> {
@@ -28,17 +47,61 @@ export function* findSplitMerges(census: Census): Passes<Finding[]> {
 	yield (slice) => {
 		for (const { part, coding, units } of merges) {
 			census.requireTime();
-			const [{ isIn }, codes] = [slice.read(part), slice.codes.get(coding.column.name)!];
-			const least = coding.column.kind === "category" ? UNLISTED : Number.NEGATIVE_INFINITY;
-			for (const [state, code] of coding.states.entries()) {
-				// Adding 0 turns -0 into 0.
-				const hasState = (row: number) =>
-					isIn[row] === 1 && Object.is(Math.max(codes[row]!, least) + 0, code);
-				slice.addUnits(units[state]!, hasState, census.smallestCell);
-			}
+			const { isIn } = slice.read(part);
+			const states = slice.codes.get(coding.column.name)!.map((code) => findState(coding, code));
+			for (const [state, tags] of units.entries())
+				slice.addUnits(tags, (row) => isIn[row] === 1 && states[row] === state, census.smallestCell);
 		}
 	};
-	return merges.flatMap((merge) => [...merge.units.keys()].flatMap((state) => judge(merge, state, census)));
+
+	const covers = yield* census.nearPairs(
+		() => listCovers(merges, census),
+		(cover, slice) => compareCover(cover, slice, census.few),
+	);
+	return [
+		...merges.flatMap((merge) => [...merge.units.keys()].flatMap((state) => judge(merge, state, census))),
+		...covers.flatMap(({ merge, state, other, differing, inside, outside }) => {
+			const isClose = Math.min(inside, outside) > AGREEMENT * differing.length;
+			const isSeparated = merge.units[state]!.some((tag) => differing.includes(tag));
+			return isClose && isSeparated ? createFinding(merge, state, other, differing, census) : [];
+		}),
+	];
+}
+
+/** Pairs each level that a rare one may form with each group of another column, as near copies do for a stated merge. */
+function* listCovers(merges: readonly Merge[], census: Census): Generator<Cover> {
+	for (const merge of merges) {
+		const { groups, units, unrelated } = merge;
+		for (const [state, own] of groups.entries()) {
+			if (!census.isFew(units[state]!.length)) continue;
+
+			const neighbors = new Set(listPartners(merge, state, census.smallestCell).map((one) => groups[one]!));
+			neighbors.delete(own);
+			for (const neighbor of neighbors) {
+				const [first, last] = [Math.min(own, neighbor), Math.max(own, neighbor)];
+				const joined = [...groups.keys()].filter((one) => groups[one]! >= first && groups[one]! <= last);
+				for (const other of unrelated)
+					for (const group of new Set(other.coding.groups))
+						yield { merge, state, joined, other, group, differing: [], inside: 0, outside: 0 };
+			}
+		}
+	}
+}
+
+function compareCover(cover: Cover, slice: Slice, few: number): void {
+	const { merge, joined, other, group, differing } = cover;
+	const { isIn } = slice.read(merge.part);
+	const stateOf = ({ coding }: Use, row: number) =>
+		findState(coding, slice.codes.get(coding.column.name)![row]!);
+
+	const differs = (row: number) => {
+		if (isIn[row] === 0) return false;
+		const isJoined = joined.includes(stateOf(merge, row));
+		if (isJoined !== Object.is(other.coding.groups![stateOf(other, row)] ?? Number.NaN, group)) return true;
+		cover[isJoined ? "inside" : "outside"]++;
+		return false;
+	};
+	slice.addUnits(differing, differs, few);
 }
 
 function listMerges(census: Census): Merge[] {
@@ -67,7 +130,20 @@ function listMerges(census: Census): Merge[] {
 			const isShared = conditionKey !== undefined && own.has(conditionKey);
 			return (part.isNew || other.part.isNew) && !isShared && !isSameCoding(coding, other.coding);
 		});
-		return others.length === 0 ? [] : { part, coding, groups, others, units: states.map((): number[] => []) };
+		const unrelated = distinctBy(
+			(mergesRare ? uses : []).filter(
+				({
+					part: its,
+					coding: {
+						groups,
+						column: { name },
+					},
+				}) => (part.isNew || its.isNew) && groups !== undefined && name !== column.name,
+			),
+			({ coding }) => JSON.stringify([coding.column.name, coding.states, coding.groups]),
+		);
+		if (others.length + unrelated.length === 0) return [];
+		return { part, coding, groups, others, unrelated, units: states.map((): number[] => []) };
 	});
 }
 
@@ -77,27 +153,35 @@ function isSameCoding(one: Coding, other: Coding): boolean {
 }
 
 function judge(merge: Merge, state: number, census: Census): Finding[] {
-	const { part, coding, units, others } = merge;
+	const { units, others } = merge;
 	if (!census.isFew(units[state]!.length)) return [];
 
 	const partners = listPartners(merge, state, census.smallestCell);
 	for (const other of others) {
 		census.requireTime();
 		const chosen = listSeparated(merge, state, partners, other.coding).flatMap((one) => units[one]!);
-		if (!census.isFew(chosen.length)) continue;
-
-		const column = coding.column.name;
-		const facts = {
-			code: "split_merge",
-			units: census.countUnits(chosen.length),
-			column,
-			merged: { name: coding.name, analysis: part.name.analysis },
-			other: { name: other.coding.name, analysis: other.part.name.analysis },
-		} as const;
-		const origin = [census.originOf([part]), column, state].join();
-		return [{ facts, sides: [[part], [other.part]], units: chosen.length, chosen, topic: column, origin }];
+		if (census.isFew(chosen.length)) return [createFinding(merge, state, other, chosen, census)];
 	}
 	return [];
+}
+
+function createFinding(
+	{ part, coding }: Merge,
+	state: number,
+	other: Use,
+	chosen: number[],
+	census: Census,
+): Finding {
+	const column = coding.column.name;
+	const facts = {
+		code: "split_merge",
+		units: census.countUnits(chosen.length),
+		column,
+		merged: { name: coding.name, analysis: part.name.analysis },
+		other: { name: other.coding.name, analysis: other.part.name.analysis },
+	} as const;
+	const origin = [census.originOf([part]), column, state].join();
+	return { facts, sides: [[part], [other.part]], units: chosen.length, chosen, topic: column, origin };
 }
 
 /** Returns the states that may share a merged level with this one. A group with enough units here is common when pooled. */

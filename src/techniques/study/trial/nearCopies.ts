@@ -10,7 +10,7 @@ import type { Slice } from "./slice.ts";
 import { areMergesOfOneColumn, isDifferent, isRegistered, isSame, nameValue } from "./values.ts";
 
 /** Two rare indicators differ in few rows by chance, so near copies must agree this many times as often on 0 and on 1. */
-const AGREEMENT = 4;
+export const AGREEMENT = 4;
 
 interface Pair {
 	readonly one: Value;

@@ -66,8 +66,8 @@ export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cu
 	readonly key: string;
 	/** The registered column that it is, or of whose levels it is a union. Without one, the submitter's expression chose it. */
 	readonly registered: StudyColumn | undefined;
-	/** Whether it is a level of a factor that merges some levels of that column. */
-	readonly isMerged: boolean;
+	/** Present if it is a level of a factor that merges some levels of that column. It is equal for equal merges. */
+	readonly mergeKey: string | undefined;
 }
 
 /** A part's rows and values, by the rows of a slice. */
@@ -245,12 +245,13 @@ function partOf(
 	for (const [index, { name, definition, column, input, groups, listed, cut }] of quantities.entries()) {
 		const plain = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const union = plain ? undefined : own.find((one) => one.name === input && isUnionOfLevels(one));
-		const [registered, isMerged] = [plain ?? union?.column, union !== undefined && hasUnion(union)];
+		const registered = plain ?? union?.column;
+		const mergeKey = union && hasUnion(union) ? union.groups!.join() : undefined;
 		const read = column === undefined ? columns : [column];
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
 		const further = definition === undefined ? [] : [definition];
 		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
-		values.push({ name, groups, listed, cut, part, index, key, registered, isMerged });
+		values.push({ name, groups, listed, cut, part, index, key, registered, mergeKey });
 	}
 	return part;
 }

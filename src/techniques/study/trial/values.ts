@@ -16,14 +16,19 @@ export function isDifferent(one: number, other: number): boolean {
 }
 
 /** Whether it is a registered column or one of its levels, and not the submitter's expression or merge. */
-export function isRegistered({ registered, isMerged }: Value): boolean {
-	return registered !== undefined && !isMerged;
+export function isRegistered({ registered, mergeKey }: Value): boolean {
+	return registered !== undefined && mergeKey === undefined;
 }
 
 /** Whether all values are levels of one registered column, of which some are merged. mergedLevels.ts judges those. */
 export function areMergesOfOneColumn(values: readonly Value[]): boolean {
-	const name = values.find(({ isMerged }) => isMerged)?.registered?.name;
+	const name = values.find(({ mergeKey }) => mergeKey !== undefined)?.registered?.name;
 	return name !== undefined && values.every(({ registered }) => registered?.name === name);
+}
+
+/** Whether all values are levels of one merge, which the guards count. Several merges can cancel all but a rare level. */
+export function areLevelsOfOneMerge(values: readonly Value[]): boolean {
+	return areMergesOfOneColumn(values) && values.every(({ mergeKey }) => mergeKey === values[0]!.mergeKey);
 }
 
 export function nameValue({ name, part }: Value): ValueName {

@@ -49,6 +49,18 @@ describe("a union of registered levels", { tags: "slow" }, () => {
 		expect(await findingsOf(merged("elsewhere"), [other])).toContainEqual(split);
 	});
 
+	it("is flagged if three unions leave one record, although no two of them do", async () => {
+		const terms = 'I(route %in% c("b", "c", "rare")) + I(route == "b") + I(route == "c")';
+		const route = siteWith(1).route!.map((level, row) => (row < 60 ? "b" : level));
+		const findings = await findingsOf({ analyses: [model(terms)] }, [], { ...siteWith(1), route });
+		expect(findings).toEqual([expect.stringContaining("leverage")]);
+	});
+
+	it("passes if one record is alone in it, because the guards count the union", async () => {
+		const route = siteWith(1).route!.map((level) => (level === "b" ? "a" : level));
+		expect(await findingsOf(merged("b"), [], { ...siteWith(1), route })).toEqual([]);
+	});
+
 	it("is flagged if it nearly copies another column", async () => {
 		const findings = await findingsOf({ ...merged("c"), analyses: [model("joined + oral")] });
 		expect(findings).toEqual([expect.stringContaining("differ for only 5 of your records")]);
@@ -62,4 +74,44 @@ describe("a union of registered levels", { tags: "slow" }, () => {
 		const study = { derive: { picked: { expression } }, analyses: [model("picked")] };
 		expect(await findingsOf(study, [], table)).toEqual([expect.stringContaining("the same for all but")]);
 	});
+});
+
+describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
+	const merging = (terms: string) => model(terms, { smallLevels: "merge" });
+	const split = [expect.stringMatching(/Levels of `route` may be merged .*oral.* only 5 of your records/)];
+
+	it.each([
+		["a term", [merging("route + oral")]],
+		["a subgroup", [merging("route"), model("1", { where: "oral" })]],
+		["a table's groups", [merging("route"), { kind: "table_one", by: "oral", columns: ["y"] }]],
+	])("is flagged if %s covers just its neighbor, through another column", async (_, analyses) => {
+		expect(await findingsOf({ analyses })).toEqual(split);
+	});
+
+	it("is flagged if an earlier job covers its neighbor, or a later one", async () => {
+		const [one, other] = [{ analyses: [merging("route")] }, { analyses: [model("oral")] }];
+		expect(await findingsOf(one, [other])).toEqual(split);
+		expect(await findingsOf(other, [one])).toEqual(split);
+	});
+
+	it.each([
+		["keeps it with its neighbor", whole.route!.map((level) => Number(level === "c" || level === "rare"))],
+		["is unrelated", whole.route!.map((_, row) => row % 2)],
+		["has one value here", whole.route!.map(() => 0)],
+	])("passes beside a column that %s", async (_, oral) => {
+		expect(await findingsOf({ analyses: [merging("route + oral")] }, [], { ...whole, oral })).toEqual([]);
+	});
+});
+
+describe("a product of a factor and an expression", { tags: "slow" }, () => {
+	const table = { ...whole, z: whole.route!.map((_, row) => row) };
+	const spike = "I(1 / (1 + 1000 * (z - 7)^2))";
+
+	it.each(["factor(oral)", 'relevel(oral, "1")', 'relevel(factor(oral), ref = "1")'])(
+		"is checked as an expression, if the factor is %s",
+		async (factor) => {
+			const study = jobOf(schemaOf(table), { analyses: [model(`${factor}:${spike}`)] });
+			expect((await tryOn(table, study)).findings).toContainEqual(expect.stringContaining("leverage"));
+		},
+	);
 });
