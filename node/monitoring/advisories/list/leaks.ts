@@ -668,4 +668,19 @@ export const LEAKS: readonly Advisory[] = [
 		concerns: [["proposal"]],
 		isLocal: true,
 	},
+	{
+		id: "ALT-142",
+		severity: "high",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["9b3c1a42"],
+		subject:
+			"an exact study whose formula has an interaction that begins with `relevel()` and ends in a calculation",
+		fault:
+			"the values of a few records that the calculation singles out, because the local trial took the term for a registered column and did not flag it",
+		remedy:
+			"Look for such terms in the exact studies that your node accepted. If one singles out records, treat their values as disclosed to the participants.",
+		requires: [["study", "exact", "regression"]],
+		unchecked: "The node does not repeat the trials of earlier studies.",
+	},
 ];
