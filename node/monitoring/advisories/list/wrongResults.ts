@@ -940,4 +940,16 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 			"Make a new backup, and [verify](../how-to/backup-and-upgrade.md#verify-a-backup) those that you keep.",
 		unchecked: "The node cannot read its earlier backups.",
 	},
+	{
+		id: "ALT-143",
+		severity: "low",
+		since: "0.4.0",
+		fixed: "0.5.0",
+		fixes: ["a7ba1bbc"],
+		subject: "R's `AIC`, `BIC` or `glance` of a Cox model with `strata()` of a cluster column",
+		fault:
+			"each cluster counted as a parameter, so both criteria were too high, by the same amount in models with the same records and strata",
+		remedy: "Upgrade the R package, and compute them again. The study need not run again.",
+		unchecked: "The node does not record the version of the Python or R package.",
+	},
 ];
