@@ -12,10 +12,11 @@ import { preciseSum } from "../regression/preciseSum.ts";
 import type { Pool } from "../regression/valueGuards.ts";
 import { cached } from "../survival/baselines.ts";
 import { standardizationFindings } from "./findings.ts";
+import { countLeverageWords, LEVERAGE_SUMS, singlesOutUnit } from "./leverageGuard.ts";
 import { applyScenario, type Scenario } from "./scenarios.ts";
 
 const MAX_MOMENT_SUMS = 8;
-export const MAX_AVERAGE_SUMS = MAX_MOMENT_SUMS + 1;
+export const MAX_AVERAGE_SUMS = MAX_MOMENT_SUMS + LEVERAGE_SUMS + 1;
 /** The span of a gradient, as a multiple of the total slope times the term's root mean square. */
 const SPAN = 256;
 
@@ -63,6 +64,8 @@ export interface Averages {
 	readonly gradients: readonly Float64Array[];
 	/** The totals of the values that `finish` appended. */
 	readonly further: Float64Array;
+	/** There is one if the gradients would single out a unit. They are then NaN. */
+	readonly warnings: readonly Finding[];
 }
 
 /** Prepares a predictor that needs no scan of the records. */
@@ -73,7 +76,8 @@ export function* providing<Own>(own: Own): Scans<Own> {
 
 /** Returns the words of the longest sum, with at most `further` values from `finish` for each estimate. */
 export function countAverageWords(terms: number, estimates: number, further: number): number {
-	return 2 * Math.max(2 * (terms + 1 + 2 * estimates), estimates * (terms + further));
+	const words = 2 * Math.max(2 * (terms + 1 + 2 * estimates), estimates * (terms + further));
+	return Math.max(words, countLeverageWords(estimates));
 }
 
 /** @throws StudyRefusal `study.not_standardized` */
@@ -87,11 +91,14 @@ export function* average<Own extends Predictor>(
 	const inMemory = cached((table) => scanTable(method.prepare(false), table));
 	const predictorOf = (table: StudyTable) => streamed.get(table) ?? inMemory(table);
 
-	const measuring = momentsOf(listSamples(fit, method, predictorOf), organizations, MAX_MOMENT_SUMS);
-	const moments = yield* afterScans(measuring, function* () {
+	function* prepareBlocks(): Scans<(block: StudyTable) => void> {
 		const own = yield* method.prepare(true);
 		return (block) => streamed.set(block, own);
-	});
+	}
+
+	const weighted = createWeighting(fit, predictorOf);
+	const measuring = momentsOf(listSamples(fit, method, weighted), organizations, MAX_MOMENT_SUMS);
+	const moments = yield* afterScans(measuring, prepareBlocks);
 	const count = method.times * scenarios.length;
 	const [values, slopes] = [moments.slice(0, count), moments.slice(count, 2 * count)];
 	for (const [at, { mean, spread, isFinal }] of slopes.entries()) {
@@ -106,6 +113,12 @@ export function* average<Own extends Predictor>(
 			});
 	}
 
+	const weightings = slopes.map(({ mean, spread }, at) => ({
+		norm: Math.sqrt(units * (mean * mean + spread * spread)),
+		values: (table: StudyTable) => weighted(table, at, 1),
+	}));
+	const isWithheld = yield* afterScans(singlesOutUnit(fit, weightings), prepareBlocks);
+
 	const totalSlopes = slopes.map(({ mean }) => units * mean);
 	const sizes = moments
 		.slice(2 * count, -1)
@@ -114,8 +127,10 @@ export function* average<Own extends Predictor>(
 		...totalSlopes.flatMap((slope) => sizes.map((size) => SPAN * slope * size)),
 		...method.spanFurther(totalSlopes),
 	]);
-	const finish = (own: Own, sums: Float64Array) =>
-		Float64Array.from(method.finish(own, sums.subarray(0, count * p), sums.subarray(count * p)));
+	const finish = (own: Own, sums: Float64Array) => {
+		const all = Float64Array.from(method.finish(own, sums.subarray(0, count * p), sums.subarray(count * p)));
+		return isWithheld ? all.fill(0, 0, count * p) : all;
+	};
 	const local = (table: StudyTable) =>
 		finish(inMemory(table), sumSlopes(fit, method.times, inMemory(table), table));
 	function* scans(): Scans<Float64Array> {
@@ -130,21 +145,22 @@ export function* average<Own extends Predictor>(
 	return {
 		means: values.map(({ mean }) => mean / meanWeight),
 		gradients: values.map((_, at) =>
-			total.slice(at * p, (at + 1) * p).map((one) => one / (records * meanWeight)),
+			total
+				.slice(at * p, (at + 1) * p)
+				.map((one) => (isWithheld ? Number.NaN : one / (records * meanWeight))),
 		),
 		further: total.slice(count * p),
+		warnings: isWithheld ? [standardizationFindings.create("study.no_standardized_intervals")] : [],
 	};
 }
 
-/** Lists each estimate's weighted predictions, then each one's slopes by unit, then the terms, and last the weights. */
-function listSamples<Own extends Predictor>(
-	fit: Averaged,
-	{ times, bounds }: Method<Own>,
-	predictorOf: (table: StudyTable) => Own,
-): Sample[] {
-	const { design, scenarios, records, frameOf } = fit;
+/** Returns each fitted row's weight times its prediction (part 0) or its slope (part 1). */
+type Weighting = (table: StudyTable, estimate: number, part: 0 | 1) => Float64Array;
+
+function createWeighting(fit: Averaged, predictorOf: (table: StudyTable) => Predictor): Weighting {
+	const { scenarios } = fit;
 	const etasOf = cached((table) => scenarios.map((one) => readScenarioRows(fit, one, table).etas));
-	const weighted = (table: StudyTable, estimate: number, part: 0 | 1) => {
+	return (table, estimate, part) => {
 		const own = predictorOf(table);
 		const { weight, stratum } = own.frameOf(table);
 		const time = Math.floor(estimate / scenarios.length);
@@ -152,6 +168,15 @@ function listSamples<Own extends Predictor>(
 			Number.isNaN(eta) ? 0 : weight[row]! * own.predict(eta, stratum[row]!, time)[part],
 		);
 	};
+}
+
+/** Lists each estimate's weighted predictions, then each one's slopes by unit, then the terms, and last the weights. */
+function listSamples<Own extends Predictor>(
+	fit: Averaged,
+	{ times, bounds }: Method<Own>,
+	weighted: Weighting,
+): Sample[] {
+	const { design, scenarios, records, frameOf } = fit;
 	const estimates = Array.from({ length: times * scenarios.length }, (_, at) => at);
 	const ofRows = (own: Bounds, values: Sample["values"]): Sample => ({ count: records, bounds: own, values });
 	return [

@@ -55,7 +55,7 @@ export function* averageCox(
 	const [known, unknown] = [times.filter(isKnown), times.filter((time) => !isKnown(time))];
 	const finding = standardizationFindings.create("study.not_standardized/no_baseline", { times: unknown });
 	const averaged = yield* averageCommon(fit, known, baselineHazard);
-	return { ...averaged, warnings: unknown.length > 0 ? [finding] : [] };
+	return { ...averaged, warnings: [...averaged.warnings, ...(unknown.length > 0 ? [finding] : [])] };
 }
 
 const NO_RISKS: AveragedResult = { quantity: "risk", estimates: [], contrasts: [], warnings: [] };
@@ -166,7 +166,7 @@ function* averageOwn(
 		time: times[first]!,
 		percent,
 	});
-	return { ...compared, warnings: [finding] };
+	return { ...compared, warnings: [...compared.warnings, finding] };
 }
 
 /** Returns Efron's hazards, and for each time the number of rows in strata whose follow-up ends before it. */
@@ -213,7 +213,7 @@ function* estimateOwnHazards(
 function compareRisks(
 	{ scenarios, covariance, records }: Averaged,
 	times: readonly number[],
-	{ means, gradients }: Averages,
+	{ means, gradients, warnings }: Averages,
 	ofBaselines: BaselineParts,
 ): AveragedResult {
 	const compared = times.map((time, index) => {
@@ -232,6 +232,7 @@ function compareRisks(
 	});
 	return {
 		...NO_RISKS,
+		warnings,
 		estimates: compared.flatMap(({ estimates }) => estimates),
 		contrasts: compared.flatMap(({ contrasts }) => contrasts),
 	};

@@ -29,7 +29,7 @@ export function* averageGlm(
 	link: Link,
 ): Steps<ExactSum, AveragedResult> {
 	const { range, predict } = INVERSE_LINKS[link];
-	const { means, gradients } = yield* average(fit, {
+	const { means, gradients, warnings } = yield* average(fit, {
 		times: 1,
 		bounds: range,
 		prepare: () => providing({ frameOf: fit.frameOf, strata: 1, predict }),
@@ -47,5 +47,5 @@ export function* averageGlm(
 		};
 	});
 	const compared = compareGroups(groups, { range, hasRatios: link !== "identity", degreesOfFreedom });
-	return { quantity: link === "logit" ? "risk" : "mean", ...compared, warnings: [] };
+	return { quantity: link === "logit" ? "risk" : "mean", ...compared, warnings };
 }

@@ -4,11 +4,15 @@ import type { Standardized } from "../contract/contrasts.ts";
 import { type Context, groupText, type SectionBody } from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 
-export function withStandardizedTables(
-	section: SectionBody,
-	{ standardized }: Fit,
-	context: Context,
-): SectionBody {
+const APPROXIMATE =
+	"The standardized risks are approximate, because the common baseline hazard is estimated over intervals of time instead of at each event.";
+
+function isApproximate(fit: Fit): boolean {
+	return "method" in fit && fit.method === "common_baseline";
+}
+
+export function withStandardizedTables(section: SectionBody, fit: Fit, context: Context): SectionBody {
+	const { standardized } = fit;
 	if (standardized === undefined) return section;
 	const { quantity, estimates, contrasts } = standardized;
 	const layout = {
@@ -27,6 +31,7 @@ export function withStandardizedTables(
 		notes: [
 			...section.notes,
 			`A standardized ${quantity} is the ${mean} prediction for the fitted records, if all had the group's values and otherwise their own. Its interval treats those other values as fixed.`,
+			...(isApproximate(fit) ? [APPROXIMATE] : []),
 		],
 	};
 }
@@ -39,7 +44,9 @@ function labelScenario(group: string, { scenarios }: Standardized, context: Cont
 }
 
 /** Continues a methods sentence, without the final period. */
-export function describeStandardization({ standardized }: Fit): string {
+export function describeStandardization(fit: Fit): string {
+	const { standardized } = fit;
 	if (standardized === undefined) return "";
-	return `. We standardized its predicted ${standardized.quantity}s over the fitted records (g-computation), with intervals by the delta method`;
+	const baseline = isApproximate(fit) ? ", from a baseline hazard approximated over intervals of time" : "";
+	return `. We standardized its predicted ${standardized.quantity}s over the fitted records (g-computation)${baseline}, with intervals by the delta method`;
 }

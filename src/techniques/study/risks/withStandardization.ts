@@ -32,8 +32,12 @@ type Keys = AnalysisSpec & Standardizing & { readonly impute?: unknown; readonly
 
 const REVEALED = [
 	"to standardize, for each scenario and time, the mean and the variance of the predictions and of their slopes, even if one record's extreme prediction dominates them and stops the standardization",
-	"for each scenario and time, the sum of every term, weighted by those slopes; scenarios weight the records differently, so comparing several can reveal the values of a record with an extreme prediction",
+	"the products of the slopes of any two scenarios and times, which can reveal an extreme prediction, and the number of records or persons that a combination of those slopes singles out, in which case the terms are not summed with those weights",
+	"for each scenario and time, the sum of every term, weighted by those slopes; comparing these can reveal the totals of a few records with extreme predictions, or together with other analyses the values of one",
 ];
+
+/** The guard's time grows with the square of the scenarios times the times. */
+const MAX_ESTIMATES = 40;
 
 export function withStandardization<Spec extends Keys, Result extends AnalysisResult & Fit>(
 	kind: AnalysisKind<Spec, Result>,
@@ -56,6 +60,10 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 			const design = averaging.buildDesign(spec, setting);
 			const { times, further } = averaging.measure(spec, design);
 			const estimates = times * listScenarios(spec.standardize, design, setting).length;
+			if (estimates > MAX_ESTIMATES)
+				throw invalid(
+					`The scenarios of \`standardize\` at all \`times\` make ${estimates} estimates, and the limit is ${MAX_ESTIMATES}. List fewer scenarios or times.`,
+				);
 			return {
 				maxSums: fit.maxSums + MAX_AVERAGE_SUMS,
 				maxLength: Math.max(fit.maxLength, countAverageWords(design.terms.length, estimates, further)),

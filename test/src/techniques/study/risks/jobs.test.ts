@@ -64,6 +64,15 @@ describe("a job", () => {
 		);
 	});
 
+	it("has at most 40 pairs of a scenario and a time", () => {
+		const build = (ages: number) => {
+			const standardize = Array.from({ length: ages }, (_, at) => ({ age: 40 + at }));
+			return studyOf(jobWith(cox({ standardize, times: [365, 730, 1095, 1460] })));
+		};
+		expect(() => build(10)).not.toThrow();
+		expect(() => build(11)).toThrow("make 44 estimates, and the limit is 40");
+	});
+
 	it("shows its scenarios to approvers", () => {
 		const [spec] = jobWith(glm("sex + age", [{ sex: "f", age: 60 }, {}])).analyses;
 		expect(analysisText(spec!)).toContain("standardize: {age = 60, sex = f}, {}");

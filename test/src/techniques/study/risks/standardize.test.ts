@@ -93,6 +93,38 @@ describe("a standardized GLM", { tags: ["slow"] }, () => {
 		expect(listCodes(extreme.result)).toEqual(["study.not_standardized/concentrated"]);
 		expect(extreme.result.standardized).toBeUndefined();
 	});
+
+	it.each([undefined, 60])(
+		"sums no gradients that together single out a record, in blocks of %s",
+		(blockUnits) => {
+			// Each scenario passes alone. The first record has by far the largest x.
+			const rows = Array.from({ length: 300 }, (_, at) => {
+				const [x, dose] = [at === 0 ? 5 : (at % 23) / 11 - 1, at % 5];
+				return { x, dose, y: Number((37 * at) % 100 < 100 / (1 + exp(1 - x - dose / 2))) };
+			});
+			const at = (doses: number[]) =>
+				run<GlmFit>(
+					rows,
+					glm(
+						"y ~ x + dose",
+						doses.map((dose) => ({ dose })),
+					),
+					blockUnits,
+				).result;
+			expect(listCodes(at([0, 4]))).toEqual([]);
+			for (const doses of [
+				[0, 1, 2, 3, 4],
+				[2, 2.01, 2.02, 2.03, 2.04],
+			]) {
+				const result = at(doses);
+				expect(listCodes(result)).toEqual(["study.no_standardized_intervals"]);
+				expect(result.standardized!.estimates[0]).toMatchObject({
+					estimate: expect.any(Number),
+					lower: null,
+				});
+			}
+		},
+	);
 });
 
 describe("a standardized Cox model", { tags: ["slow"] }, () => {
@@ -118,12 +150,16 @@ describe("a standardized Cox model", { tags: ["slow"] }, () => {
 		["coxCommonLung", lung, cox("sex + age", [180, 365, 540], { standardize: "sex" })],
 		["coxCommonColon", colon, cox("rx + nodes + strata(sex)", [365, 1825], { standardize: "rx" })],
 	])("is close to R with a common baseline in %s", (name, rows, analysis) => {
-		const { estimates } = run<CoxFit>(rows, { ...analysis, baseline: "common" }).result.standardized!;
+		const { result, text } = run<CoxFit>(rows, { ...analysis, baseline: "common" });
+		expect(text).toContain("The standardized risks are approximate");
+		const { estimates } = result.standardized!;
 		const expected = inR[name]!;
 		const values = estimates.map(({ estimate }) => estimate);
 		const errors = estimates.map(({ standardError }) => standardError);
 		expect(findGap(values, expected.estimates!, expected.errors)).toBeLessThan(0.06);
-		expect(findGap(errors, expected.errors!)).toBeLessThan(0.01);
+		// In colon, the six estimates' sums would single out the patient with the most nodes.
+		if (rows === colon) expect(listCodes(result)).toEqual(["study.no_standardized_intervals"]);
+		else expect(findGap(errors, expected.errors!)).toBeLessThan(0.01);
 	});
 
 	it("warns if an organization's follow-up ends early", () => {
