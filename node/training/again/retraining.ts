@@ -10,9 +10,9 @@ import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
 import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
-import { chooseWaitFor } from "../agree/allowed.ts";
 import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
+import { chooseWaitFor } from "../runs/waitFor.ts";
 import { type Delivered, deliverFile, deliverNewFiles, matchDelivery, requireUnused } from "./delivery.ts";
 
 const DELIVERY_KEYS = {

@@ -10,10 +10,9 @@ import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { CommonOptions, TrainOptions } from "../options.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { choicesSchema, type OwnProposal } from "../runs/runs.ts";
+import { chooseWaitFor, type WaitFor } from "../runs/waitFor.ts";
 import { buildOpenJob } from "../train/trainingJob.ts";
 import { buildMeasuringJob } from "./agreedTraining.ts";
-
-type WaitFor = NonNullable<OwnProposal["waitFor"]>;
 
 /** These refusals are ignored, because the trial job names a dataset that does not exist. */
 const DATASET_REFUSALS = ["policy.no_data", "policy.data"];
@@ -42,11 +41,6 @@ export function buildChoices(options: CommonOptions): OwnProposal["choices"] {
 		code: "usage.invalid",
 		root: "flags",
 	});
-}
-
-/** Returns whom a proposal waits for. Each member must name a file, so by default that is everyone. */
-export function chooseWaitFor({ rules }: JointParts, waitFor: WaitFor | undefined): WaitFor {
-	return waitFor ?? rules()?.jobDefaults?.waitFor ?? "all";
 }
 
 /**

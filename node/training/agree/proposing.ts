@@ -16,9 +16,10 @@ import { describeSharedNames, readSharedNames } from "../member/sharedNames.ts";
 import type { Publication } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { type JointRun, storedCaller } from "../runs/runs.ts";
+import { chooseWaitFor } from "../runs/waitFor.ts";
 import { planTraining } from "../train/trainingJob.ts";
 import { buildMeasuringJob, describeTraining } from "./agreedTraining.ts";
-import { buildChoices, chooseWaitFor, requireProposable } from "./allowed.ts";
+import { buildChoices, requireProposable } from "./allowed.ts";
 import { digestColumnFlags } from "./earlierRun.ts";
 import { isOpen } from "./openSchema.ts";
 
