@@ -41,7 +41,7 @@ export class CallEntries {
 		if (POLLED.test(method)) return this.#count(counted);
 
 		if (REMEDIES.includes(method)) this.#space?.openReserve();
-		else if (this.#space?.isStalled) throw new DiskFull();
+		else if (this.#space?.isStalled && (await this.#space.confirmStall())) throw new DiskFull();
 		await this.#log.append(counted(1));
 	}
 

@@ -15,8 +15,13 @@ import { type DiskSize, measureDisk } from "./freeSpace.ts";
 import { ReserveFile } from "./reserveFile.ts";
 
 const MAX_RESERVE_BYTES = 8 * 2 ** 20;
-/** The largest share of a small disk that the reserve takes. */
-const MAX_RESERVE_SHARE = 1 / 8;
+/**
+ * Half of this is enough for a start. The reserve cannot follow a disk's size all the way down, because ZFS reports a
+ * smaller size as other datasets fill the pool.
+ */
+const MIN_RESERVE_BYTES = 512 * 1024;
+/** The share of a small disk that the reserve takes. */
+const RESERVE_SHARE = 1 / 8;
 /** A disk is no longer full once the reserve and the free space together are this many whole reserves. */
 const AMPLE_RESERVES = 1.5;
 const SLICE_BYTES = 32 * 1024;
@@ -31,6 +36,7 @@ export class DiskSpace {
 	readonly #reserve: ReserveFile;
 	readonly #inTurn = oneAtATime();
 	readonly #listeners = new Set<(isFull: boolean) => void>();
+	/** Are called when a write begins to wait or fails again, and when the last waiting write has ended. */
 	readonly #stallListeners = new Set<() => void>();
 	#reserveBytes = 0;
 	/** The part of the reserve that was unspent when it last changed. */
@@ -143,7 +149,20 @@ export class DiskSpace {
 			}
 		} finally {
 			if (hasWaited) this.#waitingWrites -= 1;
+			if (hasWaited && !this.isStalled) for (const listener of this.#stallListeners) listener();
 		}
+	}
+
+	/** Repeats the waiting writes now, because space may just have been freed. Returns whether one must wait again. */
+	async confirmStall(): Promise<boolean> {
+		if (!this.isStalled) return false;
+
+		const { promise: tried, resolve } = Promise.withResolvers<void>();
+		this.#stallListeners.add(resolve);
+		this.#retryWrites();
+		await tried;
+		this.#stallListeners.delete(resolve);
+		return this.isStalled;
 	}
 
 	/** Reports a write that failed for lack of space. The listeners have run when it returns. */
@@ -207,8 +226,8 @@ export class DiskSpace {
 	async #refill(): Promise<boolean> {
 		const { freeBytes, sizeBytes } = await this.#measure();
 		// In whole slices, so that it stays the same where a file system's size varies a little.
-		const slices = Math.floor(Math.min(MAX_RESERVE_BYTES, sizeBytes * MAX_RESERVE_SHARE) / SLICE_BYTES);
-		const wholeBytes = slices * SLICE_BYTES;
+		const slices = Math.floor(Math.min(MAX_RESERVE_BYTES, sizeBytes * RESERVE_SHARE) / SLICE_BYTES);
+		const wholeBytes = Math.max(MIN_RESERVE_BYTES, slices * SLICE_BYTES);
 		this.#reserveBytes = wholeBytes;
 
 		const heldBytes = (await this.#reserve.measure()) ?? 0;

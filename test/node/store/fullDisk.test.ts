@@ -1,5 +1,5 @@
 /** The store on a disk whose failures are injected. test/daemon/fullDisk.test.ts uses a real one. */
-import { mkdtemp, open, readdir, rm, stat } from "node:fs/promises";
+import { mkdtemp, open, readdir, rm, stat, truncate } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { Level } from "level";
@@ -103,6 +103,20 @@ it("does not acknowledge a record while it waits, and keeps half of the reserve 
 	space.openReserve();
 	await written;
 	expect([space.isStalled, await notes().get("a")]).toEqual([false, { text: "late" }]);
+});
+
+it("confirms a stall only if the waiting write fails again", async () => {
+	await truncate(join(directory, "disk.reserve"), 4 * MiB);
+	onTestFinished(space.watch((error) => expect.fail(`${error}`)));
+	let isFull = true;
+	await failWrites(() => isFull);
+	const written = notes().put("a", { text: "late" });
+	await space.awaitUnlessStalled(written);
+	expect(await space.confirmStall()).toBe(true);
+
+	isFull = false;
+	expect(await space.confirmStall()).toBe(false);
+	await written;
 });
 
 it("fails a waiting record at a shutdown, once the whole reserve is spent", async () => {
