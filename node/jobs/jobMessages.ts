@@ -5,6 +5,7 @@ import { decodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { decodeAgreementMessage } from "../../protocols/agreement/index.ts";
+import { memberOf } from "../../protocols/federation/index.ts";
 import { removedJobs } from "../models/removedJobs.ts";
 import { messageIn } from "../network/longMessages.ts";
 import { MAX_ANNOUNCEMENT_BYTES, type Packet } from "../network/port.ts";
@@ -107,6 +108,7 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 		waits.serve(jobOf),
 		parts.trainerErrors.serve(jobOf),
 		absences.serve(async (jobId, asker) => {
+			if (store.space.isStalled && isProposedTo(asker, jobId, parts)) return "disk_full";
 			const absence = ownAbsence(jobId, asker, parts);
 			const removal = absence === "aborted" ? undefined : await removedJobs(store).get(jobId);
 			return removal?.participants.includes(asker) ? "removed" : absence;
@@ -119,6 +121,12 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 			}
 		}),
 	];
+}
+
+function isProposedTo(peer: PeerId, jobId: string, { known, states }: Parts): boolean {
+	const job = known.get(jobId);
+	if (job === undefined || job.agreement.started !== undefined || states.hasEnded(jobId)) return false;
+	return memberOf(job.charter, peer) !== undefined;
 }
 
 /** Opens no job, because one question can name hundreds. */

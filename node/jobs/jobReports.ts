@@ -35,6 +35,7 @@ import { describeOmittedRounds } from "./tasks/hardLimit.ts";
 interface Parts
 	extends Pick<
 		SharedParts,
+		| "absences"
 		| "history"
 		| "states"
 		| "answers"
@@ -208,9 +209,13 @@ export class JobReports {
 		const summary = await this.summary(job);
 		if (this.#parts.states.hasEnded(job.jobId)) return summary;
 		const connected = new Set([self, ...network.peers().flatMap((one) => (one.connected ? [one.peer] : []))]);
+		const absences = [...this.#parts.absences.of(job)];
+		const lackingDisk = absences.flatMap(([peer, absence]) => (absence === "disk_full" ? peer : []));
+		if (this.#options.store.space.isStalled) lackingDisk.push(self);
 		const known = {
 			self,
 			connected,
+			lackingDisk,
 			answers,
 			isLeftToPerson: this.#parts.decisions.isLeftToPerson(job),
 			wait,

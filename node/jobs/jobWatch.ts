@@ -1,5 +1,6 @@
 /** Applies to the jobs under way what none of their own events reports: the time, and changes of charter or rules. */
 
+import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { DiskPauses } from "./diskPauses.ts";
 import type { HeldStudies } from "./heldStudies.ts";
 import type { JobClosing } from "./jobClosing.ts";
@@ -68,7 +69,13 @@ export class JobWatch {
 	async checkStalled(): Promise<void> {
 		const { known, states, absences, progress, shutdown } = this.#parts;
 		const open = known.all().filter(({ jobId }) => !states.hasEnded(jobId));
-		await absences.poll(open.filter(({ jobId }) => states.isRunning(jobId)));
+		const proposed = open.filter(
+			({ jobId, agreement }) => states.of(jobId) === "proposed" && agreement.started === undefined,
+		);
+		await absences.poll([
+			...open.filter(({ jobId }) => states.isRunning(jobId)),
+			...proposed.map((job) => ({ jobId: job.jobId, run: job.run, participants: listUndecided(job) })),
+		]);
 		if (shutdown.hasBegun) return;
 
 		const hasCaughtUp = this.#options.nowMs() - this.#openedMs >= CATCH_UP_MS;
@@ -129,4 +136,9 @@ export class JobWatch {
 		if (shutdown.hasBegun) return;
 		for (const job of known.all()) void job.guard(() => progress.applyAmendment(job));
 	}
+}
+
+function listUndecided({ charter, agreement }: JobRuntime): PeerId[] {
+	const decided = new Set(agreement.responses.map(({ peer }) => peer));
+	return charter.members.flatMap(({ peer }) => (decided.has(peer) ? [] : peer));
 }

@@ -19,3 +19,12 @@ it("revokes a token, backs up and warns on a full disk, and finishes its trainin
 		},
 	]);
 });
+
+it("names the full disk that keeps a member from deciding, and accepts a command as soon as there is space", {
+	tags: ["slow"],
+	timeout: 300_000,
+}, async () => {
+	expect(await runSimulator(join(import.meta.dirname, "fullDisk/proposal.ts"))).toEqual([
+		{ causes: Array(3).fill(["disk_full", [true]]), isRefusedWithSpace: false },
+	]);
+});

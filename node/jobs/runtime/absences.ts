@@ -1,8 +1,9 @@
 /**
  * Asks the participants of a stalled job whether they still take part. A member that has stopped a job stays
- * connected, so the others could not tell it from a slow one.
+ * connected, so the others could not tell it from a slow one. Likewise, a member that cannot store its answer to a
+ * proposal looks like one that has yet to decide.
  *
- * A member speaks only for itself and only to participants, so a false answer achieves no more than silence would.
+ * A member speaks only for itself and only to those in the job, so a false answer achieves no more than silence would.
  * An answer has no reason or error code, because those can depend on records. The exception is a full disk, which only
  * the operator can remedy.
  */
@@ -26,7 +27,7 @@ const absenceSchema = z.enum(["aborted", "failed", "withdrawn", "removed", "disk
 /**
  * `aborted` is final, a `failed` job can be resumed, and a `withdrawn` member votes but has no contribution. A member that
  * has `removed` an ended job's data cannot help another to catch up.
- * At a member that reports `disk_full`, the job is paused until there is space. A `queued` job waits for a slot there.
+ * At a member that reports `disk_full`, the job or its answer waits for space. A `queued` job waits for a slot there.
  */
 export type Absence = z.infer<typeof absenceSchema>;
 
@@ -58,7 +59,7 @@ export class Absences {
 
 	/**
 	 * Answers other members' questions.
-	 * @param ownAbsence must return undefined unless the asker participates in the job
+	 * @param ownAbsence must return undefined unless the asker participates in the job, or is asked to
 	 * @returns a function that stops serving
 	 */
 	serve(ownAbsence: (jobId: string, asker: PeerId) => Promise<Absence | undefined>): () => void {
@@ -84,7 +85,7 @@ export class Absences {
 
 	/**
 	 * Asks about the jobs that have completed no round since the last poll. Never rejects.
-	 * @param running all jobs that are running or waiting
+	 * @param running all jobs that are running or waiting, and the proposals with their undecided members as participants
 	 */
 	async poll(running: readonly Job[]): Promise<void> {
 		const before = this.#watched;

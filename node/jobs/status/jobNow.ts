@@ -21,6 +21,8 @@ interface Known {
 	/** Includes this node. */
 	readonly connected: ReadonlySet<PeerId>;
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
+	/** The members that are known to wait for disk space, which may include this node. */
+	readonly lackingDisk?: readonly PeerId[];
 	/** Whether a person here must decide. Not while the node applies its policy. */
 	readonly isLeftToPerson: boolean;
 	/** Jobs that wait for a slot here, in order. */
@@ -108,7 +110,7 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 	}
 	if (job.participates) return afterStart(job, known);
 
-	const found = beforeStart(job, known);
+	const found = explainFullDisks(beforeStart(job, known), job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
 	const advice = [
 		...(isHeldHere ? [HELD_HERE] : []),
@@ -116,6 +118,17 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 		...(found.step === "approval" ? waysOut(job, known) : []),
 	];
 	return { ...found, message: [found.message, ...advice].join(" ") };
+}
+
+/** Names the awaited members that cannot store a decision. They are the cause if the job waits for no other. */
+function explainFullDisks(found: Finding, { charter }: JobRuntime, { lackingDisk = [] }: Known): Finding {
+	const full = found.awaited.filter((peer) => lackingDisk.includes(peer));
+	if (full.length === 0 || (found.step !== "approval" && found.step !== "preparation")) return found;
+
+	const names = awaitedText(full.map((peer) => organizationOf(charter, peer)));
+	const message = `${found.message} The disk is full at ${names}, so no decision can be stored there. At that node, \`althing status\` says how much space is needed.`;
+	if (full.length < found.awaited.length) return { ...found, message };
+	return { ...found, message, cause: { ...found.cause, code: "disk_full" } };
 }
 
 /** Says why so many approvals are needed, and what else ends the wait for them. */
