@@ -13,6 +13,8 @@ import { awaitJobs, findBaselessEnds } from "./progress.ts";
 const CHARTER_MS = 10 * 60_000;
 /** A node refuses to verify its records until it has noticed that its disk has space again. */
 const FREE_SPACE_MS = 60_000;
+/** A write that failed just before a repair still stops its node within 10 s, and the restart follows 5 s later. */
+const RESTART_MS = 20_000;
 
 export const agreement: Check = {
 	name: "agreement",
@@ -64,6 +66,10 @@ async function repairAll({ run, world }: Witness): Promise<void> {
 	for (const fault of run.history.faults)
 		if (fault.endedAtMs === undefined && fault.step.kind !== "loseDisk" && fault.step.kind !== "flipBit")
 			await run.repair(fault);
+
+	const isRecent = ({ endedAtMs = 0 }) => run.simulation.nowMs - endedAtMs < RESTART_MS;
+	if (world.sites.some((site) => world.listFaults(site, "ioError").some(isRecent)))
+		await run.simulation.sleep(RESTART_MS);
 	for (const site of world.sites) {
 		const isLost = world.isErased(site, 0) || world.listHolding(site, "loseDisk", "flipBit").length > 0;
 		// A start that fails shows among the site's exits.
