@@ -1430,6 +1430,7 @@ class JobDetailPresentationResultSections(TypedDict):
     tables: List[JobDetailPresentationResultSectionsTables]
     notes: List[str]
     shown: NotRequired[dict[str, Any]]
+    design: NotRequired[dict[str, Any]]
 
 
 class JobDetailPresentationResult(TypedDict):
@@ -2981,6 +2982,7 @@ class Budget(TypedDict):
     account: str
     kind: Literal["federation", "organization", "unit", "dataset", "job"]
     parent: NotRequired[str]
+    sharedBy: NotRequired[List[str]]
     epsilon: float
     delta: float
     composition: Literal["adaptive", "planned"]
@@ -3005,7 +3007,6 @@ class Budget(TypedDict):
     openedAt: str
     deliveries: NotRequired[List[BudgetDeliveries]]
     dataset: str
-    sharedBy: NotRequired[List[str]]
     epsilonPlanned: NotRequired[float]
     chargeCount: int
     olderCharges: NotRequired[int]
@@ -3022,6 +3023,7 @@ class BudgetAccount(TypedDict):
     account: str
     kind: Literal["federation", "organization", "unit", "dataset", "job"]
     parent: NotRequired[str]
+    sharedBy: NotRequired[List[str]]
     epsilon: float
     delta: float
     composition: Literal["adaptive", "planned"]
@@ -3119,6 +3121,7 @@ class UnfrozenAccount(TypedDict):
     account: str
     kind: Literal["federation", "organization", "unit", "dataset", "job"]
     parent: NotRequired[str]
+    sharedBy: NotRequired[List[str]]
     epsilon: float
     delta: float
     composition: Literal["adaptive", "planned"]
