@@ -15,12 +15,19 @@ interface Use {
 	readonly coding: Coding;
 }
 
+/** Some rows whose sums an analysis reveals. */
+interface RowGroup {
+	readonly part: Part;
+	readonly name: string;
+	select(slice: Slice): (row: number) => boolean;
+}
+
 interface Merge extends Use {
 	readonly groups: readonly number[];
 	/** The other uses of the column. One of each pair belongs to the study on trial. */
 	readonly others: readonly Use[];
-	/** The same for the other columns with levels, if the pooled counts decide the merges. */
-	readonly unrelated: readonly Use[];
+	/** The groups and selections that other columns define, if the pooled counts decide the merges. */
+	readonly unrelated: readonly RowGroup[];
 	/** For each state, the tags of the part's units that have it, up to the smallest cell. */
 	readonly units: readonly number[][];
 }
@@ -31,8 +38,7 @@ interface Cover {
 	/** The state with a few units, and all states of the merged level. */
 	readonly state: number;
 	readonly joined: readonly number[];
-	readonly other: Use;
-	readonly group: number;
+	readonly other: RowGroup;
 	/** The units in only one of the two. */
 	readonly differing: number[];
 	/** The rows in both, and in neither. */
@@ -81,23 +87,22 @@ function* listCovers(merges: readonly Merge[], census: Census): Generator<Cover>
 				const [first, last] = [Math.min(own, neighbor), Math.max(own, neighbor)];
 				const joined = [...groups.keys()].filter((one) => groups[one]! >= first && groups[one]! <= last);
 				for (const other of unrelated)
-					for (const group of new Set(other.coding.groups))
-						yield { merge, state, joined, other, group, differing: [], inside: 0, outside: 0 };
+					yield { merge, state, joined, other, differing: [], inside: 0, outside: 0 };
 			}
 		}
 	}
 }
 
 function compareCover(cover: Cover, slice: Slice, few: number): void {
-	const { merge, joined, other, group, differing } = cover;
+	const { merge, joined, other, differing } = cover;
 	const { isIn } = slice.read(merge.part);
-	const stateOf = ({ coding }: Use, row: number) =>
-		findState(coding, slice.codes.get(coding.column.name)![row]!);
+	const codes = slice.codes.get(merge.coding.column.name)!;
+	const isInOther = other.select(slice);
 
 	const differs = (row: number) => {
 		if (isIn[row] === 0) return false;
-		const isJoined = joined.includes(stateOf(merge, row));
-		if (isJoined !== Object.is(other.coding.groups![stateOf(other, row)] ?? Number.NaN, group)) return true;
+		const isJoined = joined.includes(findState(merge.coding, codes[row]!));
+		if (isJoined !== isInOther(row)) return true;
 		cover[isJoined ? "inside" : "outside"]++;
 		return false;
 	};
@@ -130,7 +135,7 @@ function listMerges(census: Census): Merge[] {
 			const isShared = conditionKey !== undefined && own.has(conditionKey);
 			return (part.isNew || other.part.isNew) && !isShared && !isSameCoding(coding, other.coding);
 		});
-		const unrelated = distinctBy(
+		const ofLevels = distinctBy(
 			(mergesRare ? uses : []).filter(
 				({
 					part: its,
@@ -141,10 +146,63 @@ function listMerges(census: Census): Merge[] {
 				}) => (part.isNew || its.isNew) && groups !== undefined && name !== column.name,
 			),
 			({ coding }) => JSON.stringify([coding.column.name, coding.states, coding.groups]),
-		);
+		).flatMap(listLevelGroups);
+		const unrelated = mergesRare ? [...ofLevels, ...listComputedGroups(part, census)] : [];
 		if (others.length + unrelated.length === 0) return [];
 		return { part, coding, groups, others, unrelated, units: states.map((): number[] => []) };
 	});
+}
+
+function listLevelGroups({ part, coding }: Use): RowGroup[] {
+	return [...new Set(coding.groups)].map((group) => ({
+		part,
+		name: coding.name,
+		select(slice) {
+			const codes = slice.codes.get(coding.column.name)!;
+			return (row) => Object.is(coding.groups![findState(coding, codes[row]!)] ?? Number.NaN, group);
+		},
+	}));
+}
+
+/** Returns the groups and selections that no one column's levels describe, such as a range of a number. */
+function listComputedGroups(merging: Part, census: Census): RowGroup[] {
+	const isCompared = (part: Part) => merging.isNew || part.isNew;
+	const indicators = census
+		.distinctValues(({ part, registered }) => isCompared(part) && registered === undefined)
+		.flatMap(({ part, name, index, groups }) =>
+			groups.map(
+				(group): RowGroup => ({
+					part,
+					name,
+					select(slice) {
+						const values = slice.read(part).values[index]!;
+						return (row) => values[row] === group;
+					},
+				}),
+			),
+		);
+
+	const selecting = census.parts.filter((part) => isCompared(part) && hasComputedCondition(part));
+	// The sums of the rows that a selection leaves out follow from the totals.
+	const selections = distinctBy(selecting, (part) => census.sizeOf(part).selectionPrint).flatMap((part) =>
+		[1, 0].map(
+			(side): RowGroup => ({
+				part,
+				name: "where",
+				select(slice) {
+					const { isSelected } = slice.read(part);
+					return (row) => isSelected[row] === side;
+				},
+			}),
+		),
+	);
+	return [...indicators, ...selections];
+}
+
+function hasComputedCondition({ conditions, codings }: Part): boolean {
+	// A number can have values between its levels.
+	const coded = codings.filter((one) => one.conditionKey && one.groups && one.column.kind !== "number");
+	return [...conditions].some((name) => !coded.some(({ column }) => column.name === name));
 }
 
 /** Merges by count follow the order of the groups, so two with one order never give a rare level different neighbors. */
@@ -160,7 +218,8 @@ function judge(merge: Merge, state: number, census: Census): Finding[] {
 	for (const other of others) {
 		census.requireTime();
 		const chosen = listSeparated(merge, state, partners, other.coding).flatMap((one) => units[one]!);
-		if (census.isFew(chosen.length)) return [createFinding(merge, state, other, chosen, census)];
+		const named = { part: other.part, name: other.coding.name };
+		if (census.isFew(chosen.length)) return [createFinding(merge, state, named, chosen, census)];
 	}
 	return [];
 }
@@ -168,7 +227,7 @@ function judge(merge: Merge, state: number, census: Census): Finding[] {
 function createFinding(
 	{ part, coding }: Merge,
 	state: number,
-	other: Use,
+	other: Pick<RowGroup, "part" | "name">,
 	chosen: number[],
 	census: Census,
 ): Finding {
@@ -178,7 +237,7 @@ function createFinding(
 		units: census.countUnits(chosen.length),
 		column,
 		merged: { name: coding.name, analysis: part.name.analysis },
-		other: { name: other.coding.name, analysis: other.part.name.analysis },
+		other: { name: other.name, analysis: other.part.name.analysis },
 	} as const;
 	const origin = [census.originOf([part]), column, state].join();
 	return { facts, sides: [[part], [other.part]], units: chosen.length, chosen, topic: column, origin };

@@ -82,11 +82,28 @@ function* newPairs(census: Census): Generator<Pair> {
 	for (const [index, one] of own.entries()) {
 		if (census.isChosen(one)) yield pairOf(one, undefined);
 		for (const other of [...own.slice(index + 1), ...(isRegistered(one) ? expressions : others)]) {
-			const isExempt = (isRegistered(one) && isRegistered(other)) || areMergesOfOneColumn([one, other]);
+			const isExempt = (isRegistered(one) && isRegistered(other)) || isGuardedMerge(one, other, census);
 			if (other.key !== one.key && !isExempt) yield pairOf(one, other);
 		}
 		for (const twin of one.registered ? twins : []) if (twin.name === one.name) yield pairOf(one, twin);
 	}
+}
+
+/**
+ * Whether both are levels of one column, and mergedLevels.ts or the guards judge their difference. A table hides a small
+ * count instead of refusing it, so its levels are exempt only beside registered levels that the guards count.
+ */
+function isGuardedMerge(one: Value, other: Value, census: Census): boolean {
+	if (!areMergesOfOneColumn([one, other])) return false;
+
+	const listUses = (value: Value) =>
+		census
+			.partsWith(value)
+			.flatMap(({ codings }) => codings.filter(({ column }) => column.name === value.registered!.name));
+	const isTabulated = (value: Value) => listUses(value).some(({ role }) => role === "tabulated");
+	const isCounted = (value: Value) =>
+		isRegistered(value) && !isTabulated(value) && !listUses(value).some(({ mergesRare }) => mergesRare);
+	return [one, other].some(isCounted) || ![one, other].some(isTabulated);
 }
 
 function isUnclamped({ registered }: Value): boolean {

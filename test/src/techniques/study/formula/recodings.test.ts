@@ -90,6 +90,15 @@ it.each([
 	expect(buildFrame(python).frame.x).toEqual(buildFrame(r).frame.x);
 });
 
+it.each([
+	["np.where() of a missing condition", "np.where(ifelse(z > 2, z, NA) > 4, 1, 0)"],
+	["cut() of an infinite value", "cut(z / (z > 2), c(0, 4, Inf))"],
+])("%s is missing", (_, right) => {
+	const { sourceRows } = buildFrame(right).frame;
+	expect(sourceRows).toEqual(buildFrame("ifelse(z > 2, z, NA)").frame.sourceRows);
+	expect(sourceRows.length).toBeLessThan(buildFrame("z").frame.sourceRows.length);
+});
+
 it("the key reference names a level of the factor that recodes a column", () => {
 	const { design } = buildFrame("cut(z, c(0, 2, 5, 8))", { reference: { z: "(5,8]" } });
 	expect(design.references).toEqual([{ column: "cut(z, c(0, 2, 5, 8))", level: "(5,8]" }]);

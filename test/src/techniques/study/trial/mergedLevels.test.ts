@@ -10,6 +10,7 @@ function siteWith(rare: number): Table {
 		route,
 		y: route.map((_, row) => Math.sin((row + 1) ** 2)),
 		oral: route.map((level) => Number(level === "c")),
+		dose: route.map((level, row) => (level === "c" ? 9 : 2) + Math.cos(row)),
 		code: route.map((_, row) => `k${row % 41}`),
 	};
 }
@@ -27,10 +28,31 @@ async function findingsOf(study: Study, earlier: readonly Study[] = [], table = 
 
 describe("a union of registered levels", { tags: "slow" }, () => {
 	it.each([0, 1, 5])("passes as those levels do, with %i rare records", async (rare) => {
-		const analyses = [model("joined"), { kind: "table_one", by: "joined", columns: ["y", "route"] }];
+		const analyses = [
+			model("joined"),
+			{ kind: "table_one", by: "joined", columns: ["y"] },
+			{ kind: "table_one", columns: ["joined"] },
+		];
 		const refused = { analyses: [model("route")] };
 		for (const level of ["b", "c"])
 			expect(await findingsOf({ ...merged(level), analyses }, [refused], siteWith(rare))).toEqual([]);
+	});
+
+	const tableOf = (...columns: string[]) => ({ kind: "table_one", columns });
+	it.each([
+		["one table", [tableOf("route", "joined")]],
+		["two tables", [tableOf("joined"), tableOf("route")]],
+		["a table's groups", [{ ...tableOf("route"), by: "joined" }]],
+		["a model", [model("route"), model("joined"), tableOf("route")]],
+		["two merges", [tableOf("joined", "fct_collapse(route, a = 'rare')")]],
+	])("is flagged if a hidden count follows from %s", async (_, analyses) => {
+		const copy = expect.stringContaining("differ for only 5 of your records");
+		expect(await findingsOf({ ...merged("c"), analyses })).toContainEqual(copy);
+	});
+
+	it("is flagged beside an earlier table of the column", async () => {
+		const findings = await findingsOf(merged("c"), [{ analyses: [tableOf("route")] }]);
+		expect(findings).toEqual([expect.stringContaining("differ for only 5 of your records")]);
 	});
 
 	it("passes beside a coarser union, and a subgroup that keeps it whole", async () => {
@@ -86,6 +108,24 @@ describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
 		["a table's groups", [merging("route"), { kind: "table_one", by: "oral", columns: ["y"] }]],
 	])("is flagged if %s covers just its neighbor, through another column", async (_, analyses) => {
 		expect(await findingsOf({ analyses })).toEqual(split);
+	});
+
+	it.each([
+		["a term", [merging("route + I(dose > 5)")]],
+		["a subgroup", [merging("route"), model("1", { where: "dose > 5" })]],
+		["the rest of a subgroup", [merging("route"), model("1", { where: "dose < 5" })]],
+		[
+			"a table's groups",
+			[merging("route"), { kind: "table_one", by: "cut(dose, c(0, 5, 11))", columns: ["y"] }],
+		],
+	])("is flagged if %s covers just its neighbor, through a range of a number", async (_, analyses) => {
+		const found = expect.stringMatching(/Levels of `route` may be merged .* only 5 of your records/);
+		expect(await findingsOf({ analyses })).toContainEqual(found);
+	});
+
+	it("passes beside ranges that do not cover its neighbor", async () => {
+		const analyses = [merging("route + I(dose > 2)"), model("1", { where: "dose > 9" })];
+		expect(await findingsOf({ analyses })).toEqual([]);
 	});
 
 	it("is flagged if an earlier job covers its neighbor, or a later one", async () => {
