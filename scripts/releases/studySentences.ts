@@ -8,10 +8,14 @@ const STUDIES = "src/techniques/study";
 /** The files whose text is shown to people, but never becomes part of a state. */
 const NOT_IN_STATES = [
 	"findings/**",
-	"{held,job,kinds,models,passes,presentation,results,trial}/**",
+	"{held,job,kinds,models,passes,presentation,remedies,results,trial}/**",
 	"*/{kind,section,clusterSection,componentSection,wideBounds}.ts",
 	"!(privateRegression)/report.ts",
 	"{cox,glm}/model.ts",
+	"{categorical,risks,survival}/findings.ts",
+	"categorical/sharedKind.ts",
+	"cox/{addedSums,standardization}.ts",
+	"tableOne/rankText.ts",
 	"{disclosure,technique,workerTasks}.ts",
 	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",
@@ -25,7 +29,7 @@ const NOT_IN_STATES = [
 ];
 /** The functions and constants with such text in other files. */
 const DECLARATIONS_NOT_IN_STATES =
-	/reveal|^foresee|^(contradictionOf|findRandomConflict|EXCLUDED_RECORDS|SURV_USAGE)$/i;
+	/reveal|^foresee|^(contradictionOf|findRandomConflict|EXCLUDED_RECORDS|OBSTACLES|SURV_USAGE)$/i;
 const MIN_WORDS = 4;
 
 interface SyntaxNode {

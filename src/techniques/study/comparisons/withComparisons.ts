@@ -56,7 +56,7 @@ export function withComparisons<Spec extends ComparedSpec, Result extends Analys
 			const further = [...crude, ...subgroups].flatMap((model) =>
 				kind.reveals(model.spec, withoutBaseline(setting)),
 			);
-			return [...new Set([...own, ...further]), ...describeSums(spec)];
+			return [...new Set([...own, ...further]), ...listRevealedSums(spec)];
 		},
 		// A crude model has some of the whole model's terms, on the same rows.
 		summed: (spec, setting) => [
@@ -83,7 +83,7 @@ function withoutBaseline(setting: StudySetting): StudySetting {
 	return { ...setting, behaviors: { ...setting.behaviors, estimatesBaselineHazard: false } };
 }
 
-function describeSums({ crude, levelCounts, subgroups }: Comparing): string[] {
+function listRevealedSums({ crude, levelCounts, subgroups }: Comparing): string[] {
 	return [
 		crude && "all sums of the fit again for each term alone, on the same records",
 		subgroups &&

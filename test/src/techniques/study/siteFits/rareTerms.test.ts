@@ -64,7 +64,7 @@ describe("a meta-analysis", () => {
 
 	it("marks the site in tables, plots and tidy rows", () => {
 		const { text, figures, csv } = run("died ~ arm + sex");
-		expect(text).toMatch(/arm ‡ \| 3.*\narm, fully adjusted \| 2/);
+		expect(text).toMatch(/arm: yes ‡ \| 3.*\narm: yes, fully adjusted \| 2/);
 		expect(text).toContain("‡ site-2 is not adjusted for sex.");
 		expect(figures()).toMatch(/site-2 ‡.*Random, without ‡/s);
 		expect(csv).toMatch(/coefficient,arm,,site-2,.*Not adjusted for sex/);
