@@ -28,7 +28,7 @@ describe("the README", { timeout: 600_000 }, () => {
 		expectAsShown(1, [
 			// The split is seeded. R's coxph gives the same hazard ratios on the pooled table.
 			[/^age +([\d.]+)/m, 0],
-			[/^male +([\d.]+)/m, 0],
+			[/^ +yes +([\d.]+)/m, 0],
 			[/^bmi +([\d.]+)/m, 0],
 		]));
 
