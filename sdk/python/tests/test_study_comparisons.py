@@ -28,6 +28,7 @@ class TestComparisons(unittest.TestCase):
         axes = fit.plot_subgroups(ax=Figure().subplots())
         labels = [label.get_text() for label in axes.get_yticklabels()]
         self.assertRegex(" | ".join(labels), r"^All records \| Grade \(interaction p 0\.\d+\) \| I \(18/81\)")
-        self.assertEqual(axes.lines[0].get_xdata()[2], fit.answer["subgroups"]["by"][0]["levels"][0]["coefficients"][0]["ratio"]["estimate"])
+        level = fit.answer["subgroups"]["by"][0]["levels"][0]
+        self.assertEqual(axes.lines[0].get_xdata()[2], level["coefficients"][0]["ratio"]["estimate"])
         with self.assertRaisesRegex(ValueError, "one of horThyes"):
             fit.plot_subgroups("pnodes")

@@ -5,9 +5,8 @@ from typing import Any
 
 import numpy
 import pandas
-from numpy.testing import assert_array_equal
-
 from althing_node.study.predictions import predictions
+from numpy.testing import assert_array_equal
 
 DATA = pandas.DataFrame({"x": [0, 1, 2, 3, 4, numpy.nan]})
 X = {"column": "x"}
@@ -15,7 +14,8 @@ NA = numpy.nan
 
 
 def compute(call: str, *operands: Any) -> Any:
-    answer = {"predictor": {"columns": [{"call": call, "of": operands}]}, "coefficients": [{"estimate": 1}], "covariance": [[1]]}
+    predictor = {"columns": [{"call": call, "of": operands}]}
+    answer = {"predictor": predictor, "coefficients": [{"estimate": 1}], "covariance": [[1]]}
     return predictions(answer, DATA, None, True, {})["fit"].to_numpy()
 
 

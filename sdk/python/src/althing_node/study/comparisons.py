@@ -14,7 +14,11 @@ def crude_rows(crude: Sequence[Answer]) -> list[Row]:
 
 
 def count_rows(terms: Sequence[Answer]) -> list[Row]:
-    return [{"term": one["term"], "level": level["level"], **numbers(level, COUNTS)} for one in terms for level in one["levels"]]
+    return [
+        {"term": one["term"], "level": level["level"], **numbers(level, COUNTS)}
+        for one in terms
+        for level in one["levels"]
+    ]
 
 
 def subgroup_rows(subgroups: Answer) -> list[Row]:
@@ -42,6 +46,9 @@ def label_subgroups(subgroups: Answer, overall: Answer, index: int, table: Answe
 
     labels = []
     for at, (label, *counts, _, interaction) in enumerate(table["rows"]):
-        detail = "/".join(reversed(counts)) if at in table["indented"] else interaction and f"interaction p {interaction}"
+        if at in table["indented"]:
+            detail = "/".join(reversed(counts))
+        else:
+            detail = interaction and f"interaction p {interaction}"
         labels.append(f"{label} ({detail})" if detail else label)
     return list(zip(labels, coefficients, strict=True))

@@ -42,7 +42,9 @@ def predictions(
         errors = errors * fit * (1 - fit)
     elif not is_link and answer.get("link") == "inverse":
         if reference is not None:
-            raise ValueError('With the inverse link, only linear predictors can be compared with `reference`. Pass type="link".')
+            raise ValueError(
+                'With the inverse link, only linear predictors can be compared with `reference`. Pass type="link".'
+            )
         fit = 1 / numpy.where(fit > 0, fit, numpy.nan)
         errors = errors * fit**2
     elif not is_link and "ratio" in answer:
