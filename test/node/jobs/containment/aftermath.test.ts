@@ -5,6 +5,7 @@ import { problemOf } from "../../../../node/api/http/problems.ts";
 import { AttendedClock } from "../../../../node/jobs/runtime/attendedClock.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
 import { describeError, restoreError } from "../../../../node/workers/messages.ts";
+import { Membership } from "../../../../protocols/training/membership.ts";
 import { faults, tally } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -92,7 +93,8 @@ it("fails a job whose only sum cannot be unmasked", async () => {
 		});
 	const job = await members[0].submit();
 	await vi.waitUntil(() => members.every(({ jobs }) => jobs.isDue({ jobId: job, round: 0 })), 20_000);
-	// A sum is given up after ten minutes.
+	// A sum is given up after ten minutes. The clock jumps over them, which would make the partners seem silent.
+	vi.spyOn(Membership.prototype, "listAbsent").mockReturnValue([]);
 	const { nowMs } = AttendedClock.prototype;
 	vi.spyOn(AttendedClock.prototype, "nowMs").mockImplementation(function (this: AttendedClock) {
 		return nowMs.call(this) + 601_000;
