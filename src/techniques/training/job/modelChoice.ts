@@ -49,7 +49,7 @@ const start = z
 	.regex(/^[0-9a-f]{64}$/, "the hash on a model's card, 64 hexadecimal digits")
 	.optional()
 	.describe(
-		"The hash of a model to continue from, as printed by `althing model import` or `model show`. Training starts from random parameters by default.",
+		"The hash of a model to continue from, as printed by `althing model import` or `model show`. By default, a regression starts from zero and a network from random parameters.",
 	);
 
 /** Jobs for Flower are marked by `model.flower`. */

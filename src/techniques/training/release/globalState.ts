@@ -8,8 +8,9 @@ import { joined, sizeOf, writtenInto } from "../../../../crypto/encoding/bytePar
 import { decodeCanonical, encodeCanonical } from "../../../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
+import { isEdition5 } from "../../../jobs/edition.ts";
 import { float32AsBytes, float32InBytes, float64ToBytes } from "../../../learning/littleEndian.ts";
-import { initialParameters } from "../../../learning/model.ts";
+import { initialParameters, parameterCount } from "../../../learning/model.ts";
 import {
 	decodeOptimizerState,
 	initialOptimizerState,
@@ -86,7 +87,7 @@ export function initialState(
 			"This run can start only from random parameters. Remove model.start.",
 			{ model: model.start },
 		);
-	const base = start ?? initialParameters(plan.model, hashFields("althing/initial-model/1", jobId, seed));
+	const base = start ?? chooseInitialParameters(spec, plan, jobId, seed);
 	const { clusters } = plan.whole;
 	const parameters = clusters === 1 ? base : new Float32Array(globalParameterCount(plan));
 	for (let cluster = 0; clusters > 1 && cluster < clusters; cluster++)
@@ -107,6 +108,23 @@ export function initialState(
 			? {}
 			: { compression: initialCompression(plan.compression, jobId, seed) }),
 	};
+}
+
+const REGRESSIONS: readonly string[] = ["linear_regression", "logistic_regression", "softmax_regression"];
+
+/**
+ * A regression has no symmetry to break, so it starts at zero. With few columns, random weights are so large that a short
+ * training can end with the wrong signs.
+ */
+function chooseInitialParameters(
+	spec: ResolvedJobSpec,
+	{ model }: TrainingPlan,
+	jobId: string,
+	seed: Uint8Array,
+): Float32Array {
+	if (isEdition5(spec) && REGRESSIONS.includes(spec.model.kind))
+		return new Float32Array(parameterCount(model));
+	return initialParameters(model, hashFields("althing/initial-model/1", jobId, seed));
 }
 
 /**

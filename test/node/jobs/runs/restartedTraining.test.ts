@@ -54,7 +54,7 @@ it.each([
 		for (const [place, node] of all.nodes.entries()) {
 			const { finalEvaluation, codedNotices = [] } = await node.jobs.show({ job: id });
 			expect(await node.budgets.spentBy("visits", id, { delta: 1e-6 })).toBeLessThan(1.001 * EPSILON);
-			// Chance is 0.5. The noise in twenty rounds can bring the accuracy down to 0.75.
+			// Chance is 0.5.
 			expect(finalEvaluation!.accuracy).toBeGreaterThan(0.6);
 
 			const expected = place === 1 ? omitted : 0;
