@@ -38,7 +38,9 @@ async function buildWheel(arch: Architecture, files: Record<string, string> = FI
 	return join(output, ...readdirSync(output));
 }
 
-describe.skipIf(wheel.findMissingTools().length > 0 || !isInstalled("python3"))("the wheel", () => {
+const lacksPrograms = wheel.findMissingTools().length > 0 || !isInstalled("python3");
+
+describe.skipIf(lacksPrograms)("the wheel", { tags: ["package"] }, () => {
 	it("records every file, keeps the command executable, and starts it in Python's own process", async () => {
 		const folder = temporaryFolder();
 		const listed = execFileSync("python3", ["-Ic", READ_ZIP, await buildWheel("x64"), folder]);
