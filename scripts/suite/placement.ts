@@ -1,8 +1,8 @@
 /** Decides which part of the suite runs a test. Files are paths from the repository's root. */
 import { readFileSync } from "node:fs";
 import { join, matchesGlob } from "node:path";
-import { LONG_TESTS, SHARDED_TESTS } from "./longTests.ts";
-import { ALWAYS, CORE, EXTENDED, PART_NAMES, SHARDS } from "./shards.ts";
+import { LONG_TESTS, SHARDED_TESTS, SUPPLEMENT_TESTS } from "./longTests.ts";
+import { ALWAYS, CORE, EXTENDED, PART_NAMES, SHARDS, SUPPLEMENT } from "./shards.ts";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
@@ -20,8 +20,10 @@ export function partOf(file: string, tags: readonly string[]): string {
 	if (named[0] !== undefined) return named[0];
 
 	const isQuickUnitTest = isAmong(file, ALWAYS.unitTests) && !tags.includes("slow");
-	if (isAmong(file, ALWAYS.tests) || (isQuickUnitTest && !isAmong(file, SHARDED_TESTS)))
+	if (isAmong(file, ALWAYS.tests) || (isQuickUnitTest && !isAmong(file, SHARDED_TESTS))) {
+		if (isAmong(file, SUPPLEMENT_TESTS)) return SUPPLEMENT.name;
 		return isAmong(file, LONG_TESTS) ? EXTENDED.name : CORE.name;
+	}
 
 	const shard = SHARDS.find(({ tests }) => isAmong(file, tests));
 	if (shard === undefined) throw new Error(`No shard runs ${file}. Add it to scripts/suite/shards.ts.`);

@@ -1,6 +1,6 @@
 /** Chooses the shards that CI runs after `npm test` and the shard `extended`. */
 import { dirname, matchesGlob } from "node:path";
-import { CORE, INSTALL_MINUTES, type Need, SHARDS, type Shard } from "./shards.ts";
+import { CORE, INSTALL_MINUTES, type Need, SHARDS, type Shard, SUPPLEMENT } from "./shards.ts";
 
 const CI_MINUTES = 30;
 /** Room for a shard that takes longer than recorded. */
@@ -18,10 +18,13 @@ export function isTouched({ sources }: Shard, files: readonly string[], changed:
 	});
 }
 
-/** Returns all shards, the touched ones first. Each turn starts both groups at another shard. */
+/** Returns the supplement, the touched shards and the others. Each turn starts both groups at another shard. */
 export function inOrder(touched: readonly Shard[], turn: number): Shard[] {
-	const others = SHARDS.filter((shard) => !touched.includes(shard));
-	return [touched, others].flatMap((group) => group.map((_, i) => group[(turn + i) % group.length]!));
+	const rotating = SHARDS.filter((shard) => shard !== SUPPLEMENT);
+	const groups = [true, false].map((isWanted) =>
+		rotating.filter((one) => touched.includes(one) === isWanted),
+	);
+	return [SUPPLEMENT, ...groups.flatMap((group) => group.map((_, i) => group[(turn + i) % group.length]!))];
 }
 
 /**

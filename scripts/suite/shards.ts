@@ -42,10 +42,13 @@ export interface Shard {
 /** What `npm test` runs: {@link ALWAYS} without the files in longTests.ts. */
 export const CORE = { name: "core", minutes: 2.5 } as const;
 
-/** The rest of {@link ALWAYS}. */
-export const EXTENDED = { name: "extended", minutes: 7 } as const;
+/** The rest of {@link ALWAYS}, without the supplement. */
+export const EXTENDED = { name: "extended", minutes: 5.5 } as const;
 
-/** What CI runs on every submission. It needs no program but Node.js. */
+/** The first shard that CI runs after `extended`. Its files are listed in longTests.ts. */
+export const SUPPLEMENT: Shard = { name: "supplement", minutes: 1.5, tests: [], sources: [] };
+
+/** What CI runs on every submission, except for the supplement on a slow machine. It needs no program but Node.js. */
 export const ALWAYS = {
 	/** Files that run whole. Every test of a budget, erasure or admission guard is here, or is tagged `core` or `extended`. */
 	tests: [
@@ -89,6 +92,7 @@ export const ALWAYS = {
 } as const;
 
 export const SHARDS: readonly Shard[] = [
+	SUPPLEMENT,
 	{
 		name: "python",
 		minutes: 8,

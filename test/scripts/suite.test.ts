@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { AREAS } from "../../bench/mutations/areas.ts";
-import { LONG_TESTS, SHARDED_TESTS } from "../../scripts/suite/longTests.ts";
+import { LONG_TESTS, SHARDED_TESTS, SUPPLEMENT_TESTS } from "../../scripts/suite/longTests.ts";
 import { isAmong, partOf, partsLoading, ROOT, tagsFilterOf } from "../../scripts/suite/placement.ts";
 import { fits, inOrder, isTouched } from "../../scripts/suite/plan.ts";
 import { progressReporter } from "../../scripts/suite/progress.ts";
@@ -27,7 +27,7 @@ describe("placement", () => {
 		[UNIT_FILE, ["python"], "python"],
 		["test/limits/ledger.test.ts", ["slow"], "core"],
 		["test/daemon/policy.test.ts", [], "extended"],
-		["test/protocols/training/coordinator.test.ts", [], "extended"],
+		["test/protocols/training/coordinator.test.ts", [], "supplement"],
 		["test/protocols/training/coordinator.test.ts", ["slow"], "protocols"],
 		["test/protocols/training/coordinator.test.ts", ["core"], "core"],
 		["test/protocols/mpc/mpc.test.ts", [], "protocols"],
@@ -71,6 +71,7 @@ describe("placement", () => {
 		const tests = [
 			...ALWAYS.unitTests,
 			...LONG_TESTS,
+			...SUPPLEMENT_TESTS,
 			...SHARDED_TESTS,
 			...[ALWAYS, ...SHARDS].flatMap((part) => part.tests),
 		];
@@ -132,11 +133,15 @@ describe("CI", () => {
 		expect(isTouched(shard("r"), ["test/daemon/r.test.ts"], [path])).toBe(expected);
 	});
 
-	it("puts touched shards first, and each other next in its turn", () => {
+	it("puts the supplement and touched shards first, and each other next in its turn", () => {
 		const orders = SHARDS.map((_, turn) => inOrder([shard("data")], turn));
 		for (const order of orders)
-			expect([order[0], new Set(order).size]).toEqual([shard("data"), SHARDS.length]);
-		expect(new Set(orders.map((order) => order[1])).size).toBe(SHARDS.length - 1);
+			expect([...order.slice(0, 2), new Set(order).size]).toEqual([
+				shard("supplement"),
+				shard("data"),
+				SHARDS.length,
+			]);
+		expect(new Set(orders.map((order) => order[2])).size).toBe(SHARDS.length - 2);
 	});
 
 	it("starts a shard only if it ends in time", () => {

@@ -81,7 +81,7 @@ describe("scenarios", { tags: ["slow"], timeout: TIMEOUT_MS }, () => {
 		return report;
 	}
 
-	it.for(listSeeds(1, 4))("seed %i passes among three members", { tags: ["extended"] }, async (seed) => {
+	it.for(listSeeds(1, 4))("seed %i passes among three members", { tags: ["supplement"] }, async (seed) => {
 		await expectPassed(generateScenario(seed, { members: 3 }), `--seed ${seed} --members 3`);
 	});
 
