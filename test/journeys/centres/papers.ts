@@ -21,7 +21,7 @@ export const PAPERS: Record<string, Paper> = parse(
 /** In standard errors. A common baseline is approximate. */
 const TOLERANCE = { equal: 1e-4, close: 0.2 };
 
-/** All other analyses equal R's. docs/explanation/studies.md says why these do not. */
+/** All other analyses equal R's. docs/reference/study-accuracy.md says why these do not. */
 const EXCEPTIONS: Record<string, Record<string, string>> = {
 	indo_rct: { random: "refused", effects: "refused" },
 	bmt: { main: "close" },
