@@ -124,6 +124,7 @@ export function servicesOf(
 		files: onDemand.jointTrainings,
 		audit: store.audit,
 		datasets,
+		offers: parts.membership.offers,
 		jobs,
 	});
 	const services: RpcServices = {
@@ -198,6 +199,7 @@ export function servicesOf(
 					new Trainings({
 						store,
 						joint: onDemand.jointTrainings,
+						offers: parts.membership.offers,
 						fileTrainings: models.costs.fileTrainings,
 						call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
 					}),

@@ -64,7 +64,6 @@ export function detailOf(
 	},
 ): DatasetDetail {
 	const { summary, jobs, hidesOverlaps = false, reading = false } = about;
-	const { label, key, person } = dataset.description;
 	const readingOf = (location: StreamedLocation | undefined) => {
 		if (location === undefined || !about.isForOperator) return {};
 		const { formats, mapping } = location;
@@ -90,16 +89,9 @@ export function detailOf(
 		...(hidesOverlaps ? accountWarning(dataset) : [...budgetWarning(dataset), ...uncomparedWarning(dataset)]),
 		...(report?.warnings ?? []),
 	];
-	const texts = new Map(dataset.columnDescriptions?.map(({ column, text }) => [column, text]));
-	const described = (name: string) => ({ name, ...(texts.has(name) && { description: texts.get(name) }) });
 	return {
 		...viewOf(dataset),
-		columns: [
-			...dataset.columns.map((name) => ({ ...described(name), kind: "feature" })),
-			...(label.kind === "none" ? [] : [{ ...described(label.column), kind: `label (${label.kind})` }]),
-			...keyColumnsOf({ key }).map((name) => ({ name, kind: "key" })),
-			...(person === undefined ? [] : [{ name: person, kind: "person" }]),
-		],
+		columns: listColumns(dataset),
 		records: dataset.description as unknown as JsonObject,
 		jobs: [...jobs],
 		...(deliveries && { deliveries }),
@@ -110,6 +102,20 @@ export function detailOf(
 		...(report && { summary: report.summary }),
 		...(reading ? { reading } : {}),
 	};
+}
+
+export function listColumns(
+	dataset: Pick<RegisteredDataset, "description" | "columns" | "columnDescriptions">,
+): DatasetDetail["columns"] {
+	const { label, key, person } = dataset.description;
+	const texts = new Map(dataset.columnDescriptions?.map(({ column, text }) => [column, text]));
+	const described = (name: string) => ({ name, ...(texts.has(name) && { description: texts.get(name) }) });
+	return [
+		...dataset.columns.map((name) => ({ ...described(name), kind: "feature" })),
+		...(label.kind === "none" ? [] : [{ ...described(label.column), kind: `label (${label.kind})` }]),
+		...keyColumnsOf({ key }).map((name) => ({ name, kind: "key" })),
+		...(person === undefined ? [] : [{ name: person, kind: "person" }]),
+	];
 }
 
 /** Adds the units in which a dataset reads durations, and warns of those that are not its schema's. */

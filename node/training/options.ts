@@ -39,6 +39,8 @@ export interface CommonOptions extends CohortOptions, ModelFlags {
 	/** The job's name. */
 	readonly name?: string | undefined;
 	readonly sitesPerPerson?: number | undefined;
+	/** About how many records, or persons, all members have together. */
+	readonly expectedRecords?: number | undefined;
 }
 
 /** The options for a file. */

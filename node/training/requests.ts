@@ -16,7 +16,9 @@ const PRIVATE_OPTIONS = {
 const MODEL_OPTIONS = { model: "--model", hidden: "--hidden", rounds: "--rounds" } as const;
 
 /** @throws AlthingError `usage.invalid`, `model.wrong_format` */
-export function requireConsistent(options: CommonOptions & { readonly waitFor?: unknown }): void {
+export function requireConsistent(
+	options: CommonOptions & { readonly waitFor?: unknown; readonly data?: string | undefined },
+): void {
 	const { federation, sitesPerPerson, waitFor, format, model, label, time, event, horizons } = options;
 	if (!federation && sitesPerPerson !== undefined) throw misuse("--sites-per-person needs --federation.");
 	if (!federation && waitFor !== undefined) throw misuse("--wait-for needs --federation.");
@@ -26,6 +28,8 @@ export function requireConsistent(options: CommonOptions & { readonly waitFor?: 
 	if (time === undefined && horizons !== undefined) throw misuse("--horizons needs --time and --event.");
 	if (options.leaveSitesOut && !(federation && options.exact))
 		throw misuse("--leave-sites-out needs --exact and --federation.");
+	if (options.expectedRecords !== undefined && !(federation && options.data !== undefined && !options.exact))
+		throw misuse("--expected-records needs --data, --federation and --epsilon.");
 	requirePrivacyChoice(options);
 	requireOneModel(options);
 	if (format !== undefined && statedModel(options) !== undefined)

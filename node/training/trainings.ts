@@ -19,6 +19,7 @@ import type {
 	TrainStartRequest,
 } from "../api/jobs/trainings.ts";
 import { schemaFrom } from "../data/declarations.ts";
+import { describeSchemaSource, type FoundSchema } from "../data/offers/datasetSchema.ts";
 import type { FileTrainings, TrainingLimit } from "../models/cost/fileTrainings.ts";
 import type { RpcClient } from "../rpc/client.ts";
 import type { Store } from "../store/index.ts";
@@ -35,12 +36,14 @@ import { MIN_NAMED_UNITS } from "./options.ts";
 import { misuse, refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
 import type { FileRequest, NodeSteps } from "./run.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
-import { findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
+import { findPublishedSchemaCost, findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
 import { planTraining } from "./train/trainingJob.ts";
+import { findTrainedSchema, type SchemaFinder } from "./trainedData.ts";
 
 export interface TrainingsOptions {
 	readonly store: Pick<Store, "collection">;
 	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
+	readonly offers: SchemaFinder;
 	readonly call: CallOnBehalf;
 	readonly fileTrainings: Pick<FileTrainings, "record" | "recordLimit">;
 }
@@ -93,7 +96,8 @@ export class Trainings implements TrainingService {
 		const { parts } = this.#options.joint;
 		const choices = await this.#earlier.find(name);
 		const { findGrownFile } = await import("./again/delivery.ts");
-		return { choices, grownFile: await findGrownFile(parts, parts.datasets.require(choices.data)) };
+		const dataset = parts.datasets.get(choices.data);
+		return { choices, grownFile: dataset && (await findGrownFile(parts, dataset)) };
 	}
 
 	async match(request: MatchRequest): Promise<FileFit> {
@@ -147,7 +151,7 @@ export class Trainings implements TrainingService {
 
 		const delivered = await joint.inTurn(() => prepareRetraining(joint.parts, choices, request, context));
 		const progress = await this.#startOnDataset(choices, context, { waitFor }).catch((error: unknown) => {
-			if (!(error instanceof AlthingError) || delivered.delivery === undefined) throw error;
+			if (!(error instanceof AlthingError) || delivered?.delivery === undefined) throw error;
 			const kept = `The new records stay in dataset ${choices.data}, so \`althing train --again ${name}\` needs no file.`;
 			throw new AlthingError(error.code, `${error.message}\n${kept}`, error.facts);
 		});
@@ -185,7 +189,7 @@ export class Trainings implements TrainingService {
 		{ earlierNotices = [], waitFor = request.waitFor }: StartOptions = {},
 	): Promise<TrainingProgress> {
 		const client = this.#clientFor(context);
-		const cost = await this.#findSchemaCost(request);
+		const cost = await this.#findSchemaCost({ ...request, waitFor });
 		const planned = await this.#plan({ ...request, waitFor }, cost, context);
 		const { dataset, epsilon: epsilonBefore } = await balanceOf(client, request.data);
 
@@ -210,8 +214,8 @@ export class Trainings implements TrainingService {
 		context: CallContext,
 	): Promise<PlannedTraining> {
 		const { data: dataset, waitFor } = request;
-		const { datasets } = this.#options.joint.parts;
-		const registered = datasets.require(dataset).description;
+		const found = await this.#findSchema(request);
+		const registered = found.schema;
 		const label = findPredicted(request) ?? labelName(registered);
 		if (label === undefined) throw refuseWithoutLabel(dataset, await this.#earlier.findLatestOn(dataset));
 
@@ -222,9 +226,14 @@ export class Trainings implements TrainingService {
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
 		return {
 			...plan,
+			reasons: [...(found.source === "own" ? [] : [describeSchemaSource(dataset, found)]), ...plan.reasons],
 			schema: schema as unknown as JsonObject,
 			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? [])],
 		};
+	}
+
+	#findSchema(request: TrainPlanRequest): Promise<FoundSchema> {
+		return findTrainedSchema(request, this.#options.joint.parts.datasets, this.#options.offers);
 	}
 
 	/** Returns undefined for a training without noise. @throws AlthingError `data.not_found` */
@@ -232,6 +241,9 @@ export class Trainings implements TrainingService {
 		const { datasets, ledger, runs } = this.#options.joint.parts;
 		const limit = this.#findLimit(request);
 		if (limit === undefined) return undefined;
+		const { source, schema } = await this.#findSchema(request);
+		if (source !== "own") return findPublishedSchemaCost(schema);
+
 		const sources = await datasets.findSources(request.data);
 		return findSchemaCost(ledger, sources, limit, runs.get(request.data)?.measurement);
 	}

@@ -41,6 +41,7 @@ export function callsFor(jobs: { trained: string; gossip: string; waiting: strin
 		"data.show": [{ name: SET }],
 		"data.publish": [{ name: SET }],
 		"data.unpublish": [{ name: SET }],
+		"data.schema": [{ name: SET }],
 		"data.offers": [{}, { name: SET }],
 
 		"job.submit": [{ spec: { ...TRAINING_JOB, data: { set: SET, where: oneRecord } } }],

@@ -89,7 +89,7 @@ it("any choice of columns makes a study that reads exactly those", () => {
 			}
 
 			const spec = parseAnyJob(formOf(around, typed).file, "form");
-			const study = studyOf(resolveSpecification(spec, isOwn ? schema : undefined) as ResolvedStudyJob);
+			const study = studyOf(resolveSpecification(spec, schema) as ResolvedStudyJob);
 			expect(new Set(study.columns.map(({ name }) => name))).toEqual(chosen);
 			kinds.add(typed["analyses.0.kind"]);
 		}),

@@ -32,6 +32,7 @@ import { mayHaveTrainedOn, type Training } from "../../data/trainingSplit.ts";
 import { markTestedFit, modelName, requireSameRecords } from "../../models/evaluatedModels.ts";
 import { requireHorizons } from "../../models/horizons.ts";
 import type { LoadedModel } from "../../models/recordedModels.ts";
+import { requireEvaluatedDataset } from "./evaluatedDataset.ts";
 import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { unseenRecords } from "./trainedSplit.ts";
@@ -172,7 +173,7 @@ export class Evaluations implements EvaluationService {
 		const { models, datasets } = this.#parts;
 		const measured = await models.find(job);
 		const reference = against === undefined || against === OWN_MODEL ? undefined : await models.find(against);
-		const set = datasets.require(dataset ?? measured.spec.data.set);
+		const set = requireEvaluatedDataset(datasets, dataset, measured.spec.data.set);
 		if (trainerOf(set) !== undefined) {
 			throw new AlthingError(
 				"evaluation.other_records",

@@ -29,6 +29,7 @@ import type { JobDetail, JobSummary } from "../../api/jobs/jobs.ts";
 import type { ValidatedFile } from "../../api/jobs/jointTraining.ts";
 import type { Validation } from "../../api/jobs/validation.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import type { Offers } from "../../data/offers/offers.ts";
 import type { EvaluatedModels } from "../../models/evaluatedModels.ts";
 import { findFamily } from "../../models/families.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
@@ -48,6 +49,7 @@ export interface FederatedValidationParts extends ExternalValidationParts {
 	readonly findFit: (name: string) => Promise<FoundFit | undefined>;
 	readonly shared: Pick<StartingModels, "keepPacked">;
 	readonly datasets: ExternalValidationParts["datasets"] & Pick<Datasets, "get" | "findSketches">;
+	readonly offers: Pick<Offers, "resolve">;
 	readonly jobs: Pick<JobService, "submit"> & Pick<ReleasingJobs, "show">;
 	readonly files: {
 		matchValidated(file: ValidatedFile, expected: Proposal): Promise<FileFit>;
@@ -141,7 +143,9 @@ export class FederatedValidations implements FederatedValidationService {
 				"rpc.invalid_params",
 				"Name the members' dataset with --data. Only a stored model has a default one.",
 			);
-		const { name: set, description } = this.#parts.datasets.require(request.dataset);
+		const { datasets, offers } = this.#parts;
+		const set = request.dataset;
+		const description = datasets.get(set)?.description ?? offers.resolve({ name: set }).schema;
 		const subject = request.coefficients ? "coefficients" : "score";
 		return { subject, set, description, derive: [], keys: buildSourceKeys(request, description) };
 	}

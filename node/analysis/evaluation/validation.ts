@@ -1,4 +1,5 @@
 /** Validates a model on all rows of a file or a dataset. It registers nothing, and opens or charges no budget. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { describeTask } from "../../../src/analysis/validation/scorer.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
@@ -24,6 +25,7 @@ import type { FoundFit } from "../../models/fits/studyFits.ts";
 import { requireHorizons } from "../../models/horizons.ts";
 import { chooseInputFormats } from "../../models/inputFormats.ts";
 import { noPersonalModel } from "../../models/jobModel.ts";
+import { requireEvaluatedDataset } from "./evaluatedDataset.ts";
 import { describeComparison, describeValidation } from "./validationNotes.ts";
 
 export interface ValidationParts {
@@ -192,7 +194,7 @@ export async function openDataset(
 	{ audit, datasets }: Pick<ValidationParts, "audit" | "datasets">,
 	scoreColumn?: string,
 ): Promise<ValidatedRecords> {
-	const dataset = datasets.require(name ?? data.set);
+	const dataset = requireEvaluatedDataset(datasets, name, data.set);
 	if (
 		trainerOf(dataset) !== undefined ||
 		!isSameShape(registeredSchemaOf(data.description), dataset.description)

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import type { CallContext } from "../call.ts";
 import { jsonObject, peerId, shortName } from "../common.ts";
+import { datasetDetail } from "./datasets.ts";
 
 const member = z.object({
 	peer: peerId,
@@ -57,6 +58,27 @@ export const publication = z.object({
 	schema: jsonObject,
 });
 
+export const schemaRequest = z.strictObject({
+	name: shortName,
+	waitFor: z
+		.union([z.string(), z.array(z.string())])
+		.optional()
+		.describe("As in a job file. If it lists members that publish the dataset, only their schemas count"),
+});
+
+/** The schema that this node gives a job on a dataset. */
+export const foundSchema = z.object({
+	name: shortName,
+	source: z.enum(["own", "published", "built_in"]),
+	/** The members that publish this schema. Empty for another source. */
+	publishers: z.array(member.omit({ self: true })),
+	/** Says where the schema comes from. Absent for this organization's own dataset. */
+	note: z.string().optional(),
+	/** As in `data.show`. */
+	records: jsonObject,
+	columns: datasetDetail.shape.columns,
+});
+
 /** How a job fits the members' published schemas. It is advice: members can lie, and they apply their own policies. */
 export const schemaFit = z.object({
 	members: z.array(
@@ -77,6 +99,8 @@ export const schemaFit = z.object({
 
 export type FederationDatasets = z.infer<typeof federationDatasets>;
 export type Publication = z.infer<typeof publication>;
+export type SchemaRequest = z.infer<typeof schemaRequest>;
+export type SchemaView = z.infer<typeof foundSchema>;
 export type SchemaFit = z.infer<typeof schemaFit>;
 
 export interface OfferService {
@@ -86,4 +110,6 @@ export interface OfferService {
 	unpublish(params: { name: string }, context: CallContext): Promise<void>;
 	/** Throws `data.not_found` if nobody is known to have the named dataset. */
 	list(params: { name?: string | undefined }): Promise<FederationDatasets>;
+	/** Throws `data.not_found`, `job.schemas_differ` or `federation.ambiguous_member`. */
+	schema(params: SchemaRequest): Promise<SchemaView>;
 }

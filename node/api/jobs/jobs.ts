@@ -303,6 +303,10 @@ export const jobDetail = jobSummary.extend({
 export const submittedJob = jobSummary.extend({
 	disclosure: jobDetail.shape.disclosure,
 	notices: jobDetail.shape.notices,
+	notes: z
+		.array(z.string())
+		.optional()
+		.describe("Remarks that are not warnings, such as where the schema comes from."),
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()

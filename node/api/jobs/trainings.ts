@@ -58,6 +58,14 @@ const leaveSitesOut = z
 		"With `exact` and `federation`, also validate by leaving out each organization in turn. This reveals each organization's own totals",
 	);
 
+const expectedRecords = z
+	.int()
+	.min(1)
+	.optional()
+	.describe(
+		"With `data`, `federation` and `epsilon`: about how many records, or persons, all members have together. The settings follow from it. By default, each member is assumed to have as many as this organization",
+	);
+
 const survival = {
 	time: column
 		.optional()
@@ -69,12 +77,13 @@ const survival = {
 };
 
 export const trainPlanRequest = z.strictObject({
-	data: shortName.describe("A registered dataset"),
+	data: shortName.describe("A registered dataset or, with `federation`, one that other members publish"),
 	...wanted,
 	name: shortName.optional().describe("The job's name; by default, the dataset's"),
 	exact,
 	...survival,
 	leaveSitesOut,
+	expectedRecords,
 });
 
 const trainingFile = z.strictObject({
@@ -112,7 +121,9 @@ const trainingFile = z.strictObject({
 
 export const trainStartRequest = z
 	.strictObject({
-		data: shortName.optional().describe("A registered dataset"),
+		data: shortName
+			.optional()
+			.describe("A registered dataset or, with `federation`, one that other members publish"),
 		file: trainingFile.optional().describe("A file or folder on the node's machine; for admins only"),
 		...wanted,
 		stepwise: z
@@ -131,6 +142,7 @@ export const trainStartRequest = z
 			),
 		...fitChoiceKeys,
 		leaveSitesOut,
+		expectedRecords,
 	})
 	.refine(
 		({ data, file, again }) => again !== undefined || (data === undefined) !== (file === undefined),

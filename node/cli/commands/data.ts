@@ -2,6 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { type Command, Option } from "commander";
+import { hasCode } from "../../../crypto/error.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { summarizeSources } from "../../../src/data/sourceText.ts";
 import { quoteForShell, quotePath } from "../../../src/shell.ts";
@@ -246,16 +247,27 @@ export function registerData(program: Command, bind: Bind): void {
 					set.classes,
 					set.path,
 				]),
-				"No datasets. Add one with althing data add.",
+				"No datasets. Add one with althing data add, or list those of other members with --federation.",
 				out.colors.bold,
 			),
 		);
 	});
 
 	bind(
-		data.command("show <name>").description("show a dataset, with the bounds and categories of its schema"),
+		data
+			.command("show <name>")
+			.description(
+				"show a dataset, or the schema that other members publish for it, with its bounds and categories",
+			),
 		async ({ client, out }, [name = ""]) => {
-			await printDataset(await (await client()).call("data.show", { name }), out);
+			const node = await client();
+			const own = await node.call("data.show", { name }).catch((error: unknown) => {
+				if (hasCode(error, "data.not_found")) return undefined;
+				throw error;
+			});
+			if (own !== undefined) return printDataset(own, out);
+			const { showPublishedSchema } = await import("../data/publishedSchema.ts");
+			await showPublishedSchema(node, name, out);
 		},
 	);
 

@@ -1,7 +1,7 @@
 /** `althing fit`: fits one regression model across the federation, as a study with one analysis. */
 
 import { type Command, Option } from "commander";
-import { AlthingError } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
@@ -23,7 +23,7 @@ import type { Output } from "../common/output.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
 import { printable, shortId } from "../common/text.ts";
 import { schemaProblems } from "../data/offerText.ts";
-import { registeredSchema } from "../data/registeredSchema.ts";
+import { fetchJobSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import type { FitOptions } from "../jobs/fitArguments.ts";
 import { describeProblem, jobCheckText } from "../jobs/jobCheckText.ts";
@@ -119,8 +119,13 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	const { out } = session;
 	const client = await session.client();
 	const { fitSpecOf } = await import("../jobs/fitArguments.ts");
-	const schema = await registeredSchema(client, options.data);
-	const spec = { ...fitSpecOf(formula, options, schema?.person !== undefined), ...waitForKey(options) };
+	const waiting = waitForKey(options);
+	const schema = await fetchJobSchema(client, { name: options.data, ...waiting }).catch((error: unknown) => {
+		// The check reports these among its problems.
+		if (hasCode(error, "job.unknown_data") || hasCode(error, "job.schemas_differ")) return undefined;
+		throw error;
+	});
+	const spec = { ...fitSpecOf(formula, options, schema?.person !== undefined), ...waiting };
 	const found = await client.call("job.check", { file: JSON.stringify(spec) });
 	const check = withWarnings(found, out);
 	if (options.check) {

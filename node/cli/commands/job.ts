@@ -11,7 +11,7 @@ import { parsePositive, repeated } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
-import { shortId, table, timeText } from "../common/text.ts";
+import { printable, shortId, table, timeText } from "../common/text.ts";
 import { Awaited, waitFor } from "../common/waiting.ts";
 import { ACCEPT_KEYS, fetchKeyReport, keyReportText, reviewKeys, UNUSABLE_KEYS } from "../data/keyReport.ts";
 import { schemaProblems } from "../data/offerText.ts";
@@ -73,6 +73,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			const files = code === undefined ? undefined : await listedCode(code, include, out);
 			const submitted = await (await client()).call("job.submit", { spec, code: files });
 			for (const notice of submitted.notices ?? []) out.note(`warning: ${notice}`);
+			for (const note of submitted.notes ?? []) out.note(printable(note));
 			if (submitted.plan) out.note(planText(submitted.plan));
 			const held = out.json ? undefined : await heldHere(await client(), submitted);
 			const fileNotice = warning !== undefined && { notices: [warning, ...(submitted.notices ?? [])] };

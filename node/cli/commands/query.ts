@@ -32,9 +32,9 @@ import {
 } from "../common/arguments.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
-import { table } from "../common/text.ts";
+import { printable, table } from "../common/text.ts";
 import { LONGEST_PASS_MS, withPassProgress } from "../data/passProgress.ts";
-import { registeredSchema } from "../data/registeredSchema.ts";
+import { fetchJobSchema, registeredSchema, requireOwnSchema } from "../data/registeredSchema.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import {
 	type BoundOptions,
@@ -195,14 +195,16 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 
 	const { out } = session;
 	const client = await session.client();
-	const schema = await registeredSchema(client, options.data);
+	const schema = options.federation
+		? await fetchJobSchema(client, { name: options.data, ...waitForKey(options) })
+		: await requireOwnSchema(client, options.data, "To query theirs, add --federation.");
 	const { queryCohortOf, withCategories } = await import("../jobs/columnArguments.ts");
 	const { conditions, keys } = queryCohortOf(options, schema);
 	const query = querySpecOf(
 		kind,
 		{ ...options, where: conditions, by: options.by?.map((text) => withCategories(text, schema, keys)) },
 		classColumnsOf(schema),
-		schema?.person !== undefined,
+		schema.person !== undefined,
 	);
 	if (options.federation !== true) {
 		if (options.purpose !== undefined)
@@ -235,7 +237,8 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 		data: { set: options.data, ...keys },
 		query,
 	};
-	const { id } = await client.call("job.submit", { spec });
+	const { id, notes = [] } = await client.call("job.submit", { spec });
+	for (const note of notes) out.note(printable(note));
 	const detail = await answeredJob(session, id, options.timeout);
 	if (detail === undefined) return exitCodes.interrupted;
 	const survivors = detail.history.at(-1)?.survivors.length ?? 0;
@@ -244,7 +247,7 @@ async function ask(session: Session, kind: string, options: AskOptions): Promise
 }
 
 /** Returns the function that explains a result's buckets, with the names that the caller's role may see. */
-async function bucketNamer(client: RpcClient, name: string, schema: DatasetSchema | undefined) {
+async function bucketNamer(client: RpcClient, name: string, schema: DatasetSchema) {
 	const { bucketLabels = [] } = hasHashedCategory(schema) ? await client.call("data.show", { name }) : {};
 	return (view: ResultView) =>
 		withBucketNames(withBucketsNote(view, schema), bucketNamesOf(bucketLabels, schema));

@@ -8,7 +8,7 @@ import type { RpcClient } from "../../rpc/client.ts";
 import { DERIVE_OPTION, WHERE_OPTION } from "../../training/derivationArguments.ts";
 import { isTreeKind } from "../../training/models.ts";
 import { misuse, requireConsistent, requireShareable } from "../../training/requests.ts";
-import { headerLineOption, parseHorizons, repeated } from "../common/arguments.ts";
+import { headerLineOption, parseHorizons, parseInteger, repeated } from "../common/arguments.ts";
 import type { Bind, Session } from "../common/session.ts";
 import { type EmbeddingFlags, withEmbeddingFlags } from "../data/embeddingFlags.ts";
 import {
@@ -46,7 +46,7 @@ const REPEATED_OPTIONS = [
 	...PRIVATE_OPTIONS,
 	...["data", "federation", "name", "label", "time", "event", "horizons", "exact", "format"],
 	...["where", "derive", "features", "person", "description", "bounds", "categories", "ignore"],
-	...["headerLine", "text", "image", "yes", "leaveSitesOut"],
+	...["headerLine", "text", "image", "yes", "leaveSitesOut", "expectedRecords"],
 	...GROUNDS,
 ];
 
@@ -56,7 +56,10 @@ export function registerTrain(program: Command, bind: Bind): void {
 		withFormatOptions(withGroundsFlags(withEmbeddingFlags(command)))
 			.description("train a model on a file, a folder of images or a registered dataset, and export it")
 			.addOption(
-				new Option("--data <name>", "registered dataset to train on, instead of a file").conflicts(OF_A_FILE),
+				new Option(
+					"--data <name>",
+					"dataset to train on, instead of a file; with --federation, it may be one that other members publish",
+				).conflicts(OF_A_FILE),
 			)
 			.addOption(
 				new Option(
@@ -120,6 +123,11 @@ export function registerTrain(program: Command, bind: Bind): void {
 				"--sites-per-person <count>",
 				"with --federation, the most members that hold rows of the same person (default: 1)",
 				positive,
+			)
+			.option(
+				"--expected-records <count>",
+				"with --data, --federation and --epsilon, about how many records or persons all members have together (default: from this organization's)",
+				parseInteger,
 			)
 			.option(...WHERE_OPTION, repeated)
 			.option(...DERIVE_OPTION, repeated)

@@ -1,14 +1,16 @@
-/** `althing data add --schema-from`: registers a file against the schema that another member has published. */
+/** The schemas that other members publish, for `althing data show` and `althing data add --schema-from`. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { registeredSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { peerNamed } from "../../federation/roster.ts";
+import type { RpcClient } from "../../rpc/client.ts";
 import { requireNamedColumns } from "../../training/match/existingSchema.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
 import { Awaited, waitFor } from "../common/waiting.ts";
 import { admission } from "../federation/members.ts";
+import { columnsText } from "./columnsText.ts";
 
 type Mapped = { readonly mapping?: JsonObject };
 
@@ -75,6 +77,18 @@ export async function publishedSchema(
 
 	requireNamedColumns(registeredSchemaShape.parse(schema), `The schema of ${member}`);
 	return schema;
+}
+
+/** Prints the schema of a dataset that only other members have. @throws AlthingError `data.not_found`, `job.schemas_differ` */
+export async function showPublishedSchema(node: RpcClient, name: string, out: Output): Promise<void> {
+	const found = await node.call("data.schema", { name });
+	if (found.source === "built_in")
+		throw new AlthingError(
+			"data.not_found",
+			`There is no dataset named ${name}. List datasets with \`althing data ls --federation\`.`,
+			{ name },
+		);
+	out.result(found, () => [printable(found.note ?? ""), columnsText(found)].join("\n\n"));
 }
 
 /** As {@link addWithoutOthers}, with advice that fits another member's schema. */

@@ -23,6 +23,7 @@ import { isOpenTraining, openTrainingSchema } from "../../../src/techniques/trai
 import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
 import { isMapping } from "../../../src/yaml/schemaForms.ts";
 import type { JsonObject } from "../../api/common.ts";
+import type { SchemaRequest } from "../../api/data/offers.ts";
 import type { FederationView } from "../../api/federation/membership.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { requireNew, writeOutput } from "../common/outputFiles.ts";
@@ -143,23 +144,18 @@ async function withSchema(
 	if (data.description !== undefined) return { job, schema: data.description };
 	if (options.schema !== undefined) return stating((await readSchemaFile(options.schema)).description);
 
-	const listed = await client?.call("data.offers", { name: data.set }).catch(unless("data.not_found"));
-	const { reference, holders = [] } = listed?.datasets[0] ?? {};
-	const holder = holders.find(({ peer }) => peer === reference?.peer);
-	if (holder?.self) return { job, schema: datasetSchemaShape.parse(holder.schema) };
-	const builtIn = catalog.get(data.set)?.description;
-	if (builtIn !== undefined) return { job, schema: builtIn };
-	if (holder === undefined)
-		throw new AlthingError(
-			"job.unknown_data",
-			`No schema of dataset "${data.set}" is known. Pass --schema FILE, add it under data.description, or start a node that has the dataset or a member who publishes it.`,
-		);
-	note(
-		printable(
-			`warning: This is the schema that ${holder.organization} publishes. To submit the job, register the dataset or add the schema under data.description.`,
-		),
+	const request = { name: data.set, waitFor: job.waitFor as SchemaRequest["waitFor"] };
+	const found = await client?.call("data.schema", request).catch(unless("data.not_found"));
+	if (found?.source === "published") {
+		note(printable(found.note!));
+		return stating(datasetSchemaShape.parse(found.records));
+	}
+	const schema = found ? datasetSchemaShape.parse(found.records) : catalog.get(data.set)?.description;
+	if (schema !== undefined) return { job, schema };
+	throw new AlthingError(
+		"job.unknown_data",
+		`No schema of dataset "${data.set}" is known. Pass --schema FILE, add it under data.description, or start a node that has the dataset or a member who publishes it.`,
 	);
-	return stating(datasetSchemaShape.parse(holder.schema));
 }
 
 function requireBuiltInModel({ model }: OpenJob): void {

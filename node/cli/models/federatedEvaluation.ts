@@ -12,7 +12,7 @@ import { printable } from "../common/text.ts";
 import { FORMAT_KEYS } from "../data/formatOptions.ts";
 import { offerMapping } from "../data/offeringMapping.ts";
 import { READING } from "../data/passProgress.ts";
-import { registeredSchema } from "../data/registeredSchema.ts";
+import { fetchJobSchema, registeredSchema } from "../data/registeredSchema.ts";
 import { completeGrounds } from "../data/statement/completion.ts";
 import { answeredJob } from "../jobs/answeredJob.ts";
 import { unitKeysOf } from "../jobs/queryArguments.ts";
@@ -92,7 +92,7 @@ export async function inStudy(
 	if (exact && isFile) await requireExactResults(client);
 
 	const by = await parseGroups(options.by, () =>
-		job === undefined ? registeredSchema(client, data!) : modelSchema(client, job),
+		job === undefined ? fetchJobSchema(client, { name: data! }) : modelSchema(client, job),
 	);
 	const privacy = { exact, epsilon, delta, rowsPerPerson, sitesPerPerson };
 	const question = {

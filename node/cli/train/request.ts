@@ -22,10 +22,10 @@ export async function buildRequest(
 	out: Follower["out"],
 ): Promise<TrainStartRequest> {
 	const { data, name, federation, label, time, event, model, hidden, format, rounds } = options;
-	const { epsilon, delta, exact, leaveSitesOut, rowsPerPerson, sitesPerPerson } = options;
+	const { epsilon, delta, exact, leaveSitesOut, rowsPerPerson, sitesPerPerson, expectedRecords } = options;
 	const request = {
 		...{ data, name, federation, label, time, event, model, hidden, format, rounds },
-		...{ epsilon, delta, exact, leaveSitesOut, rowsPerPerson, sitesPerPerson },
+		...{ epsilon, delta, exact, leaveSitesOut, rowsPerPerson, sitesPerPerson, expectedRecords },
 		...waitForKey(options),
 		horizons: options.horizons?.slice(),
 		where: options.where?.slice(),

@@ -7,18 +7,29 @@ import type { CharterChain } from "../../../protocols/federation/index.ts";
 import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
 import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
 import { encodeOffers, type OfferList, withoutDescriptions } from "../../../protocols/offers/offerList.ts";
-import { withDescriptions } from "../../../src/data/features/descriptions.ts";
+import { descriptionsIn, withDescriptions } from "../../../src/data/features/descriptions.ts";
+import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import { sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { actorOf, type CallContext, type NewEvent } from "../../api/call.ts";
-import type { FederationDatasets, OfferService, Publication } from "../../api/data/offers.ts";
+import type { JsonObject } from "../../api/common.ts";
+import type {
+	FederationDatasets,
+	OfferService,
+	Publication,
+	SchemaRequest,
+	SchemaView,
+} from "../../api/data/offers.ts";
+import { peerNamed, rosterOf } from "../../federation/roster.ts";
 import type { Logger } from "../../logging/logger.ts";
 import { MachineDriver } from "../../machineDriver.ts";
 import { isExcused } from "../../network/excuses.ts";
 import type { Libp2pNetwork } from "../../network/libp2p/index.ts";
 import type { Network } from "../../network/port.ts";
 import type { Datasets } from "../datasets.ts";
+import { listColumns } from "../datasetViews.ts";
 import { looksMeasured } from "../measuring/measuredSchema.ts";
 import { describedSchemaOf } from "../registered.ts";
+import { describeSchemaSource, type FoundSchema, resolveSchema } from "./datasetSchema.ts";
 import { comparedDatasets, MEASURED_WARNING } from "./offerViews.ts";
 import type { Publications } from "./publications.ts";
 
@@ -27,7 +38,7 @@ const CHANNEL = "offers";
 interface OffersOptions {
 	readonly self: PeerId;
 	readonly organization: string;
-	readonly datasets: Pick<Datasets, "list" | "require" | "onRemoved">;
+	readonly datasets: Pick<Datasets, "list" | "get" | "require" | "onRemoved">;
 	readonly publications: Publications;
 	readonly log: Logger;
 	readonly publish: (event: NewEvent) => void;
@@ -141,6 +152,39 @@ export class Offers implements OfferService {
 				connected: connected.has(member.peer),
 			})),
 			datasets: comparedDatasets(holdings, this.#own(), name),
+		};
+	}
+
+	/** @throws AlthingError `federation.ambiguous_member`, or as {@link resolveSchema} */
+	resolve({ name, waitFor }: SchemaRequest): FoundSchema {
+		const { self, datasets } = this.#options;
+		const roster = this.#chain === undefined ? [] : rosterOf(this.#chain.head);
+		const known = {
+			own: datasets.get(name)?.description,
+			others: roster.filter(({ peer }) => peer !== self),
+			offersOf: (peer: PeerId) => this.offersOf(peer),
+		};
+		const required = Array.isArray(waitFor) ? waitFor.map((text) => peerNamed(roster, text)) : [];
+		return resolveSchema(name, known, required);
+	}
+
+	async schema(request: SchemaRequest): Promise<SchemaView> {
+		const { name } = request;
+		const found = this.resolve(request);
+		const { source, schema, publishers } = found;
+		const described = publishers[0] && this.#machine.offersOf(publishers[0].peer)?.get(name);
+		const dataset = this.#options.datasets.get(name) ?? {
+			description: schema,
+			columns: columnsOf(schema.features).map((column) => column.name),
+			columnDescriptions: described && descriptionsIn(described),
+		};
+		return {
+			name,
+			source,
+			publishers: [...publishers],
+			...(source !== "own" && { note: describeSchemaSource(name, found) }),
+			records: schema as unknown as JsonObject,
+			columns: listColumns(dataset),
 		};
 	}
 

@@ -1,7 +1,7 @@
 /** The `data.*` methods for discovery: publishing schemas, and listing those of the federation. */
 import { z } from "zod";
 import { shortName } from "../../api/common.ts";
-import { federationDatasets, publication } from "../../api/data/offers.ts";
+import { federationDatasets, foundSchema, publication, schemaRequest } from "../../api/data/offers.ts";
 import { defineMethod } from "../registry.ts";
 
 const named = z.strictObject({ name: shortName });
@@ -42,5 +42,15 @@ export const offerMethods = [
 		errors: ["data.not_found"],
 		service: "offers",
 		operation: "list",
+	}),
+	defineMethod({
+		name: "data.schema",
+		summary:
+			"Show the schema that a job on a dataset gets: this organization's, or else the one that the members publish",
+		roles: ["data_scientist", "privacy_officer", "auditor"],
+		params: schemaRequest,
+		result: foundSchema,
+		errors: ["data.not_found", "job.schemas_differ", "federation.ambiguous_member"],
+		service: "offers",
 	}),
 ] as const;

@@ -197,6 +197,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"data.passes": "~passes",
 	"data.offers": `members{ ${MEMBER} self known connected } datasets{ name reference{ ${MEMBER} self }
 		parts{ part value } holders{ ${MEMBER} self published warning unit ${DIFFERENCES} *schema } }`,
+	"data.schema": `name source publishers{ ${MEMBER} } note *records columns{ name kind description }`,
 	"trainer.list": `trainers{ ${TRAINER} }`,
 	"trainer.show": TRAINER,
 	"trainer.check": "norm ~largest",
@@ -205,7 +206,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"erasure.list": `jobs{ ${AFFECTED_JOB} }`,
 	"erasure.retrain": `job{ ${JOB} notices } withOwnRecords`,
 
-	"job.submit": `${JOB} ${DISCLOSURE} notices cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,
+	"job.submit": `${JOB} ${DISCLOSURE} notices notes cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,
 	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } *spec plan{ ${PLAN} }
 		problems{ ${MESSAGE} key line analysis{ index message } }
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }

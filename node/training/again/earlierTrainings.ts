@@ -8,7 +8,12 @@ import type { Store } from "../../store/index.ts";
 import type { JointParts } from "../runs/parts.ts";
 import type { JointRun } from "../runs/runs.ts";
 
-const trainingSchema = z.strictObject({ startedAt: z.string(), choices: trainPlanRequest });
+const trainingSchema = z.strictObject({
+	startedAt: z.string(),
+	choices: trainPlanRequest,
+	/** Whether only other members had the dataset. Any other training is forgotten with its dataset. */
+	isOfOthers: z.literal(true).optional(),
+});
 type Training = z.infer<typeof trainingSchema>;
 
 /** By `DATASET/NAME`. Only the latest training of each name is kept. */
@@ -33,7 +38,11 @@ export class EarlierTrainings {
 		const given = { ...request, data, name, rowsPerPerson: request.rowsPerPerson ?? rowsPerPerson };
 		// This drops a file's keys, and the undefined values, which the store does not take.
 		const choices = trainPlanRequest.strip().parse(JSON.parse(JSON.stringify(given)));
-		await this.#stored.put(`${data}/${name}`, { startedAt: new Date().toISOString(), choices });
+		await this.#stored.put(`${data}/${name}`, {
+			startedAt: new Date().toISOString(),
+			choices,
+			...(this.#parts.datasets.get(data) === undefined && { isOfOthers: true as const }),
+		});
 	}
 
 	/**
@@ -65,12 +74,12 @@ export class EarlierTrainings {
 
 	async #listLatestFirst(): Promise<TrainPlanRequest[]> {
 		const { runs, datasets } = this.#parts;
-		const proposed = runs.all().flatMap((run) => {
+		const proposed = runs.all().flatMap((run): Training | [] => {
 			const choices = restateProposal(run);
 			return choices ? { startedAt: datasets.get(run.dataset)?.addedAt ?? "", choices } : [];
 		});
 		return [...proposed, ...(await this.#stored.list())]
-			.filter(({ choices }) => datasets.get(choices.data) !== undefined)
+			.filter(({ choices, isOfOthers }) => isOfOthers || datasets.get(choices.data) !== undefined)
 			.sort((one, other) => other.startedAt.localeCompare(one.startedAt))
 			.map(({ choices }) => choices);
 	}

@@ -66,6 +66,7 @@ export function matchForRetraining(
 
 /**
  * Adds the request's file to the dataset, or else whatever is new in the dataset's own files.
+ * @returns undefined if only other members have the dataset
  * @throws AlthingError `job.decided` while a job uses the dataset, `data.nothing_new`, and as {@link deliverFile}
  */
 export async function prepareRetraining(
@@ -73,10 +74,12 @@ export async function prepareRetraining(
 	choices: TrainPlanRequest,
 	{ file, acceptMapping, answers, strict }: TrainStartRequest,
 	context: CallContext,
-): Promise<Delivered> {
+): Promise<Delivered | undefined> {
 	const { data, name } = choices;
 	// A repeated command must not pay for a second job, nor replace the files that the first one reads.
 	await requireUnused(parts, data);
+	if (file === undefined && parts.datasets.get(data) === undefined) return undefined;
+
 	const { description } = parts.datasets.require(data);
 	const targets = listTargets(description, choices);
 	if (file === undefined) return deliverNewFiles(parts, data, { acceptMapping, answers }, targets, context);

@@ -1,7 +1,9 @@
 /** Works out how much of a private training's epsilon the schema of a registered dataset has already used. */
 import type { SchemaSources } from "../../../src/data/fieldSources.ts";
+import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { describeExactFields } from "../../../src/data/sourceText.ts";
 import type { BudgetLedger } from "../../../src/privacy/budget/ledger.ts";
+import { looksCopiedFromMeasurement } from "../../data/measuredForm.ts";
 import {
 	leavesRoomForJob,
 	listMeasurements,
@@ -39,4 +41,12 @@ export function findSchemaCost(
 
 	const tooCostly = `The dataset's schema was measured for a larger epsilon or delta, so the model's card will state more than epsilon ${limit.epsilon}. To stay within it, train on the file instead of the dataset, which measures it again.`;
 	return { isWithinLimit: false, warnings: [...warnings, tooCostly] };
+}
+
+/** This node cannot know what other members have spent on their schema. It can only recognize the form of a measured one. */
+export function findPublishedSchemaCost(schema: DatasetSchema): SchemaCost {
+	if (!looksCopiedFromMeasurement(schema)) return { isWithinLimit: true, warnings: [] };
+	const warning =
+		"The published schema seems to be measured from the members' records. Epsilon does not cover that measurement, whose cost only their own model cards can state.";
+	return { isWithinLimit: false, warnings: [warning] };
 }

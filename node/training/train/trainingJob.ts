@@ -4,6 +4,7 @@ import { derivationKeysOf } from "../../../src/data/derivation/effectiveSchema.t
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { FilterLimits } from "../../../src/privacy/accounting/filter.ts";
 import { buildOpenExactJob, type ExactRequest } from "../../../src/techniques/training/job/exactTraining.ts";
+import { HELD_OUT_FRACTION } from "../../../src/techniques/training/local/localData.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { TrainingPlanView } from "../../api/jobs/trainingPlan.ts";
@@ -38,7 +39,15 @@ export async function planTraining(
 ): Promise<TrainingPlanView> {
 	const { options, shares, countedRows, ledgers = [] } = training;
 	const job = buildOpenJob(training);
-	const wishes = { ...buildWishes(options), before: shares && listReleases(shares), countedRows };
+	const { expectedRecords } = options;
+	const wishes = {
+		...buildWishes(options),
+		...(expectedRecords !== undefined && {
+			trainingRows: Math.ceil(expectedRecords * (1 - HELD_OUT_FRACTION)),
+		}),
+		before: shares && listReleases(shares),
+		countedRows,
+	};
 
 	let plan = requireAccepted(await planJob(job, wishes));
 	for (const ledger of ledgers) {

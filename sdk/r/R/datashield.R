@@ -152,7 +152,7 @@ place_of <- function(x, datasources, anywhere = FALSE) {
   node <- datasources %||% althing_connect()
   parts <- strsplit(x, "$", fixed = TRUE)[[1]]
   if (!anywhere && length(parts) != 2) stop("Name a column of a dataset, such as \"icu$age\".")
-  described <- node$data$show(name = parts[1])
+  described <- describe_dataset(node, parts[1])
   list(node = node, set = parts[1], column = parts[2], described = described)
 }
 
@@ -227,7 +227,9 @@ compute <- function(place, program, epsilon) {
 
 answer_to_job <- function(place, job) {
   job <- c(list(name = paste0("r-", place$set), data = list(set = place$set)), job)
-  job <- until_ended(place$node, place$node$job$submit(spec = job)$id)
+  submitted <- place$node$job$submit(spec = job)
+  for (note in submitted[["notes"]]) message(printable(note))
+  job <- until_ended(place$node, submitted$id)
   if (job$state == "completed") return(job$answer)
   stop(refusal(paste0("The query was not answered: ", job$reason %||% job$state), paste0("job.", job$state)))
 }

@@ -9,7 +9,8 @@
 #'
 #' @param node A node, from [althing_connect()].
 #' @param analyses A list of [analyses][study_analyses]. Its names name the results.
-#' @param data The name under which every organization registered its dataset.
+#' @param data The name under which every organization registered its dataset. If this organization has no such
+#'   dataset, the study uses the schema that the others publish.
 #' @param where The cohort, as a one-sided formula such as `~ age >= 18 & arm != "none"`, or as a text in SQL.
 #' @param epsilon The privacy budget of the whole study. With `NULL` or `Inf` the results are exact, without
 #'   differential privacy, which the charter and policies must allow. If the schema names a person, epsilon protects all
@@ -34,6 +35,7 @@
 #'   a one-sided formula, a text in SQL, or a list of `expression` and `bounds`. A number in SQL needs its bounds.
 #' @param small_levels With `"merge"`, a level that has too few records joins its neighbor, and does not refuse the
 #'   analysis. The result warns of it. This does not apply to an analysis that imputes.
+#' @param wait_for Whom the start waits for: `"all"`, `"quorum"`, or the names of members that must take part.
 #' @param job A study's id. It may have been submitted from anywhere.
 #' @return A list of class `althing_study`, with [one result][study_fit] for each analysis. An analysis without a name is
 #'   named by its kind. `as.data.frame` and `glance` give a row for each analysis, and `tidy` the coefficients of all fits.
@@ -55,15 +57,15 @@
 althing_study <- function(node, analyses, data, where = NULL, epsilon = getOption("althing.epsilon"), delta = NULL,
                           rows_per_person = NULL, sites_per_person = NULL, name = "r-study", check = FALSE,
                           force = FALSE, wait = TRUE, labels = NULL, levels = NULL, smallest_cell = NULL,
-                          purpose = NULL, partial = FALSE, derive = NULL, small_levels = NULL) {
+                          purpose = NULL, partial = FALSE, derive = NULL, small_levels = NULL, wait_for = NULL) {
   if (!is_text(data)) stop(invalid("`data` must be the name of a registered dataset, such as \"admissions\"."))
   if (!is.null(where)) where <- job_expression(where, WHERE_ADVICE)
   analyses <- with_small_levels(named_analyses(analyses), small_levels)
   bounds <- given(delta = delta, rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person)
   spec <- structure(class = c("althing_study_job", "list"), given(
-    name = name, description = purpose, technique = "study",
+    name = name, description = purpose, technique = "study", waitFor = awaited_members(wait_for),
     data = given(set = data, where = where, derive = derived_columns(derive)),
-    privacy = study_privacy(node, data, epsilon, bounds), analyses = analyses,
+    privacy = study_privacy(node, data, epsilon, bounds, awaited_members(wait_for)), analyses = analyses,
     labels = if (length(labels) > 0) as.list(labels), levels = if (length(levels) > 0) lapply(levels, as.list),
     smallestCell = smallest_cell
   ))
@@ -77,6 +79,7 @@ run_study <- function(node, spec, check = FALSE, force = FALSE, wait = TRUE, par
   if (isDoubtful && !(interactive() && isTRUE(utils::askYesNo("Spend the budget anyway?", default = FALSE)))) {
     stop(refusal("Nothing was proposed or spent. To spend the budget anyway, pass `force = TRUE`.", "job.not_submitted"))
   }
+  for (note in checked[["notes"]]) message(printable(note))
   id <- node$job$submit(spec = spec)$id
   message("Submitted study ", id, ". ", promise_text(checked$cost$promise))
   if (wait) study_result(node, id, partial) else id
@@ -179,15 +182,25 @@ named_analyses <- function(analyses) {
   unname(Map(named, analyses, names(analyses) %||% ""))
 }
 
+# A job lists even a single member.
+awaited_members <- function(whom) if (is_text(whom) && whom %in% c("all", "quorum")) whom else as_texts(whom)
+
+# Returns a dataset's `records` and `columns`. A member without the dataset gets those that the others publish.
+describe_dataset <- function(node, name, waitFor = NULL) {
+  tryCatch(node$data$show(name = name), data.not_found = function(error) {
+    do.call(node$call, c("data.schema", given(name = name, waitFor = waitFor)))
+  })
+}
+
 # bounds: those of delta, rowsPerPerson and sitesPerPerson that the caller gave.
-study_privacy <- function(node, data, epsilon, bounds) {
+study_privacy <- function(node, data, epsilon, bounds, waitFor = NULL) {
   if (is.null(epsilon) || identical(epsilon, Inf)) {
     # Whoever passes one of these must not mistake an exact study for a private one.
     if (length(bounds) > 0) stop(invalid("`delta`, `rows_per_person` and `sites_per_person` require `epsilon`."))
     return(list(mechanism = "none"))
   }
   if (!is.numeric(epsilon) || !isTRUE(epsilon > 0)) stop(invalid("`epsilon` must be a positive number, or NULL for exact results."))
-  described <- tryCatch(node$data$show(name = data), data.not_found = function(error) NULL)
+  described <- tryCatch(describe_dataset(node, data, waitFor), data.not_found = function(error) NULL)
   utils::modifyList(c(list(mechanism = "distributed_gaussian"), promise_of(list(described = described), epsilon)), bounds)
 }
 

@@ -24,7 +24,7 @@ FURTHER_RESULTS <- c(
 # Where a job file has the arguments of althing_study().
 JOB_KEYS <- list(
   data = c("data", "set"), where = c("data", "where"), derive = c("data", "derive"), name = "name", purpose = "description", labels = "labels",
-  levels = "levels", smallest_cell = "smallestCell"
+  levels = "levels", smallest_cell = "smallestCell", wait_for = "waitFor"
 )
 PRIVACY_KEYS <- c(delta = "delta", rows_per_person = "rowsPerPerson", sites_per_person = "sitesPerPerson")
 
@@ -36,7 +36,7 @@ remember_node <- function(job, node) if (is_text(job)) assign(job, node, envir =
 # A signed job without what only applies to that submission. The node fills in the schema again.
 request_of <- function(spec) {
   spec <- unclass(spec)
-  spec[c("partOf", "expires")] <- NULL
+  spec[c("partOf", "expires", "recipient")] <- NULL
   spec$data$description <- NULL
   spec
 }
@@ -101,6 +101,7 @@ change_request <- function(request, changes, node) {
   if (!is.null(changes[["data"]]) && !is_text(changes[["data"]])) stop(invalid("`data` must be the name of a registered dataset."))
   if (!is.null(changes[["where"]])) changes$where <- job_expression(changes$where, WHERE_ADVICE)
   if (!is.null(changes[["derive"]])) changes["derive"] <- list(derived_columns(changes$derive))
+  if (!is.null(changes[["wait_for"]])) changes$wait_for <- awaited_members(changes$wait_for)
   if (length(changes[["labels"]]) > 0) changes$labels <- as.list(changes[["labels"]])
   if (length(changes[["levels"]]) > 0) changes$levels <- lapply(changes[["levels"]], as.list)
   for (name in intersect(names(changes), names(JOB_KEYS))) request[[JOB_KEYS[[name]]]] <- changes[[name]]
@@ -111,7 +112,7 @@ change_request <- function(request, changes, node) {
   }
   isBound <- names(changes) %in% names(PRIVACY_KEYS)
   bounds <- do.call(given, stats::setNames(changes[isBound], PRIVACY_KEYS[names(changes)[isBound]]))
-  privacy <- study_privacy(node, request$data$set, changes[["epsilon"]], bounds)
+  privacy <- study_privacy(node, request$data$set, changes[["epsilon"]], bounds, request[["waitFor"]])
   isPrivate <- privacy$mechanism != "none"
   request$privacy <- if (wasPrivate && isPrivate) utils::modifyList(request$privacy, c(privacy["epsilon"], bounds)) else privacy
   if (wasPrivate != isPrivate) request[c("revision", "aggregation", if (isPrivate) "smallestCell")] <- NULL

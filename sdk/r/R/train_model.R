@@ -28,6 +28,8 @@
 #'   and returns whether to propose it. By default, the call does not ask.
 #' @param leave_sites_out With `exact` and `federation`, whether to also validate by leaving out each organization in
 #'   turn. The participants learn each organization's own totals. The result is in the job's `answer`.
+#' @param expected_records With a dataset, `federation` and `epsilon`, about how many records or persons all members
+#'   have together. The settings follow from it, so give it if this organization has none.
 #' @return A list of `job`, `dataset`, the `plan` with its `hash`, `reasons` and `cost`, the parts of epsilon as
 #'   `spent`, and after waiting the `model` with its test metrics. A job that does not complete raises `train.failed`.
 #'   A plan with `exact` costs no budget, and has no privacy guarantee.
@@ -40,7 +42,8 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
                                 rows_per_person = NULL, sites_per_person = NULL, bounds = NULL, categories = NULL,
                                 ignore = NULL, wait = TRUE, ..., exact = FALSE, time = NULL, event = NULL,
                                 horizons = NULL, again = NULL, accept_mapping = FALSE, answers = NULL, name = NULL,
-                                rounds = NULL, wait_for = NULL, confirm = NULL, leave_sites_out = FALSE) {
+                                rounds = NULL, wait_for = NULL, confirm = NULL, leave_sites_out = FALSE,
+                                expected_records = NULL) {
   if (is.null(again) && exact == !is.null(epsilon)) {
     text <- "Give either `epsilon`, for differential privacy, or `exact = TRUE`, to train without noise."
     stop(refusal(text, "usage.invalid"))
@@ -52,7 +55,7 @@ althing_train_model <- function(node, data = NULL, epsilon = NULL, label = NULL,
     answers = as_answers(answers), name = if (!namesDataset) name, federation = if (federation) TRUE, waitFor = wait_for,
     delta = delta, model = model, hidden = hidden, rounds = rounds, where = as_texts(where), derive = as_texts(derive),
     features = as_texts(features), rowsPerPerson = rows_per_person, sitesPerPerson = sites_per_person,
-    leaveSitesOut = if (leave_sites_out) TRUE
+    leaveSitesOut = if (leave_sites_out) TRUE, expectedRecords = expected_records
   ))
   described <- without_nulls(list(
     bounds = as_declarations(bounds), categories = as_declarations(categories, "\""), ignore = as_texts(ignore),

@@ -24,7 +24,8 @@ althing_study(
   purpose = NULL,
   partial = FALSE,
   derive = NULL,
-  small_levels = NULL
+  small_levels = NULL,
+  wait_for = NULL
 )
 
 study_result(node, job, partial = FALSE)
@@ -34,7 +35,8 @@ study_result(node, job, partial = FALSE)
 
 \item{analyses}{A list of \link[=study_analyses]{analyses}. Its names name the results.}
 
-\item{data}{The name under which every organization registered its dataset.}
+\item{data}{The name under which every organization registered its dataset. If this organization has no such
+dataset, the study uses the schema that the others publish.}
 
 \item{where}{The cohort, as a one-sided formula such as \code{~ age >= 18 & arm != "none"}, or as a text in SQL.}
 
@@ -74,6 +76,8 @@ a one-sided formula, a text in SQL, or a list of \code{expression} and \code{bou
 
 \item{small_levels}{With \code{"merge"}, a level that has too few records joins its neighbor, and does not refuse the
 analysis. The result warns of it. This does not apply to an analysis that imputes.}
+
+\item{wait_for}{Whom the start waits for: \code{"all"}, \code{"quorum"}, or the names of members that must take part.}
 
 \item{job}{A study's id. It may have been submitted from anywhere.}
 }

@@ -35,7 +35,8 @@ althing_train_model(
   rounds = NULL,
   wait_for = NULL,
   confirm = NULL,
-  leave_sites_out = FALSE
+  leave_sites_out = FALSE,
+  expected_records = NULL
 )
 }
 \arguments{
@@ -72,6 +73,8 @@ althing_train_model(
 \item{confirm}{With a file and \code{federation}, a function that gets the text that will be published for each column, and returns whether to propose it. By default, the call does not ask.}
 
 \item{leave_sites_out}{With \code{exact} and \code{federation}, whether to also validate by leaving out each organization in turn. The participants learn each organization's own totals. The result is in the job's \code{answer}.}
+
+\item{expected_records}{With a dataset, \code{federation} and \code{epsilon}, about how many records or persons all members have together. The settings follow from it, so give it if this organization has none.}
 }
 \value{
 A list of \code{job}, \code{dataset}, the \code{plan} with its \code{hash}, \code{reasons} and \code{cost}, the parts of epsilon as \code{spent}, and after waiting the \code{model} with its test metrics. A job that does not complete raises \code{train.failed}. A plan with \code{exact} costs no budget, and has no privacy guarantee.

@@ -60,7 +60,8 @@ study_table_one(node, formula, data, ...)
 \item \code{propensity_analysis}: the treatment and its confounders, such as \code{treated ~ age + stage}.
 }}
 
-\item{data}{The name under which every organization registered its dataset.}
+\item{data}{The name under which every organization registered its dataset. If this organization has no such
+dataset, the study uses the schema that the others publish.}
 
 \item{family}{\code{gaussian}, \code{binomial}, \code{poisson}, \code{quasibinomial} or \code{quasipoisson} with its default link, or \code{Gamma}
 with the inverse or the log link, as a name, a function or a family object. \code{"negative_binomial"} estimates theta as

@@ -59,7 +59,8 @@ multinomial_analysis(
 
 \item{formula}{A formula, or its text. The outcome has three or more levels.}
 
-\item{data}{The name under which every organization registered its dataset.}
+\item{data}{The name under which every organization registered its dataset. If this organization has no such
+dataset, the study uses the schema that the others publish.}
 
 \item{order}{The outcome's levels, from the lowest to the highest. It is required if the outcome is a category. By
 default, a number's levels are in ascending order.}

@@ -55,7 +55,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	},
 	{
 		methods: `node.status peer.list federation.show federation.charter federation.rules federation.preview keys.show
-			data.offers schedule.list schedule.show mlflow.status opening.list budget.show budget.tree budget.clock
+			data.offers data.schema schedule.list schedule.show mlflow.status opening.list budget.show budget.tree budget.clock
 			privacy.plan privacy.cost privacy.forecast privacy.exhaustion privacy.optimize processing.show erasure.list
 			dashboard.link`,
 		reveals: { admin: "public", privacy_officer: "public", data_scientist: "public", auditor: "public" },

@@ -178,7 +178,7 @@ describe("a real federation", () => {
 			...["--data-dir", own.directory, ..."job rehearse query.yaml --rows 200 --out mock.csv".split(" ")],
 		);
 		expect(code, stderr).toBe(0);
-		expect(stderr).toContain(`${other.organization} publishes`);
+		expect(stderr).toContain(`published by ${other.organization}`);
 		expect(stdout).toMatch(/^MOCK RESULT.*\b(?:5[5-9]|6[0-4])\d\b/s);
 		expect(await readFile(join(folder, "mock.csv"), "utf8")).toMatch(/^.*,mock\r\n(?:.*,true\r\n)+$/);
 		expect((await other.call("job.list", {})).jobs).toEqual([]);

@@ -13,7 +13,8 @@ export function NoDatasets() {
 				<a href={REGISTER_HREF}>Register the first one.</a>
 			) : (
 				"Ask an admin to register a file."
-			)}
+			)}{" "}
+			A member without records can use the datasets that other members publish.
 		</>
 	);
 }

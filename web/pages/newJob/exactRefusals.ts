@@ -19,10 +19,9 @@ export async function findExactRefusals(
 	dataset: Dataset,
 	signal: AbortSignal,
 ): Promise<Surroundings["exactRefusals"]> {
-	const { name, schema, header } = dataset;
+	const { name, schema } = dataset;
 	const data = {
 		set: name,
-		...(header === undefined && { description: schema }),
 		...(schema.label.kind === "none" && { label: columnsOf(dataset).find(isLabel)?.name }),
 	};
 	async function findRefusal(technique: string): Promise<string | undefined> {

@@ -38,8 +38,6 @@ export function formOf(around: Surroundings, typed: Typed) {
 	else if (technique === "query") askQuery(form, dataset);
 	else askTraining(form, around, technique === LOCAL);
 	if (technique !== LOCAL) askStart(form, members);
-	// The node knows only its own datasets' schemas.
-	if (dataset.header === undefined) form.values.set("data.description", dataset.schema);
 
 	const fields = form.groups.flatMap((group) => group.fields);
 	return { groups: form.groups, fields, file: jobFile(form.values) };

@@ -89,7 +89,10 @@ async function failure(
 ): Promise<AlthingError> {
 	const { state, singleOrganization } = status;
 	const { rows } = await client.call("budget.report", { job });
-	if (rows.length === 0) spent.training = 0;
+	// Only the other members' ledgers show what a job without this organization's records has spent.
+	const mayHaveSpent =
+		rows.length > 0 || (hasStarted(status) && isRecipient(await client.call("job.show", { job })));
+	if (!mayHaveSpent) spent.training = 0;
 	const ways =
 		state === "waiting"
 			? ` Run \`althing job resume ${job}\`, or \`althing job abort ${job}\` to free its share of the budget.`
@@ -102,6 +105,15 @@ async function failure(
 		return new AlthingError("train.failed", summary, { job, ...(ledgerRise > 0 && { ledgerRise }) });
 	const refusals = refusalsIn(await client.call("job.show", { job }));
 	return new AlthingError("train.rejected", [summary, ...refusals].join("\n"), { job });
+}
+
+function hasStarted({ state }: JobStatus): boolean {
+	return state !== "rejected" && state !== "expired";
+}
+
+/** Whether this organization has submitted its job without records of its own. */
+export function isRecipient({ spec }: Pick<JobDetail, "spec">): boolean {
+	return spec.recipient !== undefined;
 }
 
 function summaryOf({ state, reason = "see the node's log", round, rounds, progress }: JobStatus): string {

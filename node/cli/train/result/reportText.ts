@@ -26,11 +26,19 @@ export function reportText(trained: Trained): string {
 					"The model was trained without differential privacy, and can reveal individual records. No privacy budget was spent.",
 				]),
 		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
+		...formatNextSteps(trained),
+	].join("\n");
+}
+
+function formatNextSteps(trained: Trained): string[] {
+	const id = shortId(trained.job);
+	if (trained.budget === undefined) return [`For its tables and figures, run \`althing job report ${id}\`.`];
+	return [
 		...(isPrivate(trained) ? auditLines(trained) : []),
 		trained.label?.kind === "survival"
-			? `For its exact concordance on your test records, run \`althing model evaluate ${shortId(job)}\`. This uses no privacy budget.`
-			: `To compare it with your own model, run \`althing model evaluate ${shortId(job)} --against own\`. This uses no privacy budget.`,
-	].join("\n");
+			? `For its exact concordance on your test records, run \`althing model evaluate ${id}\`. This uses no privacy budget.`
+			: `To compare it with your own model, run \`althing model evaluate ${id} --against own\`. This uses no privacy budget.`,
+	];
 }
 
 function isPrivate(trained: Trained): trained is PrivatelyTrained {
@@ -46,8 +54,10 @@ function formatCostLines(trained: PrivatelyTrained): string[] {
 		...(exceedsCommand
 			? ["That is more than --epsilon, because the model also contains earlier releases."]
 			: []),
-		`Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
-		...(budget.unit === "mixed"
+		budget === undefined
+			? `Each participant has charged the training to its own budget for dataset ${dataset}.`
+			: `Dataset ${dataset} has spent ${figure(budget.spent)} of its budget of ${figure(budget.limit)} at delta ${budget.delta}.`,
+		...(budget?.unit === "mixed"
 			? ["That total includes charges per record, so it is not a guarantee per person."]
 			: []),
 		`Not protected: ${printable(cost.notProtected.join("; "))}.`,

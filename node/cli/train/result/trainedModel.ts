@@ -22,7 +22,7 @@ import { bucketLegend } from "../../models/bucketLegend.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import { qualityWarnings } from "../baseline.ts";
 import type { ExportOptions } from "../options.ts";
-import { type Follower, refusalsIn } from "./following.ts";
+import { type Follower, isRecipient, refusalsIn } from "./following.ts";
 
 /** A completed job's model. The metrics are the final model's, on the test set, with noise. */
 interface ExportedModel extends ShownMetrics {
@@ -39,8 +39,8 @@ interface ExportedModel extends ShownMetrics {
 	readonly jobEpsilonSpent?: number | undefined;
 	/** The cost of all that the model contains, as on its card. It includes releases from before this command. */
 	readonly cost: ModelCost;
-	/** The ledger's total epsilon for these records, and its limit. */
-	readonly budget: {
+	/** The ledger's total epsilon for these records, and its limit. Absent if this organization has none of them. */
+	readonly budget?: {
 		readonly spent: number;
 		readonly limit: number;
 		readonly delta: number;
@@ -99,6 +99,7 @@ export async function reportModel(
 	if (detail.bucketNames !== undefined && !out.json)
 		for (const line of await bucketLegend(client, await client.call("model.show", { job }))) out.note(line);
 
+	const hasRecords = !isRecipient(detail);
 	const coverage = options.federation ? detail.coverage : undefined;
 	const warnings = [
 		...plan.warnings,
@@ -112,12 +113,23 @@ export async function reportModel(
 	];
 	return {
 		...model,
+		...(hasRecords && { budget: await fetchBudget(client, started.dataset) }),
 		...listPlannedFacts(started),
 		participants: coverage && coveredMembers(coverage).map(({ organization }) => organization),
 		epsilon: spent,
 		performance: detail.answer,
 		performanceSections: detail.presentation?.result?.sections,
 		warnings: [...new Set(warnings)],
+	};
+}
+
+async function fetchBudget(client: RpcClient, dataset: string): Promise<NonNullable<Trained["budget"]>> {
+	const [account] = (await client.call("budget.show", { dataset })).budgets;
+	return {
+		spent: account?.epsilonSpent ?? 0,
+		limit: account?.epsilon ?? 0,
+		delta: account?.delta ?? 0,
+		unit: account?.unit,
 	};
 }
 
@@ -166,18 +178,10 @@ async function exportTrainedModel(
 	const shown = await client.call("model.show", { job });
 	const metrics = heldOutMetrics.parse(shown);
 	const { accuracyInterval: interval } = metrics;
-	const [account] = (await client.call("budget.show", { dataset })).budgets;
-	const budget = {
-		spent: account?.epsilonSpent ?? 0,
-		limit: account?.epsilon ?? 0,
-		delta: account?.delta ?? 0,
-		unit: account?.unit,
-	};
 	return {
 		job,
 		dataset,
 		files,
-		budget,
 		jobEpsilonSpent: shown.cost.parts[0]?.epsilon,
 		cost: shown.cost,
 		...metrics,

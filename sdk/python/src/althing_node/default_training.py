@@ -48,6 +48,7 @@ def train_model(
     wait_for: str | Sequence[str] | None = None,
     confirm: Callable[[dict[str, str]], bool] | None = None,
     leave_sites_out: bool = False,
+    expected_records: int | None = None,
     **reading: Any,
 ) -> dict[str, Any]:
     """Trains the default model on a registered dataset, a file or a data frame, with the options of `althing train`.
@@ -62,7 +63,7 @@ def train_model(
 
     Args:
         data: the name of a registered dataset, or a pandas data frame. A frame is saved as `file`, which the node keeps
-            reading as a dataset.
+            reading as a dataset. With `federation`, it may be a dataset that only other members have and publish.
         file: a path on the node's machine. It needs an admin's token. With `federation`, the call prints what it
             publishes about the file, and each other member calls `approve_training` with its own.
         bounds, categories: public knowledge by column. They become part of the model, so never take them from records.
@@ -77,6 +78,8 @@ def train_model(
             whether to propose it. By default, the call does not ask.
         leave_sites_out: with `exact` and `federation`, also validates by leaving out each organization in turn. The
             participants learn each organization's own totals. The result is in the job's `answer`.
+        expected_records: with a dataset, `federation` and `epsilon`, about how many records or persons all members
+            have together. The settings follow from it, so give it if this organization has none.
         reading: other keys of `file` in `train.start`, such as `person`, `schema`, `sheet` or `statement`.
 
     Returns:
@@ -98,6 +101,7 @@ def train_model(
         epsilon=epsilon,
         exact=exact or None,
         leaveSitesOut=leave_sites_out or None,
+        expectedRecords=expected_records,
         label=label,
         time=time,
         event=event,

@@ -44,6 +44,7 @@ class StudyOptions(TypedDict, total=False):
         force: submits a private study even if `job.check` warns that the noise will hide its results.
         name: the job's name.
         purpose: the job's description, which approvers see and a standing approval can cover.
+        wait_for: whom the start waits for: "all", "quorum", or a list of members that must take part.
         timeout: how long to wait, in seconds. The job continues afterward. By default, there is no limit.
     """
 
@@ -60,6 +61,7 @@ class StudyOptions(TypedDict, total=False):
     force: bool | None
     name: str | None
     purpose: str | None
+    wait_for: str | Sequence[str] | None
     timeout: float | None
 
 
@@ -242,10 +244,10 @@ class StudyCalls(ABC):
         if unknown:
             raise TypeError(f"Unknown option {unknown[0]!r}. The options are {', '.join(StudyOptions.__annotations__)}.")
         if not isinstance(data, str):
-            raise TypeError("`data` must be the name of a registered dataset. The records stay at their organizations.")
+            raise TypeError("`data` must be the name of a registered or published dataset. The records stay at their organizations.")
         spec = {
             "name": options.get("name") or "study",
-            **_given(description=options.get("purpose")),
+            **_given(description=options.get("purpose"), waitFor=_list_awaited(options)),
             "technique": "study",
             "data": _given(set=data, where=options.get("where"), derive=options.get("derive")),
             "privacy": self._privacy(data, options),
@@ -261,6 +263,8 @@ class StudyCalls(ABC):
             raise AlthingError("\n".join([*map(printable, notices), advice]), code="job.not_submitted", facts={"notices": notices})
         for notice in notices:
             warn(notice, "job.notice")
+        for note in check.get("notes", []):
+            print(printable(note), file=sys.stderr, flush=True)
         return self._request("job.submit", spec=spec)["id"]
 
     def _privacy(self, data: str, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -271,8 +275,17 @@ class StudyCalls(ABC):
         if "epsilon" not in keys:
             raise ValueError("delta, rows_per_person and sites_per_person require epsilon. Without it, the results are exact.")
         is_bounded = "rowsPerPerson" in keys or "sitesPerPerson" in keys
-        is_by_person = is_bounded or "person" in self._request("data.show", name=data)["records"]
+        is_by_person = is_bounded or "person" in self._fetch_schema(data, options)
         return {"mechanism": "distributed_gaussian", **keys, **({"unit": "person"} if is_by_person else {})}
+
+    def _fetch_schema(self, data: str, options: Mapping[str, Any]) -> Any:
+        """Returns the dataset's schema. At a member without its records, that is the one that the others publish."""
+        try:
+            return self._request("data.show", name=data)["records"]
+        except AlthingError as error:
+            if error.code != "data.not_found":
+                raise
+        return self._request("data.schema", name=data, **_given(waitFor=_list_awaited(options)))["records"]
 
     def _finished(self, job: str, timeout: float | None, partial: bool = False) -> Any:
         status = self._request("job.status", job=job)
@@ -320,6 +333,14 @@ class StudyCalls(ABC):
                 if error.code not in RESTARTING or time.monotonic() - reached > PATIENCE_SECONDS:
                     error.facts["job"] = job
                     raise
+
+
+def _list_awaited(options: Mapping[str, Any]) -> str | list[str] | None:
+    """Returns the job's `waitFor`, in which even a single member is a list."""
+    whom = options.get("wait_for")
+    if whom is None or whom in ("all", "quorum"):
+        return whom
+    return [whom] if isinstance(whom, str) else list(whom)
 
 
 def _is_ready(status: Mapping[str, Any], partial: bool) -> bool:
