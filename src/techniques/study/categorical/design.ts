@@ -29,6 +29,12 @@ export interface CategoricalDesign {
 	countParameters(levels: number, columns: number): number;
 	/** The number of parameters if every level has records. */
 	readonly maxParameters: number;
+	readonly errors: CategoricalKeys["errors"];
+	/**
+	 * Returns whether the sums give further values of a few of a group's records, given its units and all records in each
+	 * occupied level. It is absent if the sums depend on the outcomes only through each level's totals of the columns.
+	 */
+	exposesGroup?(units: readonly number[], levelRecords: readonly number[], smallestCell: number): boolean;
 }
 
 /**
@@ -67,7 +73,7 @@ export function findOutcomeReference(
 
 /** @throws AlthingError `job.invalid` for a bad formula or column, an offset, no intercept or too many parameters */
 export function buildDesign(
-	{ formula, reference, weights }: CategoricalKeys,
+	{ formula, reference, weights, errors }: CategoricalKeys,
 	setting: StudySetting,
 	outcome: Outcome,
 	countParameters: CategoricalDesign["countParameters"],
@@ -90,5 +96,5 @@ export function buildDesign(
 			"job.invalid",
 			`With ${levels.length - unordered} levels of "${name}", the model has ${maxParameters} parameters, and the limit is ${MAX_PARAMETERS}. Remove terms or merge levels. If the outcome is a number, list the values that occur under \`levels\`.`,
 		);
-	return { outcome, response, design, countParameters, maxParameters };
+	return { outcome, response, design, countParameters, maxParameters, errors };
 }

@@ -25,6 +25,7 @@ export const categoricalFindings = defineFindings(
 		"study.separation/outcome_levels": { terms: names },
 		"study.collinear/outcome_levels": { terms: names },
 		"study.not_converged/outcome_levels": {},
+		"study.no_odds_test": { smallestCell: z.number() },
 		"study.unused_levels": { outcome: name, levels: names },
 	},
 	{
@@ -46,6 +47,8 @@ export const categoricalFindings = defineFindings(
 				: `The terms ${quoteAll(terms)} are collinear. Remove one of them from the formula.`,
 		"study.not_converged/outcome_levels": () =>
 			"The fit did not converge. Transform columns that have extreme values, and remove terms that almost separate the outcome's levels.",
+		"study.no_odds_test": ({ smallestCell }) =>
+			`Proportional odds were not tested, because the test's sums could reveal values of fewer than ${smallestCell} records that share a level of a term and of the outcome. Compare the fit with a multinomial model instead.`,
 		"study.unused_levels": ({ outcome, levels }) =>
 			`No complete record has the ${nameLevels(levels)} of the outcome "${outcome}". The model has only the other levels.`,
 	},

@@ -1,21 +1,21 @@
 /** The disclosure guards of an outcome with several levels. The fit's sums can be solved for each level's own totals. */
 import { hasCode } from "../../../../crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
-import type { StudySetting, StudyTable } from "../contract/table.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
-import type { Design, Frame } from "../formula/types.ts";
+import type { Frame } from "../formula/types.ts";
+import { errorsOf } from "../regression/glmFit.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { clusterGuardSums, guardErrorClusters } from "../regression/localGuards.ts";
 import {
 	factorPartitions,
 	isSmall,
-	nonzeroPartition,
 	type Partition,
 	refuseManyParameters,
 	unitsByPart,
 	unitsTogether,
 } from "../regression/smallCounts.ts";
-import { findTwoValued } from "../regression/valueGuards.ts";
+import { guardCells } from "./cellGuard.ts";
 import { type CategoricalDesign, MIN_LEVELS, type Outcome } from "./design.ts";
 import { categoricalFindings } from "./findings.ts";
 
@@ -24,6 +24,8 @@ export interface GuardedLevels extends Guarded {
 	readonly levels: readonly number[];
 	/** The records of each of those. */
 	readonly levelRecords: readonly number[];
+	/** As {@link guardCells} returns them. */
+	readonly groups: readonly (readonly number[])[];
 }
 
 export function countGuardSums({ design }: CategoricalDesign): number {
@@ -38,10 +40,11 @@ export function countGuardWords({ design, outcome: { levels } }: CategoricalDesi
 
 /** @throws AlthingError `study.disclosive`, `study.outcome`, `study.empty_level`, and as {@link guardErrorClusters} */
 export function* guardLevels(
-	{ design, outcome, countParameters }: CategoricalDesign,
+	model: CategoricalDesign,
 	setting: StudySetting,
 	weights: RowWeights | undefined,
 ): Steps<ExactSum, GuardedLevels> {
+	const { design, outcome, countParameters } = model;
 	const byLevel = partitionByLevel(outcome);
 	const local = (frame: Frame) => {
 		const records = new Float64Array(byLevel.parts);
@@ -58,11 +61,15 @@ export function* guardLevels(
 	refuseFewEvents(outcome, parameters, unitsTogether(units.slice(1), setting.hasPersons));
 
 	const data = yield* guardErrorClusters(guarded, options, undefined, parameters);
-	yield* refuseSmallCells(data, outcome);
+	const levelRecords = levels.map((level) => data.extra[level]!);
+	const { needsRobust, isRobust } = errorsOf(model, design, setting, weights);
+	const isWeighted = needsRobust || isRobust || design.weights !== undefined;
+	const groups = yield* guardCells(data, model, { levels, levelRecords, isWeighted });
 	return {
 		...data,
 		levels,
-		levelRecords: levels.map((level) => data.extra[level]!),
+		levelRecords,
+		groups,
 		warnings: [...data.warnings, ...warnOfUnusedLevels(outcome, levels)],
 	};
 }
@@ -111,56 +118,4 @@ function refuseFewEvents({ name }: Outcome, parameters: number, events: number):
 		if (!hasCode(error, "study.disclosive")) throw error;
 		throw categoricalFindings.refuse("study.disclosive/outcome_parameters", { outcome: name, parameters });
 	}
-}
-
-/** Applies the rules for levels and rare values within each level of the outcome. */
-function* refuseSmallCells(data: Guarded, { name, levels }: Outcome): Steps<ExactSum, void> {
-	const { design, smallestCell } = data;
-	const variables = listVariables(design).map((one, j) => ({ ...one, ...data.terms[j + 1]! }));
-	if (variables.length === 0) return;
-
-	const numbers = variables.filter(({ isIndicator, spread }) => !isIndicator && spread > 0);
-	const twoValued = yield* findTwoValued(numbers, data);
-	const partitions: Omit<Partition, "refuse">[] = [
-		...factorPartitions(design),
-		...variables.map(nonzeroPartition),
-		...twoValued.map(({ name: subject, at, mean }) => ({
-			subject,
-			parts: 2,
-			partOf: (frame: Frame, row: number) => Number(at(frame, row) > mean),
-		})),
-	];
-	const crossed = partitions.map(({ subject, parts, partOf }) => ({
-		subject,
-		parts: parts * levels.length,
-		// The part -1, which is none, stays negative.
-		partOf: (frame: Frame, row: number) => partOf(frame, row) * levels.length + frame.y[row]!,
-	}));
-	const local = (table: StudyTable) =>
-		Float64Array.from(crossed.flatMap((one) => [...unitsByPart(data.frameOf(table), one)]));
-	const length = crossed.reduce((sum, { parts }) => sum + parts, 0);
-	const totals = yield { name: "outcome cells", length, span: "counts", local };
-
-	let start = 0;
-	for (const { subject, parts } of crossed) {
-		const cells = totals.subarray(start, start + parts);
-		start += parts;
-		const small = levels.filter((_, level) =>
-			cells.some((units, cell) => cell % levels.length === level && isSmall(units, smallestCell)),
-		);
-		if (small.length > 0)
-			throw categoricalFindings.refuse("study.disclosive/outcome_cells", {
-				subject,
-				outcome: name,
-				levels: small,
-				smallestCell,
-			});
-	}
-}
-
-/** Returns the design's columns after the intercept. */
-function listVariables({ terms }: Design) {
-	return terms
-		.map((term, j) => ({ ...term, at: ({ x }: Frame, row: number) => x[row * terms.length + j]! }))
-		.slice(1);
 }

@@ -72,7 +72,7 @@ export function listRevealed(spec: CategoricalKeys, setting: StudySetting, steps
 		...guardsReveal(spec, setting),
 		"the numbers of records and persons in each level of the outcome, even a small one that stops the fit, and with weights each level's total weight",
 		"for each numeric term, the sum of its values above its mean, which shows whether it has only two values",
-		"within each level of the outcome, the numbers of records or persons with each level or combination of levels of the terms, with a value other than 0 in each term, and with each value of a term that has two, even a small one that stops the fit",
+		"within each level of the outcome, the numbers of records or persons with each level or combination of levels of the terms, with a value other than 0 in each term, and with each value of a term that has two, however small",
 		`at every step of the fit, how well it fits (the deviance), ${steps}. These can give the count of every pair of the terms' levels, however small`,
 		"with robust errors, the products of any two terms weighted by the records' or persons' residuals, which can give those counts within each level of the outcome",
 		"possibly the values of a single record that dominates these sums, such as an extreme outlier or the only one with some combination of levels",

@@ -7,6 +7,7 @@ import {
 	findOutcomeReference,
 	type Outcome,
 } from "../categorical/design.ts";
+import { categoricalFindings } from "../categorical/findings.ts";
 import { type CategoricalModel, fitLevels, planFit } from "../categorical/fit.ts";
 import type { CategoricalFit } from "../categorical/result.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
@@ -16,6 +17,7 @@ import { type Factor, withLevels } from "../formula/factors.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { CUT_FUNCTIONS } from "../formula/spellings.ts";
 import { isCall } from "../formula/syntax.ts";
+import { isExposedByFit, isExposedByTest } from "./exposure.ts";
 import type { OrdinalSpec } from "./keys.ts";
 import { buildOrdinalLikelihood } from "./likelihood.ts";
 import { countTestWords, type ProportionalOdds, testProportionalOdds } from "./oddsTest.ts";
@@ -44,7 +46,7 @@ export function buildOrdinalModel(spec: OrdinalSpec, setting: StudySetting): Cat
 		orderLevels(factor, spec),
 		(levels, columns) => levels + columns - 2,
 	);
-	return { ...design, buildLikelihood: buildOrdinalLikelihood };
+	return { ...design, buildLikelihood: buildOrdinalLikelihood, exposesGroup: isExposedByFit };
 }
 
 /** A schema often lists a category's values alphabetically, so their order there says nothing. */
@@ -84,14 +86,20 @@ export function exactOrdinal(spec: OrdinalSpec, setting: StudySetting): ExactAna
 			const { fit, data, solution } = yield* fitLevels(model, spec, setting, weights);
 			// The test treats every record and unit of weight as independent.
 			const isTested = mayTest && fit.errors === "model";
-			const tests = isTested ? yield* pastGuards(testProportionalOdds(data, solution.beta)) : {};
+			const { smallestCell } = data;
+			const isWithheld = isTested && data.groups.some((units) => isExposedByTest(units, smallestCell));
+			const tests =
+				isTested && !isWithheld ? yield* pastGuards(testProportionalOdds(data, solution.beta)) : {};
+			const warnings = isWithheld
+				? [...fit.warnings, categoricalFindings.create("study.no_odds_test", { smallestCell })]
+				: fit.warnings;
 
 			const columns = data.design.terms.slice(1).map(({ expression }) => expression);
 			const coefficients = [
 				...fit.coefficients.slice(0, columns.length),
 				...fit.coefficients.slice(columns.length).map(({ ratio: _, ...threshold }) => threshold),
 			];
-			return { kind: "ordinal", ...fit, coefficients, predictor: { columns }, ...tests };
+			return { kind: "ordinal", ...fit, coefficients, predictor: { columns }, ...tests, warnings };
 		},
 	};
 }

@@ -56,7 +56,7 @@ export function unitsByPart<Rows extends Pick<Frame, "unitStarts">>(
 }
 
 /** Returns each factor's levels, in the design's order, and then the cells of each interaction of factors. */
-export function factorPartitions({ factors, terms }: Design): Partition[] {
+export function factorPartitions({ factors, terms }: Design): (Partition & { readonly factors: number[] })[] {
 	const crossed = terms
 		.map(({ levels }) => levels.map(({ factor }) => factor))
 		.filter((set) => set.length > 1);
@@ -65,6 +65,7 @@ export function factorPartitions({ factors, terms }: Design): Partition[] {
 		const subject = set.map((f) => factors[f]!.name).join(":");
 		return {
 			subject,
+			factors: set,
 			parts: set.reduce((cells, f) => cells * factors[f]!.levels.length, 1),
 			refuse: (smallestCell, units) =>
 				set.length === 1

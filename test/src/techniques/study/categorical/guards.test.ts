@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { checkAnyJob } from "../../../../../src/catalog/specification.ts";
 import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
+import { isExposedByFit } from "../../../../../src/techniques/study/ordinal/exposure.ts";
 import type { OrdinalFit } from "../../../../../src/techniques/study/ordinal/ordinal.ts";
 import { studies } from "../../../../../src/techniques/study/technique.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
@@ -49,24 +50,37 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 		["the reference level", (isRare) => (isRare ? "a" : "b")],
 		["a no", (isRare) => Number(!isRare)],
 		["one of a number's two values", (isRare) => (isRare ? 3 : 7)],
-		["a number's values other than 0", (isRare, index) => (isRare ? 1 + index : 0)],
-	])("needs 10 records with %s in each level", (_, makeValue) => {
+	])("needs 10 records with %s in each level, if their other values would follow", (_, makeValue) => {
 		const rows = (rare: number) =>
 			makeRows((y, index) => ({ g: makeValue(index < (y === "severe" ? rare : 30), index) }));
-		expect(refuse(rows(10), "x + g")).toBeUndefined();
-		expect(refuse(rows(9), "x + g")).toMatchObject({
+		expect(refuse(rows(10), "x * g")).toBeUndefined();
+		expect(refuse(rows(9), "x + g")).toBeUndefined();
+		expect(refuse(rows(9), "x * g")).toMatchObject({
 			code: "study.disclosive",
 			facts: { variant: "outcome_cells", subject: "g", levels: ["severe"] },
 		});
 	});
 
+	it("needs 10 records with a number's values other than 0 in each level", () => {
+		const rows = (rare: number) =>
+			makeRows((y, index) => ({ g: index < (y === "severe" ? rare : 30) ? 1 + index : 0 }));
+		expect(refuse(rows(10), "x + g")).toBeUndefined();
+		expect(refuse(rows(9), "x + g")?.facts).toMatchObject({ subject: "g", levels: ["severe"] });
+	});
+
+	it.each([{ weights: "w" }, { errors: "robust" }])("allows no small cell with %o", (keys) => {
+		const rows = makeRows((y, index) => ({ g: Number(index < (y === "severe" ? 9 : 30)), w: 1 + index }));
+		const refusal = refusalOf(() => publish(rows, { ...spec("x + g"), ...keys }));
+		expect(refusal?.facts.variant).toBe("outcome_cells");
+	});
+
 	it("guards the cells of interacting factors", () => {
 		const rows = makeRows((y, index) => ({
-			g: index < (y === "mild" ? 18 : 30) ? "a" : "b",
+			g: index < (y === "severe" ? 18 : 30) ? "a" : "b",
 			h: index % 2 ? "a" : "b",
 		}));
-		expect(refuse(rows, "g + h")).toBeUndefined();
-		expect(refuse(rows, "g * h")?.facts).toMatchObject({ subject: "g:h", levels: ["mild"] });
+		expect(refuse(rows, "g * h + g * x")).toBeUndefined();
+		expect(refuse(rows, "g * h * x")?.facts).toMatchObject({ subject: "g:h", levels: ["severe"] });
 	});
 
 	it("refuses a rare level of a term before it counts that level's outcomes", () => {
@@ -181,6 +195,56 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 		expect(await tryBeside({ ...fit, where: "age > 50" })).toEqual([]);
 		expect(await tryBeside({ ...fit, where: "age > 21" })).not.toEqual([]);
 		expect(await tryBeside({ ...fit, formula: "tgrade ~ I(age * (age > 21)) + horTh" })).not.toEqual([]);
+	});
+});
+
+describe("a small cell of a factor that does not interact", { tags: ["slow"] }, () => {
+	/** The group `g` has so many of each level's records. */
+	const makeCells = (cells: number[]) =>
+		makeRows((y, index) => ({ g: Number(index < cells[ORDER.indexOf(y)]!) }));
+	const ordinal = (terms: string) => ({ kind: "ordinal", formula: `y ~ ${terms}`, order: ORDER });
+
+	it("leaves the sums of a multinomial model as they are, if its record trades outcomes with another", () => {
+		const rows = makeCells([30, 30, 1]);
+		// Two trades, one in each group, whose differences in x cancel.
+		const find = (y: string, g: number, x: number) =>
+			rows.findIndex((row) => row.y === y && row.g === g && row.x === x);
+		const traded = rows.map((row) => ({ ...row }));
+		for (const [one, other] of [
+			[find("severe", 1, 10), find("mild", 1, 13)],
+			[find("severe", 0, 28), find("mild", 0, 25)],
+		] as const)
+			[traded[one]!.y, traded[other]!.y] = [rows[other]!.y!, rows[one]!.y!];
+
+		const [before, after] = [rows, traded].map((own) =>
+			publish(own, { kind: "multinomial", formula: "y ~ x + g" }).totals.flatMap((total) => [...total]),
+		);
+		expect(after).toEqual(before!.map((total) => expect.closeTo(total, 6)));
+	});
+
+	it.each([
+		["all but one level", [4, 30, 5], [5, 30, 5]],
+		["a level whose weight differs from the others' equal ones", [30, 9, 30], [30, 10, 30]],
+	])("refuses an ordinal model if it is in %s", (_, refused, fitted) => {
+		const refuse = (cells: number[], terms = "x + g") =>
+			refusalOf(() => publish(makeCells(cells), ordinal(terms)));
+		expect(refuse(refused)?.facts.variant).toBe("outcome_cells");
+		expect(refuse(refused, "g")).toBeUndefined();
+		expect(refuse(fitted)).toBeUndefined();
+	});
+
+	it("refuses an ordinal model if it is in two neighboring levels", () => {
+		const levelRecords = [100, 200, 400, 300];
+		expect(isExposedByFit([30, 30, 5, 4], levelRecords, 10)).toBe(true);
+		expect(isExposedByFit([30, 30, 5, 5], levelRecords, 10)).toBe(false);
+	});
+
+	it("withholds the test of proportional odds, whose sums minus the fit's would be the cell's", () => {
+		const fitWith = (severe: number) =>
+			publish<OrdinalFit>(makeCells([30, 30, severe]), ordinal("x + g")).result;
+		expect(fitWith(10)).toMatchObject({ warnings: [], proportionalOdds: expect.anything() });
+		expect(fitWith(9).warnings).toMatchObject([{ code: "study.no_odds_test" }]);
+		expect(fitWith(9)).not.toHaveProperty("proportionalOdds");
 	});
 });
 

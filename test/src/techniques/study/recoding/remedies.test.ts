@@ -66,7 +66,7 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 		],
 		[
 			"outcome_cells",
-			{ kind: "multinomial", formula: "route ~ died + I(age > 87)", where: COMMON },
+			{ kind: "multinomial", formula: "route ~ died + I(age > 87)", where: COMMON, errors: "robust" },
 			{ formula: "route ~ died" },
 		],
 		["outcome_levels", { kind: "ordinal", formula: "cut(days, c(0, 300, 600, 900)) ~ age + months" }, {}],
