@@ -280,7 +280,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 		name: "Exact studies",
 		isDefault: false,
 		duty: "Have no noise. Their guards and trials refuse sums that single out few records.",
-		paths: ["src/techniques/study/", ...under("src/statistics/", "eigen fisher semidefinite")],
+		paths: ["src/techniques/study/", ...under("src/statistics/", "countWhile eigen fisher semidefinite")],
 	},
 	{
 		name: "Boosted splines",

@@ -2,6 +2,7 @@
  * Fisher's exact test of an r × c table (Freeman and Halton, 1951). The columns are divided into two halves. For each
  * way to divide the row totals between them, it lists both halves' tables, and pairs them by a binary search.
  */
+import { countWhile } from "./countWhile.ts";
 import { exp } from "./elementary.ts";
 import { logGamma } from "./gamma.ts";
 import { sumOf } from "./sumOf.ts";
@@ -82,13 +83,8 @@ function sumPairs(one: readonly number[], other: readonly number[], limit: numbe
 
 	let sum = 0;
 	for (const weight of many) {
-		let [low, high] = [0, sorted.length];
-		while (low < high) {
-			const middle = (low + high) >>> 1;
-			if (weight + sorted[middle]! <= limit) low = middle + 1;
-			else high = middle;
-		}
-		if (low > 0) sum += cumulative[low]! * exp(constant + weight + largest);
+		const pairs = countWhile(sorted.length, (at) => weight + sorted[at]! <= limit);
+		if (pairs > 0) sum += cumulative[pairs]! * exp(constant + weight + largest);
 	}
 	return sum;
 }

@@ -1,8 +1,8 @@
 /** Gives any kind of analysis the keys `where` and `onePerPerson`, and a cohort flow. */
 
-import type { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { isSameValue } from "../../../data/schemaDifferences.ts";
+import { extendKeys } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, NoisedSum, PrivateAnalysis, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import { alongside, overView } from "../contract/composition.ts";
@@ -31,10 +31,9 @@ export function withCohort(kind: AnalysisKind): KindWithCohort {
 		const needs = kind.needs?.(spec, setting) ?? columns.map(valueIn);
 		return { setting, columns, needs, selection: selectionOf(spec, setting, columns) };
 	};
-	const keys = (kind.keys as unknown as z.ZodObject).safeExtend(selectionKeys);
 	return {
 		...kind,
-		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as AnalysisKind["keys"],
+		keys: extendKeys(kind.keys, selectionKeys),
 		cohort: cohortOf,
 		resolved: (spec, setting) => withCanonicalWhere(kind.resolved?.(spec, setting) ?? spec, setting),
 		columns(spec, setting) {

@@ -1,5 +1,7 @@
 /** Derives the further models of an analysis from its formula. They depend on public facts only. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findColumn, SITE } from "../formula/columns.ts";
 import { parseExpression } from "../formula/parse.ts";
@@ -71,20 +73,18 @@ export function planFurtherModels<Spec extends ComparedSpec>(
 	};
 }
 
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
-}
-
 function checkModel(spec: ComparedSpec, key: string, design: Design, setting: StudySetting): void {
 	for (const [other, reason] of Object.entries(OBSTACLES))
 		if (Reflect.get(spec, other))
-			throw invalid(`\`${key}\` cannot be used with \`${other}\`, because ${reason}. Remove one of the two.`);
+			throw refuseJob(
+				`\`${key}\` cannot be used with \`${other}\`, because ${reason}. Remove one of the two.`,
+			);
 	if (!design.hasIntercept && design.time === undefined)
-		throw invalid(
+		throw refuseJob(
 			`\`${key}\` needs a model with an intercept. Remove the \`0 +\` or \`- 1\` from the formula.`,
 		);
 	if (spec.crude && spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
-		throw invalid(
+		throw refuseJob(
 			"Propensity weights adjust every model, so none would be crude. Remove `crude`, and add an analysis without the weights.",
 		);
 }
@@ -132,12 +132,12 @@ function planSubgroups<Spec>(
 	checkEffect(effect, design);
 
 	const terms = subgroups.by.map((text) => readTerm(text, setting));
-	if (new Set(terms).size < terms.length) throw invalid("List each entry of `subgroups.by` once.");
+	if (new Set(terms).size < terms.length) throw refuseJob("List each entry of `subgroups.by` once.");
 	return terms.map((term) => {
-		const model = withinKey(term, () => build(term, { formula: `${formula} + ${effect} * ${term}` }));
+		const model = reportUnderEntry(term, () => build(term, { formula: `${formula} + ${effect} * ${term}` }));
 		const levels = findLevels(model.design, term, setting);
 		if (levels === undefined)
-			throw invalid(
+			throw refuseJob(
 				`subgroups.by: ${term} does not divide the records into levels. Name a category or a yes-no column, or write a factor such as factor(grade) or I(age >= 65).`,
 			);
 		checkColumns(term, effect, model.design);
@@ -156,15 +156,15 @@ function readTerm(text: string, setting: StudySetting): string {
 	const column = findColumn(setting, text);
 	const term = column
 		? quotedName(column.name)
-		: withinKey(text, () => textOf(parseExpression(text, "formula")));
+		: reportUnderEntry(text, () => textOf(parseExpression(text, "formula")));
 	if (term !== SITE) return term;
-	throw invalid(
+	throw refuseJob(
 		"`subgroups` cannot use site(). To compare an effect between organizations, use `kind: meta_analysis`.",
 	);
 }
 
 /** Says which entry of `subgroups` a formula's error is about. */
-function withinKey<Value>(entry: string, compute: () => Value): Value {
+function reportUnderEntry<Value>(entry: string, compute: () => Value): Value {
 	try {
 		return compute();
 	} catch (cause) {
@@ -176,16 +176,16 @@ function withinKey<Value>(entry: string, compute: () => Value): Value {
 function checkEffect(effect: string, design: Design): void {
 	const main = listMainTerms(design);
 	if (!main.includes(effect))
-		throw invalid(`subgroups.effect: the formula has no term ${effect}. ${choicesFor(effect, main)}`);
+		throw refuseJob(`subgroups.effect: the formula has no term ${effect}. ${choicesFor(effect, main)}`);
 	if (isCall(parseExpression(effect, "formula"), "ns"))
-		throw invalid("subgroups.effect: a spline has no single effect. Name a factor or a linear term.");
+		throw refuseJob("subgroups.effect: a spline has no single effect. Name a factor or a linear term.");
 
 	const columns = findTerm(design, effect).columns;
 	const other = design.terms.find(
 		(one) => one.label !== effect && one.columns.some((name) => columns.includes(name)),
 	);
 	if (other !== undefined)
-		throw invalid(
+		throw refuseJob(
 			`subgroups.effect: ${effect} has no single effect, because the formula also has ${other.label}. Remove that term.`,
 		);
 }
@@ -193,12 +193,12 @@ function checkEffect(effect: string, design: Design): void {
 function checkColumns(term: string, effect: string, design: Design): void {
 	const { columns } = findTerm(design, term);
 	if (columns.some((name) => findTerm(design, effect).columns.includes(name)))
-		throw invalid(`subgroups.by: ${term} is computed from the effect ${effect}. Remove it.`);
+		throw refuseJob(`subgroups.by: ${term} is computed from the effect ${effect}. Remove it.`);
 	const grouped = columns.find((name) =>
 		[...design.strataColumns, design.grouping, design.errorClusters].includes(name),
 	);
 	if (grouped !== undefined)
-		throw invalid(
+		throw refuseJob(
 			`subgroups.by: the formula has strata or clusters of ${grouped}, so it cannot also be a term. Remove one of the two, or fit each subgroup with \`where\`.`,
 		);
 }

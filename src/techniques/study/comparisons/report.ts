@@ -78,12 +78,11 @@ function listRows({ crude = [], levelCounts = [], subgroups, ratio }: ComparedFi
 		levels.map(
 			({ level, records, events }): TidyRow => ({ quantity, group: term, level, estimate: records, events }),
 		);
-	const rename = (quantity: string, rows: readonly TidyRow[]) => rows.map((row) => ({ ...row, quantity }));
 
 	return [
 		...crude.flatMap(({ term, coefficients, test }) => [
 			...listEffects("crude", coefficients),
-			...rename("crudeTest", testRows(test, term)),
+			...testRows(test, term, "crudeTest"),
 		]),
 		...levelCounts.flatMap((one) => listCounts("levelRecords", one)),
 		...(subgroups?.by ?? []).flatMap((one) => [
@@ -91,7 +90,7 @@ function listRows({ crude = [], levelCounts = [], subgroups, ratio }: ComparedFi
 			...one.levels.flatMap(({ level, coefficients }) =>
 				listEffects("subgroup", coefficients, { group: one.term, level }),
 			),
-			...rename("interactionTest", testRows(one.interaction, subgroups!.effect)).map((row) => ({
+			...testRows(one.interaction, subgroups!.effect, "interactionTest").map((row) => ({
 				...row,
 				group: one.term,
 			})),

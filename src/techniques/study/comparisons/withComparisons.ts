@@ -1,7 +1,7 @@
 /** Gives a kind of regression the keys `crude`, `levelCounts` and `subgroups`. README.md has the method. */
-import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+
 import { sumOf } from "../../../statistics/sumOf.ts";
+import { extendKeys, refuseExactKey } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
@@ -28,11 +28,10 @@ export function withComparisons<Spec extends ComparedSpec, Result extends Analys
 	kind: AnalysisKind<Spec, Result>,
 	buildDesign: BuildDesign<Spec>,
 ): AnalysisKind<Spec & Comparing, Result> {
-	const keys = (kind.keys as unknown as z.ZodObject).safeExtend(comparisonKeys);
 	const plan = (spec: Spec, setting: StudySetting) => planFurtherModels(spec, setting, buildDesign);
 	return {
 		...kind,
-		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,
+		keys: extendKeys(kind.keys, comparisonKeys),
 		columns(spec, setting) {
 			const added = plan(spec, setting).subgroups.flatMap((model) => kind.columns(model.spec, setting));
 			return [...new Set([...kind.columns(spec, setting), ...added])];
@@ -44,10 +43,7 @@ export function withComparisons<Spec extends ComparedSpec, Result extends Analys
 		private(spec, setting, bounds) {
 			const key = findComparisonKey(spec);
 			if (key === undefined) return kind.private!(spec, setting, bounds);
-			throw new AlthingError(
-				"job.invalid",
-				`\`${key}\` has no differentially private form. Remove it, or set privacy.mechanism to none.`,
-			);
+			throw refuseExactKey(key);
 		},
 		reveals(spec, setting) {
 			const own = kind.reveals(spec, setting);

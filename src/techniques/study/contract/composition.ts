@@ -65,6 +65,14 @@ export function* afterScans<Result>(
  * @param scope keeps their lasting scans apart from those of the analysis's other calls
  * @throws whatever the first of them throws
  */
+export function together<First, Second>(
+	pair: readonly [Steps<ExactSum, First>, Steps<ExactSum, Second>],
+	scope?: string,
+): Steps<ExactSum, [First, Second]>;
+export function together<Result>(
+	all: readonly Steps<ExactSum, Result>[],
+	scope?: string,
+): Steps<ExactSum, Result[]>;
 export function* together<Result>(
 	all: readonly Steps<ExactSum, Result>[],
 	scope = "",

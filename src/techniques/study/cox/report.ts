@@ -10,9 +10,7 @@ export const coxReport: KindReport<CoxFit> = {
 		...fitRows(fit),
 		...eventRows(fit.eventLevel),
 		...(fit.competing ?? []).map((level) => ({ quantity: "competingEvent", level })),
-		...(fit.split?.terms ?? []).flatMap(({ term, test }) =>
-			testRows(test, term).map((row) => ({ ...row, quantity: "equalPeriodsTest" })),
-		),
+		...(fit.split?.terms ?? []).flatMap(({ term, test }) => testRows(test, term, "equalPeriodsTest")),
 	],
 	figures: forestFigures,
 };

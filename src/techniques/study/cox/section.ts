@@ -15,9 +15,10 @@ import {
 } from "../presentation/fitSection.ts";
 import { listModelEvents } from "../presentation/groupCounts.ts";
 import { listLateEventWarnings } from "../presentation/lateEvents.ts";
-import { fixed, pText, testText } from "../presentation/numbers.ts";
+import { testText } from "../presentation/numbers.ts";
 import { diagnoseRidge } from "../presentation/ridgeWarning.ts";
 import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
+import { testCells } from "../presentation/termSection.ts";
 import { namePeriods } from "../survival/splitFollowUp.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 
@@ -80,9 +81,7 @@ function describeAdditions({ competing, split }: CoxFit): string[] {
 }
 
 function tabulateChanges({ split }: CoxFit): PrintedTable[] {
-	const rows = (split?.terms ?? []).flatMap(({ term, test }) =>
-		test ? [[term, fixed(test.statistic, 2), test.degreesOfFreedom.join(", "), pText(test.pValue)]] : [],
-	);
+	const rows = (split?.terms ?? []).flatMap(({ term, test }) => (test ? [testCells(term, test)] : []));
 	const title = "Wald tests of equal hazard ratios in all periods";
 	return rows.length === 0 ? [] : [{ title, columns: ["Term", "Statistic", "df", "p"], rows }];
 }

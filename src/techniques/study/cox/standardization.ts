@@ -1,5 +1,5 @@
 /** How a Cox model is standardized. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { CoxFit } from "../contract/answer.ts";
 import { averageCox, OWN_VALUES } from "../risks/coxAverages.ts";
 import type { Averaging } from "../risks/withStandardization.ts";
@@ -8,19 +8,18 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 
 export const coxAveraging: Averaging<CoxSpec, CoxFit> = {
 	buildDesign(spec, setting) {
-		const invalid = (message: string) => new AlthingError("job.invalid", message);
 		if (spec.competing !== undefined || spec.splitAt !== undefined)
-			throw invalid(
+			throw refuseJob(
 				`\`standardize\` cannot be combined with \`${spec.competing ? "competing" : "splitAt"}\`. Remove one of the two.`,
 			);
 		if (spec.times === undefined)
-			throw invalid(
+			throw refuseJob(
 				"`standardize` needs the times at which to compare the risks. Add them, as in `times: [365]`.",
 			);
 
 		const design = coxDesignOf(spec, setting);
 		if (design.start === undefined) return design;
-		throw invalid(
+		throw refuseJob(
 			"`standardize` cannot be combined with Surv(start, stop, event), whose rows are not followed from time 0. Remove one of the two.",
 		);
 	},

@@ -5,7 +5,7 @@ import type { AnalysisKind } from "../contract/kind.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { sharedPart } from "../mixed/clusteredGlm.ts";
 import { hasComponents, listBars } from "../mixed/clusterTerm.ts";
-import { componentsReveal, effectsReveal } from "../mixed/componentDisclosures.ts";
+import { describeComponentSums, describeEffectSums } from "../mixed/componentDisclosures.ts";
 import { buildMixedModel } from "../mixed/mixedModel.ts";
 import { buildMixedDesign } from "../mixed/randomDesign.ts";
 import { glmReveals } from "../regression/fitDisclosures.ts";
@@ -29,9 +29,9 @@ export function withComponents(kind: GlmKind): GlmKind {
 				: kind.summed(spec, setting),
 		reveals: (spec, setting) => [
 			...(hasComponents(spec.formula)
-				? [...glmReveals(sharedPart(spec), setting), ...componentsReveal(spec.formula, setting)]
+				? [...glmReveals(sharedPart(spec), setting), ...describeComponentSums(spec.formula, setting)]
 				: kind.reveals(spec, setting)),
-			...effectsReveal(spec, setting),
+			...describeEffectSums(spec, setting),
 		],
 		exact(spec, setting) {
 			checkEffectsKey(spec);

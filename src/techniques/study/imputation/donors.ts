@@ -3,6 +3,7 @@
  * the residual of a record with a similar one, which keeps skewness and unequal variances. Copying that record's value
  * instead would pull every prediction toward the donors', and columns that predict each other multiply this error.
  */
+import { countWhile } from "../../../statistics/countWhile.ts";
 import type { Draws } from "./draws.ts";
 
 const NEIGHBORS = 10;
@@ -37,15 +38,4 @@ export class Donors {
 		const end = countWhile(predictions.length, (other) => predictions[other]! <= chosen);
 		return this.#rows[first + draws.index(end - first)]!;
 	}
-}
-
-/** Returns the first index below `length` at which `holds` fails, or `length`. It must fail at all later ones too. */
-function countWhile(length: number, holds: (index: number) => boolean): number {
-	let [low, high] = [0, length];
-	while (low < high) {
-		const middle = (low + high) >>> 1;
-		if (holds(middle)) low = middle + 1;
-		else high = middle;
-	}
-	return low;
 }

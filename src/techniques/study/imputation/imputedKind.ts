@@ -1,8 +1,7 @@
 /** Gives a kind of regression the key `impute`. README.md has the method. */
 
-import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf } from "../cohort/needs.ts";
+import { extendKeys, refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, Fit, FittedBaseline, Pearson } from "../contract/answer.ts";
 import { cachedView, overView } from "../contract/composition.ts";
@@ -59,10 +58,9 @@ export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>
 	kind: AnalysisKind<Spec, Result>,
 	designOf: (spec: Spec, setting: StudySetting) => Design,
 ): AnalysisKind<Spec & Imputing, Result> {
-	const keys = (kind.keys as unknown as z.ZodObject).safeExtend({ impute: imputeKey.optional() });
 	return {
 		...kind,
-		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,
+		keys: extendKeys(kind.keys, { impute: imputeKey.optional() }),
 		needs(spec, setting) {
 			const needs = kind.needs!(spec, setting);
 			if (!spec.impute) return needs;
@@ -81,7 +79,7 @@ export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>
 		},
 		private(spec, setting, bounds) {
 			if (!spec.impute) return kind.private!(spec, setting, bounds);
-			throw invalid("A differentially private study cannot impute. Remove `impute`, or use exact mode.");
+			throw refuseJob("A differentially private study cannot impute. Remove `impute`, or use exact mode.");
 		},
 		reveals(spec, setting) {
 			const imputing = imputingOf(spec);
@@ -91,25 +89,21 @@ export function withImputation<Spec extends AnalysisSpec, Result extends AnyFit>
 	};
 }
 
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
-}
-
 function subjectOf(
 	spec: AnalysisSpec & Imputing & Pick<DesignOptions, "horizon">,
 	design: Design,
 	setting: StudySetting,
 ): Subject {
 	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
-		throw invalid(
+		throw refuseJob(
 			"Propensity weights come from complete records, so they cannot be used with `impute`. Remove one of the two.",
 		);
 	if (design.start !== undefined)
-		throw invalid(
+		throw refuseJob(
 			"Each of a person's intervals would get another imputed value. Remove `impute` or the start time.",
 		);
 	if ("proportionalHazardsTest" in spec && spec.proportionalHazardsTest)
-		throw invalid(
+		throw refuseJob(
 			"The proportional-hazards test has no pooled form. Run it in an analysis without `impute`.",
 		);
 
@@ -117,8 +111,8 @@ function subjectOf(
 	const auxiliary = imputingOf(spec)!.auxiliary.map((name) => columnOf(setting, name).name);
 	const repeated = auxiliary.find((name) => design.columns.includes(name));
 	if (repeated !== undefined)
-		throw invalid(`The model already has "${repeated}". Remove it from \`impute.auxiliary\`.`);
-	if (own.size === 0) throw invalid("The model has no column to impute. Remove `impute`.");
+		throw refuseJob(`The model already has "${repeated}". Remove it from \`impute.auxiliary\`.`);
+	if (own.size === 0) throw refuseJob("The model has no column to impute. Remove `impute`.");
 
 	const factors = needsOf(design, setting).flatMap(({ subject, isGrouping }) =>
 		isGrouping ? [subject] : [],

@@ -47,13 +47,13 @@ export function translateMarked(job: StudyJob, own: DatasetSchema | undefined): 
 	for (const column of derive) {
 		const setting = MARKED.test(column.expression) ? findSetting() : undefined;
 		translated.push(
-			setting ? underKey(`data.derive.${column.name}`, () => translateColumn(column, setting)) : column,
+			setting ? reportUnderKey(`data.derive.${column.name}`, () => translateColumn(column, setting)) : column,
 		);
 	}
 
 	const setting = findSetting();
 	const translate = (key: string, text: string) =>
-		MARKED.test(text) ? underKey(key, () => translateCondition(text, setting)) : text;
+		MARKED.test(text) ? reportUnderKey(key, () => translateCondition(text, setting)) : text;
 	return {
 		...job,
 		data: {
@@ -69,7 +69,7 @@ export function translateMarked(job: StudyJob, own: DatasetSchema | undefined): 
 	};
 }
 
-function underKey<Result>(key: string, action: () => Result): Result {
+function reportUnderKey<Result>(key: string, action: () => Result): Result {
 	try {
 		return action();
 	} catch (cause) {

@@ -1,6 +1,7 @@
 /** The analysis `kaplan_meier`. */
-import { AlthingError } from "../../../../crypto/error.ts";
+
 import { levelIn, valueIn, weightIn } from "../cohort/needs.ts";
+import { refuseExactKey } from "../contract/addedKeys.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { AnalysisKind, Need, SumsItem } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -32,10 +33,7 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	exact: exactKaplanMeier,
 	private(spec, setting, bounds) {
 		if (spec.restrictedMean === undefined) return privateKaplanMeier(spec, setting, bounds);
-		throw new AlthingError(
-			"job.invalid",
-			"`restrictedMean` has no differentially private form. Remove it, or set privacy.mechanism to none.",
-		);
+		throw refuseExactKey("restrictedMean");
 	},
 	findings: curveFindings,
 	foresee: foreseeKaplanMeier,

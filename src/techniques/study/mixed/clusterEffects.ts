@@ -3,12 +3,14 @@
  * listed levels of a column. A level's modes obey one linear equation for each term that is constant within its clusters.
  * A hidden mode could follow from the others, so one small cluster withholds them all.
  */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { multiplyVector } from "../../../statistics/matrices.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { ClusterEffects, GlmFit } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
+import { splitByLengths } from "../contract/lists.ts";
 import { raiseMaximum, type Scans, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
@@ -189,13 +191,11 @@ export function sumLinearEffects(
 	return sumEffects(model, reported, setting, ({ blocks }) => {
 		const depth = levels.findIndex((level) => level.blocks === blocks);
 		const first = depth === 0 ? 0 : levels[0]!.blocks.length;
-		const toOwnScale = (modes: Float64Array) => {
-			let end = 0;
-			return blocks.flatMap(({ length }, block) => {
-				end += length;
-				return [...multiplyVector(coordinates[first + block]!.toOwnScale, modes.subarray(end - length, end))];
-			});
-		};
+		const lengths = blocks.map(({ length }) => length);
+		const toOwnScale = (modes: Float64Array) =>
+			splitByLengths(modes, lengths).flatMap((own, block) => [
+				...multiplyVector(coordinates[first + block]!.toOwnScale, own),
+			]);
 		function* find(): Scans<number[][]> {
 			const found: number[][] = [];
 			for (const { products, index, parts } of yield* sumOuterClusters(sums)) {

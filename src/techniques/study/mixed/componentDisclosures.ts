@@ -15,7 +15,7 @@ interface Model {
 const TOTALS = "totals of the outcome and of every term";
 const SLOPE_TOTALS = `${TOTALS}, and of their products with each slope's column`;
 
-export function componentsReveal(formula: string, setting: StudySetting): string[] {
+export function describeComponentSums(formula: string, setting: StudySetting): string[] {
 	const levels = readLevels(formula, setting);
 	const [one, other] = levels.map(({ grouping }) => grouping.name);
 	return [
@@ -56,7 +56,7 @@ function listReported(model: Model, setting: StudySetting): Grouping[] {
 		.filter((grouping) => reportsEffects(grouping, model));
 }
 
-export function effectsReveal(model: Model, setting: StudySetting): string[] {
+export function describeEffectSums(model: Model, setting: StudySetting): string[] {
 	return listReported(model, setting).map((grouping) => {
 		const whose =
 			grouping.columns.length === 0

@@ -1,8 +1,10 @@
 /** The guards of random slopes and nested levels, which take one sum of counts. README.md gives their reasons. */
+
 import { MAX_CLUSTERS } from "../../../data/features/clusterColumns.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
+import { splitByLengths } from "../contract/lists.ts";
 import { type Scans, sumOverBlocks, valuesFrom } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
 import { adviseRefusal, createRefusal } from "../findings/shared.ts";
@@ -35,7 +37,7 @@ export function countGuardValues(effects: number): number {
  * Returns the levels with the inner one first, and with the outer one's factors in its grouping.
  * @throws AlthingError `study.disclosive`, `study.too_few_records`, `study.too_many_clusters`, `study.not_nested`
  */
-export function* guardLevels(
+export function* guardComponents(
 	data: Guarded,
 	levels: readonly Level[],
 	simplify: Simplify,
@@ -109,12 +111,7 @@ function* sumCounts(
 	}
 	const lengths = groupings.map(({ slopes }) => countGroupingValues(slopes.length));
 	const totals = yield { name: "levels", length: sumOf(lengths), span: "counts", ...valuesFrom(scans) };
-
-	let end = 0;
-	return lengths.map((length) => {
-		end += length;
-		return unpackCounts(totals.subarray(end - length, end));
-	});
+	return splitByLengths(totals, lengths).map(unpackCounts);
 }
 
 /** Returns the indices of the inner and the outer level. The inner one has as many clusters as the intersection. */

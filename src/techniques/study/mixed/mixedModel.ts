@@ -1,4 +1,5 @@
 /** A linear model with random slopes, or with two nested levels of clusters. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { clamp } from "../../../statistics/clamp.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
@@ -6,6 +7,7 @@ import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { GlmFit, VarianceComponent } from "../contract/answer.ts";
 import { together } from "../contract/composition.ts";
 import type { Finding } from "../contract/finding.ts";
+import { distinctBy } from "../contract/lists.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -15,13 +17,7 @@ import { fitLength, guardGlm, MAX_FIT_SUMS } from "../regression/glmFit.ts";
 import type { GlmModel } from "../regression/glmModel.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
-import {
-	countEffectWords,
-	guardEffects,
-	MAX_EFFECT_SUMS,
-	type ReportedLevel,
-	sumLinearEffects,
-} from "./clusterEffects.ts";
+import { countEffectWords, guardEffects, MAX_EFFECT_SUMS, sumLinearEffects } from "./clusterEffects.ts";
 import { sharedPart } from "./clusteredGlm.ts";
 import { FEW_CLUSTERS } from "./clusterGuards.ts";
 import {
@@ -31,7 +27,7 @@ import {
 	INTERCEPT,
 	type Level,
 } from "./componentCoordinates.ts";
-import { countGuardValues, guardLevels, type Simplify } from "./componentGuards.ts";
+import { countGuardValues, guardComponents, type Simplify } from "./componentGuards.ts";
 import { type ComponentFit, fitComponents } from "./componentSearch.ts";
 import { countCrossProducts } from "./crossProducts.ts";
 import { MAX_SEARCH_SUMS } from "./deviationSearch.ts";
@@ -43,7 +39,7 @@ import { describeRandomFit, findRandomConflict, solvePooled, sumLikelihood } fro
 export function buildMixedModel(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {
 	const spec = withFamily(sharedPart(stated), setting);
 	const design = buildMixedDesign(stated, setting);
-	const problem = contradictionOf(spec, design, setting);
+	const problem = findConflict(spec, design, setting);
 	if (problem !== undefined) throw new AlthingError("job.invalid", problem);
 
 	const { fixed, levels, parameters } = design;
@@ -75,7 +71,7 @@ export function buildMixedModel(stated: StatedGlm, setting: StudySetting): Exact
 	};
 }
 
-function contradictionOf(
+function findConflict(
 	spec: GlmSpec,
 	{ fixed, levels }: MixedDesign,
 	setting: StudySetting,
@@ -99,10 +95,10 @@ function* fitMixed(
 	setting: StudySetting,
 ): Steps<ExactSum, Omit<GlmFit, "kind" | "family">> {
 	const { model, stated, warnings } = yield* guardDesigns(spec, design, setting);
-	const [levels, reported] = (yield* together<unknown>([
-		guardLevels(model.data, stated, simplifyFormula(design, spec)),
+	const [levels, reported] = yield* together([
+		guardComponents(model.data, stated, simplifyFormula(design, spec)),
 		guardEffects(model, stated, spec),
-	])) as [CountedLevel[], ReportedLevel[]];
+	]);
 
 	const isRestricted = spec.reml !== false;
 	const problem = { model, pooled: yield* solvePooled(model), levels, isRestricted };
@@ -144,7 +140,7 @@ function* guardDesigns(spec: GlmSpec, { fixed, levels }: MixedDesign, setting: S
 	return {
 		model,
 		stated,
-		warnings: [...new Map(warnings.map((one) => [JSON.stringify(one), one])).values()],
+		warnings: distinctBy(warnings, (one) => JSON.stringify(one)),
 	};
 }
 

@@ -1,8 +1,10 @@
 /** The designs of a linear mixed model. All have the same rows: those with every value that the model needs. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { needsOf, valueIn } from "../cohort/needs.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Need } from "../contract/kind.ts";
+import { distinctBy } from "../contract/lists.ts";
 import type { Input, Summed } from "../contract/summed.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { callsIn } from "../formula/clusterCalls.ts";
@@ -79,7 +81,7 @@ export function buildMixedDesign(spec: StatedGlm, setting: StudySetting): MixedD
 		})),
 		parameters,
 		listNeeds: () =>
-			keepFirst(
+			distinctBy(
 				[
 					...needsOf(fixed, setting, spec.offset),
 					...others.flatMap((design) => needsOf(design, setting)),
@@ -97,11 +99,11 @@ export function buildMixedDesign(spec: StatedGlm, setting: StudySetting): MixedD
 			];
 			return {
 				columns,
-				quantities: keepFirst(
+				quantities: distinctBy(
 					sets.flatMap(({ quantities }) => quantities),
 					({ name }) => name,
 				),
-				inputs: keepFirst<Input>(inputs, ({ name, values }) => `${values === undefined} ${name}`),
+				inputs: distinctBy<Input>(inputs, ({ name, values }) => `${values === undefined} ${name}`),
 			};
 		},
 	};
@@ -170,8 +172,4 @@ function restrictRows(design: Design, isComplete: RowWeights): Design {
 		frame: (table) => design.frame(table, isComplete),
 		withoutEmptyLevels: (counts) => restrictRows(design.withoutEmptyLevels(counts), isComplete),
 	};
-}
-
-function keepFirst<Item>(items: readonly Item[], findKey: (item: Item) => string): Item[] {
-	return [...Map.groupBy(items, findKey).values()].map(([first]) => first!);
 }

@@ -39,10 +39,7 @@ export function* fitRandomIntercepts(
 	const level = { grouping, blocks: [[INTERCEPT]] };
 	const counting = countRandomClusters(model, cluster);
 	const [clusters, reported] = reportsEffects(grouping, spec)
-		? ((yield* together<unknown>([counting, guardEffects(model, [level], spec)])) as [
-				number,
-				ReportedLevel[],
-			])
+		? yield* together([counting, guardEffects(model, [level], spec)])
 		: [yield* counting, []];
 
 	const pooled = yield* solvePooled(model);
@@ -58,7 +55,7 @@ export function* fitRandomIntercepts(
 
 	const { standardDeviation, residualVariance } = fit;
 	const between = standardDeviation * standardDeviation;
-	const within = residualVariance ?? latentVariance(model);
+	const within = residualVariance ?? computeLatentVariance(model);
 	const randomIntercepts = {
 		cluster,
 		...(design.grouping !== undefined && { column: design.grouping }),
@@ -105,6 +102,6 @@ function* fitVariance(
 }
 
 /** The variance within clusters, on the scale of the linear predictor (Nakagawa, Johnson and Schielzeth, 2017). */
-function latentVariance({ family, data }: GlmModel): number {
+function computeLatentVariance({ family, data }: GlmModel): number {
 	return family?.ratio === "odds" ? (Math.PI * Math.PI) / 3 : log1p(1 / data.response.mean);
 }

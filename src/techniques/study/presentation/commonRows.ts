@@ -16,11 +16,11 @@ export function fieldRows(object: object, keys: readonly string[], place: Partia
 	);
 }
 
-export function testRows(test: HypothesisTest | undefined, term?: string): TidyRow[] {
+export function testRows(test: HypothesisTest | undefined, term?: string, quantity = "test"): TidyRow[] {
 	if (test === undefined) return [];
 	const { name: note, statistic, pValue } = test;
 	const [degreesOfFreedom, denominatorDegreesOfFreedom] = test.degreesOfFreedom;
-	return [{ quantity: "test", term, statistic, degreesOfFreedom, denominatorDegreesOfFreedom, pValue, note }];
+	return [{ quantity, term, statistic, degreesOfFreedom, denominatorDegreesOfFreedom, pValue, note }];
 }
 
 export function fitRows(fit: Fit & { readonly tests?: readonly HypothesisTest[] }): TidyRow[] {

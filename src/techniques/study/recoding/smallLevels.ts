@@ -1,9 +1,11 @@
 /** Gives a kind the key `smallLevels`. It merges rare levels before the analysis runs, whose guards then apply unchanged. */
+
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { extendKeys, refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Counted } from "../contract/counts.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
+import { distinctBy, splitByLengths } from "../contract/lists.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Grouping } from "../formula/columns.ts";
@@ -29,16 +31,15 @@ export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 	const stated = kind.keys as unknown as z.ZodObject;
 	if (!["formula", "time", "columns"].some((key) => key in stated.shape)) return kind;
 
-	const keys = stated.safeExtend({ smallLevels: smallLevelsKey }).meta(kind.keys.meta() ?? {});
 	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
 		if (spec.smallLevels === undefined) return kind.private!(spec, setting, bounds);
-		throw invalid(
+		throw refuseJob(
 			"A differentially private study refuses no rare level, and cannot count one. Remove `smallLevels`.",
 		);
 	};
 	return {
 		...kind,
-		keys: keys as unknown as AnalysisKind["keys"],
+		keys: extendKeys(kind.keys, { smallLevels: smallLevelsKey }),
 		...(kind.private && { private: noised }),
 		reveals: (spec, setting) => [
 			...(listFactors(kind, spec, setting).length > 0 ? REVEALED : []),
@@ -75,10 +76,6 @@ export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 	};
 }
 
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
-}
-
 /** Returns the setting in which designs and groups have these levels merged. */
 export function withMerged(setting: StudySetting, merged: Merges = []): StudySetting {
 	const byFactor = [...Map.groupBy(merged, ({ factor }) => factor)];
@@ -93,7 +90,7 @@ export function withMerged(setting: StudySetting, merged: Merges = []): StudySet
 function listFactors(kind: AnalysisKind, spec: AnalysisSpec, setting: StudySetting): Grouping[] {
 	if (spec.smallLevels === undefined) return [];
 	if ("impute" in spec && spec.impute)
-		throw invalid(
+		throw refuseJob(
 			"Imputation models each column's own levels, so `smallLevels` cannot be used with `impute`. Merge the levels in a derived column.",
 		);
 
@@ -101,7 +98,7 @@ function listFactors(kind: AnalysisKind, spec: AnalysisSpec, setting: StudySetti
 	const factors = inputs.flatMap(({ name, columns, role, levels = [], values }) =>
 		role === "counted" && columns.length > 0 && levels.length > 2 && values ? { name, levels, values } : [],
 	);
-	return [...new Map(factors.map((factor) => [factor.name, factor])).values()];
+	return distinctBy(factors, ({ name }) => name);
 }
 
 function listCoarserLengths(
@@ -162,10 +159,10 @@ function* chooseMerges(
 	if (units < smallestCell) return [];
 
 	const totals = yield count("levels to merge", factors);
-	let end = 0;
-	return factors.flatMap(({ name, levels }) => {
-		end += levels.length;
-		const groups = groupLevels(totals.subarray(end - levels.length, end), smallestCell);
+	const lengths = factors.map(({ levels }) => levels.length);
+	return splitByLengths(totals, lengths).flatMap((counts, at) => {
+		const { name, levels } = factors[at]!;
+		const groups = groupLevels(counts, smallestCell);
 		return groups.map((group) => ({ factor: name, levels: group.map((level) => levels[level]!) }));
 	});
 }

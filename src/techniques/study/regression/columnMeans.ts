@@ -1,4 +1,5 @@
 /** Derives the means of a model's numeric columns from those of its terms, which the guards have measured. It takes no sums. */
+
 import {
 	dot,
 	invertPositiveDefinite,
@@ -6,6 +7,7 @@ import {
 	multiplyVector,
 	transpose,
 } from "../../../statistics/matrices.ts";
+import { distinctBy } from "../contract/lists.ts";
 import type { ColumnMean, Expression, ModelTerms } from "../contract/modelTerms.ts";
 import type { Guarded } from "./guards.ts";
 
@@ -40,8 +42,7 @@ export function describeMeans({ design, terms: moments, behaviors }: Guarded): P
 		return [{ column: line.column, mean: (mean - line.shift) / line.slope }];
 	});
 
-	const byColumn = Map.groupBy([...ofLines, ...ofSplines], ({ column }) => column);
-	return { means: [...byColumn.values()].map(([first]) => first!) };
+	return { means: distinctBy([...ofLines, ...ofSplines], ({ column }) => column) };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Wald intervals for a quantity in several groups, and for its differences and ratios by the delta method. */
+import { clamp } from "../../../statistics/clamp.ts";
 import { studentQuantile, studentTail } from "../../../statistics/distributions.ts";
 import { exp, log } from "../../../statistics/elementary.ts";
 import type { GroupComparison, GroupContrast } from "../contract/contrasts.ts";
@@ -57,7 +58,7 @@ export function compareGroups(groups: readonly Measured[], options: Options): Gr
 	const measures = hasRatios ? (["difference", "ratio"] as const) : (["difference"] as const);
 	return {
 		estimates: groups.map(({ group, value, variance }) =>
-			describe(group, value, variance, (end) => Math.max(least, Math.min(largest, end))),
+			describe(group, value, variance, (end) => clamp(end, least, largest)),
 		),
 		contrasts: groups.slice(1).flatMap((other) => measures.map((measure) => contrast(other, measure))),
 	};

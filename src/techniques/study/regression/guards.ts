@@ -7,6 +7,7 @@ import { hasCode } from "../../../../crypto/error.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { ClusterCount } from "../contract/fits.ts";
+import { splitByLengths } from "../contract/lists.ts";
 import type { Behaviors } from "../contract/revisions.ts";
 import { type Scans, scansOf, valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
@@ -155,11 +156,7 @@ function* count(options: GuardOptions) {
 	const length = lengths.reduce((sum, one) => sum + one);
 	const total: Float64Array = yield { name: "counts", length, span: "counts", local } satisfies ExactSum;
 
-	let end = 0;
-	const [head, outside, own, ...parts] = lengths.map((one) => {
-		end += one;
-		return total.slice(end - one, end);
-	});
+	const [head, outside, own, ...parts] = splitByLengths(total, lengths);
 	const [records = 0, dropped = 0, ...faulty] = head!;
 	const isClamped = (column: string) =>
 		!faults.columns.includes(column) || design.terms.some(({ columns }) => columns.includes(column));

@@ -159,10 +159,10 @@ function* visit(
 	const model = withTheta(poisson, place.theta);
 	// The derivatives vanish as theta grows, so their span follows it.
 	const span = 64 * sumWeights(model) * Math.min(1, typicalMean / place.theta);
-	const [coefficients, { total, rounding }] = (yield* together<Evaluation | PreciseTotal>([
+	const [coefficients, { total, rounding }] = yield* together([
 		evaluateModel(model, place, size, name),
 		sumThetaDerivatives(model, place, span),
-	])) as [Evaluation, PreciseTotal];
+	]);
 
 	const [saturated = 0, score = 0, information = 0] = total;
 	const mixed = multiplyVector(transpose(inverseOf(place.basis)), total.subarray(3));

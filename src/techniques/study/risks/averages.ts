@@ -70,7 +70,7 @@ export interface Averages {
 
 /** Prepares a predictor that needs no scan of the records. */
 // biome-ignore lint/correctness/useYield: a computation without scans is still a generator of them.
-export function* providing<Own>(own: Own): Scans<Own> {
+export function* provide<Own>(own: Own): Scans<Own> {
 	return own;
 }
 

@@ -15,7 +15,7 @@ import {
 	type Averages,
 	average,
 	type Predictor,
-	providing,
+	provide,
 } from "./averages.ts";
 import { standardizationFindings } from "./findings.ts";
 
@@ -115,7 +115,7 @@ function* averageCommon(
 	const averages = yield* average<Hazards>(fit, {
 		times: times.length,
 		bounds: [0, 1],
-		prepare: () => providing({ frameOf: fit.frameOf, strata, hazards, predict: predictWith(hazards) }),
+		prepare: () => provide({ frameOf: fit.frameOf, strata, hazards, predict: predictWith(hazards) }),
 		spanFurther: (slopes) => slopes.flatMap((slope) => Array<number>(strata).fill(2 * slope)),
 		finish: (own, gradients, slopes) => [...centerGradients(own, gradients, slopes), ...slopes],
 	});

@@ -6,7 +6,7 @@ import type { Fit } from "../contract/answer.ts";
 import type { FitOutcome } from "../contract/model.ts";
 import type { Bounds } from "../formula/types.ts";
 import { compareGroups } from "../regression/contrasts.ts";
-import { type Averaged, type AveragedResult, average, type Predictor, providing } from "./averages.ts";
+import { type Averaged, type AveragedResult, average, type Predictor, provide } from "./averages.ts";
 
 export type Link = Exclude<FitOutcome["link"], "hazard" | "inverse">;
 
@@ -32,7 +32,7 @@ export function* averageGlm(
 	const { means, gradients, warnings } = yield* average(fit, {
 		times: 1,
 		bounds: range,
-		prepare: () => providing({ frameOf: fit.frameOf, strata: 1, predict }),
+		prepare: () => provide({ frameOf: fit.frameOf, strata: 1, predict }),
 		spanFurther: () => [],
 		finish: (_, own) => own,
 	});

@@ -1,6 +1,5 @@
 /** Gives a kind of regression the key `standardize`. README.md has the method. */
-import type { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { extendKeys, refuseExactKey, refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { FindingTable } from "../contract/finding.ts";
@@ -43,17 +42,16 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 	kind: AnalysisKind<Spec, Result>,
 	averaging: Averaging<Spec, Result>,
 ): AnalysisKind<Spec & Standardizing, Result> {
-	const keys = (kind.keys as unknown as z.ZodObject).safeExtend({ standardize: standardizeKey.optional() });
 	const { presentation } = kind;
 	return {
 		...kind,
-		keys: keys.meta(kind.keys.meta() ?? {}) as unknown as typeof kind.keys,
+		keys: extendKeys(kind.keys, { standardize: standardizeKey.optional() }),
 		findings: joinFindings(kind.findings, standardizationFindings),
 		exact(spec, setting) {
 			const fit = kind.exact(spec, setting);
 			if (spec.standardize === undefined) return fit;
 			if (spec.impute || spec.ridge)
-				throw invalid(
+				throw refuseJob(
 					`\`standardize\` cannot be combined with \`${spec.impute ? "impute" : "ridge"}\`. Remove one of the two.`,
 				);
 
@@ -61,7 +59,7 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 			const { times, further } = averaging.measure(spec, design);
 			const estimates = times * listScenarios(spec.standardize, design, setting).length;
 			if (estimates > MAX_ESTIMATES)
-				throw invalid(
+				throw refuseJob(
 					`The scenarios of \`standardize\` at all \`times\` make ${estimates} estimates, and the limit is ${MAX_ESTIMATES}. List fewer scenarios or times.`,
 				);
 			return {
@@ -75,9 +73,7 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 		},
 		private(spec, setting, bounds) {
 			if (spec.standardize === undefined) return kind.private!(spec, setting, bounds);
-			throw invalid(
-				"`standardize` has no differentially private form. Remove it, or set privacy.mechanism to none.",
-			);
+			throw refuseExactKey("standardize");
 		},
 		reveals: (spec, setting) => [
 			...kind.reveals(spec, setting),
@@ -109,10 +105,6 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 			return { ...report, rows: (result, context) => [...report.rows(result, context), ...listRows(result)] };
 		},
 	};
-}
-
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
 }
 
 function joinFindings(own: FindingTable | undefined, added: FindingTable): FindingTable {

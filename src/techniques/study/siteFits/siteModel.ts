@@ -1,6 +1,7 @@
 /** The model of a meta-analysis or a validation: Cox's if the outcome is `Surv()`, and otherwise a GLM. */
-import { AlthingError } from "../../../../crypto/error.ts";
+
 import { needsOf } from "../cohort/needs.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { BasicFamily, CoxFit, GlmFit, ModelType } from "../contract/answer.ts";
 import type { AnalysisSpec, Need } from "../contract/kind.ts";
@@ -38,13 +39,13 @@ export function isSurvivalModel({ formula }: AnalysisSpec & { readonly formula?:
 export function siteModelOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 	const model = isSurvival(keys.formula) ? coxOf(keys, setting) : glmOf(keys, setting);
 	if (model.design.usesSite)
-		throw invalid("This analysis treats each site apart, so its formula cannot use site(). Remove it.");
+		throw refuseJob("This analysis treats each site apart, so its formula cannot use site(). Remove it.");
 
 	// Fits are matched by the names of their terms.
 	const names = model.design.terms.map(({ name }) => name);
 	const repeated = names.find((name, j) => names.indexOf(name) < j);
 	if (repeated !== undefined)
-		throw invalid(`Two terms are named "${repeated}". Put the number column in I(), or rename it.`);
+		throw refuseJob(`Two terms are named "${repeated}". Put the number column in I(), or rename it.`);
 	return model;
 }
 
@@ -60,15 +61,15 @@ export function modelNeeds(keys: ModelKeys, setting: StudySetting): Need[] {
 
 function coxOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 	const { formula, reference, weights, errors, ridge, horizon } = keys;
-	if (keys.family !== undefined) throw invalid("A Surv() outcome means a Cox model. Remove `family`.");
-	if (keys.offset !== undefined) throw invalid("Write a Cox model's offset in its formula, as offset(x).");
+	if (keys.family !== undefined) throw refuseJob("A Surv() outcome means a Cox model. Remove `family`.");
+	if (keys.offset !== undefined) throw refuseJob("Write a Cox model's offset in its formula, as offset(x).");
 	const spec = { kind: "cox", formula, reference, weights, errors, ridge, horizon } as const;
 	return { type: "cox", design: coxDesignOf(spec, setting), analysis: exactCox(spec, setting) };
 }
 
 function glmOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 	const { formula, family, reference, weights, offset, errors, ridge } = keys;
-	if (keys.horizon !== undefined) throw invalid("`horizon` needs a Surv() outcome. Remove it.");
+	if (keys.horizon !== undefined) throw refuseJob("`horizon` needs a Surv() outcome. Remove it.");
 	const spec = withFamily(
 		{ kind: "glm", formula, family, reference, weights, offset, errors, ridge },
 		setting,
@@ -78,8 +79,4 @@ function glmOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 		design: glmDesign(spec, setting),
 		analysis: exactGlm(spec, setting),
 	};
-}
-
-export function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
 }

@@ -1,5 +1,5 @@
 /** The checks and the guards of the keys `times`, `competing` and `splitAt` of a Cox model. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
@@ -22,7 +22,6 @@ interface Additions {
 
 /** @throws AlthingError `job.invalid` */
 export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, design: Design): void {
-	const invalid = (message: string) => new AlthingError("job.invalid", message);
 	const uses = {
 		"`weights`": spec.weights !== undefined,
 		"`ridge`": Boolean(spec.ridge),
@@ -39,7 +38,7 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 	const refuseBeside = (key: (typeof EXACT_KEYS)[number], others: readonly (keyof typeof uses)[]) => {
 		const other = others.find((one) => uses[one]);
 		if (spec[key] !== undefined && other !== undefined)
-			throw invalid(`\`${key}\` cannot be combined with ${other}. Remove one of the two.`);
+			throw refuseJob(`\`${key}\` cannot be combined with ${other}. Remove one of the two.`);
 	};
 	const always = ["`impute`", "`step`"] as const;
 	refuseBeside("times", [...always, "`weights`", "`ridge`", "cluster()"]);
@@ -47,14 +46,14 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 	refuseBeside("competing", [...always, "`times`", "`splitAt`", "`proportionalHazardsTest`"]);
 	refuseBeside("competing", ["`baseline: common`", "`errors: model`", "Surv(start, stop, event)"]);
 	if (spec.splitTerms !== undefined && spec.splitAt === undefined)
-		throw invalid(
+		throw refuseJob(
 			"`splitTerms` needs the times at which the terms change. Add them, as in `splitAt: [365]`.",
 		);
 
 	const end = Math.min(design.time!.bounds[1], spec.horizon ?? Number.POSITIVE_INFINITY);
 	const refuseLate = (key: string, late: number | undefined) => {
 		if (late === undefined) return;
-		throw invalid(
+		throw refuseJob(
 			`\`${key}\` lists ${late}, but follow-up ends at ${end}. Give it in the unit of the time column, or raise the horizon or the column's upper bound.`,
 		);
 	};

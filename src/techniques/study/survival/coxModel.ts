@@ -1,5 +1,5 @@
 /** What the keys of an exact Cox model mean under the public schema, and which combinations are refused. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
@@ -56,34 +56,32 @@ export function coxDesignOf(
 	});
 }
 
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
-}
-
 /** @throws AlthingError `job.invalid` for a bad formula or combination of keys */
 export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 	const design = coxDesignOf(spec, setting);
 	if (design.terms.length === 0)
-		throw invalid("A Cox model needs a term besides strata and offsets. For curves alone, use kaplan_meier.");
+		throw refuseJob(
+			"A Cox model needs a term besides strata and offsets. For curves alone, use kaplan_meier.",
+		);
 	const hasSiteTerm = design.factors.some(({ name }) => name === SITE);
 	if (spec.baseline === "common" ? design.usesSite && spec.step !== undefined : hasSiteTerm)
-		throw invalid(
+		throw refuseJob(
 			"site() as a term needs `baseline: common` without `step`. With `baseline: per_site`, the default, each organization's own baseline hazard absorbs it.",
 		);
 	if (spec.baseline === "common" && design.strata.some((name) => name.includes(SITE)))
-		throw invalid(
+		throw refuseJob(
 			"strata(site()) gives each organization its own baseline hazard. Remove it, or `baseline: common`.",
 		);
 	if (spec.baseline === "common" && design.grouping !== undefined)
-		throw invalid(
+		throw refuseJob(
 			`strata(${design.grouping}) gives each cluster its own baseline hazard. Remove it, or \`baseline: common\`.`,
 		);
 	if (design.start !== undefined && spec.baseline === "common" && spec.step !== undefined)
-		throw invalid(
+		throw refuseJob(
 			"Surv(start, stop, event) cannot use `step`. Remove it, and the study chooses the intervals.",
 		);
 	if (spec.proportionalHazardsTest && (spec.baseline === "common" || spec.ridge))
-		throw invalid(
+		throw refuseJob(
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
 	checkHorizon(design.time!.bounds, spec.horizon);
@@ -101,7 +99,7 @@ function commonOf(
 ): CommonBaseline | undefined {
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
-		throw invalid("`step` applies only to `baseline: common`. Remove it to use the exact times.");
+		throw refuseJob("`step` applies only to `baseline: common`. Remove it to use the exact times.");
 	}
 
 	const [count, p] = [Math.max(1, strata.length), terms.length];
@@ -117,11 +115,11 @@ function commonOf(
 
 	const end = Math.min(time!.bounds[1], horizon ?? Number.POSITIVE_INFINITY);
 	if (!(end > 0 && Number.isFinite(end)))
-		throw invalid(
+		throw refuseJob(
 			`A common baseline needs a positive, finite upper bound for ${time!.name}. Change the bounds, or set a horizon.`,
 		);
 	if (count > MAX_COMMON_STRATA)
-		throw invalid(
+		throw refuseJob(
 			`A common baseline allows ${MAX_COMMON_STRATA} strata, and this has ${count}. Stratify by fewer columns.`,
 		);
 	return {

@@ -1,3 +1,4 @@
+import { countWhile } from "../../../statistics/countWhile.ts";
 import { exp } from "../../../statistics/elementary.ts";
 import { addTerm } from "../../../statistics/exactSummation.ts";
 import { addToSet, raiseMaximum, type Scans, type Tally } from "../contract/scan.ts";
@@ -194,11 +195,5 @@ function rowsOf(
 }
 
 export function countUpTo(ascending: Float64Array, value: number): number {
-	let [low, high] = [0, ascending.length];
-	while (low < high) {
-		const middle = (low + high) >> 1;
-		if (ascending[middle]! <= value) low = middle + 1;
-		else high = middle;
-	}
-	return low;
+	return countWhile(ascending.length, (at) => ascending[at]! <= value);
 }

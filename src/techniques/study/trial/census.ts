@@ -147,8 +147,3 @@ export class Census {
 		return { count, hasPersons: this.#given.hasPersons };
 	}
 }
-
-/** Keeps the first item of each key. */
-export function distinctBy<Item>(items: readonly Item[], keyOf: (item: Item) => unknown): Item[] {
-	return [...Map.groupBy(items, keyOf).values()].map(([first]) => first!);
-}

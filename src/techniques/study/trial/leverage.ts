@@ -1,5 +1,6 @@
 /** Finds values of which some linear combination is nearly zero in all units but one. Its sum is then that unit's. */
-import { type Census, distinctBy } from "./census.ts";
+import { distinctBy } from "../contract/lists.ts";
+import type { Census } from "./census.ts";
 import { isAlreadyRevealed } from "./differences.ts";
 import type { Finding } from "./findings.ts";
 import { MAX_MATRIX_BYTES, requireRoom, unfinished } from "./limits.ts";

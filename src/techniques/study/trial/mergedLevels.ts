@@ -2,7 +2,8 @@
  * Finds a level with a few units that one analysis merges with others, and that other sums separate from them. The guards
  * count only the merged level, so they do not protect the difference.
  */
-import { type Census, distinctBy } from "./census.ts";
+import { distinctBy } from "../contract/lists.ts";
+import type { Census } from "./census.ts";
 import { type Coding, findState, hasUnion, listGroup } from "./codings.ts";
 import type { Finding } from "./findings.ts";
 import { AGREEMENT } from "./nearCopies.ts";

@@ -1,5 +1,6 @@
 /** Finds a few units that sums and differences of three or more sets isolate, such as all but the younger and the older. */
-import { type Census, distinctBy } from "./census.ts";
+import { distinctBy } from "../contract/lists.ts";
+import type { Census } from "./census.ts";
 import { type Difference, isAlreadyRevealed, sharedColumns } from "./differences.ts";
 import { digestOf } from "./digest.ts";
 import { Elimination, randomWeights, ZERO } from "./elimination.ts";

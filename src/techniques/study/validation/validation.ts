@@ -1,4 +1,5 @@
 /** Validates a prediction model: on its own records, and by leaving out one site at a time (Royston and others, 2004). */
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis, ExactSum, Steps } from "../contract/analysis.ts";
 import type { CoxFit, GlmFit, Performance, Validation } from "../contract/answer.ts";
 import { overView, together } from "../contract/composition.ts";
@@ -10,7 +11,7 @@ import { MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { pooledFitText } from "../siteFits/alternatives.ts";
 import { exclusionWarnings } from "../siteFits/exclusions.ts";
 import { ownResultsLength } from "../siteFits/ownResults.ts";
-import { invalid, type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
+import { type SiteModel, siteModelOf } from "../siteFits/siteModel.ts";
 import { type Admission, admitSites } from "./admission.ts";
 import { testExternally } from "./externalTest.ts";
 import { meanLogHazard } from "./followUp.ts";
@@ -50,15 +51,15 @@ export function exactValidation(spec: ValidationSpec, setting: StudySetting): Ex
 
 function scoringOf({ type, design }: SiteModel, { horizon }: ValidationSpec, setting: StudySetting): Scoring {
 	if (type === "poisson")
-		throw invalid(
+		throw refuseJob(
 			"Validation covers logistic, linear and Cox models. Choose the family binomial or gaussian.",
 		);
 	if (type === "cox" && horizon === undefined)
-		throw invalid(
+		throw refuseJob(
 			"A Cox model is calibrated at a chosen time. Set `horizon`, such as 1825 for five years in days.",
 		);
 	if (design.strata.length > 0)
-		throw invalid("Validation predicts from one baseline hazard. Write the column of strata() as a term.");
+		throw refuseJob("Validation predicts from one baseline hazard. Write the column of strata() as a term.");
 	return { type, design, setting, horizon };
 }
 

@@ -88,10 +88,7 @@ function* measure(layout: Layout, counts: Counts, participants: number): Steps<E
 		participants,
 		hasRepeats: counts.units < sumOf(counts.groups),
 	});
-	const [quartiles, tests] = (yield* together<unknown>([searching, ranking])) as [
-		number[][],
-		Map<string, TableTest>,
-	];
+	const [quartiles, tests] = yield* together([searching, ranking]);
 	return all.map((one, index) => ({
 		...one,
 		quartiles: quartiles[index]!,

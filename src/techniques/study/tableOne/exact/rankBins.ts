@@ -2,6 +2,7 @@
  * Divides a column's values, of all groups together, into intervals for a rank test. An interval is halved only while it
  * has twice the smallest cell, so the search never closes in on a rare value. ../README.md says what it reveals.
  */
+import { countWhile } from "../../../../statistics/countWhile.ts";
 import { log10 } from "../../../../statistics/elementary.ts";
 import { addTerms } from "../../../../statistics/exactSummation.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
@@ -76,12 +77,7 @@ export function* findIntervals(
 
 /** Returns the index of the range that holds a value, or -1. The ranges are ascending, and do not overlap. */
 export function locateValue(ranges: readonly Range[], value: number): number {
-	let [first, end] = [0, ranges.length];
-	while (first < end) {
-		const middle = (first + end) >>> 1;
-		if (value > ranges[middle]!.high) first = middle + 1;
-		else end = middle;
-	}
+	const first = countWhile(ranges.length, (at) => value > ranges[at]!.high);
 	return first < ranges.length && value > ranges[first]!.low ? first : -1;
 }
 

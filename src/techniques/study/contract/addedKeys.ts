@@ -1,0 +1,20 @@
+/** Helpers for the code that adds keys to a kind of analysis, and that checks them. */
+import type { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
+
+/** Returns a kind's schema with further keys. It keeps its description and its checks. */
+export function extendKeys<Keys extends z.ZodType>(keys: Keys, added: z.ZodRawShape): Keys {
+	return (keys as unknown as z.ZodObject).safeExtend(added).meta(keys.meta() ?? {}) as unknown as Keys;
+}
+
+/** Returns the error `job.invalid`. */
+export function refuseJob(message: string): AlthingError {
+	return new AlthingError("job.invalid", message);
+}
+
+/** Returns the error for a key that only exact studies take. */
+export function refuseExactKey(key: string): AlthingError {
+	return refuseJob(
+		`\`${key}\` has no differentially private form. Remove it, or set privacy.mechanism to none.`,
+	);
+}
