@@ -34,7 +34,7 @@ export interface InboxParts {
 		needsFile(job: WaitingJob): boolean;
 		explain(job: WaitingJob): string[];
 		findOrigin(job: WaitingJob): JobCircumstances["origin"];
-		hasGeneratedDescription(job: WaitingJob): boolean;
+		hasGeneratedDescription(job: WaitingJob): Promise<boolean>;
 		findLimit(job: WaitingJob): Promise<JobCircumstances["limit"]>;
 	};
 	readonly jointTrainings: Pick<JointTrainingService, "findings">;
@@ -89,7 +89,7 @@ export class Inbox implements InboxService {
 			nameOf: this.#names(),
 			own,
 			origin: files.findOrigin(found),
-			hasGeneratedDescription: files.hasGeneratedDescription(found),
+			hasGeneratedDescription: await files.hasGeneratedDescription(found),
 			limit: await files.findLimit(found),
 			statement: own === undefined ? {} : await registers.statement(own.name),
 			today: new Date().toISOString().slice(0, 10),

@@ -115,14 +115,17 @@ export class FileApprovals implements FollowUps {
 		return this.#parts.limits.findLimit(jobId);
 	}
 
-	/** Whether a job's description is one that `althing train` writes, whether or not this node has verified its epsilon. */
-	hasGeneratedDescription({ spec: { data, description = "" } }: Pick<Follower, "spec">): boolean {
-		const schema = data.description;
+	/**
+	 * Whether a job's description is the one that `althing train` writes for a limit that this node knows: none, the one
+	 * approved for the dataset, or the one verified for the job. Any other limit is only the submitter's claim.
+	 */
+	async hasGeneratedDescription(job: Pick<Follower, "jobId" | "spec">): Promise<boolean> {
+		const { set, description: schema } = job.spec.data;
 		if (schema === undefined) return false;
 
-		const [epsilon, delta] = description.match(/\d+(?:\.\d+)?(?:e[+-]\d+)?/g)?.map(Number) ?? [];
-		return [{}, { epsilon, delta }].some(
-			(limit) => description === buildJobDescription(data.set, schema, limit, {}),
+		const limits = [{}, this.#parts.runs.get(set)?.cover, await this.findLimit(job)];
+		return limits.some(
+			(limit) => limit && job.spec.description === buildJobDescription(set, schema, limit, {}),
 		);
 	}
 

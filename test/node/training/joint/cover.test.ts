@@ -85,6 +85,8 @@ async function member(
 	const approvals = new FileApprovals({
 		limits: {
 			recordLimit: async (jobId: string, { epsilon }: { epsilon: number }) => limits.set(jobId, epsilon),
+			findLimit: async (jobId: string) =>
+				limits.has(jobId) ? { epsilon: limits.get(jobId), delta: 1e-6 } : undefined,
 		},
 		runs,
 		datasets: { get: () => dataset },
@@ -142,14 +144,21 @@ describe("an approval with a file", () => {
 		expect(proposer.limits.size).toBe(0);
 	});
 
-	it("recognizes a generated description whose epsilon it has not verified, and no other text", async () => {
-		const { approvals } = await member();
+	it("recognizes the generated description of a limit that it knows, and no other text", async () => {
+		const { approvals, limits } = await member();
+		const describeLimit = (epsilon?: number) =>
+			buildJobDescription("set", schema, { epsilon, delta: 1e-6 }, {});
 		const isGenerated = (description: string) =>
-			approvals.hasGeneratedDescription({ spec: resolved({ ...planned, description }) });
-		for (const limit of [{ epsilon: 2, delta: 1e-6 }, { epsilon: 0.5, delta: 2.5e-9 }, {}]) {
-			const description = buildJobDescription("set", schema, limit, {});
-			expect([isGenerated(description), isGenerated(`${description} for a grant`)]).toEqual([true, false]);
+			approvals.hasGeneratedDescription({ jobId: "first", spec: resolved({ ...planned, description }) });
+
+		// Without noise, and with the approved epsilon even though nothing is verified.
+		for (const description of [describeLimit(), describeLimit(2)]) {
+			expect(await isGenerated(description)).toBe(true);
+			expect(await isGenerated(`${description} for a grant`)).toBe(false);
 		}
+		expect(await isGenerated(describeLimit(0.5))).toBe(false);
+		limits.set("first", 0.5);
+		expect(await isGenerated(describeLimit(0.5))).toBe(true);
 	});
 
 	it.each([false, true])(
