@@ -108,7 +108,7 @@ validation_analysis <- function(formula, family = NULL, ...) replace(glm_analysi
 analysis_keys <- function(...) {
   keys <- given(...)
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
-  names(keys) <- gsub("_(.)", "\\U\\1", names(keys), perl = TRUE)
+  names(keys) <- camel_case(names(keys))
   for (key in intersect(c("skewed", "fisher"), names(keys))) {
     keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) unclass(table_one_analysis(keys[[key]])$columns) else unname(keys[[key]]))
   }

@@ -85,11 +85,9 @@ choose_test <- function(test, fit, allowed) {
 
 # Whether differences of deviances compare its models, as in glm(). Other fits are compared by their likelihoods.
 has_deviance <- function(fit) {
-  isPlain <- fit$kind == "glm" && is.null(random_effects(fit)) && !identical(fit[["family"]], "negative_binomial")
+  isPlain <- fit$kind == "glm" && is.null(mixed_method(fit$answer)) && !identical(fit[["family"]], "negative_binomial")
   isPlain && !is.null(fit[["deviance"]]) && !is.null(fit[["dispersion"]]) && !fit$penalized
 }
-
-random_effects <- function(fit) fit$answer[["randomIntercepts"]] %||% fit$answer[["varianceComponents"]]
 
 # One row. `misfit` is the deviance, or else minus twice the log likelihood.
 measure_fit <- function(fit) {
@@ -108,7 +106,7 @@ require_comparable <- function(fits) {
   }
   facts <- lapply(fits, function(fit) fit[intersect(c("kind", "family", "method", "records", "events", "sample"), names(fit))])
   if (length(unique(facts)) > 1) stop("The fits must have the same outcome, records and strata.", call. = FALSE)
-  if (any(vapply(fits, function(fit) identical(random_effects(fit)$method, "reml"), NA))) {
+  if (any(vapply(fits, function(fit) identical(mixed_method(fit$answer), "reml"), NA))) {
     stop("Restricted likelihoods do not compare. Fit with reml = FALSE.", call. = FALSE)
   }
 }
@@ -205,5 +203,5 @@ test_table <- function(terms, heading) {
   degrees <- vapply(tests, function(test) as.numeric(test$degreesOfFreedom %||% NA)[1], 0)
   table <- cbind(Df = degrees, frame_of(tests, numbers = c(statistic = "statistic", p = "pValue")))
   dimnames(table) <- list(vapply(terms, `[[`, "", "term"), c("Df", if (isF) c("F", "Pr(>F)") else c("Chisq", "Pr(>Chisq)")))
-  structure(table, heading = paste0(heading, "\n"), class = c("anova", "data.frame"))
+  as_anova(table, paste0(heading, "\n"))
 }

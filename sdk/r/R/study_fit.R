@@ -86,9 +86,12 @@ complete_fit.default <- function(fit) fit
 # A Cox model's is the logarithm, as its hazard ratios are.
 fit_link <- function(fit) fit$answer[["link"]] %||% switch(fit[["ratio"]] %||% "none", none = "identity", odds = "logit", "log")
 
+# The organizations or clusters that are strata, or NULL.
+count_strata <- function(answer) answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]]
+
 # The degrees of freedom of the log likelihood.
 count_parameters <- function(answer) {
-  intercepts <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% count_variances(answer)
+  intercepts <- count_strata(answer) %||% count_variances(answer)
   length(answer$coefficients) + isTRUE(answer[["family"]] %in% c("gaussian", "gamma", "negative_binomial")) + if (answer$kind == "cox") 0 else intercepts
 }
 
@@ -97,7 +100,7 @@ count_residual_degrees <- function(answer, penalized) {
   if (!is.null(answer[["pearson"]])) return(answer$pearson$degreesOfFreedom)
   if (answer$kind == "cox" || penalized) return(NULL)
   variances <- if (is.null(mixed_method(answer))) 0 else count_variances(answer) + identical(answer$family, "gaussian")
-  strata <- answer[["siteStrata"]] %||% answer[["clusterStrata"]][["clusters"]] %||% 0
+  strata <- count_strata(answer) %||% 0
   answer$records - length(answer$coefficients) - strata - variances
 }
 
