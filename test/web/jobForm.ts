@@ -4,7 +4,7 @@ import { signingKeyFromSeed } from "../../crypto/primitives/identity.ts";
 import { checkJobFile } from "../../node/jobs/status/jobCheck.ts";
 import { type OpenJob, parseOpenJob } from "../../src/catalog/protocolChoice.ts";
 import { checkAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
-import { traitsOf } from "../../src/catalog/techniques.ts";
+import { asProposed, traitsOf } from "../../src/catalog/techniques.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { described } from "../../src/jobs/keys/describedRecords.ts";
@@ -52,6 +52,7 @@ export function resolvedFile(file: string, schema: DatasetSchema) {
 
 /** Resolves a job as a node does, which plans one without a model. */
 function resolved(job: OpenJob, own: DatasetSchema) {
+	if (job.technique === "study") return resolveSpecification(asProposed(checkAnyJob(job)), own);
 	if (!isOpenTraining(job)) return resolveSpecification(checkAnyJob(job), own);
 	const open = openTrainingSchema.parse(job);
 	const schema = described(open, own).data.description;

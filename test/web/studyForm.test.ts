@@ -1,14 +1,13 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
-import { parseAnyJob, resolveSpecification } from "../../src/catalog/specification.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../src/data/schema.ts";
 import { studyOf } from "../../src/techniques/study/job/analyses.ts";
 import type { ResolvedStudyJob } from "../../src/techniques/study/job/studyJob.ts";
 import type { Typed } from "../../web/pages/forms/fields.ts";
 import { formOf, withTyped } from "../../web/pages/newJob/form.ts";
 import { withoutAnalysis } from "../../web/pages/newJob/study.ts";
-import { problemsIn, surroundingsOf } from "./jobForm.ts";
+import { problemsIn, resolvedFile, surroundingsOf } from "./jobForm.ts";
 
 const EXACT = { technique: "study", "privacy.mechanism": "none" };
 const COLUMNS = {
@@ -81,21 +80,20 @@ it("any choice of columns makes a study that reads exactly those", () => {
 				const open = fields.find(({ key, options }) => options && !(key in typed));
 				if (open === undefined) break;
 				const options = [...open.options!.keys()].filter(Boolean);
-				const value =
-					typeof open.value === "string" ? draw(options) : [...new Set([draw(options), draw(options)])];
+				const several = open.key.endsWith(".order") ? options : [...new Set([draw(options), draw(options)])];
+				const value = typeof open.value === "string" ? draw(options) : several;
 				typed = withTyped(typed, open.key, value);
-				if (open.key.endsWith(".censored")) continue;
+				if (/\.(censored|order)$/.test(open.key)) continue;
 				for (const name of [value].flat()) if (names.includes(name)) chosen.add(name);
 			}
 
-			const spec = parseAnyJob(formOf(around, typed).file, "form");
-			const study = studyOf(resolveSpecification(spec, schema) as ResolvedStudyJob);
+			const study = studyOf(resolvedFile(formOf(around, typed).file, schema) as ResolvedStudyJob);
 			expect(new Set(study.columns.map(({ name }) => name))).toEqual(chosen);
 			kinds.add(typed["analyses.0.kind"]);
 		}),
-		{ seed: 55, numRuns: 100 },
+		{ seed: 55, numRuns: 120 },
 	);
-	expect(kinds.size).toBe(10);
+	expect(kinds.size).toBe(15);
 });
 
 it.each([
@@ -129,6 +127,30 @@ it("writes the formula in the order of choice, without its response among the pr
 			where: "arm = 'treated'",
 		},
 	]);
+});
+
+it("writes the options of an exact study, and leaves them out of a private one", async () => {
+	const table = { by: "arm", columns: ["age", "status"], skewed: ["age"], fisher: ["status"] };
+	const cox = { kind: "cox", time: "days", event: "died", predictors: ["arm", "age"], smallLevels: "merge" };
+	const typed = entered(table, {
+		...cox,
+		crude: "yes",
+		"subgroups.effect": "arm",
+		"subgroups.by": ["smokes"],
+	});
+	expect(parse(formFor(typed).file).analyses).toMatchObject([
+		table,
+		{ smallLevels: "merge", crude: true, subgroups: { effect: "arm", by: ["smokes"] } },
+	]);
+	expect(await problemsIn(TRIAL, typed)).toEqual([]);
+	expect(await problemsIn(TRIAL, { ...typed, "privacy.mechanism": "distributed_gaussian" })).toEqual([]);
+});
+
+it("asks for the order of a category, and writes it as it was chosen", async () => {
+	const ordinal = { kind: "ordinal", outcome: "status", predictors: ["age"] };
+	expect(await problemsIn(TRIAL, entered(ordinal))).toMatchObject([{ place: { label: "Order" } }]);
+	const order = ["a, b", "censored", "007"];
+	expect(parse(formFor(entered({ ...ordinal, order })).file).analyses[0].order).toEqual(order);
 });
 
 it("removes an analysis, and keeps the weights of a later one", async () => {

@@ -8,19 +8,10 @@ import {
 } from "../../../src/techniques/study/formula/columns.ts";
 import { quotedName } from "../../../src/techniques/study/formula/syntax.ts";
 import { MAX_CAUSES } from "../../../src/techniques/study/survival/cumulativeIncidence.ts";
-import { type Form, type Options, optionsOf, type Question } from "../forms/fields.ts";
+import { optionsOf } from "../forms/fields.ts";
+import { type Analysis, at, type Fits, fitting, inFormula, orNone, write } from "./analysisFields.ts";
 import { columnOptions, oneColumnOf } from "./columns.ts";
-
-interface Analysis {
-	readonly form: Form;
-	readonly index: number;
-	readonly columns: readonly StudyColumn[];
-	readonly isExact: boolean;
-	/** The column that names each row's person, if there is one. */
-	readonly person: string | undefined;
-}
-
-type Fits = (column: StudyColumn) => boolean;
+import { askComparisons, askSmallLevels, askTests } from "./exactOptions.ts";
 
 /** The left side of a formula, which is empty until its columns are chosen. */
 interface Response {
@@ -37,14 +28,26 @@ const isTerm: Fits = (column) =>
 	isSummarized(column) && !(column.kind === "category" && column.levels.length < 2);
 const hasCauses: Fits = (column) =>
 	formsGroups(column) && levelsOf(column).length >= 2 && levelsOf(column).length <= 1 + MAX_CAUSES;
+const hasManyLevels: Fits = (column) =>
+	column.kind !== "date" && formsGroups(column) && levelsOf(column).length >= 3;
 
 /** The families of `glm`, with the columns that can be their outcome. */
 const FAMILIES = {
 	binomial: { title: "Logistic regression", fits: hasTwoValues, hint: "A column with two values." },
 	gaussian: { title: "Linear regression", fits: isNumber, hint: "A number." },
 	poisson: { title: "Poisson regression", fits: isAmount, hint: "A count." },
+	quasipoisson: { title: "Quasi-Poisson regression (exact only)", fits: isAmount, hint: "A count." },
+	negative_binomial: { title: "Negative binomial regression (exact only)", fits: isAmount, hint: "A count." },
+	gamma: {
+		title: "Gamma regression, log link (exact only)",
+		fits: isAmount,
+		hint: "A positive number, such as a cost.",
+	},
 };
 type Family = keyof typeof FAMILIES;
+
+const COUNT_FAMILIES: readonly Family[] = ["poisson", "quasipoisson", "negative_binomial"];
+const MIXED_FAMILIES: readonly Family[] = ["binomial", "gaussian", "poisson"];
 
 const COX = "Cox regression";
 const KINDS: Readonly<Record<string, { readonly title: string; ask(analysis: Analysis): void }>> = {
@@ -54,6 +57,14 @@ const KINDS: Readonly<Record<string, { readonly title: string; ask(analysis: Ana
 	poisson: { title: FAMILIES.poisson.title, ask: (one) => askGlm(one, "poisson") },
 	kaplan_meier: { title: "Kaplan-Meier curves", ask: askKaplanMeier },
 	cox: { title: COX, ask: askCox },
+	quasipoisson: { title: FAMILIES.quasipoisson.title, ask: (one) => askGlm(one, "quasipoisson") },
+	negative_binomial: {
+		title: FAMILIES.negative_binomial.title,
+		ask: (one) => askGlm(one, "negative_binomial"),
+	},
+	gamma: { title: FAMILIES.gamma.title, ask: (one) => askGlm(one, "gamma") },
+	ordinal: { title: "Ordinal regression (exact only)", ask: (one) => askCategorical(one, true) },
+	multinomial: { title: "Multinomial regression (exact only)", ask: (one) => askCategorical(one, false) },
 	cumulative_incidence: { title: "Competing risks (exact only)", ask: askIncidence },
 	propensity: { title: "Propensity weights (exact only)", ask: askPropensity },
 	meta_analysis: { title: "Meta-analysis (exact only)", ask: askMetaAnalysis },
@@ -65,15 +76,17 @@ export function askAnalysis(analysis: Analysis): void {
 	form.group(`Analysis ${index + 1}`, { analysis: index });
 	const kinds = optionsOf(Object.keys(KINDS), (kind) => KINDS[kind]!.title);
 	KINDS[form.choose({ ...at(analysis, "kind", "Kind"), isWide: true }, kinds)]!.ask(analysis);
+	askSmallLevels(analysis);
 	form.ask("text", at(analysis, "where", "Subgroup", "An SQL condition for this analysis."));
 }
 
 function askTableOne(analysis: Analysis): void {
 	const by = askGroups(analysis, []);
-	analysis.form.pick(
+	const columns = analysis.form.pick(
 		at(analysis, "columns", "Columns"),
 		columnOptions(fitting(analysis, isSummarized, [by])),
 	);
+	if (by) askTests(analysis, columns);
 }
 
 function askGlm(analysis: Analysis, family: Family): void {
@@ -83,14 +96,34 @@ function askGlm(analysis: Analysis, family: Family): void {
 	const intercepts = new Map([
 		["", "None"],
 		[`strata(${SITE})`, "Fixed intercepts"],
-		[`(1 | ${SITE})`, "Random intercepts"],
 	]);
-	if (person !== undefined) intercepts.set(`(1 | ${quotedName(person)})`, "Random, by person");
+	if (MIXED_FAMILIES.includes(family)) {
+		intercepts.set(`(1 | ${SITE})`, "Random intercepts");
+		if (person !== undefined) intercepts.set(`(1 | ${quotedName(person)})`, "Random, by person");
+	}
+	if (family === "gamma") write(analysis, "link", "log");
 	// The node refuses these terms in a private study. Hiding the field would drop the adjustment unnoticed.
 	const question = at(analysis, "intercepts", "Adjustment for site", "Only in an exact study.");
 	const term = form.choose({ ...question, partOf: question.key }, intercepts);
 	askWeights(analysis);
-	askFormula(analysis, response, term);
+	askComparisons(analysis, response.columns, askFormula(analysis, response, term));
+}
+
+function askCategorical(analysis: Analysis, isOrdered: boolean): void {
+	const { form, columns } = analysis;
+	const outcome = form.choose(
+		inFormula(analysis, "outcome", "Outcome", "A column with three or more levels."),
+		oneColumnOf(fitting(analysis, hasManyLevels)),
+	);
+	const column = columns.find(({ name }) => name === outcome);
+	// A schema lists categories in no particular order, so none is suggested.
+	if (isOrdered && column?.kind === "category")
+		form.pick(
+			at(analysis, "order", "Order", "Select every level, from the lowest to the highest."),
+			optionsOf(column.levels, String),
+		);
+	askWeights(analysis);
+	askFormula(analysis, { text: outcome && quotedName(outcome), columns: [outcome] });
 }
 
 function askKaplanMeier(analysis: Analysis): void {
@@ -131,7 +164,7 @@ function askCox(analysis: Analysis): void {
 		: "Only in an exact study.";
 	analysis.form.choose(at(analysis, "baseline", "Adjustment for site", hint), baselines);
 	askWeights(analysis);
-	askFormula(analysis, response);
+	askComparisons(analysis, response.columns, askFormula(analysis, response));
 }
 
 function askPropensity(analysis: Analysis): void {
@@ -182,7 +215,7 @@ function askOutcome(analysis: Analysis, family: Family): Response {
 		oneColumnOf(fitting(analysis, fits)),
 	);
 	const text = outcome && quotedName(outcome);
-	if (family !== "poisson") return { text, columns: [outcome] };
+	if (!COUNT_FAMILIES.includes(family)) return { text, columns: [outcome] };
 
 	const question = at(
 		analysis,
@@ -228,8 +261,8 @@ function askWeights(analysis: Analysis): void {
 	if (weights.size > 0) form.choose(at(analysis, "weights", "Weights"), orNone(weights));
 }
 
-/** @param last a term that follows the predictors */
-function askFormula(analysis: Analysis, response: Response, last = ""): void {
+/** Returns the chosen predictors. @param last a term that follows them */
+function askFormula(analysis: Analysis, response: Response, last = ""): readonly string[] {
 	const { form } = analysis;
 	const predictors = form.pick(
 		inFormula(
@@ -245,26 +278,7 @@ function askFormula(analysis: Analysis, response: Response, last = ""): void {
 
 	const terms = [...predictors.map(quotedName), more.trim(), last].filter(Boolean);
 	if (response.text) write(analysis, "formula", `${response.text} ~ ${terms.join(" + ") || 1}`);
-}
-
-function at({ index }: Analysis, key: string, label: string, hint = ""): Question {
-	return { key: `analyses.${index}.${key}`, label, hint };
-}
-
-function inFormula(...[analysis, ...rest]: Parameters<typeof at>): Question {
-	return { ...at(analysis, ...rest), partOf: `analyses.${analysis.index}.formula` };
-}
-
-function write({ form, index }: Analysis, key: string, value: string): void {
-	form.values.set(`analyses.${index}.${key}`, value);
-}
-
-function fitting({ columns }: Analysis, fits: Fits, used: readonly string[] = []): StudyColumn[] {
-	return columns.filter((column) => fits(column) && !used.includes(column.name));
-}
-
-function orNone(options: Options): Options {
-	return new Map([["", "None"], ...options]);
+	return predictors;
 }
 
 function levelsOf(column: StudyColumn): readonly string[] {
