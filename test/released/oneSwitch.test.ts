@@ -65,6 +65,8 @@ const METHOD_KEYS = [
 	"analyses.standardize",
 	"analyses.restrictedMean",
 	"analyses.competing",
+	"analyses.correlation",
+	"analyses.distribution",
 	"analyses.splitAt",
 	"analyses.splitTerms",
 	"analyses.crude",

@@ -1,23 +1,20 @@
 /** The maximum likelihood fit of an outcome with several levels, from its guards to its table of coefficients. */
 import { log } from "../../../statistics/elementary.ts";
-import { multiply, multiplyVector, transpose } from "../../../statistics/matrices.ts";
+import { multiplyVector } from "../../../statistics/matrices.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
-import { valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
-import { createFinding } from "../findings/shared.ts";
 import { isRefusal } from "../findings/table.ts";
-import { errorsOf, PRECISION } from "../regression/glmFit.ts";
+import { describeSolution, sumDerivatives } from "../regression/likelihood.ts";
 import { diagonalBasis, MAX_NEWTON_SUMS, newton, newtonLength, type Solution } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { MAX_ROBUST_SUMS, sumClusterScores, sumSandwich, sumUnitScores } from "../regression/robustErrors.ts";
-import { waldTable } from "../regression/wald.ts";
+import { MAX_ROBUST_SUMS } from "../regression/robustErrors.ts";
 import type { CategoricalDesign } from "./design.ts";
 import { categoricalFindings } from "./findings.ts";
 import { countGuardSums, countGuardWords, type GuardedLevels, guardLevels } from "./guards.ts";
 import type { CategoricalKeys } from "./keys.ts";
-import { type LevelData, type Likelihood, readScores, sumDerivatives } from "./likelihood.ts";
+import { buildRowModel, type LevelData, type Likelihood } from "./likelihood.ts";
 import type { CategoricalFit } from "./result.ts";
 
 export interface CategoricalModel extends CategoricalDesign {
@@ -59,48 +56,22 @@ function* fitGuarded(
 ): Steps<ExactSum, FittedLevels> {
 	const levelWeights = spec.weights === undefined ? guarded.levelRecords : yield* weighLevels(guarded);
 	const data = { ...guarded, weightUnit: guarded.weight.mean, levelWeights };
-	const { design, errorClusters, weightUnit } = data;
 	const levels = data.levels.map((level) => outcome.levels[level]!);
 	const likelihood = buildLikelihood(data, levels);
 	const total = sumOf(levelWeights);
 	const nullLoss = sumOf(levelWeights.map((weight) => weight * log(total / weight)));
 	const solution = yield* solve(data, likelihood, nullLoss);
 
-	const { needsRobust, isRobust } = errorsOf(spec, design, setting, weights);
-	const bread = multiply(likelihood.toReported, solution.basis);
-	const inverse = multiply(bread, transpose(bread));
-	const { covariance, error } = isRobust
-		? yield* sumRobustCovariance(data, likelihood, solution, bread)
-		: { covariance: inverse.map((entry) => entry / weightUnit), error: 0 };
-
-	const { names } = likelihood;
-	const diagonal = names.map((_, j) => j * names.length + j);
-	const shifts = diagonal.map((at) => solution.error * Math.sqrt(inverse[at]! / covariance[at]!));
-	const warnings = [
-		Math.max(error, ...shifts) > PRECISION && createFinding("study.imprecise"),
-		needsRobust && !isRobust && createFinding("study.model_errors/glm"),
-		weights !== undefined && createFinding("study.known_weights"),
-	];
-	const robustKind = setting.hasPersons || errorClusters ? "clustered" : "robust";
-	const degreesOfFreedom = errorClusters && errorClusters.clusters - 1;
-	const estimates = multiplyVector(likelihood.toReported, solution.beta);
-	const logLikelihood = weightUnit * solution.logLikelihood;
+	const { names, toReported } = likelihood;
+	const reported = { names, estimates: multiplyVector(toReported, solution.beta), jacobian: toReported };
+	const model = buildRowModel(data, likelihood);
 	const fit: CategoricalFit = {
-		formula: design.formula,
+		...(yield* describeSolution(model, solution, reported, { spec, setting, weights })),
 		outcome: outcome.name,
 		levels,
-		records: data.records,
-		dropped: data.dropped,
-		...(setting.hasPersons && { persons: data.units }),
-		...waldTable(names, estimates, covariance, { degreesOfFreedom, hasRatio: true }),
-		errors: isRobust ? robustKind : "model",
-		...(errorClusters && { errorClusters, degreesOfFreedom: degreesOfFreedom! }),
 		ratio: "odds",
-		references: design.references,
-		deviance: -2 * logLikelihood,
-		nullDeviance: 2 * weightUnit * nullLoss,
-		...(weights === undefined && { logLikelihood, aic: 2 * (names.length - logLikelihood) }),
-		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
+		deviance: -2 * data.weightUnit * solution.logLikelihood,
+		nullDeviance: 2 * data.weightUnit * nullLoss,
 	};
 	return { fit, data, solution };
 }
@@ -124,6 +95,7 @@ function* weighLevels(data: GuardedLevels): Steps<ExactSum, number[]> {
 
 function* solve(data: LevelData, likelihood: Likelihood, nullLoss: number): Steps<ExactSum, Solution> {
 	const { columns, start, information, mass, maxShare } = likelihood;
+	const model = buildRowModel(data, likelihood);
 	const moments = columns.map((j) => data.terms[j]!);
 	const scales = moments.map(
 		({ mean, spread }, i) => (spread || Math.abs(mean)) * Math.sqrt(information[i]!),
@@ -139,7 +111,7 @@ function* solve(data: LevelData, likelihood: Likelihood, nullLoss: number): Step
 			size: 1 + nullLoss,
 			...(maxShare && { maxShare }),
 			standardError: () => Math.min(1, 1 / Math.sqrt(data.weightUnit)),
-			derivatives: (point) => ({ local: (table) => sumDerivatives(data, likelihood, point, table) }),
+			derivatives: (point) => ({ local: (table) => sumDerivatives(model, point, table) }),
 		});
 	} catch (error) {
 		throw withoutRidge(error);
@@ -157,19 +129,4 @@ function withoutRidge(error: unknown): unknown {
 	if (error.code === "study.not_converged")
 		return categoricalFindings.refuse("study.not_converged/outcome_levels");
 	return error;
-}
-
-function sumRobustCovariance(
-	data: LevelData,
-	likelihood: Likelihood,
-	solution: Solution,
-	bread: Float64Array,
-) {
-	const { beta, basis } = solution;
-	const read = readScores(data, likelihood, beta);
-	const productsIn = (whitener: Float64Array) =>
-		data.errorClusters
-			? valuesFrom(() => sumClusterScores(read, data, basis, whitener))
-			: { local: (table: StudyTable) => sumUnitScores(read, table, basis, whitener) };
-	return sumSandwich(productsIn, bread, 1, data.organizations);
 }

@@ -1,9 +1,7 @@
-/** What a model of an outcome with several levels supplies, and its sums over a participant's records. */
-import { addOuterProduct, packedLength } from "../../../statistics/matrices.ts";
-import type { StudyTable } from "../contract/table.ts";
+/** What a model of an outcome with several levels supplies, and how it reads a participant's records. */
 import type { Frame } from "../formula/types.ts";
-import { type NewtonProblem, type Point, whiten } from "../regression/newton.ts";
-import type { ScoreReader } from "../regression/robustErrors.ts";
+import type { AddPiece, RowModel } from "../regression/likelihood.ts";
+import type { NewtonProblem } from "../regression/newton.ts";
 import type { GuardedLevels } from "./guards.ts";
 
 export interface LevelData extends GuardedLevels {
@@ -21,9 +19,6 @@ export interface Row {
 	level: number;
 	weight: number;
 }
-
-/** Adds residual × direction to a record's score, and variance × direction × directionᵀ to its information matrix. */
-export type AddPiece = (direction: Float64Array, residual: number, variance: number) => void;
 
 /** A concave log likelihood of parameters for the centered columns. */
 export interface Likelihood extends Pick<NewtonProblem, "mass" | "maxShare"> {
@@ -51,45 +46,12 @@ export function readRows({ terms, levels, weightUnit }: LevelData, frame: Frame)
 	};
 }
 
-/** Returns the log likelihood, the score and the packed information matrix, in the coordinates of the point's basis. */
-export function sumDerivatives(
-	data: LevelData,
-	likelihood: Likelihood,
-	{ beta, basis }: Point,
-	table: StudyTable,
-): Float64Array {
-	const frame = data.frameOf(table);
-	const [read, evaluate] = [readRows(data, frame), likelihood.at(beta)];
-	const sums = new Float64Array(1 + beta.length + packedLength(beta.length));
-	const z = new Float64Array(beta.length);
-	let weight = 0;
-	const add: AddPiece = (direction, residual, variance) => {
-		whiten(direction, basis, z);
-		for (let j = 0; j < z.length; j++) sums[1 + j]! += weight * residual * z[j]!;
-		addOuterProduct(sums, z, weight * variance, 1 + z.length);
-	};
-
-	for (let row = 0; row < frame.rows; row++) {
-		const record = read(row);
-		weight = record.weight;
-		const logLikelihood = evaluate(record, add);
-		sums[0]! += weight * logLikelihood;
-	}
-	return sums;
-}
-
-export function readScores(data: LevelData, likelihood: Likelihood, parameters: Float64Array): ScoreReader {
-	return (table) => {
-		const frame = data.frameOf(table);
-		const [read, evaluate] = [readRows(data, frame), likelihood.at(parameters)];
-		return {
-			frame,
-			addScore(row, score) {
-				const record = read(row);
-				evaluate(record, (direction, residual) => {
-					for (let j = 0; j < score.length; j++) score[j]! += record.weight * residual * direction[j]!;
-				});
-			},
-		};
+export function buildRowModel(data: LevelData, likelihood: Likelihood): RowModel {
+	return {
+		data,
+		readRows(frame, parameters) {
+			const [read, evaluate] = [readRows(data, frame), likelihood.at(parameters)];
+			return (row, add) => evaluate(read(row), add);
+		},
 	};
 }

@@ -54,7 +54,7 @@ export interface Fit extends Counted, ModelTerms {
 	readonly clusterStrata?: ClusterCount;
 	/** Present if intervals and p-values use Student's t instead of the normal distribution. */
 	readonly degreesOfFreedom?: number;
-	readonly ratio?: "odds" | "rate" | "hazard" | "mean";
+	readonly ratio?: "odds" | "rate" | "hazard" | "mean" | "time";
 	/** The reference level of each factor. */
 	readonly references: readonly { readonly column: string; readonly level: string }[];
 	readonly logLikelihood?: number;
@@ -105,6 +105,8 @@ export interface GlmFit extends Fit {
 	readonly deviance?: number;
 	readonly nullDeviance?: number;
 	readonly aic?: number;
+	/** Present with the key `correlation`. The fit then has no likelihood, and its errors have no small-sample factor. */
+	readonly workingCorrelation?: WorkingCorrelation;
 	readonly randomIntercepts?: RandomIntercepts;
 	/** Present instead of `randomIntercepts` with random slopes, with two levels, or with a grouping such as `clinic:arm`. */
 	readonly varianceComponents?: VarianceComponents;
@@ -112,6 +114,15 @@ export interface GlmFit extends Fit {
 	readonly clusterEffects?: readonly ClusterEffects[];
 	/** With `strata(site())`, the number of organizations that have an intercept of their own. None is among the coefficients. */
 	readonly siteStrata?: number;
+}
+
+/** The moment estimates of generalized estimating equations, as in R's `geepack::geeglm`. */
+interface WorkingCorrelation {
+	readonly structure: "exchangeable";
+	/** The correlation of any two records of one cluster. */
+	readonly estimate: number;
+	/** The mean of the squared Pearson residuals. */
+	readonly scale: number;
 }
 
 export interface RandomIntercepts {

@@ -13,15 +13,13 @@ export interface Part {
 
 /**
  * Returns each column as the parts whose product it is. The intercept has none.
- * @throws AlthingError `job.invalid` if there are no columns, or more than {@link MAX_PARAMETERS}
+ * @throws AlthingError `job.invalid` if there are more than {@link MAX_PARAMETERS} columns
  */
 export function productsOf(model: Model): Part[][] {
 	const intercept: Part[][] = model.hasIntercept && model.time === undefined ? [[]] : [];
 	const choices = choicesOf(model);
 	const sizes = choices.map((term) => term.reduce((size, parts) => size * parts.length, 1));
 	const count = sizes.reduce((sum, size) => sum + size, intercept.length);
-	if (count === 0)
-		throw new AlthingError("job.invalid", "The formula has no coefficient to estimate. Add a term.");
 	if (count > MAX_PARAMETERS)
 		throw new AlthingError(
 			"job.invalid",

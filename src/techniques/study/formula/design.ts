@@ -1,3 +1,4 @@
+import { AlthingError } from "../../../../crypto/error.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { Input } from "../contract/summed.ts";
@@ -18,16 +19,20 @@ import type { Variable } from "./variables.ts";
  * @throws AlthingError `job.invalid` for a formula or an option that is malformed, unsupported or past a limit
  */
 export function designOf(formula: string, setting: StudySetting, options: DesignOptions = {}): Design {
-	return designFrom(modelOf(formula, setting, options));
+	const design = designFrom(modelOf(formula, setting, options));
+	if (design.terms.length > 0) return design;
+	throw new AlthingError("job.invalid", "The formula has no coefficient to estimate. Add a term.");
 }
 
 /**
  * Returns the design of a formula's right side, for code that serves every kind of outcome. Unless it is for survival,
- * its response is 0.
+ * its response is 0. It may have no columns.
  */
 export function designOfTerms(formula: string, setting: StudySetting, options: DesignOptions = {}): Design {
 	const values = ({ rows }: StudyTable) => new Float64Array(rows);
-	return designOf(formula, setting, { ...options, response: { name: "", bounds: [0, 0], values } });
+	return designFrom(
+		modelOf(formula, setting, { ...options, response: { name: "", bounds: [0, 0], values } }),
+	);
 }
 
 function designFrom(model: Model): Design {
@@ -38,7 +43,7 @@ function designFrom(model: Model): Design {
 	return {
 		formula,
 		terms: products.map((parts) => termOf(parts, model.variables, factors)),
-		hasIntercept: products[0]!.length === 0,
+		hasIntercept: products[0]?.length === 0,
 		response: described(response),
 		...(time && { time: described(time) }),
 		...(start && { start: described(start) }),

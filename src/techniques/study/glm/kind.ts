@@ -5,6 +5,7 @@ import { withComparisons } from "../comparisons/withComparisons.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
+import { withCorrelation } from "../gee/withCorrelation.ts";
 import { withImputation } from "../imputation/imputedKind.ts";
 import { clusterReveals } from "../mixed/clusterDisclosures.ts";
 import { clusteredGlm, sharedPart } from "../mixed/clusteredGlm.ts";
@@ -80,7 +81,10 @@ const ofCompleteRecords: AnalysisKind<StatedGlm, GlmFit> = {
 };
 
 export const glmKind = withComparisons(
-	withImputation(withStandardization(withComponents(ofCompleteRecords), glmAveraging), glmDesign),
+	withImputation(
+		withStandardization(withCorrelation(withComponents(ofCompleteRecords)), glmAveraging),
+		glmDesign,
+	),
 	(spec, setting) =>
 		hasComponents(spec.formula)
 			? buildMixedDesign(spec, setting).fixed

@@ -1,5 +1,6 @@
 /** The kinds of analysis. To add one, export it here. Everything else finds it through kinds.ts. */
 
+export { aftKind } from "../aft/kind.ts";
 export { coxKind } from "../cox/kind.ts";
 export { cumulativeIncidenceKind } from "../cumulativeIncidence/kind.ts";
 export { glmKind } from "../glm/kind.ts";

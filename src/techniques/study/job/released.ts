@@ -39,6 +39,7 @@ const NEWER_KEYS = [
 	"crude",
 	"levelCounts",
 	"subgroups",
+	"correlation",
 ];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */

@@ -26,9 +26,15 @@ export const ERRORS: Record<Fit["errors"], string> = {
 	clustered: "robust standard errors clustered by person",
 };
 
-function errorsText({ errors, errorClusters }: Pick<Fit, "errors" | "errorClusters">): string {
-	if (errorClusters === undefined) return ERRORS[errors];
-	return `cluster-robust standard errors over G = ${countedText(errorClusters)}, with the variance factor G/(G − 1)`;
+/** Whether the errors of `cluster()` have a small-sample correction. Those of estimating equations have none. */
+function isCorrected(fit: Pick<Fit, "errorClusters">): boolean {
+	return fit.errorClusters !== undefined && !("workingCorrelation" in fit);
+}
+
+function errorsText(fit: Pick<Fit, "errors" | "errorClusters">): string {
+	if (fit.errorClusters === undefined) return ERRORS[fit.errors];
+	const factor = isCorrected(fit) ? ", with the variance factor G/(G − 1)" : "";
+	return `cluster-robust standard errors over G = ${countedText(fit.errorClusters)}${factor}`;
 }
 
 /** Such as `Odds ratio`. */
@@ -206,6 +212,6 @@ export function fitText(
 		...(weights === undefined ? [] : [weighted]),
 		...(offset === undefined ? [] : [`the offset ${offset}`]),
 		...(ridge ? [`a ridge penalty of ${ridge}`] : []),
-		`Wald intervals from ${errorsText(fit)}${fit.errorClusters ? " and Student's t with G − 1 degrees of freedom" : ""}`,
+		`Wald intervals from ${errorsText(fit)}${isCorrected(fit) ? " and Student's t with G − 1 degrees of freedom" : ""}`,
 	])}${imputationMethod(fit, spec)}`;
 }

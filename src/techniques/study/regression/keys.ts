@@ -53,6 +53,12 @@ export const glmKeys = z.strictObject({
 	formula: text.describe(
 		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A linear model also takes random slopes and two nested levels, as in `(age | person)` or `(1 | site/person)`. A column under the schema's `clusters` can have `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
 	),
+	correlation: z
+		.literal("exchangeable")
+		.describe(
+			"Fits the model by generalized estimating equations, with this working correlation among the records of a person, or of a group in `cluster()`. The errors are clustered, without a small-sample factor. It needs an exact study, and the `gaussian`, `binomial` or `poisson` family.",
+		)
+		.optional(),
 	reml: z
 		.boolean()
 		.describe(

@@ -29,6 +29,9 @@ function describeModelSums(analyses: readonly SpecWithKind[], setting: StudySett
 			? ["with site(), each organization's own totals"]
 			: []),
 		...clusterHeadlines(models, setting),
+		...(models.some((model) => "correlation" in model && model.correlation !== undefined)
+			? ["with a working correlation, the totals of a person or cluster with an unusual number of records"]
+			: []),
 		...new Set(byKind.flatMap(({ kind }) => kind.disclosedAs.addition ?? [])),
 		...(models.some(({ family }) => family === "negative_binomial")
 			? [
