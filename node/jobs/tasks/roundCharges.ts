@@ -31,9 +31,9 @@ import { hasHardLimit } from "./hardLimit.ts";
 import type { LocalStates, SettledRound } from "./localStates.ts";
 import {
 	type ChargedJob,
-	chargeRequests,
 	chooseSamplerDistance,
 	isNoiseAlone,
+	listChargeRequests,
 	settingOf,
 } from "./roundCosts.ts";
 
@@ -130,7 +130,7 @@ export class RoundCharges {
 		if (!hasHardLimit(job.spec)) return false;
 		const release = { round, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
 		const chargeId = this.#chargedBefore(job, round) ?? `${job.jobId}/${round}/check`;
-		return !this.#fitsPlan(job, chargeRequests(job, release, chargeId, 0));
+		return !this.#fitsPlan(job, listChargeRequests(job, release, chargeId, 0));
 	}
 
 	#fitsPlan({ jobId, spec, plan }: ChargedJob, requests: readonly ChargeRequest[]): boolean {
@@ -198,7 +198,7 @@ export class RoundCharges {
 		const setting = settingOf(job, pays.length);
 		const samplerDistance = chooseSamplerDistance(job, draws);
 		const release = { round, level, samplerDistance, newCycles: pays.length };
-		const planned = this.#keepPaidSlack(chargeRequests(job, release, chargeId, attempt));
+		const planned = this.#keepPaidSlack(listChargeRequests(job, release, chargeId, attempt));
 		// A charge of nothing records that the round had no records of this node.
 		const costs = isNoiseAlone(job, draws)
 			? planned.map((one) => ({ ...one, event: composed(), extraDelta: 0 }))
@@ -323,7 +323,7 @@ export class RoundCharges {
 	async checkBudget(job: ChargedJob, round: number, output: Noised<unknown>): Promise<void> {
 		const samplerDistance = samplerDistanceOf(unseal(output).draws);
 		const release = { round, level: 0, samplerDistance, newCycles: 0 };
-		const requests = chargeRequests(job, release, `${job.jobId}/${round}/check`, 0);
+		const requests = listChargeRequests(job, release, `${job.jobId}/${round}/check`, 0);
 		await this.#options.budgets.check(this.#ofDeliveries(job, requests));
 	}
 

@@ -74,7 +74,7 @@ export function settingOf(
 }
 
 /** Returns the ledger's requests for what the plan says that a release costs. */
-export function chargeRequests(
+export function listChargeRequests(
 	{ plan, spec, jobId, submitter }: ChargedJob,
 	release: Parameters<ChargedJob["plan"]["charges"]>[0],
 	chargeId: string,

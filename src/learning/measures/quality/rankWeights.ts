@@ -80,7 +80,8 @@ function findPlateauShares(ranks: readonly number[], area: number): number[] {
 	const lead = Math.abs(2 * area - 1);
 	const share = PLATEAU_DENSITY * SCORE_STEP * squared(squared(lead * lead * lead));
 	const edge = clamp(area, 1 - MAX_AREA, MAX_AREA);
-	return ranks.map((rank) => ((area > 0.5 ? rank > edge : rank < edge) ? share : 0));
+	const isBeyond = (rank: number) => (area > 0.5 ? rank > edge : rank < edge);
+	return ranks.map((rank) => (isBeyond(rank) ? share : 0));
 }
 
 /**

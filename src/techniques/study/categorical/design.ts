@@ -1,10 +1,9 @@
 /** What a formula with an outcome of three or more levels means under the public schema. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { choicesFor, findColumn } from "../formula/columns.ts";
+import { findColumn } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { Factor } from "../formula/factors.ts";
-import { levelIndex } from "../formula/numbers.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { invalid, textOf } from "../formula/syntax.ts";
 import { MAX_PARAMETERS } from "../formula/terms.ts";
@@ -49,16 +48,6 @@ export function compileOutcome(formula: string, setting: StudySetting): Factor {
 	throw invalid(
 		response,
 		`"${name}" has fewer than three levels. For two, use a glm analysis with the binomial family.`,
-	);
-}
-
-/** @throws AlthingError `job.invalid` if the outcome has no such level */
-export function findLevel({ name, column, levels }: Factor, level: string | number | boolean): number {
-	const index = levelIndex(column, levels, String(level));
-	if (index >= 0) return index;
-	throw new AlthingError(
-		"job.invalid",
-		`"${name}" has no level "${level}". ${choicesFor(String(level), levels)}`,
 	);
 }
 

@@ -9,7 +9,7 @@ import { textOf } from "../formula/syntax.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import type { Moments } from "../regression/moments.ts";
-import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { censored } from "../survival/timeGrid.ts";
 import { type Scale, scaleOf } from "./scale.ts";
 
@@ -121,8 +121,7 @@ function* countGaps({ design, setting, columns, required }: Subject): Steps<Exac
 		const frame = design.frame(withPlaceholders(table, columns, required));
 		return columns.flatMap(({ name }) => {
 			const values = table.values(name);
-			const partOf = (_: Frame, row: number) => (Number.isNaN(values[frame.sourceRows[row]!]) ? 0 : -1);
-			return [...unitsByPart(frame, { parts: 1, partOf })];
+			return [countUnitsWhere(frame, (row) => Number.isNaN(values[frame.sourceRows[row]!]))];
 		});
 	};
 	const totals = yield {

@@ -3,7 +3,7 @@ import { addTerms } from "../../../statistics/exactSummation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import { raiseMaximum, type Scans, sumOverBlocks } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import type { Pool } from "../regression/valueGuards.ts";
 import { type Grouping, type GroupingIndex, iterateUnits, readCodes, splitRows } from "./groupings.ts";
 
@@ -161,8 +161,8 @@ export function* countLargeClusters(
 		const inCluster = (row: number) => all[clusters[row]!]!.units < smallestCell;
 		const inCell = (row: number) =>
 			all[clusters[row]!]!.smallCells.some(({ column, usual }) => values[column]![row] !== usual);
-		return [() => true, inCluster, (row: number) => inCluster(row) || inCell(row)].map(
-			(isCounted) => unitsByPart(frame, { parts: 1, partOf: (_, row) => (isCounted(row) ? 0 : -1) })[0]!,
+		return [() => true, inCluster, (row: number) => inCluster(row) || inCell(row)].map((isCounted) =>
+			countUnitsWhere(frame, isCounted),
 		);
 	});
 

@@ -1,6 +1,5 @@
 /** An exact multinomial logistic model, with the tests of its terms over all levels. */
-import { AlthingError } from "../../../../crypto/error.ts";
-import { buildDesign, compileOutcome, findLevel, findOutcomeReference } from "../categorical/design.ts";
+import { buildDesign, compileOutcome, findOutcomeReference } from "../categorical/design.ts";
 import { type CategoricalModel, fitLevels, planFit } from "../categorical/fit.ts";
 import type { CategoricalKeys } from "../categorical/keys.ts";
 import { type CategoricalFit, sliceFit } from "../categorical/result.ts";
@@ -8,7 +7,7 @@ import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { Coefficient, HypothesisTest } from "../contract/answer.ts";
 import type { SplineTerm } from "../contract/modelTerms.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { type Factor, withLevels } from "../formula/factors.ts";
+import { type Factor, withReference } from "../formula/factors.ts";
 import type { Spline } from "../formula/splines.ts";
 import type { Design } from "../formula/types.ts";
 import { knotsOf, listBends, splineEffect } from "../terms/describeTerms.ts";
@@ -43,13 +42,7 @@ export function buildMultinomialModel(spec: MultinomialSpec, setting: StudySetti
 
 function chooseReference(factor: Factor, spec: MultinomialSpec, setting: StudySetting): Factor {
 	const level = findOutcomeReference(factor, spec, setting);
-	if (level === undefined) return factor;
-	if (factor.isChosen)
-		throw new AlthingError("job.invalid", `The reference of "${factor.name}" is chosen twice. Keep one.`);
-
-	const first = findLevel(factor, level);
-	const others = [...factor.levels.keys()].filter((index) => index !== first);
-	return { ...withLevels(factor, [first, ...others]), isChosen: true };
+	return level === undefined ? factor : withReference(factor, String(level));
 }
 
 /** @throws AlthingError as {@link buildMultinomialModel} */

@@ -1,19 +1,13 @@
 /** An exact proportional odds model, and the order of its outcome's levels. */
 import { AlthingError } from "../../../../crypto/error.ts";
-import {
-	buildDesign,
-	compileOutcome,
-	findLevel,
-	findOutcomeReference,
-	type Outcome,
-} from "../categorical/design.ts";
+import { buildDesign, compileOutcome, findOutcomeReference, type Outcome } from "../categorical/design.ts";
 import { categoricalFindings } from "../categorical/findings.ts";
 import { type CategoricalModel, fitLevels, planFit } from "../categorical/fit.ts";
 import type { CategoricalFit } from "../categorical/result.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import { pastGuards } from "../contract/composition.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { type Factor, withLevels } from "../formula/factors.ts";
+import { type Factor, findLevel, withLevels } from "../formula/factors.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { CUT_FUNCTIONS } from "../formula/spellings.ts";
 import { isCall } from "../formula/syntax.ts";
@@ -66,7 +60,7 @@ function orderLevels(factor: Factor, { formula, order }: OrdinalSpec): Outcome {
 		);
 	}
 
-	const listed = order.map((level) => findLevel(factor, level));
+	const listed = order.map((level) => findLevel(factor, String(level)));
 	if (new Set(listed).size < listed.length)
 		throw new AlthingError("job.invalid", `\`order\` has a level of "${name}" twice. List each level once.`);
 	const others = all.filter((level) => !listed.includes(level));

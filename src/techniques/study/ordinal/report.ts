@@ -17,11 +17,12 @@ export const ordinalReport: KindReport<OrdinalFit> = {
 			upper,
 		}));
 		const { terms = [], global } = fit.proportionalOdds ?? {};
-		const tests = [...terms.flatMap(({ term, test }) => testRows(test, term)), ...testRows(global)];
+		const quantity = "proportionalOddsTest";
 		return [
 			...fitRows(slopes),
 			...thresholds,
-			...tests.map((row) => ({ ...row, quantity: "proportionalOddsTest" })),
+			...terms.flatMap(({ term, test }) => testRows(test, term, quantity)),
+			...testRows(global, undefined, quantity),
 		];
 	},
 	figures: (fit, context) => forestFigures(splitThresholds(fit), context),

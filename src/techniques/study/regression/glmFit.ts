@@ -115,7 +115,8 @@ export function* fitModel(
 			: { covariance: inverse.map((entry) => entry * scatter), error: 0 };
 
 	const { errorClusters } = data;
-	const errors = !isRobust ? "model" : setting.hasPersons || errorClusters ? "clustered" : "robust";
+	const robustKind = setting.hasPersons || errorClusters ? "clustered" : "robust";
+	const errors = isRobust ? robustKind : "model";
 	const linearDegrees = errors === "clustered" ? data.units - 1 : residualDegrees;
 	const usualDegrees = !family || (pearson && !isRobust) ? linearDegrees : undefined;
 	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;

@@ -11,7 +11,7 @@ import type { GlmFamily } from "./families.ts";
 import { type Guarded, type GuardOptions, guardEachOrganization } from "./guards.ts";
 import { type ClusterRole, indexClusters, sumByCluster } from "./localClusters.ts";
 import { TermRefusal } from "./refusedTerm.ts";
-import { isSmall, refuseManyParameters, unitsByPart } from "./smallCounts.ts";
+import { countUnitsWhere, isSmall, refuseManyParameters, unitsByPart } from "./smallCounts.ts";
 
 /** Among fewer clusters, none may be small. */
 const MANY_CLUSTERS = 10;
@@ -189,8 +189,8 @@ function* countOwnClusters(
 
 	const [selected = 0, units = 0] = yield* sumOverBlocks(2, (block) => {
 		const frame = data.frameOf(block);
-		const partOf = (_: unknown, row: number) => (isSelected[index.get(frame[role]![row]!)!] ? 0 : -1);
-		return [...unitsByPart(frame, { parts: 1, partOf }), frame.unitStarts.length - 1];
+		const units = countUnitsWhere(frame, (row) => Boolean(isSelected[index.get(frame[role]![row]!)!]));
+		return [units, frame.unitStarts.length - 1];
 	});
 	const scored = role === "errorClusters" ? own.filter(({ hasScore }) => hasScore).length : 0;
 	return Float64Array.of(

@@ -38,6 +38,14 @@ export function unitsTogether(cells: readonly number[], hasPersons: boolean): nu
 	return cells.reduce((all, units) => (hasPersons ? Math.max(all, units) : all + units), 0);
 }
 
+/** Returns the number of units that have at least one counted row. */
+export function countUnitsWhere(
+	rows: Pick<Frame, "unitStarts">,
+	isCounted: (row: number) => boolean,
+): number {
+	return unitsByPart(rows, { parts: 1, partOf: (_, row) => (isCounted(row) ? 0 : -1) })[0]!;
+}
+
 /** Returns the number of units that have a row in each part. */
 export function unitsByPart<Rows extends Pick<Frame, "unitStarts">>(
 	frame: Rows,

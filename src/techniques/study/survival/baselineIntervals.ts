@@ -2,7 +2,7 @@
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Frame } from "../formula/types.ts";
-import { unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere } from "../regression/smallCounts.ts";
 import type { Pool } from "../regression/valueGuards.ts";
 import { type Bin, binAt, eventBins, MAX_BIN_SUMS } from "./eventBins.ts";
 import { censored } from "./timeGrid.ts";
@@ -73,7 +73,7 @@ function* findFollowUpEnd({ frameOf, smallestCell }: Pool, maxTime: number): Ste
 			(_, at) => low + ((high - low) * (at + 1)) / SEARCH_PARTS,
 		);
 		const countBeyond = (frame: Frame, cut: number) =>
-			unitsByPart(frame, { parts: 1, partOf: ({ time }, row) => (time[row]! > cut ? 0 : -1) })[0]!;
+			countUnitsWhere(frame, (row) => frame.time[row]! > cut);
 		const followed = yield {
 			name: `follow-up ${pass}`,
 			length: cuts.length,

@@ -9,7 +9,7 @@ import { listSharedStrata } from "../formula/strata.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere } from "../regression/smallCounts.ts";
 import { addRow, findCenter, INTERVAL_VALUES, type SummedStratum } from "./baselineHazard.ts";
 import { coxFindings } from "./findings.ts";
 import { forTiedEvents } from "./tiedEvents.ts";
@@ -92,9 +92,7 @@ function* guardTimes({ pool, summed }: Fitted, times: readonly number[]): Steps<
 		for (const [at, isCounted] of [hasEvent, isFollowed, enters].entries())
 			for (let row = 0; row < frame.rows; row++)
 				if (isCounted(row)) byStratum[at * strata + findStratum(frame.stratum[row]!)]! += 1;
-		const countUnits = (isCounted: typeof hasEvent) =>
-			unitsByPart(frame, { parts: 1, partOf: (_, row) => (isCounted(row) ? 0 : -1) })[0]!;
-		return [countUnits(hasEvent), countUnits(isFollowed), ...byStratum];
+		return [countUnitsWhere(frame, hasEvent), countUnitsWhere(frame, isFollowed), ...byStratum];
 	};
 	const local = (table: StudyTable) => {
 		const frame = pool.frameOf(table);

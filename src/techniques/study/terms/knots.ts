@@ -4,7 +4,7 @@ import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { MAX_SPLINE_DEGREES, type Spline } from "../formula/splines.ts";
-import { unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere } from "../regression/smallCounts.ts";
 
 const MAX_SPLITS = 16;
 export const MAX_KNOT_SUMS = 1 + MAX_SPLITS;
@@ -76,8 +76,8 @@ function binsNeeded({ knots, states }: Spline): number {
 function countSum(valuesOf: (table: StudyTable) => Float64Array): ExactSum {
 	const local = (table: StudyTable) => {
 		const values = valuesOf(table);
-		const units = unitsByPart(table, { parts: 1, partOf: (_, row) => (Number.isNaN(values[row]) ? -1 : 0) });
-		return Float64Array.of(values.filter((x) => !Number.isNaN(x)).length, ...units);
+		const units = countUnitsWhere(table, (row) => !Number.isNaN(values[row]));
+		return Float64Array.of(values.filter((x) => !Number.isNaN(x)).length, units);
 	};
 	return { name: "spline values", length: 2, span: "counts", local };
 }

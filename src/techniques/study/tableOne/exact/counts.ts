@@ -10,7 +10,7 @@ import { createFinding, createRefusal } from "../../findings/shared.ts";
 import { SITE } from "../../formula/columns.ts";
 import { isBeyondBounds } from "../../regression/farValues.ts";
 import { preciseSum } from "../../regression/preciseSum.ts";
-import { canMergeLevels, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
+import { canMergeLevels, countUnitsWhere, isSmall, unitsByPart } from "../../regression/smallCounts.ts";
 import type { Layout, LevelColumn, NumberColumn } from "../layout.ts";
 import { leavesOneMissing } from "./fewMissing.ts";
 
@@ -185,7 +185,7 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	const everyone: Division = { parts: 1, partsOf: () => () => 0 };
 	const unitsOf = (table: StudyTable) => {
 		const groups = layout.groupsOf(table);
-		return unitsByPart(table, { parts: 1, partOf: (_, row) => (Number.isNaN(groups[row]) ? -1 : 0) })[0]!;
+		return countUnitsWhere(table, (row) => !Number.isNaN(groups[row]));
 	};
 	const { tallies, extra } = yield* tally(
 		layout,
