@@ -20,6 +20,7 @@ import type { Wishes } from "./plannedDraft.ts";
 import { exactResultsBefore } from "./runtime/exactResults.ts";
 import type { JobRuntime } from "./runtime/jobRuntime.ts";
 import { checkJobFile } from "./status/jobCheck.ts";
+import { addStepToCheck, addStepToError } from "./status/nextSteps.ts";
 import { withRemoval } from "./status/removalView.ts";
 import type { JobUse } from "./tasks/jobUse.ts";
 
@@ -42,14 +43,17 @@ export class AllJobs implements JobService {
 	}
 
 	async submit(params: { spec: JsonObject }, context?: CallContext): Promise<JobSummary> {
-		return this.#taking(params).submit(params, context);
+		const jobs = this.#taking(params);
+		return jobs.submit(params, context).catch(async (error: unknown) => {
+			throw await addStepToError(error, params.spec, (spec) => jobs.judge(spec, context?.caller));
+		});
 	}
 
 	async check({ file }: { file: string }, context?: CallContext): Promise<JobCheck> {
 		const text = await textWithPeerIds(file, async () => this.#federated()?.roster ?? []);
-		return checkJobFile(text, (spec) =>
-			explainingTo(context?.caller, this.#taking({ spec }).judge(spec, context?.caller)),
-		);
+		const judge = (spec: JsonObject) =>
+			explainingTo(context?.caller, this.#taking({ spec }).judge(spec, context?.caller));
+		return addStepToCheck(await checkJobFile(text, judge), text, judge);
 	}
 
 	/**

@@ -15,6 +15,21 @@ export function nearest(text: string, candidates: readonly string[]): string | u
 	return best;
 }
 
+export interface Misspelling {
+	readonly written: string;
+	/** Absent if no known name is close. */
+	readonly meant?: string;
+}
+
+/** Edit distance is quadratic, and a peer can choose the text. */
+const MAX_COMPARED_CHARACTERS = 64;
+
+/** Returns the facts of an error about an unknown name, from which a program can correct it. */
+export function describeMisspelling(written: string, known: readonly string[]): { misspelling: Misspelling } {
+	const meant = written.length > MAX_COMPARED_CHARACTERS ? undefined : nearest(written, known);
+	return { misspelling: { written, ...(meant !== undefined && { meant }) } };
+}
+
 /** Levenshtein distance, row by row. */
 function editDistance(a: string, b: string): number {
 	let row = Array.from({ length: b.length + 1 }, (_, i) => i);

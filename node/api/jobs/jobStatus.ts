@@ -69,6 +69,18 @@ export const jobCheck = z.object({
 				.describe(
 					"Present if the message names a study's analysis: its index from 0, and the message without its name.",
 				),
+			nextStep: z
+				.object({
+					purpose: z.string(),
+					text: z.string(),
+					job: jsonObject.optional(),
+					method: z.string().optional(),
+					params: jsonObject.optional(),
+				})
+				.optional()
+				.describe(
+					"For a study's first problem, what to run next: a corrected `job` that passes this check, or else the `method` and `params` that show what is needed. `text` is a sentence that starts with `purpose` and ends with a line for a job file or a shell.",
+				),
 		}),
 	),
 	/**

@@ -85,6 +85,12 @@ export function registerFit(program: Command, bind: Bind): void {
 			)
 			.option("--reference <column=level>", "reference level of a factor; repeat for each", repeated)
 			.option("--ridge <penalty>", "ridge penalty on the standardized coefficients", parseNonNegative)
+			.addOption(
+				new Option(
+					"--small-levels <action>",
+					"merge a level that has too few records with its neighbor",
+				).choices(["merge"]),
+			)
 			.option("--horizon <time>", "end of follow-up in a survival model", parsePositive)
 			.option("--standardize <column>", "report the standardized risk or mean for each level of this column")
 			.option("--times <times>", "times of a survival model's risks, such as 365,1825", parseHorizons)
@@ -127,7 +133,12 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	});
 	const spec = { ...fitSpecOf(formula, options, schema?.person !== undefined), ...waiting };
 	const found = await client.call("job.check", { file: JSON.stringify(spec) });
-	const check = withWarnings(found, out);
+	const { describeNextFit } = await import("../jobs/fitCommand.ts");
+	const problems = found.problems.map(({ nextStep, ...problem }) => ({
+		...problem,
+		...(nextStep && { nextStep: { ...nextStep, text: describeNextFit(nextStep, options, false) } }),
+	}));
+	const check = withWarnings({ ...found, problems }, out);
 	if (options.check) {
 		out.result(check, () => jobCheckText(check, out));
 		return check.problems.length === 0 ? exitCodes.ok : exitCodes.refused;
@@ -169,8 +180,13 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	const answer = detail.answer as unknown as StudyAnswer;
 	const later = (detail.notices ?? []).filter((notice) => !earlier.includes(notice));
 	for (const notice of later) out.note(`warning: ${printable(notice)}`);
-	out.result({ ...about, notices: [...earlier, ...later], answer }, () => fitText(detail, out));
-	return answer.analyses.some((one) => "refused" in one) ? exitCodes.refused : exitCodes.ok;
+	const refused = answer.analyses.find((one) => "refused" in one)?.refused;
+	out.result({ ...about, notices: [...earlier, ...later], answer }, () => {
+		if (refused?.nextStep === undefined) return fitText(detail, out);
+		const cause = printable(`The fit was refused: ${refused.explanation} (${refused.code})`);
+		return `${cause}\n${describeNextFit(refused.nextStep, options, true)}`;
+	});
+	return refused ? exitCodes.refused : exitCodes.ok;
 }
 
 /** Adds the warnings about the members' schemas, and prints all warnings. */
@@ -181,11 +197,9 @@ function withWarnings(check: JobCheck, out: Output): JobCheck {
 }
 
 function refusalOf({ problems, notices }: JobCheck): AlthingError {
-	const lines = problems.map(describeProblem);
-	return new AlthingError(problems[0]!.code, [...lines, "Nothing was proposed or spent."].join("\n"), {
-		problems,
-		notices,
-	});
+	const steps = problems.flatMap(({ nextStep }) => nextStep?.text ?? []);
+	const lines = [...problems.map(describeProblem), "Nothing was proposed or spent.", ...steps];
+	return new AlthingError(problems[0]!.code, lines.join("\n"), { problems, notices });
 }
 
 function familyOf({ spec }: JobDetail): string {

@@ -1,7 +1,5 @@
 /** Converts the options of `althing fit` into a study with one analysis. */
 import { AlthingError } from "../../../crypto/error.ts";
-import { parseFormula } from "../../../src/techniques/study/formula/parse.ts";
-import { isCall } from "../../../src/techniques/study/formula/syntax.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { type CohortOptions, cohortKeysOf } from "../../training/derivationArguments.ts";
 import { type BoundOptions, unitKeysOf } from "./queryArguments.ts";
@@ -23,13 +21,17 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly competing?: readonly string[];
 	readonly splitAt?: readonly number[];
 	readonly splitTerm?: readonly string[];
+	readonly smallLevels?: string;
 	readonly epsilon?: number;
 	readonly delta?: number;
 }
 
+/** The formula is not parsed here, because the node's refusal of a malformed one has the corrected command. */
+const SURVIVAL = /^\s*(?:survival::)?Surv\s*\(/;
+
 /**
  * Builds the job. The node checks it, and chooses a GLM's family if the options name none.
- * @throws AlthingError `usage.invalid`; `job.invalid` for a malformed formula
+ * @throws AlthingError `usage.invalid`
  */
 export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boolean): JsonObject {
 	return {
@@ -44,7 +46,7 @@ export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boole
 
 function analysisOf(formula: string, options: FitOptions): JsonObject {
 	const { family, link, order, weights, errors, reference, ridge, horizon } = options;
-	const isCox = family === undefined ? isCall(parseFormula(formula).response, "Surv") : family === "cox";
+	const isCox = family === undefined ? SURVIVAL.test(formula) : family === "cox";
 	const { standardize, times, competing, splitAt, splitTerm: splitTerms } = options;
 	const ofSurvival = { horizon, times, competing, "split-at": splitAt, "split-term": splitTerms };
 	const [survivalOption] = Object.keys(given(ofSurvival));
@@ -73,6 +75,7 @@ function analysisOf(formula: string, options: FitOptions): JsonObject {
 		competing,
 		splitAt,
 		splitTerms,
+		smallLevels: options.smallLevels,
 	});
 }
 

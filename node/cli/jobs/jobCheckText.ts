@@ -3,7 +3,7 @@
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { Output } from "../common/output.ts";
-import { fields } from "../common/text.ts";
+import { fields, printable } from "../common/text.ts";
 import { schemaFitBlocks } from "../data/offerText.ts";
 import { costText, disclosureBlocks } from "./disclosureText.ts";
 import { planText } from "./planText.ts";
@@ -14,7 +14,10 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 	const verdict =
 		problems.length === 0
 			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
-			: fields(problems.map((problem) => ["Problem", `${describeProblem(problem)} (${problem.code})`]));
+			: [
+					fields(problems.map((problem) => ["Problem", `${describeProblem(problem)} (${problem.code})`])),
+					...problems.flatMap(({ nextStep }) => (nextStep ? printable(nextStep.text) : [])),
+				].join("\n");
 	if (cost === undefined) return verdict;
 	const { disclosure, participants, rounds, budget, derivation = [] } = cost;
 	const costs = fields([

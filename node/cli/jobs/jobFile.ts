@@ -13,6 +13,7 @@ import { readSpecification } from "../../../src/jobs/specification.ts";
 import { queryReleaseSchema } from "../../../src/techniques/queries/release.ts";
 import { tuningSchema } from "../../../src/techniques/training/tuning.ts";
 import { textWithPeerIds } from "../../federation/namesInJobFiles.ts";
+import { addStepToError, readWrittenJob } from "../../jobs/status/nextSteps.ts";
 import { readInput } from "../common/inputFile.ts";
 import type { Session } from "../common/session.ts";
 
@@ -28,7 +29,12 @@ export async function readOpenJobFile(
 	const roster = async () => (await (await client()).call("federation.show", {})).members.map(withLink);
 	// Without a federation no name resolves, and the file's own error is the useful one.
 	const text = await textWithPeerIds(await readInput(path), () => roster().catch(() => []));
-	return omitUnwrittenDefaults({ ...parseOpenJob(text, path) }, text);
+	try {
+		return omitUnwrittenDefaults({ ...parseOpenJob(text, path) }, text);
+	} catch (error) {
+		// The file has not reached the node, so its next step is checked without the dataset's schema.
+		throw await addStepToError(error, readWrittenJob(text), async () => ({ problems: [] }));
+	}
 }
 
 /**

@@ -208,7 +208,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 
 	"job.submit": `${JOB} ${DISCLOSURE} notices notes cannotRun{ ${MESSAGE} } plan{ ${PLAN} }`,
 	"job.check": `notices notes unapprovedNote cannotRun{ ${MESSAGE} } *spec plan{ ${PLAN} }
-		problems{ ${MESSAGE} key line analysis{ index message } }
+		problems{ ${MESSAGE} key line analysis{ index message } nextStep{ purpose text *job method *params } }
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
 			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,

@@ -100,7 +100,8 @@ study_result <- function(node, job, partial = FALSE) {
     if (!identical(detail$spec$technique, "study")) stop(refusal(paste("Job", job, "is not a study."), "job.not_a_study"))
     if (!is.null(detail[["held"]]) && !identical(detail$held$message, held)) {
       held <<- detail$held$message
-      message(printable(held), if (!isReady(detail) && hasPart(detail)) " To get them now, pass `partial = TRUE` to study_result().")
+      line <- call_text("study_result", list(quote(node), detail$id, partial = TRUE))
+      message(printable(held), if (!isReady(detail) && hasPart(detail)) paste(" To get them now, run:", line))
     }
     if (detail$state %in% c(ENDED, shown)) return()
     message(if (detail$state == "proposed") approval_text(detail$id) else state_text(detail))
@@ -216,8 +217,9 @@ checked_study <- function(node, spec) {
     isNamed <- is.null(one$key) || startsWith(one$key, "analyses") || grepl(one$key, one$message, fixed = TRUE)
     if (isNamed) one$message else paste0(one$key, ": ", one$message)
   }, "")
-  stop(refusal(
-    paste(c(lines, "Nothing was proposed or spent."), collapse = "\n"), checked$problems[[1]]$code,
+  step <- next_step_text(checked$problems[[1]][["nextStep"]])
+  stop_in_full(refusal(
+    paste(c(lines, "Nothing was proposed or spent.", step), collapse = "\n"), checked$problems[[1]]$code,
     list(problems = checked$problems)
   ))
 }

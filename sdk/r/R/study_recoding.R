@@ -55,19 +55,3 @@ with_small_levels <- function(analyses, small_levels) {
     one
   })
 }
-
-# An analysis as it came from JSON, in lists alone, so that a list of one item is still a list when it is sent again.
-plain_analysis <- function(analysis) {
-  if (is.null(analysis)) return(NULL)
-  plain <- function(value) {
-    isList <- is.list(value) || inherits(value, "AsIs") || length(value) != 1
-    if (isList) lapply(unclass(value), plain) else value
-  }
-  plain(analysis)
-}
-
-remedy_line <- function(remedy) {
-  if (is.null(remedy)) return(NULL)
-  text <- deparse(list(remedy), width.cutoff = 500, control = "niceNames")
-  paste0("\nIn R, pass these analyses to althing_study(): ", printable(paste(trimws(text), collapse = " ")))
-}

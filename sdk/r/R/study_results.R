@@ -41,16 +41,21 @@ named_sites <- function(value, sites) {
 
 warn_of_analysis <- function(result, prefix) {
   for (one in result$warnings) warning(coded_caution(one, prefix))
-  if (inherits(result, "althing_refused")) warning(coded_caution(result, prefix, "althing_refusal_warning"))
+  if (!inherits(result, "althing_refused")) return()
+
+  refused <- coded_caution(result, prefix, "althing_refusal_warning")
+  refused$message <- paste(c(refused$message, result[["next_step"]]), collapse = "\n")
+  warning(refused)
 }
 
 # section: the node's presentation of the analysis.
 analysis_result <- function(answer, spec, section, about) {
   common <- c(list(kind = answer$kind), about)
   if (!is.null(answer$refused)) {
-    refused <- list(code = answer$refused$code, message = paste("The analysis was refused:", printable(answer$refused$reason)))
-    refused$remedy <- plain_analysis(answer$refused[["remedy"]])
-    refused$message <- paste0(refused$message, remedy_line(refused$remedy))
+    reason <- answer$refused[["explanation"]] %||% answer$refused$reason
+    refused <- list(code = answer$refused$code, message = paste("The analysis was refused:", printable(reason)))
+    refused$remedy <- as_plain_lists(answer$refused[["remedy"]])
+    refused$next_step <- next_step_text(answer$refused[["nextStep"]])
     return(structure(c(common, refused), class = "althing_refused"))
   }
   shown <- shown_answer(answer, section, about$site_names)
@@ -207,11 +212,13 @@ tidy.althing_study <- function(x, ...) {
   stacked(Map(function(fit, label) cbind(analysis = label, tidy.althing_fit(fit, ...)), fits, names(fits)))
 }
 
-raise_refusal <- function(result) stop(refusal(result$message, result$code, list(job = result$job)))
+raise_refusal <- function(result) {
+  stop_in_full(refusal(paste(c(result$message, result[["next_step"]]), collapse = "\n"), result$code, list(job = result$job)))
+}
 
 #' @export
 print.althing_refused <- function(x, ...) {
-  writeLines(strwrap(paste0(x$message, " (", x$code, ")")))
+  writeLines(c(strwrap(paste0(x$message, " (", x$code, ")")), x[["next_step"]]))
   invisible(x)
 }
 

@@ -2,7 +2,7 @@
  * Compares and merges categories. A source reports every value outside a column's public list as -1, so its
  * text is lost. A comparison is accepted only if its answer is the same whatever that text was.
  */
-import { nearest } from "../../yaml/nearest.ts";
+import { describeMisspelling } from "../../yaml/nearest.ts";
 import { categoryIndex } from "../features/categories.ts";
 import { categoryLookup } from "../features/cellCodes.ts";
 import { shortList } from "../shortList.ts";
@@ -44,6 +44,7 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 		throw invalid(
 			position,
 			`${quotedText(text)} is not in the list of ${excerpt(node)}. ${choices(text, type)}`,
+			describeMisspelling(text, type.values),
 		);
 	if (ambiguous.has(type.values[code]!))
 		throw invalid(
@@ -55,8 +56,7 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 
 function choices(text: string, { values }: CategoryType): string {
 	if (values.length === 0) return "The column lists no value, so it can only be tested with `is null`.";
-	// Edit distance is quadratic, and a peer chooses the text.
-	const meant = text.length > 64 ? undefined : nearest(text, values);
+	const { meant } = describeMisspelling(text, values).misspelling;
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
 	return `Use one of ${shortList(values.map(quotedText), CHOICES_SHOWN)}.`;
 }

@@ -1,5 +1,5 @@
 /** Parses and type-checks an expression. Only its text and the public schema decide whether it is accepted. */
-import { nearest } from "../../yaml/nearest.ts";
+import { describeMisspelling } from "../../yaml/nearest.ts";
 import { cyclesOf } from "../features/timestamps.ts";
 import { shortList } from "../shortList.ts";
 import { hourOf, literalDay, validDate } from "./calendar.ts";
@@ -123,6 +123,7 @@ function column({ value: name, position }: Syntax<"column">, { steps, columns }:
 		throw invalid(
 			position,
 			`there is no column ${quotedName(name)}. ${columnAdvice(name, [...columns.keys()])}`,
+			describeMisspelling(name, [...columns.keys()]),
 		);
 	const codes = steps.column(name);
 	if (type.kind === "category" && type.codes)
@@ -137,8 +138,7 @@ function column({ value: name, position }: Syntax<"column">, { steps, columns }:
 function columnAdvice(name: string, names: readonly string[]): string {
 	if (/^current_(?:date|timestamp)$/i.test(name))
 		return "A result cannot depend on the day of the run. Write a date, such as '2020-01-31'.";
-	// Edit distance is quadratic, and a peer chooses the name.
-	const meant = name.length > 64 ? undefined : nearest(name, names);
+	const { meant } = describeMisspelling(name, names).misspelling;
 	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
 	return `Use one of ${shortList(names.map(quotedName), CHOICES_SHOWN)}, and put texts in 'single quotes'.`;
 }

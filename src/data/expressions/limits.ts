@@ -15,8 +15,11 @@ export const MAX_STEPS = 2500;
 export const MAX_LISTED_VALUES = 200_000;
 
 /** @param position counts code points from 1 */
-export function invalid(position: number, problem: string): AlthingError {
-	return new AlthingError("expression.invalid", `At character ${position}: ${problem}`, { position });
+export function invalid(position: number, problem: string, facts: object = {}): AlthingError {
+	return new AlthingError("expression.invalid", `At character ${position}: ${problem}`, {
+		...facts,
+		position,
+	});
 }
 
 /** @param position where the limit was passed, if that is one place */

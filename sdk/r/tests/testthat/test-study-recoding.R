@@ -20,9 +20,3 @@ test_that("predictions compute recoded terms", {
   expect_equal(value("ifelse", 1, x, 0), data$x)
   expect_equal(value("pmin", x, 2), pmin(data$x, 2))
 })
-
-test_that("a refusal's line gives the analysis again", {
-  json <- '{"kind":"table_one","by":"cut(x, c(0, 1), \\"a\\")","columns":["age"],"where":["a","b"],"smallLevels":"merge"}'
-  line <- remedy_line(plain_analysis(answer_of(json)))
-  expect_identical(json_of(eval(str2lang(sub(".*althing_study\\(\\): ", "", line)))[[1]]), json)
-})

@@ -3,7 +3,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { choicesFor, findColumn, SITE } from "../formula/columns.ts";
+import { findColumn, refuseUnknown, SITE } from "../formula/columns.ts";
 import { parseExpression } from "../formula/parse.ts";
 import { isCall, quotedName, textOf } from "../formula/syntax.ts";
 import type { Design, DesignTerm } from "../formula/types.ts";
@@ -176,7 +176,7 @@ function reportUnderEntry<Value>(entry: string, compute: () => Value): Value {
 function checkEffect(effect: string, design: Design): void {
 	const main = listMainTerms(design);
 	if (!main.includes(effect))
-		throw refuseJob(`subgroups.effect: the formula has no term ${effect}. ${choicesFor(effect, main)}`);
+		throw refuseUnknown(`subgroups.effect: the formula has no term ${effect}.`, effect, main);
 	if (isCall(parseExpression(effect, "formula"), "ns"))
 		throw refuseJob("subgroups.effect: a spline has no single effect. Name a factor or a linear term.");
 

@@ -31,8 +31,25 @@ export interface Cause {
 	readonly code: string;
 	readonly facts?: Facts;
 	readonly reason?: string;
-	/** The job's view adds the nearest analysis that avoids the cause, with the keys of a job file. `reason` ends with it. */
-	readonly remedy?: Readonly<Record<string, unknown>>;
+	/** The job's view adds the nearest analysis that avoids the cause, if there is one. */
+	readonly remedy?: JobKeys;
+	/** The job's view adds it to a refusal that has facts. `reason` is then `explanation`, followed by the step's text. */
+	readonly nextStep?: NextStep;
+	readonly explanation?: string;
+}
+
+/** A job or an analysis, as a job file has it. */
+export type JobKeys = Readonly<Record<string, unknown>>;
+
+/** What to run after a refusal: the study `job`, or else the RPC `method`, which shows what the user needs to know. */
+export interface NextStep {
+	/** The start of a sentence, such as "To continue without `ridge`". */
+	readonly purpose: string;
+	/** The whole sentence, which ends with a line for a job file or a shell. */
+	readonly text: string;
+	readonly job?: JobKeys | undefined;
+	readonly method?: string;
+	readonly params?: Readonly<Record<string, string>>;
 }
 
 /** An analysis returns a {@link Finding}. The job's view replaces it with its sentence. */

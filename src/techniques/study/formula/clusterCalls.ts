@@ -1,6 +1,7 @@
 /** The parts of a formula that name clusters within organizations: `cluster()`, and a cluster column in `strata()`. */
 
 import { formatOption } from "../../../shell.ts";
+import { describeMisspelling } from "../../../yaml/nearest.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { choicesFor, findClusterColumn, findColumn, SITE } from "./columns.ts";
 import { argumentsOf, invalid, isCall, type Syntax, textOf } from "./syntax.ts";
@@ -30,6 +31,7 @@ export function requireClusterColumn(node: Syntax, setting: StudySetting, otherw
 		throw invalid(
 			node,
 			`The schema has no clusters "${node.name}". ${choicesFor(node.name, clusterColumns)} ${otherwise}`,
+			describeMisspelling(node.name, clusterColumns),
 		);
 
 	const mayStay = column === undefined || (column.kind === "category" && !column.hashed && !column.codes);

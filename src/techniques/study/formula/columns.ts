@@ -3,7 +3,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { wordsOf } from "../../../data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../data/features/text.ts";
-import { nearest } from "../../../yaml/nearest.ts";
+import { describeMisspelling, nearest } from "../../../yaml/nearest.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { quotedName } from "./syntax.ts";
 
@@ -36,6 +36,20 @@ export function choicesFor(name: string, known: readonly string[]): string {
 	if (closest !== undefined) return `Did you mean "${closest}"?`;
 	const more = known.length > MAX_LISTED_NAMES ? ` and ${known.length - MAX_LISTED_NAMES} more` : "";
 	return `Choose from ${known.slice(0, MAX_LISTED_NAMES).join(", ")}${more}.`;
+}
+
+/**
+ * Returns the error for a name that is not among the known ones. Its facts let ../remedies/ correct the name.
+ * @param key the job's key that has the name, unless that is an analysis
+ */
+export function refuseUnknown(
+	problem: string,
+	name: string,
+	known: readonly string[],
+	key?: string,
+): AlthingError {
+	const facts = { ...describeMisspelling(name, known), ...(key && { key }) };
+	return new AlthingError("job.invalid", `${problem} ${choicesFor(name, known)}`, facts);
 }
 
 export function findColumn(
@@ -71,7 +85,7 @@ export function columnOf(setting: Pick<StudySetting, "columns">, name: string): 
 		);
 	if (column !== undefined) return column;
 	const known = setting.columns.map((one) => one.name);
-	throw new AlthingError("job.invalid", `The schema has no column "${name}". ${choicesFor(name, known)}`);
+	throw refuseUnknown(`The schema has no column "${name}".`, name, known);
 }
 
 /**
@@ -89,7 +103,7 @@ export function withListedLevels(
 		const column = findColumn({ columns }, name);
 		if (column?.kind !== "number") {
 			const numbers = columns.flatMap((one) => (one.kind === "number" ? one.name : []));
-			throw invalid(`the schema has no such numeric column. ${choicesFor(name, numbers)}`);
+			throw refuseUnknown(`levels.${name}: the schema has no such numeric column.`, name, numbers, "levels");
 		}
 		const [least, largest] = column.bounds;
 		if (new Set(listed).size < listed.length) throw invalid("list each level once.");

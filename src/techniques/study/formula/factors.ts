@@ -2,7 +2,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn } from "../contract/table.ts";
-import { choicesFor, type Grouping } from "./columns.ts";
+import { type Grouping, refuseUnknown } from "./columns.ts";
 import { levelIndex } from "./numbers.ts";
 
 export interface Factor extends Grouping {
@@ -83,10 +83,7 @@ export function findLevel({ name, column, levels, isChosen }: Factor, level: str
 	// The words for yes and no stand for the levels in their own order.
 	const index = levelIndex(isChosen && column?.kind === "yes-no" ? undefined : column, levels, level);
 	if (index >= 0) return index;
-	throw new AlthingError(
-		"job.invalid",
-		`"${column?.name ?? name}" has no level "${level}". ${choicesFor(level, levels)}`,
-	);
+	throw refuseUnknown(`"${column?.name ?? name}" has no level "${level}".`, level, levels);
 }
 
 /** @throws AlthingError `job.invalid` */

@@ -8,7 +8,7 @@ import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { unsupported } from "./advice.ts";
 import { chooseResults, readBranches } from "./branches.ts";
-import { choicesFor, columnOf, findColumn } from "./columns.ts";
+import { columnOf, findColumn, refuseUnknown } from "./columns.ts";
 import {
 	absoluteBounds,
 	differenceBounds,
@@ -191,8 +191,10 @@ export function levelComparison(
 	const level =
 		literal.kind === "number" || literal.kind === "text" ? String(literal.value) : textOf(literal);
 	const index = levelIndex(column, levels, level);
-	if (index < 0)
-		throw invalid(literal, `"${column.name}" has no level "${level}". ${choicesFor(level, levels)}`);
+	if (index < 0) {
+		const { message, facts } = refuseUnknown(`"${column.name}" has no level "${level}".`, level, levels);
+		throw invalid(literal, message, facts);
+	}
 	const values = (table: StudyTable) => table.values(column.name);
 	return [{ bounds: [0, levels.length - 1], type: "integer", values }, constant(index)];
 }

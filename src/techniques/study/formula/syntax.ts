@@ -33,8 +33,11 @@ const RESERVED = /^(?:if|else|repeat|while|function|for|in|next|break|TRUE|FALSE
 const FLAGS = ["right", "include.lowest"];
 const UNSPACED = ["/", "^", ":"];
 
-export function invalid({ key, position }: Place, problem: string): AlthingError {
-	return new AlthingError("job.invalid", `At character ${position} of the ${key}: ${problem}`, { position });
+export function invalid({ key, position }: Place, problem: string, facts: object = {}): AlthingError {
+	return new AlthingError("job.invalid", `At character ${position} of the ${key}: ${problem}`, {
+		...facts,
+		position,
+	});
 }
 
 /** Adds the place to a refusal by code that knows nothing of formulas. */
@@ -42,7 +45,7 @@ export function located<Result>(place: Place, action: () => Result): Result {
 	try {
 		return action();
 	} catch (error) {
-		throw hasCode(error, "job.invalid") ? invalid(place, error.message) : error;
+		throw hasCode(error, "job.invalid") ? invalid(place, error.message, error.facts) : error;
 	}
 }
 

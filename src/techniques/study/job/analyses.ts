@@ -21,7 +21,13 @@ import {
 	type RevisedJob,
 } from "../contract/revisions.ts";
 import type { StudyColumn, StudySetting } from "../contract/table.ts";
-import { choicesFor, columnOf, findClusterColumn, findColumn, withListedLevels } from "../formula/columns.ts";
+import {
+	columnOf,
+	findClusterColumn,
+	findColumn,
+	refuseUnknown,
+	withListedLevels,
+} from "../formula/columns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { findWeightSource, KINDS } from "./kinds.ts";
 import { readLabels } from "./labels.ts";
@@ -157,9 +163,10 @@ function weightSource(
 	if (index !== undefined) return index;
 	const known = [...earlier.filter((one) => kindOf(one).givesWeights), ...setting.columns];
 	const names = known.flatMap(({ name }) => name ?? []);
-	throw new AlthingError(
-		"job.invalid",
-		`The weights "${weights}" are neither a column nor an earlier propensity analysis. ${choicesFor(weights, names)}`,
+	throw refuseUnknown(
+		`The weights "${weights}" are neither a column nor an earlier propensity analysis.`,
+		weights,
+		names,
 	);
 }
 

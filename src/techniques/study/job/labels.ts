@@ -1,11 +1,10 @@
 /** The job's key `labels`: how tables and figures name columns and levels. The answer keeps the schema's names. */
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
 import { normalText } from "../../../data/features/text.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { ColumnLabels } from "../contract/presentation.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { choicesFor, findColumn, groupingOf } from "../formula/columns.ts";
+import { findColumn, groupingOf, refuseUnknown } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
 import { listComputedColumns, withColumns } from "../recoding/computedColumns.ts";
 
@@ -50,15 +49,13 @@ export function readLabels(
 function labelsOf(labels: z.infer<typeof labelsKey> = {}, setting: StudySetting): Map<string, ColumnLabels> {
 	const byColumn = new Map<string, ColumnLabels>();
 	for (const [written, given] of Object.entries(labels)) {
-		const invalid = (problem: string) =>
-			new AlthingError("job.invalid", `labels.${written}: ${problem}`, { key: "labels" });
 		const column = findColumn(setting, written);
 		if (column === undefined)
-			throw invalid(
-				`the schema has no such column. ${choicesFor(
-					written,
-					setting.columns.map((one) => one.name),
-				)}`,
+			throw refuseUnknown(
+				`labels.${written}: the schema has no such column.`,
+				written,
+				setting.columns.map((one) => one.name),
+				"labels",
 			);
 
 		const { label, levels = {} } = typeof given === "string" ? { label: given } : given;
@@ -66,7 +63,8 @@ function labelsOf(labels: z.infer<typeof labelsKey> = {}, setting: StudySetting)
 		const byIndex = new Map<number, string>();
 		for (const [level, text] of Object.entries(levels)) {
 			const index = levelIndex(column, known, level);
-			if (index < 0) throw invalid(`it has no level "${level}". ${choicesFor(level, known)}`);
+			if (index < 0)
+				throw refuseUnknown(`labels.${written}: it has no level "${level}".`, level, known, "labels");
 			byIndex.set(index, text);
 		}
 		byColumn.set(normalText(column.name), {

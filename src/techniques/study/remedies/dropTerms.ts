@@ -8,7 +8,7 @@ import { expand } from "../formula/terms.ts";
 type Term = readonly string[];
 
 /** Returns the operands of a formula's outermost sum. */
-function listSummands(node: Syntax): Syntax[] {
+export function listSummands(node: Syntax): Syntax[] {
 	return node.kind === "binary" && node.operator === "+"
 		? [node.left, node.right].flatMap(listSummands)
 		: [node];
@@ -59,6 +59,11 @@ export function dropRandomTerms(formula: string): string {
 	const isRandom = (node: Syntax) =>
 		node.kind === "group" && node.operand.kind === "binary" && node.operand.operator.startsWith("|");
 	return mapSummands(formula, (node) => (isRandom(node) ? undefined : node));
+}
+
+/** Removes the terms that call one of these functions. */
+export function dropCalls(formula: string, ...names: string[]): string {
+	return mapSummands(formula, (node) => (isCall(node, ...names) ? undefined : node));
 }
 
 /** Replaces a spline with its variable, wherever it is. */

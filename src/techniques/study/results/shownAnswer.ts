@@ -9,14 +9,23 @@ import { addRemedy } from "../remedies/remedies.ts";
 
 /** Writes each finding's sentence, and adds the remedies of refusals and the warnings that follow from the numbers. A second call changes nothing. */
 export function showStudyAnswer(job: ResolvedStudyJob, answer: StudyAnswer): StudyAnswer {
-	const analyses = answer.analyses.map((one, index) =>
-		addDiagnoses(job, writeSentences(one, kindOf(one).findings), index),
-	);
+	const analyses: AnalysisAnswer[] = [];
+	for (const one of answer.analyses)
+		analyses.push(addDiagnoses(job, writeSentences(one, kindOf(one).findings), analyses));
 	return withLabeledWarnings({ ...answer, analyses });
 }
 
-function addDiagnoses(job: ResolvedStudyJob, answer: AnalysisAnswer, index: number): AnalysisAnswer {
-	if ("refused" in answer) return { ...answer, refused: addRemedy(job, index, answer.refused) };
+function addDiagnoses(
+	job: ResolvedStudyJob,
+	answer: AnalysisAnswer,
+	earlier: readonly AnalysisAnswer[],
+): AnalysisAnswer {
+	const index = earlier.length;
+	if ("refused" in answer) {
+		const source = earlier.find(({ name }) => name !== undefined && name === job.analyses[index]?.weights);
+		const ofSource = source && "refused" in source ? source.refused : undefined;
+		return { ...answer, refused: addRemedy(job, index, answer.refused, ofSource) };
+	}
 	const found =
 		kindOf(answer).presentation.diagnose?.(answer, job.analyses[index]!, findBehaviors(job)) ?? [];
 	const added = found.filter(({ code }) => !answer.warnings.some((known) => known.code === code));

@@ -4,7 +4,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Standardized } from "../contract/contrasts.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
-import { choicesFor, columnOf, formsGroups, groupingOf } from "../formula/columns.ts";
+import { columnOf, formsGroups, groupingOf, refuseUnknown } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
 import { parseFormula } from "../formula/parse.ts";
 import type { Design } from "../formula/types.ts";
@@ -102,7 +102,7 @@ function readValue(column: StudyColumn, written: string | number | boolean) {
 	const levels = column.kind === "category" ? column.levels : groupingOf(column).levels;
 	const text = String(written);
 	const code = levels.includes(text) ? levels.indexOf(text) : levelIndex(column, levels, text);
-	if (code < 0) throw invalid(`"${name}" has no level "${text}". ${choicesFor(text, levels)}`);
+	if (code < 0) throw refuseUnknown(`"${name}" has no level "${text}".`, text, levels);
 	return { column: name, value: levels[code]!, code };
 }
 

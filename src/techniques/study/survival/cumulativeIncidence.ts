@@ -3,7 +3,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { choicesFor, columnOf, type Grouping, groupingOf } from "../formula/columns.ts";
+import { columnOf, type Grouping, groupingOf, refuseUnknown } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
 import { withTimes } from "./chosenTimes.ts";
 import { exitsAnalysis } from "./exits.ts";
@@ -33,7 +33,7 @@ export function statusOf({ event, censored }: CumulativeIncidenceSpec, setting: 
 	if (named.length !== 1)
 		throw invalid(`Set \`censored\` to the level of "${name}" that means no event: ${levels.join(", ")}.`);
 	const first = levelIndex(column, levels, named[0]!);
-	if (first < 0) throw invalid(`"${name}" has no level "${censored}". ${choicesFor(named[0]!, levels)}`);
+	if (first < 0) throw refuseUnknown(`"${name}" has no level "${censored}".`, named[0]!, levels);
 	return {
 		name,
 		levels: [levels[first]!, ...levels.toSpliced(first, 1)],

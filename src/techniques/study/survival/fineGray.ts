@@ -6,7 +6,7 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
-import { choicesFor, columnOf, groupingOf } from "../formula/columns.ts";
+import { columnOf, groupingOf, refuseUnknown } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { outcomeOf } from "../formula/response.ts";
@@ -48,8 +48,7 @@ export function findCompetingEvents(
 	const isEvent = outcomeOf(response, setting, { survival: true }).response.values;
 	const indices = stated.map((level) => {
 		const index = levelIndex(column, levels, String(level));
-		if (index < 0)
-			throw invalid(`"${column.name}" has no level "${level}". ${choicesFor(String(level), levels)}`);
+		if (index < 0) throw refuseUnknown(`"${column.name}" has no level "${level}".`, String(level), levels);
 
 		const code = "bounds" in column ? Number(levels[index]) : index;
 		const read = (name: string) => Float64Array.of(name === column.name ? code : 0);

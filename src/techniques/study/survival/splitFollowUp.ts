@@ -7,7 +7,7 @@ import type { RowWeights } from "../contract/analysis.ts";
 import type { CoxFit } from "../contract/fits.ts";
 import type { TermTest } from "../contract/modelTerms.ts";
 import type { StudyTable } from "../contract/table.ts";
-import { choicesFor } from "../formula/columns.ts";
+import { refuseUnknown } from "../formula/columns.ts";
 import { MAX_STRATA } from "../formula/model.ts";
 import { MAX_PARAMETERS } from "../formula/terms.ts";
 import type { Design, DesignTerm, Frame } from "../formula/types.ts";
@@ -38,10 +38,7 @@ export function readSplit(design: Design, times: readonly number[], stated?: rea
 	const named = stated?.map((text) => {
 		const label = labels.find((one) => compact(one) === compact(text));
 		if (label !== undefined) return label;
-		throw new AlthingError(
-			"job.invalid",
-			`\`splitTerms\` lists "${text}", which is not a term of the formula. ${choicesFor(text, labels)}`,
-		);
+		throw refuseUnknown(`\`splitTerms\` lists "${text}", which is not a term of the formula.`, text, labels);
 	});
 	const split = { times, terms: labels.filter((label) => named?.includes(label) ?? true) };
 

@@ -77,7 +77,11 @@ describe("the view of an answer", () => {
 		expect(shown.warnings).toEqual([
 			general,
 			{ code: ridge.code, message: `analyses[0] (glm): ${describeFinding(ridge)}`, analysis: 0 },
-			{ code: few.code, message: `analyses[1] (second) was refused: ${describeFinding(few)}`, analysis: 1 },
+			{
+				code: few.code,
+				message: expect.stringContaining(`analyses[1] (second) was refused: ${describeFinding(few)}`),
+				analysis: 1,
+			},
 		]);
 		expect(showStudyAnswer(job, shown)).toEqual(shown);
 		expect(present(shown).warnings).toEqual([general]);

@@ -14,6 +14,7 @@ from ..events import PATIENCE_SECONDS
 from ..job_states import ENDED
 from .categorical import MultinomialFit, OrdinalFit
 from .fits import CoxFit, GlmFit
+from .next_steps import describe_next_step
 from .study import Study
 
 if TYPE_CHECKING:
@@ -366,7 +367,8 @@ def _refusal(problems: Sequence[Mapping[str, Any]]) -> AlthingError:
     code = problems[0]["code"]
     lines = [printable(_problem_text(one)) for one in problems]
     error = RefusedError if code.startswith(("policy.", "budget.")) else AlthingError
-    return error("\n".join([*lines, "Nothing was proposed or spent."]), code=code, facts={"problems": problems})
+    steps = [describe_next_step(one["nextStep"]) for one in problems if "nextStep" in one]
+    return error("\n".join([*lines, "Nothing was proposed or spent.", *steps]), code=code, facts={"problems": problems})
 
 
 def _problem_text(problem: Mapping[str, Any]) -> str:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterator, Mapping, Sequence, Ty
 
 from ..errors import RefusedError, printable
 from ..extras import require
+from .next_steps import describe_next_step
 from .rows import Answer, analysis_rows, number, study_rows, with_site_names
 from .summary import Summary
 
@@ -79,9 +80,10 @@ class Study:
         answer = self._analyses[index]
         if "refused" in answer:
             refused = answer["refused"]
-            message, facts = printable(refused["reason"]), {"job": self.id, "analysis": key}
+            message, facts = printable(refused.get("explanation", refused["reason"])), {"job": self.id, "analysis": key}
+            if "nextStep" in refused:
+                message += f"\n{describe_next_step(refused['nextStep'])}"
             if "remedy" in refused:
-                message += f"\nIn Python, pass these analyses to node.study(): {printable(repr([refused['remedy']]))}"
                 facts["remedy"] = refused["remedy"]
             raise RefusedError(message, code=refused["code"], facts=facts)
         summary = self._summary([self._view["sections"][index]])

@@ -66,7 +66,11 @@ describe("a formula is refused with its position and a remedy", () => {
 		["a ~ x", 1, "two values"],
 		["Surv(y, smoker) ~ x", 1, "cox"],
 	])("%s", (formula, position, advice) => {
-		const refusal = { code: "job.invalid", facts: { position }, message: expect.stringContaining(advice) };
+		const refusal = {
+			code: "job.invalid",
+			facts: expect.objectContaining({ position }),
+			message: expect.stringContaining(advice),
+		};
 		expect(() => designOf(formula, setting)).toThrow(expect.objectContaining(refusal));
 	});
 

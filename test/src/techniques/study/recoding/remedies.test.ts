@@ -85,15 +85,6 @@ describe("the line that ends a refusal runs", { tags: "slow" }, () => {
 		expect(pasted).toEqual(refused.remedy);
 		expect(answerStudy(resolveStudy([pasted])).analyses[0]).not.toHaveProperty("refused");
 	});
-
-	it("and is absent if only other records would help", () => {
-		const [answer] = answerStudy(resolveStudy([glm("died ~ age", { where: "ward = 'side'" })])).analyses;
-		expect((answer as Refusal).refused).toEqual({
-			code: "study.disclosive",
-			facts: expect.anything(),
-			reason: expect.stringMatching(/missing values\.$/),
-		});
-	});
 });
 
 it("the line for an expression without a finite range defines a column", { tags: "slow" }, () => {

@@ -1,0 +1,48 @@
+"""The line that ends a refusal, as a call in Python. `repr` quotes every text, and escapes what a terminal would obey."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping
+
+from ..errors import printable
+
+# The options of `Node.study`, by the keys of a job file and of its sections `data` and `privacy`.
+_JOB_OPTIONS = {
+    "name": "name",
+    "description": "purpose",
+    "labels": "labels",
+    "levels": "levels",
+    "smallestCell": "smallest_cell",
+    "waitFor": "wait_for",
+}
+_DATA_OPTIONS = {"set": "data", "where": "where", "derive": "derive"}
+_PRIVACY_OPTIONS = {
+    "epsilon": "epsilon",
+    "delta": "delta",
+    "rowsPerPerson": "rows_per_person",
+    "sitesPerPerson": "sites_per_person",
+}
+
+
+def describe_next_step(step: Mapping[str, Any]) -> str:
+    """Returns a sentence that ends with a line to run. `step` is the `nextStep` of a refusal or of a check's problem."""
+    line = _write_study(step["job"]) if "job" in step else _write_call("node.call", step["method"], step["params"])
+    return printable(step["text"]) if line is None else f"{printable(step['purpose'])}, run:\n  {line}"
+
+
+def _write_study(job: Mapping[str, Any]) -> str | None:
+    """Returns None if the job has a key for which `Node.study` has no option."""
+    unknown = job.keys() - _JOB_OPTIONS.keys() - {"technique", "data", "privacy", "analyses"}
+    if unknown or job["data"].keys() - _DATA_OPTIONS.keys():
+        return None
+
+    sections = ((job["data"], _DATA_OPTIONS), (job["privacy"], _PRIVACY_OPTIONS), (job, _JOB_OPTIONS))
+    options = {option: keys[key] for keys, names in sections for key, option in names.items() if key in keys}
+    if options.get("name") == "study":
+        del options["name"]
+    return _write_call("node.study", job["analyses"], options) + ("[0]" if len(job["analyses"]) == 1 else "")
+
+
+def _write_call(function: str, first: object, options: Mapping[str, object]) -> str:
+    arguments = [repr(first), *(f"{name}={value!r}" for name, value in options.items())]
+    return f"{function}({', '.join(arguments)})"
