@@ -1,10 +1,11 @@
 /** The changes to an analysis that avoid a refusal after approval. They read only the job and the refusal's facts. */
-import { compileOutcome, findLevel } from "../categorical/design.ts";
+import { compileOutcome } from "../categorical/design.ts";
 import type { Facts, Finding, JobKeys } from "../contract/finding.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { designOfTerms } from "../formula/design.ts";
+import { findLevel } from "../formula/factors.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, namesIn, quotedName, textOf } from "../formula/syntax.ts";
 import type { DesignOptions } from "../formula/types.ts";
