@@ -58,7 +58,7 @@ class TestFits(unittest.TestCase):
     def test_refuses_what_it_cannot_predict(self) -> None:
         predict = STUDY["unordered"].predict
         self.assertRaisesRegex(ValueError, "no column 'horTh'", predict, {"age": [50]})
-        self.assertRaisesRegex(ValueError, "without `se_fit`", predict, NEW, se_fit=True)
+        self.assertRaisesRegex(ValueError, "not support `se_fit`", predict, NEW, se_fit=True)
 
     @unittest.skipIf(find_spec("matplotlib") is None, "matplotlib is not installed")
     def test_plots_one_equation(self) -> None:

@@ -39,7 +39,7 @@ absolute_effects <- function(x) {
   if (!is.null(rows)) return(rows)
   stop(
     "This result has no absolute effects. Fit a model with `standardize`, or curves with `times` or `restricted_mean`. ",
-    "If you did, the result's warnings say why there are none.", call. = FALSE
+    "If you already asked for them, the result's warnings say why there are none.", call. = FALSE
   )
 }
 
@@ -61,7 +61,7 @@ predict_survival <- function(object, newdata, times = NULL, conf.level = 0.95) {
   }
   require_baseline(object)
   times <- times %||% unlist(object$answer[["times"]])
-  if (length(times) == 0) stop("The fit has no `times`. Pass them here, or for intervals to study_coxph().", call. = FALSE)
+  if (length(times) == 0) stop("Pass `times` to say when to predict. To get confidence intervals too, pass `times` to study_coxph() instead.", call. = FALSE)
 
   newdata <- as.data.frame(newdata)
   row <- rep(seq_len(nrow(newdata)), each = length(times))
@@ -79,7 +79,7 @@ predict_survival <- function(object, newdata, times = NULL, conf.level = 0.95) {
 #' @export
 predict.althing_cox_fit <- function(object, newdata, type = "lp", se.fit = FALSE, ...) {
   if (!is.null(object$answer[["split"]])) {
-    stop(refusal("With `split_at`, a row has another score in each period, so the fit does not predict.", "study.unsupported"))
+    stop(refusal("With `split_at`, a row has a different risk score in each period, so the fit cannot make predictions.", "study.unsupported"))
   }
   if (missing(newdata) || !isTRUE(type %in% c("survival", "expected"))) return(NextMethod())
   chkDots(...)

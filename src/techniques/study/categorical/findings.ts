@@ -34,9 +34,9 @@ export const categoricalFindings = defineFindings(
 		"study.disclosive/outcome_cells": ({ subject, outcome, levels, smallestCell }) =>
 			`In the ${nameLevels(levels)} of the outcome "${outcome}", a level or value of "${subject}" has fewer than ${smallestCell} records or persons, so the sums would reveal them. Merge levels of the outcome or of the term in a derived column, or remove the term.`,
 		"study.disclosive/outcome_parameters": ({ outcome, parameters }) =>
-			`The model has ${parameters} parameters, which are too many for the records or persons outside the most common level of "${outcome}". It needs about three of them for each parameter. Remove terms, or merge levels of the outcome.`,
+			`The model has ${parameters} parameters, which are too many. For each parameter, it needs about three records or persons whose "${outcome}" is not the most common level. Remove terms, or merge levels of the outcome.`,
 		"study.outcome/few_levels": ({ outcome }) =>
-			`Fewer than three levels of the outcome "${outcome}" have complete records. Check the cohort, or compare the outcome with one level in a glm analysis.`,
+			`Fewer than three levels of the outcome "${outcome}" have complete records. Check the cohort. For an outcome with two levels, use logistic regression.`,
 		"study.outcome/unordered_levels": ({ outcome, levels }) =>
 			`Some records have the ${nameLevels(levels)} of "${outcome}", which \`order\` does not list. Complete \`order\`, or exclude those records with \`where\`.`,
 		"study.separation/outcome_levels": ({ terms }) =>

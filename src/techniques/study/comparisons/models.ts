@@ -42,7 +42,7 @@ const OUTPUT_KEYS = [
 ];
 /** Why each of these keys rules the comparisons out. */
 const OBSTACLES = {
-	impute: "each imputed copy has other records in each level",
+	impute: "the records in each level differ between the imputed copies",
 	ridge: "the penalty would differ between the models",
 	splitAt: "a term then has an effect in each period",
 };
@@ -85,7 +85,7 @@ function checkModel(spec: ComparedSpec, key: string, design: Design, setting: St
 		);
 	if (spec.crude && spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
 		throw refuseJob(
-			"Propensity weights adjust every model, so none would be crude. Remove `crude`, and add an analysis without the weights.",
+			"Propensity weights would also adjust the models with one term, so none would be crude. Remove `crude`, and add an analysis without the weights.",
 		);
 }
 

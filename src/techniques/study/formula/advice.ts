@@ -10,7 +10,7 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["scale"], "Write the constants, as in I((age - 60) / 10)."],
 	[
 		["quantile", "ntile", "cut_number", "pd.qcut", "median", "mean"],
-		"It depends on all records. Take the values from a Table 1, and write them, as in cut(age, c(0, 50, 70, Inf)).",
+		"Its result would depend on all records together. Look up the values in a Table 1, and write them as numbers, as in cut(age, c(0, 50, 70, Inf)).",
 	],
 	[
 		["fct_lump", "fct_lump_min", "fct_lump_n", "fct_lump_prop"],

@@ -60,7 +60,10 @@ export function compileCut(
 function readBreaks(node: Syntax, setting: StudySetting): number[] {
 	const breaks = readNumbers(node, setting).sort((one, other) => (one < other ? -1 : 1));
 	if (breaks.length < 2)
-		throw invalid(node, `A number of intervals would depend on the least and the greatest record. ${USAGE}`);
+		throw invalid(
+			node,
+			`cut() needs explicit breaks. Given only a number of intervals, it would have to use the smallest and the largest value in the records. ${USAGE}`,
+		);
 	if (breaks.length > MAX_LEVELS + 1) throw invalid(node, `Write at most ${MAX_LEVELS + 1} breaks.`);
 	if (new Set(breaks).size < breaks.length) throw invalid(node, "Write each break once.");
 	return breaks;

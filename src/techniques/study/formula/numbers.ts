@@ -120,7 +120,7 @@ export function numericOf(node: Syntax, setting: StudySetting): Numeric {
 			if (Number.isFinite(Number(node.value))) return constant(Number(node.value));
 			throw invalid(
 				node,
-				`${textOf(node)} cannot be calculated with. Test for a missing value with is.na(), and put a column of this name in backticks.`,
+				`${textOf(node)} cannot be used in a calculation. Test for a missing value with is.na(), and put a column of this name in backticks.`,
 			);
 		case "name": {
 			const column = columnAt(node, setting);
@@ -228,7 +228,7 @@ function compileChoice(call: SyntaxOf<"call">, setting: StudySetting): Numeric {
 	const conditions = branches.conditions.map((node) => requireCondition(node, numericOf(node, setting)));
 	const results = branches.results.map((node) => (isMissing(node) ? undefined : numericOf(node, setting)));
 	const known = results.filter((one) => one !== undefined);
-	if (known.length === 0) throw invalid(call, "Every result is missing. Give one a value.");
+	if (known.length === 0) throw invalid(call, "Every branch returns NA. Give at least one branch a value.");
 
 	const ends = known.flatMap(({ bounds }) => bounds);
 	const isLogical = branches.results.every(

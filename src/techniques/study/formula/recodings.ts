@@ -132,7 +132,7 @@ export function compileTextChoice(call: Call, operands: Operands): Factor {
 		if (isMissing(node)) return undefined;
 		if (node.kind === "text") return fillWith(node.value);
 		if (node.kind === "number")
-			throw invalid(node, "The other results are texts, so put this one in quotes.");
+			throw invalid(node, "The other branches return text, so put this value in quotes.");
 		return operands.factor(node);
 	});
 	const levels = [...new Set(parts.flatMap((part) => part?.levels ?? []))].sort(compareAlphabetically);

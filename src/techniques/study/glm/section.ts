@@ -79,7 +79,7 @@ function describeTheta({ theta, errors }: GlmFit): string[] {
 	const decimals = decimalsOf(theta.estimate, 3);
 	const error = `${errors === "model" ? "" : "model-based "}SE ${fixed(theta.standardError, decimals)}`;
 	return [
-		`Theta is ${fixed(theta.estimate, decimals)} (${error}). A count with the mean μ has the variance μ + μ²/theta.`,
+		`The estimated dispersion parameter theta is ${fixed(theta.estimate, decimals)} (${error}). A count with mean μ has variance μ + μ²/theta, so a smaller theta means more overdispersion.`,
 	];
 }
 

@@ -27,9 +27,9 @@ export function findRandomConflict(
 	instead: string,
 ): string | undefined {
 	if (design.errorClusters !== undefined)
-		return "Random effects have model errors only. Keep either them or cluster().";
+		return "A model with random effects has model-based standard errors only. Remove either the random terms or cluster().";
 	if (spec.errors === "robust")
-		return `Random effects have model errors only. Remove \`errors\`, or ${instead}.`;
+		return `A model with random effects has model-based standard errors only. Remove \`errors\`, or ${instead}.`;
 	if (spec.ridge) return `Random effects do not take a penalty. Remove \`ridge\`, or ${instead}.`;
 	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
 		return `Random effects do not take propensity weights. Remove \`weights\`, or ${instead}.`;

@@ -77,7 +77,7 @@ function describeTests(fit: OrdinalFit, { spec }: Context): string[] {
 	if (!isWanted || splitThresholds(fit).coefficients.length === 0) return [];
 	return fit.errors === "model"
 		? [
-				"Proportional odds were not tested, because a slope for each term and threshold would be too many parameters.",
+				"Proportional odds were not tested, because the test needs a separate coefficient for each term at each threshold, and that would exceed the limit on parameters. Use fewer terms or outcome levels.",
 			]
 		: [
 				"Proportional odds were not tested, because the score test is not valid with robust or clustered errors.",

@@ -67,7 +67,7 @@ function checkDispersion(
 				: "";
 		return {
 			code: OVERDISPERSED,
-			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals and p-values are too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${suggestFamilies(result)}${copies}`,
+			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals are too narrow and the p-values too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${suggestFamilies(result)}${copies}`,
 		};
 	}
 
@@ -124,7 +124,9 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 		? fixed(pearson.dispersion, decimalsOf(pearson.dispersion, 3))
 		: formatDispersion(pearson.dispersion);
 	const estimate = `Pearson's dispersion is ${value}`;
-	const ofModel = isEstimated ? "The standard errors include it." : "The standard errors assume 1.";
+	const ofModel = isEstimated
+		? "The standard errors are scaled by this dispersion."
+		: "The standard errors assume a dispersion of 1.";
 	const allowance = result.errors === "model" ? ofModel : "The robust errors allow for it.";
 	if (result.sites) {
 		const sites = result.sites.flatMap((one) => {

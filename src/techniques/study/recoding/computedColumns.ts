@@ -76,7 +76,7 @@ function compile(text: string, setting: StudySetting): Variable | undefined {
 	if ("spline" in variable || "isSite" in variable)
 		throw new AlthingError(
 			"job.invalid",
-			`${text} is a term of a model. Write a column, a calculation or site() here.`,
+			`${text} can only be a term of a model's formula. Write a column, a calculation or site() here.`,
 		);
 	return variable;
 }
@@ -92,7 +92,7 @@ function describeNumber(
 	if (!(Number.isFinite(least) && Number.isFinite(largest) && least < largest))
 		throw new AlthingError(
 			"job.invalid",
-			`The columns' bounds give ${name} no finite range, which its sums need. Name it in a derived column with its bounds, as in derive: { value: { expression: ${JSON.stringify(`I(${name})`)}, bounds: [0, 100] } }`,
+			`The analysis needs finite bounds for ${name}, and they do not follow from the bounds of its columns. Define it as a derived column and state its bounds, as in derive: { value: { expression: ${JSON.stringify(`I(${name})`)}, bounds: [0, 100] } }`,
 		);
 	return {
 		name,

@@ -86,7 +86,11 @@ export class SqlWriter {
 
 	writeNumber(expression: Expression): string {
 		if (typeof expression === "number") return `(${expression})`;
-		if ("spline" in expression) throw new AlthingError("job.invalid", "A spline is a term of a model.");
+		if ("spline" in expression)
+			throw new AlthingError(
+				"job.invalid",
+				"A spline can only be a term of a model's formula, not a condition or a derived column.",
+			);
 		if (this.#isCondition(expression)) return `cast(${this.writeCondition(expression)} as integer)`;
 
 		const count = isCallOf(expression, "ifelse") ? undefined : this.#countLevels(expression);

@@ -30,7 +30,7 @@ export function withStandardizedTables(section: SectionBody, fit: Fit, context: 
 		],
 		notes: [
 			...section.notes,
-			`A standardized ${quantity} is the ${mean} prediction for the fitted records, if all had the group's values and otherwise their own. Its interval treats those other values as fixed.`,
+			`A standardized ${quantity} is the ${mean} prediction for the analyzed records, with the compared variables set to the group's values and all others left as observed. Its interval treats those other values as fixed.`,
 			...(isApproximate(fit) ? [APPROXIMATE] : []),
 		],
 	};

@@ -40,7 +40,7 @@ export function findCompetingEvents(
 	const names = columnsIn(argumentsOf(response, ["time", "event"], "Write Surv(time, event).")[1]!, setting);
 	if (names.length !== 1)
 		throw invalid(
-			'`competing` lists levels of the event\'s column, so the event must read one column, as in Surv(days, status == "dead"). Combine the causes in a derived column.',
+			'`competing` lists levels of the event\'s column, so the event must be defined by a single column, as in Surv(days, status == "dead"). Combine the causes in a derived column.',
 		);
 
 	const column = columnOf(setting, names[0]!);

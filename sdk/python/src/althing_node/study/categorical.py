@@ -62,7 +62,7 @@ class CategoricalFit(Fit, ABC):
         if type not in ("response", "link"):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
         if se_fit or reference is not None:
-            raise ValueError("Ordinal and multinomial fits predict without `se_fit` and `reference`. Remove them.")
+            raise ValueError("Ordinal and multinomial fits do not support `se_fit` or `reference`. Remove them.")
         require("notebook", "pandas")
         import pandas
 

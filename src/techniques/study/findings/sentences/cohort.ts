@@ -46,9 +46,9 @@ export const COHORT_SENTENCES = {
 	"study.not_a_level/possible": ({ column }) =>
 		`If "${column}" has values that are not integers, their records are among the dropped ones. ${describeLevels(column)}`,
 	"study.not_finite": ({ term }) =>
-		`Records were dropped in which ${term} is not finite, as the logarithm of 0 is, or has no level, as a value outside the breaks of cut() has. Change the term, or exclude them with \`where\`.`,
+		`Records were dropped in which ${term} is not finite or has no level. For example, log(0) is not finite, and a value outside the breaks of cut() has no level. Change the term, or exclude these records with \`where\`.`,
 	"study.levels_merged": ({ factor, levels, smallestCell }) =>
-		`The levels ${listText(levels.map(quote))} of ${quote(factor)} were merged into ${quote(levels.join(" + "))}, because all but one have fewer than ${smallestCell} records or persons. To merge them otherwise, write fct_collapse().`,
+		`The levels ${listText(levels.map(quote))} of ${quote(factor)} were merged into ${quote(levels.join(" + "))}, because all but one of them have fewer than ${smallestCell} records or persons. To choose another grouping, use fct_collapse().`,
 	"study.tied_rows": () =>
 		"Some persons have several different rows with the first or last value of `onePerPerson`. One was chosen arbitrarily, and another analysis may have chosen another. Order the rows by a finer column.",
 } satisfies Partial<SharedSentences>;

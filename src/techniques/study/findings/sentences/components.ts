@@ -5,24 +5,24 @@ export const COMPONENT_SENTENCES = {
 	"study.disclosive/level_small_site": ({ group, smallestCell }) =>
 		`The random effects of ${group} can reveal a cluster's own totals, and an organization has fewer than ${smallestCell} complete records or persons.`,
 	"study.disclosive/level_small_clusters": ({ group, smallestCell, minClusters }) =>
-		`The random effects of ${group} can reveal a cluster's own totals, and some cluster has fewer than ${smallestCell} complete records or persons. That is allowed only among at least ${minClusters} clusters, and if the small ones have ${smallestCell} together.`,
+		`The random effects of ${group} can reveal a cluster's own totals, and some cluster has fewer than ${smallestCell} complete records or persons. Small clusters are allowed only if the model has at least ${minClusters} clusters, and the small ones have ${smallestCell} together.`,
 	"study.disclosive/slope_small_cells": ({ group, smallestCell, minClusters }) =>
-		`The random slopes of ${group} can reveal a cluster's own totals. Some cluster has fewer than ${smallestCell} complete records or persons, in all or with another value of a slope's column than the rest. That is allowed only if at least ${minClusters} clusters inform each slope, and if such records or persons number ${smallestCell} together.`,
+		`The random slopes of ${group} can reveal a cluster's own totals. In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in a variable that has a random slope. That is allowed only if at least ${minClusters} clusters inform each slope, and there are at least ${smallestCell} such records or persons in total.`,
 	"study.disclosive/slope_few_persons": ({ group, slope, smallestCell }) =>
 		`${slope} varies within ${group} for fewer than ${smallestCell} persons, so its random slope would reveal them.`,
 	"study.disclosive/levels_nearly_equal": ({ inner, outer, minShared }) =>
-		`${inner} and ${outer} have nearly the same clusters, so the difference between their sums could reveal the few that differ. With persons or small clusters, at least ${minShared} must differ.`,
+		`${inner} and ${outer} have nearly the same clusters, so the difference between their sums could reveal the few that differ. If the clusters are persons or are small, at least ${minShared} of them must differ between the two groupings.`,
 	"study.too_few_records/level": ({ group }) =>
-		`The random effects of ${group} need two clusters with complete records.`,
+		`The random effects of ${group} need at least two clusters with complete records.`,
 	"study.too_few_records/level_residuals": ({ group, effects, hasPerson, smallestCell }) => {
-		const beyond = effects === 1 ? "one complete record" : `${effects} complete records`;
-		const need = hasPerson
-			? `${smallestCell} persons must have more than ${beyond} in a cluster`
-			: `${smallestCell} records must remain after ${beyond} for each cluster`;
-		return `The random effects of ${group} leave too few records for the residual variance. At least ${need}.`;
+		const records = effects === 1 ? "one complete record" : `${effects} complete records`;
+		const requirement = hasPerson
+			? `At least ${smallestCell} persons must have more than ${records} in a cluster.`
+			: `Each cluster's random effects use up ${records}, and at least ${smallestCell} records must be left over in total.`;
+		return `With random effects for ${group}, too few records are left to estimate the residual variance. ${requirement}`;
 	},
 	"study.not_nested": ({ inner, outer }) =>
-		`${inner} and ${outer} are crossed: some cluster of ${inner} has records in several of ${outer}. Crossed effects are not supported. If its records there are separate clusters, group by ${outer}/${inner}.`,
+		`${inner} and ${outer} are crossed: a cluster of ${inner} has records in more than one cluster of ${outer}. Crossed effects are not supported. If the labels of ${inner} are only unique within ${outer}, group by ${outer}/${inner}.`,
 	"study.collinear/levels": ({ inner, outer }) =>
 		`${inner} and ${outer} have the same clusters, so their variances cannot be told apart.`,
 	"study.collinear/components": () =>
@@ -34,11 +34,11 @@ export const COMPONENT_SENTENCES = {
 	"study.singular/components": () =>
 		"The fit is singular: a variance of the random effects is estimated as 0, or some of them as perfectly correlated. The records do not support so many random effects, so consider removing a slope or a level, or writing || for uncorrelated effects.",
 	"study.few_clusters/level": ({ group, clusters }) =>
-		`With ${clusters} clusters, the variances for ${group} are imprecise. The intervals of terms whose effects vary between those clusters, and of terms that describe them, are too narrow.`,
+		`With ${clusters} clusters, the variances for ${group} are imprecise. The intervals are too narrow for terms whose effects vary between those clusters, and for terms that are constant within each cluster.`,
 	"study.model_errors/components": () =>
 		"The model treats a person's repeated records as independent, so the intervals may be too narrow. Make the person the inner level, as in (x | clinic) + (1 | clinic:person).",
 	"study.withheld/small_cluster": ({ smallestCell }) =>
-		`Some cluster has fewer than ${smallestCell} complete records or persons, in all or with another outcome or value of a slope's column than the rest. Its effects would follow from those of the others, so none are reported.`,
+		`In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in the outcome or in a variable that has a random slope. That cluster's effects could be calculated from those of the others, so none are reported.`,
 	"study.advice/simpler_model": ({ formula, dropsReml }) =>
 		`A simpler model${dropsReml ? ", without `reml`," : ""} is: ${formula}`,
 } satisfies Partial<SharedSentences>;

@@ -37,11 +37,11 @@ export const FIT_SENTENCES = {
 	"study.not_converged/fit": () =>
 		"The fit did not converge. Look for extreme values and for terms that almost separate the outcomes, or set `ridge`.",
 	"study.not_converged/inverse_link": () =>
-		"With this offset or without an intercept, the inverse link found no start at which every mean is positive. Set `link: log`.",
+		"The fit found no starting values at which every predicted mean is positive. With the inverse link, an offset or a missing intercept can cause this. Set `link: log`.",
 	"study.not_converged/theta": () =>
-		"The estimate of theta did not converge. Look for extreme counts, or set `family: quasipoisson`.",
+		"The estimate of the dispersion parameter theta did not converge. Look for extreme counts, or set `family: quasipoisson`.",
 	"study.infinite_theta": () =>
-		"The counts vary no more than Poisson counts, so theta is infinite, and the coefficients are those of the Poisson model. Set `family: poisson`, or `family: quasipoisson` if they vary less.",
+		"The counts vary no more than Poisson counts, so the dispersion parameter theta is infinite, and the coefficients are those of the Poisson model. Set `family: poisson`, or `family: quasipoisson` if they vary less.",
 	"study.disclosive/few_degrees": ({ smallestCell }) =>
 		`The model has fewer than ${smallestCell} residual degrees of freedom, so its dispersion would describe a few records. Remove terms, or widen the cohort.`,
 	"study.withheld/perfect_fit": () => "The model fits the outcome perfectly.",

@@ -105,7 +105,7 @@ it("the key reference names a level of the factor that recodes a column", () => 
 });
 
 it.each([
-	["cut(z, 3)", "least and the greatest record"],
+	["cut(z, 3)", "needs explicit breaks"],
 	["cut(z, c(1, 1, 2))", "each break once"],
 	["cut(z, c(1, x))", "depends on the records"],
 	["cut(z, quantile(z))", "from a Table 1"],

@@ -176,7 +176,7 @@ describe("a job with random slopes or two levels", () => {
 		["y ~ (arm * x + w | clinic)", {}, "28 variances and covariances, and the limit is 21"],
 		["y ~ site() + (x | site)", {}, "twice"],
 		["y ~ strata(region) + (x | clinic)", {}, "not beside random terms"],
-		["y ~ (x | clinic) + cluster(region)", {}, "model errors only"],
+		["y ~ (x | clinic) + cluster(region)", {}, "model-based standard errors only"],
 		["y ~ (x | clinic)", { errors: "robust" }, "Remove `errors`"],
 		["y ~ (x | clinic)", { ridge: 1 }, "Remove `ridge`"],
 		["y ~ (x | clinic)", { impute: true }, "cannot impute"],

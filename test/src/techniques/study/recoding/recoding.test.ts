@@ -96,7 +96,7 @@ describe("an expression", { tags: "slow" }, () => {
 
 	it.each([
 		[{ columns: ["agee"] }, 'Did you mean "age"?'],
-		[{ columns: ["months / age"] }, "no finite range"],
+		[{ columns: ["months / age"] }, "needs finite bounds"],
 		[{ columns: ["ns(age, 3)"] }, "a term of a model"],
 		[{ columns: ["age"], where: "I(age + 1)" }, "not a condition"],
 	])("is refused in %j", (keys, advice) => {

@@ -120,11 +120,11 @@ describe("a family with a dispersion or theta", { tags: ["slow"] }, () => {
 	});
 
 	it.each([
-		[nb("days ~ arm"), "Negative binomial regression", /Theta is \d\.\d\d \(SE 0\.\d\d\)/, ",theta,"],
+		[nb("days ~ arm"), "Negative binomial regression", /theta is \d\.\d\d \(SE 0\.\d\d\)/, ",theta,"],
 		[
 			glm("quasipoisson", "days ~ arm"),
 			"Quasi-Poisson regression",
-			/errors include it.*Student's t with 298 df/s,
+			/errors are scaled by this dispersion.*Student's t with 298 df/s,
 			"rateRatio",
 		],
 		[
