@@ -175,12 +175,14 @@ function modelRecorder(
 			resultHash: toHex(resultHash),
 			metrics: { ...commonMetrics },
 			federation: scope.charter().federation,
-			...(promise === undefined ? {} : { epsilonSpent, delta: promise.delta }),
+			// Without a recorded spending, a model states its job's bound.
+			...(promise === undefined || job.isRecipient ? {} : { epsilonSpent, delta: promise.delta }),
 			participants: job.participants?.length ?? 0,
 			backend: node.config.training.backend,
 			isUncertified,
 		});
-		if (!isEvaluation || model?.isFinalOnly) logModel(store.audit, recorded, spec.data.set);
+		if (!isEvaluation || model?.isFinalOnly || job.isRecipient)
+			logModel(store.audit, recorded, spec.data.set);
 		if (isUncertified) return;
 
 		// The final evaluation round does not change the model, but it still needs the trainer.

@@ -35,7 +35,7 @@ export async function markRemoved(
 ): Promise<string | undefined> {
 	const job = await jobs.runtimeOf(id);
 	const hasEnded = async () => job === undefined || isEnd((await jobs.status({ job: id })).state);
-	const showsRun = job?.participates === true && state === "completed";
+	const showsRun = job?.isInvolved === true && state === "completed";
 	if (showsRun) await job.wake();
 	// Its state is the only copy of its answer, and a later attempt may read it.
 	if (showsRun && job.run === undefined && traitsOf(job.spec).model === undefined)
@@ -44,7 +44,7 @@ export async function markRemoved(
 	const removal: Removal = {
 		removedAt: new Date().toISOString(),
 		models: [...models],
-		participants: [...(job?.participants ?? [])],
+		participants: [...(job?.involved ?? [])],
 		...(showsRun && { run: await saveRun(store, job.run, traitsOf(job.spec).rounds) }),
 	};
 	if (!(await hasEnded())) return "it has been resumed";

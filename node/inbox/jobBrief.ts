@@ -86,6 +86,7 @@ export function jobBrief(spec: ResolvedSpecification, setting: BriefSetting): Br
 			"Your data": setting.bringsRecords
 				? `${dataText(spec, setting.columns)} ${size}`.trim()
 				: "None: your organization only computes.",
+			Recipient: spec.recipient && "The requester contributes no records, and receives the result.",
 			"Shared exactly": `${exact} ${setting.disclosure.keysQueriedText ?? ""}`.trim(),
 			"Shared with noise": noised,
 			"At worst": worst,

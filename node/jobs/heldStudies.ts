@@ -61,7 +61,8 @@ export class HeldStudies {
 	advance(job: JobRuntime): void {
 		const { known, notes } = this.#parts;
 		const claim = partOf(job.spec);
-		if (claim !== undefined) this.#queue(job, () => this.#answer(job, known.get(claim.job)));
+		if (claim !== undefined && !job.isRecipient)
+			this.#queue(job, () => this.#answer(job, known.get(claim.job)));
 
 		const whole = claim === undefined ? job : known.get(claim.job);
 		if (whole === undefined || !mayHavePart(whole)) return;
@@ -158,7 +159,7 @@ export class HeldStudies {
 		const sinceMs = this.#readySinceMs.get(whole) ?? nowMs();
 		this.#readySinceMs.set(whole, sinceMs);
 		const { responses, holds } = whole.agreement;
-		const hasHeardAll = responses.length + holds.size === whole.charter.members.length;
+		const hasHeardAll = responses.length + holds.size === whole.askedMembers.length;
 		return hasHeardAll || nowMs() - sinceMs >= gatherMs ? members : undefined;
 	}
 

@@ -119,7 +119,7 @@ export class JobDecisions {
 
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
-		if (job.paused || partOf(job.spec) !== undefined) return;
+		if (job.paused || job.isRecipient || partOf(job.spec) !== undefined) return;
 		const { declined } = this.#parts.notes.of(job.jobId);
 		if (declined !== undefined) return job.hold({ analyses: declined.analyses, isFinal: true });
 		if (this.#options.followUps?.isEarly(job)) return void this.#early.add(job);
@@ -242,7 +242,7 @@ export class JobDecisions {
 	#buildCover(job: JobRuntime): StandingUse | undefined {
 		const { approvals, self } = this.#options;
 		const claim = this.claimOf(job);
-		return claim && !isUnforeseeable({ spec: job.spec, self: self.peer })
+		return claim && !isUnforeseeable({ spec: job.spec, charter: job.charter, self: self.peer })
 			? approvals?.covering(claim)
 			: undefined;
 	}
@@ -314,9 +314,8 @@ export class JobDecisions {
 	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
 		const isWithNode = this.#beingJudged.has(job) || this.#early.has(job) || partOf(job.spec) !== undefined;
-		return (
-			job.agreement.ownResponse === undefined && job.agreement.isOpen && !isWithNode && !this.#isDeclined(job)
-		);
+		const isUnanswered = job.agreement.ownResponse === undefined && job.agreement.isOpen && !job.isRecipient;
+		return isUnanswered && !isWithNode && !this.#isDeclined(job);
 	}
 
 	#isDeclined({ jobId }: JobRuntime): boolean {
@@ -329,7 +328,7 @@ export class JobDecisions {
 	 */
 	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices" | "deliveries"> | undefined> {
 		const { jobId, spec, charter, proposal, agreement } = job;
-		if (agreement.ownResponse !== undefined || !agreement.isOpen) return undefined;
+		if (agreement.ownResponse !== undefined || !agreement.isOpen || job.isRecipient) return undefined;
 		const verdict: Verdict = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
 		const reason = verdict.decision === "refuse" ? verdict.reason : this.#parts.code.misfit(job);
 		const refusal = reason === undefined ? {} : { refusal: reason };
@@ -682,7 +681,13 @@ function requireAllowed({ jobId }: JobRuntime, verdict: Acceptance): void {
 	});
 }
 
-function requireUndecided({ jobId, agreement, needsRestart, hasExpired }: JobRuntime): void {
+function requireUndecided({ jobId, agreement, needsRestart, hasExpired, isRecipient }: JobRuntime): void {
+	if (isRecipient)
+		throw new AlthingError(
+			"job.decided",
+			`This organization contributes no records to job ${jobId}, so it has nothing to decide. To end the job, run \`althing job abort\`.`,
+			{ job: jobId },
+		);
 	if (hasExpired && agreement.ownResponse === undefined)
 		throw new AlthingError(
 			"job.ended",

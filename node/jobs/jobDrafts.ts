@@ -13,6 +13,7 @@ import type { JsonObject } from "../api/common.ts";
 import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { foreseen } from "./admission/foresight.ts";
+import { withRecipient } from "./admission/recipient.ts";
 import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded, supportAmong } from "./admission/upgrades.ts";
@@ -94,7 +95,12 @@ export class JobDrafts {
 		const own = datasets.get(spec.data.set);
 		requirePublicSchema(spec.data.description, own?.description);
 		const proposed = await evaluatedModels.withDerivation(spec);
-		const guarded = withSumProtection(resolveSpecification(proposed, own?.description), charter);
+		const addressed = withRecipient(
+			resolveSpecification(proposed, own?.description),
+			self.peer,
+			own !== undefined,
+		);
+		const guarded = withSumProtection(addressed, charter);
 		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
 		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
 		const asked = needsEdition ? stampEdition(guarded, supportAmong(charter, network)) : guarded;

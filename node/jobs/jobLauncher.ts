@@ -100,9 +100,7 @@ export class JobLauncher {
 					states.of(jobId) === "completed"
 						? this.#parts.work.plan(spec, who, proposal.submitter)
 						: this.#parts.decisions.planAndCommit(jobId, spec, who, proposal.submitter),
-				admitted: (runtime) =>
-					!shutdown.hasBegun &&
-					(this.#parts.slots.holds(runtime.jobId) || (this.#isCompleted(runtime) && !this.#isOver(runtime))),
+				admitted: (runtime) => !shutdown.hasBegun && this.#isAdmitted(runtime),
 				isOver: (runtime) => this.#isOver(runtime),
 				runs,
 				removedRun: () => removedRunOf(options.store, jobId, states.of(jobId) === "completed"),
@@ -121,6 +119,12 @@ export class JobLauncher {
 		this.#parts.known.add(job);
 		if (["completed", "expired", "missed"].includes(states.of(jobId))) job.agreement.end();
 		return job;
+	}
+
+	#isAdmitted(job: JobRuntime): boolean {
+		const { slots, states } = this.#parts;
+		if (job.isRecipient) return states.isRunning(job.jobId);
+		return slots.holds(job.jobId) || (this.#isCompleted(job) && !this.#isOver(job));
 	}
 
 	#isCompleted({ jobId }: JobRuntime): boolean {

@@ -56,7 +56,7 @@ export function routeMessages({ network, log, store }: JobsOptions, parts: Parts
 	}
 
 	function wakeFor(jobId: string, peer: PeerId): void {
-		hold(jobId, peer, (job) => job.participants?.includes(peer) && void job.wake());
+		hold(jobId, peer, (job) => job.involved?.includes(peer) && void job.wake());
 	}
 
 	/** Members repeat each abort whenever they connect, which must not open every aborted job. */

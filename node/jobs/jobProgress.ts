@@ -329,6 +329,9 @@ export class JobProgress {
 	async applyExpiry(job: JobRuntime): Promise<void> {
 		const { expiryMs = 0, agreement } = job;
 		if (!job.hasExpired || this.#parts.states.of(job.jobId) !== "proposed") return;
+		// The job may have started while its recipient was away, so that node's own clock proves nothing.
+		if (job.isRecipient && (agreement.started !== undefined || !this.#parts.departures.isUnstartable(job)))
+			return;
 		if (agreement.started !== undefined) {
 			// Its budget and its share of a standing approval are freed, so a later generation must not make it run.
 			if (!hasStartedWith(job.self, agreement))
@@ -445,7 +448,7 @@ export class JobProgress {
 			case "refused": {
 				const { acceptancesNeeded, ownResponse } = job.agreement;
 				const isOwnQuery = "query" in job.spec && job.proposal.submitter === job.self;
-				const canAskAlone = isOwnQuery && ownResponse?.accept !== false;
+				const canAskAlone = isOwnQuery && !job.isRecipient && ownResponse?.accept !== false;
 				const reason = output.isByNamed
 					? output.reason
 					: withCohortRule(output.reason, job.charter, acceptancesNeeded, canAskAlone);
@@ -464,13 +467,13 @@ export class JobProgress {
 	async #onStarted(job: JobRuntime, generation: number): Promise<void> {
 		const { states, slots, entries } = this.#parts;
 		const mayRun = !states.hasEnded(job.jobId) || (states.of(job.jobId) === "missed" && !job.paused);
-		if (job.participates && mayRun) await entries.logStart(job);
+		if (job.isInvolved && mayRun) await entries.logStart(job);
 		const state = states.of(job.jobId);
 		// This organization withdrew between its approval and the start, and the others would wait for it.
 		if (state === "aborted" && traitsOf(job.spec).fixedSet) job.abort("it withdrew before the start");
 		// A later generation: more members have joined.
 		if (generation > 0 && state !== "proposed" && state !== "missed") return;
-		if (job.participates) {
+		if (job.isInvolved) {
 			if (!job.paused && state !== "completed")
 				await this.setState(job, slots.enter(job, this.#options.nowMs()) ? "running" : "queued");
 			return;
@@ -510,7 +513,8 @@ export class JobProgress {
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
 		const epsilonSpent = spending?.epsilon ?? 0;
-		const view: RoundView = roundViewOf(finished, epsilonSpent);
+		// A recipient has no ledger that could say more than the job's bound, and 0 would read as a guarantee.
+		const view: RoundView = roundViewOf(finished, job.isRecipient ? (promise?.epsilon ?? 0) : epsilonSpent);
 
 		// These records share their writes. The journal keeps the release first, and a restart completes the others.
 		await Promise.all([
@@ -521,7 +525,7 @@ export class JobProgress {
 			traitsOf(job.spec).localMetrics
 				? history.putUncertified(job.jobId, view)
 				: history.put(job.jobId, view),
-			onRound(job, finished, epsilonSpent),
+			finished.lacksState || onRound(job, finished, epsilonSpent),
 		]);
 
 		if (!isEvaluation) this.#measure(finished);

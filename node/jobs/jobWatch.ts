@@ -138,7 +138,9 @@ export class JobWatch {
 	}
 }
 
-function listUndecided({ charter, agreement }: JobRuntime): PeerId[] {
+/** A recipient also asks those who have accepted, to learn whether the proposal has expired there. */
+function listUndecided({ askedMembers, agreement, isRecipient, hasExpired }: JobRuntime): readonly PeerId[] {
+	if (isRecipient && hasExpired) return askedMembers;
 	const decided = new Set(agreement.responses.map(({ peer }) => peer));
-	return charter.members.flatMap(({ peer }) => (decided.has(peer) ? [] : peer));
+	return askedMembers.filter((peer) => !decided.has(peer));
 }

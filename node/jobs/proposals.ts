@@ -88,6 +88,7 @@ export class Proposals {
 	/** Answers by policy, or with the refusal that an abort could not send while the job was set aside or had failed. */
 	async answer(job: JobRuntime): Promise<void> {
 		const { states, decisions } = this.#parts;
+		if (job.isRecipient) return;
 		if (states.of(job.jobId) !== "aborted") return this.#decide(job);
 		if (job.needsRestart) return;
 		await decisions.respond(job, false, states.reasonOf(job.jobId) ?? "", { by: "person" });

@@ -139,7 +139,7 @@ async function restoreJob(
 	if (states.of(jobId) === "aborted") job.abort(states.reasonOf(jobId) ?? "");
 
 	if (unrecovered.has(jobId)) await job.failUntilRestart(unrecovered.get(jobId));
-	else if (halt !== undefined && (job.participates || job.agreement.isOpen)) await job.fail(halt);
+	else if (halt !== undefined && (job.isInvolved || job.agreement.isOpen)) await job.fail(halt);
 	// The other members keep their slots for the jobs that were running, so those come first.
 	else if (states.isRunning(jobId)) slots.enter(job, nowMs());
 }

@@ -71,12 +71,12 @@ export class Resumptions {
 		await job.settled();
 		if (states.of(job.jobId) === "failed" || withdrawals.lacksDisk(job.jobId)) await this.reconcile(job);
 		// The job may have started while it was halted.
-		if (job.participates) await entries.logStart(job);
+		if (job.isInvolved) await entries.logStart(job);
 		// The job may have been aborted in the meantime.
 		this.#requireResumable(job);
 
 		if (withdrawals.lacksDisk(job.jobId)) withdrawals.forget(job.jobId);
-		const started = job.participates;
+		const started = job.isInvolved;
 		if (started && slots.enter(job, this.#options.nowMs())) await launcher.takeUp(job);
 		else {
 			job.unpause();

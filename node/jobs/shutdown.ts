@@ -46,7 +46,9 @@ export class Shutdown {
 	 */
 	async drain(jobs: readonly JobRuntime[], deadlineMs: number): Promise<string[]> {
 		this.begin();
-		for (const job of jobs) if (this.#states.isRunning(job.jobId)) this.#rounds.set(job, roundOf(job.run));
+		// No round needs a job's recipient.
+		for (const job of jobs)
+			if (this.#states.isRunning(job.jobId) && !job.isRecipient) this.#rounds.set(job, roundOf(job.run));
 
 		const over = Promise.withResolvers<void>();
 		const checkAll = () => {

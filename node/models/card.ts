@@ -83,7 +83,7 @@ export function cardFacts(
 			label: labelLine(description, { task }),
 			...(schemaSources && { sources: omitIgnoredColumns(schemaSources, registeredSchemaOf(description)) }),
 		},
-		privacy: privacyOf(spec, cost),
+		privacy: privacyOf(spec, cost, facts.epsilonSpent === undefined && spec.recipient !== undefined),
 		cost,
 		disclosure: hasUncoveredFields
 			? withExactItem(stated, { id: "exact_schema", what: exactFields, to: "anyone who has the model" })
@@ -151,12 +151,19 @@ function unitIn({ privacy }: ModelSpec): keyof typeof NEIGHBORS {
 	return unit === "client" ? "organization" : unit;
 }
 
-/** A model without a known total has no entry, so that no program reads a part as the whole. */
-function privacyOf(spec: ModelSpec, { status, counted }: ModelCost): ModelCardFacts["privacy"] {
+/**
+ * A model without a known total has no entry, so that no program reads a part as the whole.
+ * @param isReceived whether this organization contributed no records, so that it knows only the job's bound
+ */
+function privacyOf(
+	spec: ModelSpec,
+	{ status, counted }: ModelCost,
+	isReceived: boolean,
+): ModelCardFacts["privacy"] {
 	if (status !== "known" || counted === undefined) return [];
 	return [
 		{
-			subject: `records of "${spec.data.set}" at the organization that wrote this card`,
+			subject: `records of "${spec.data.set}" at ${isReceived ? "each participant, as the job states it" : "the organization that wrote this card"}`,
 			unit: NEIGHBORS[unitIn(spec)],
 			epsilon: counted.epsilon,
 			delta: counted.delta,

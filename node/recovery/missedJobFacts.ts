@@ -15,6 +15,7 @@ import { costsOf } from "../jobs/admission/budgetOutlook.ts";
 import { declaresSize, sizedFor } from "../jobs/admission/declaredSize.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import { answersExactly } from "../jobs/admission/policyChecks.ts";
+import { listAskedMembers } from "../jobs/admission/recipient.ts";
 import { organizationsOf, participationOf } from "../jobs/admission/selection.ts";
 import type { FormerJob } from "../jobs/formerJobs.ts";
 import { organizationOf } from "../jobs/runs/jobEvents.ts";
@@ -59,7 +60,7 @@ export async function wholeCostOf(
 		return withSlack(costsOf(planned, promise), planned.slack);
 	}
 
-	const members = charter.members.map(({ peer }) => peer);
+	const members = listAskedMembers(spec, charter);
 	const accepted = await costsFor(members, acceptance?.publicSize);
 	const size = declaresSize(spec) ? largestSize : undefined;
 	if (participants.length === members.length && size === acceptance?.publicSize) return accepted;
@@ -103,8 +104,10 @@ export function formerJobOf(job: ReportedJob, inBackup: JobDetail | undefined): 
 	};
 }
 
-function reasonOf({ charter, reportedBy, acceptance, end }: ReportedJob): string {
+function reasonOf({ spec, charter, reportedBy, acceptance, end }: ReportedJob): string {
 	const reporter = organizationOf(charter, reportedBy);
+	if (acceptance === undefined && spec.recipient !== undefined)
+		return "This organization submitted the job without records. The participants deliver its result only to the identity that this node had before its restore, so ask one of them for the report or the model.";
 	if (acceptance === undefined)
 		return `This organization submitted the job after its backup was taken. By the report of ${reporter}, it took no part.`;
 

@@ -66,6 +66,11 @@ type StatedReason = AcceptanceFacts & { readonly reason: string };
 
 export interface JobAgreementOptions extends StartRules {
 	readonly self: SigningKey;
+	/**
+	 * The submitter, if it is outside the electorate because it only receives the job's result. It hears the answers and the
+	 * starts, and may abort the job, but it neither answers nor votes.
+	 */
+	readonly recipient?: PeerId | undefined;
 	/** The characteristics declared with an acceptance, for the job's participant selection. */
 	readonly characteristics?: Characteristics | undefined;
 	/** How long the leader waits for members that have not answered, once enough have accepted. */
@@ -96,11 +101,16 @@ export interface JobAgreementOptions extends StartRules {
 }
 
 const TICK_MS = 250;
+/** A recipient has no say in these. Nor does it heed `over`, because it must keep asking until it knows the starts. */
+const AMONG_VOTERS: readonly AgreementMessage["kind"][] = ["decision", "over"];
 
 export class JobAgreement {
 	readonly jobId: string;
 	readonly #options: JobAgreementOptions;
+	/** The other members of the electorate. */
 	readonly #others: ReadonlySet<PeerId>;
+	/** The same, and the recipient. */
+	readonly #audience: ReadonlySet<PeerId>;
 	readonly #alive = new Set<PeerId>();
 	/** The members that have been connected at any time since this node learned of the job, or restarted. */
 	readonly #seen = new Set<PeerId>();
@@ -138,7 +148,10 @@ export class JobAgreement {
 		this.#options = options;
 		this.jobId = jobIdOf(options.proposal);
 		this.#others = new Set(options.electorate.members.filter((peer) => peer !== options.self.peer));
-		this.#resending = new Resending(options.electorate.members, options.self.peer);
+		const { recipient, self } = options;
+		this.#audience =
+			recipient === undefined || this.#isRecipient ? this.#others : new Set([...this.#others, recipient]);
+		this.#resending = new Resending([...this.#audience, self.peer].sort(), self.peer);
 		this.#alive.add(options.self.peer);
 		const writeAheads = options.writeAheads.map(decodeWriteAhead);
 		for (const writeAhead of writeAheads) {
@@ -158,6 +171,15 @@ export class JobAgreement {
 
 	get proposal(): JobProposal {
 		return this.#options.proposal;
+	}
+
+	get #isRecipient(): boolean {
+		return this.#options.recipient === this.#options.self.peer;
+	}
+
+	/** Whether this member is asked to take part, has not answered, and still can. */
+	get #awaitsOwnAnswer(): boolean {
+		return !this.#isRecipient && this.ownResponse === undefined && this.isOpen;
 	}
 
 	get acceptancesNeeded(): number {
@@ -210,12 +232,14 @@ export class JobAgreement {
 
 	start(nowMs: number): Step {
 		const out = this.#collector();
+		const { electorate, recipient } = this.#options;
+		const { submitter } = this.proposal;
 		if (
 			!verifyProposal(this.proposal) ||
-			!this.#options.electorate.members.includes(this.proposal.submitter)
+			!(electorate.members.includes(submitter) || submitter === recipient)
 		) {
 			out.fault({
-				peer: this.proposal.submitter,
+				peer: submitter,
 				code: "agreement.forged_proposal",
 				message: `job ${this.jobId} is not signed by a member`,
 				proof: false,
@@ -230,7 +254,7 @@ export class JobAgreement {
 		if (this.#abort !== undefined)
 			out.output({ kind: "aborted", by: this.#abort.by, reason: this.#abort.reason });
 		else if (this.ownResponse === undefined) out.output({ kind: "proposed", proposal: this.proposal });
-		for (const peer of this.#others) this.#introduce(out, peer);
+		for (const peer of this.#audience) this.#introduce(out, peer);
 		this.#advance(out, nowMs);
 		return out.effects();
 	}
@@ -255,7 +279,7 @@ export class JobAgreement {
 		facts: AcceptanceFacts = {},
 	): Step {
 		const out = this.#collector();
-		if (this.ownResponse !== undefined || !this.isOpen) return {};
+		if (!this.#awaitsOwnAnswer) return {};
 		const { self, proposal, random, characteristics } = this.#options;
 		const nonce = random(32);
 		this.#nonce = nonce;
@@ -269,7 +293,7 @@ export class JobAgreement {
 		});
 		out.persist(encodeWriteAhead({ kind: "response", response, nonce }));
 		this.#addResponse(out, response);
-		out.sendAll(this.#others, { kind: "response", response });
+		out.sendAll(this.#audience, { kind: "response", response });
 		this.#advance(out, nowMs);
 		return out.effects();
 	}
@@ -291,10 +315,10 @@ export class JobAgreement {
 
 	/** Tells the members what keeps this one from accepting. It is not stored, so repeat it after a restart. */
 	hold(hold: Hold): Step {
-		if (this.ownResponse !== undefined || !this.isOpen) return {};
+		if (!this.#awaitsOwnAnswer) return {};
 		const out = this.#collector();
 		this.#addHold(out, this.#options.self.peer, hold);
-		out.sendAll(this.#others, { kind: "hold", hold });
+		out.sendAll(this.#audience, { kind: "hold", hold });
 		this.#resending.hurry();
 		this.#keepTime(out);
 		return out.effects();
@@ -336,7 +360,7 @@ export class JobAgreement {
 		const out = this.#collector();
 		const abort = signAbort(this.proposal, self, { jobId: this.jobId, reason: shortenedReason(reason) });
 		this.#acceptAbort(out, abort);
-		out.sendAll(this.#others, this.#abortMessage(abort));
+		out.sendAll(this.#audience, this.#abortMessage(abort));
 		return out.effects();
 	}
 
@@ -357,7 +381,7 @@ export class JobAgreement {
 		const undecided = [...this.#others].filter(
 			(peer) => this.#isUndecided(peer) && !this.#participants.has(peer),
 		);
-		if (this.isOpen) out.sendAll(undecided, { kind: "over" });
+		if (this.isOpen && !this.#isRecipient) out.sendAll(undecided, { kind: "over" });
 		this.#over = true;
 		return out.effects();
 	}
@@ -372,15 +396,21 @@ export class JobAgreement {
 	/** Updates a member's link state. A member that reconnects gets the messages it may have missed. */
 	connectivity(peer: PeerId, connected: boolean): Step {
 		const out = this.#collector();
-		if (!this.#others.has(peer)) return {};
+		if (!this.#audience.has(peer)) return {};
 		this.#resending.connectivity(peer, connected);
 		if (connected) {
-			this.#alive.add(peer);
-			this.#seen.add(peer);
+			this.#noteAlive(peer);
 			this.#introduce(out, peer);
 			this.#keepTime(out);
 		} else this.#alive.delete(peer);
 		return out.effects();
+	}
+
+	/** The recipient does not count toward a quorum, and is never awaited. */
+	#noteAlive(peer: PeerId): void {
+		if (!this.#others.has(peer)) return;
+		this.#alive.add(peer);
+		this.#seen.add(peer);
 	}
 
 	/** Notes that a message did not reach a connected member. */
@@ -408,7 +438,7 @@ export class JobAgreement {
 
 	receive(from: PeerId, message: AgreementMessage, nowMs: number): Step {
 		const out = this.#collector();
-		if (!this.#others.has(from)) {
+		if (!this.#audience.has(from)) {
 			out.fault({
 				peer: from,
 				code: "agreement.stranger",
@@ -417,8 +447,7 @@ export class JobAgreement {
 			});
 			return out.effects();
 		}
-		this.#alive.add(from);
-		this.#seen.add(from);
+		this.#noteAlive(from);
 		this.#resending.heardFrom(from);
 		if (message.kind === "abort") this.#receiveAbort(out, from, message);
 		else if (this.#abort !== undefined) out.send(from, this.#abortMessage(this.#abort));
@@ -435,6 +464,9 @@ export class JobAgreement {
 		message: Exclude<AgreementMessage, { kind: "abort" }>,
 		nowMs: number,
 	): void {
+		const isOfRecipient = from === this.#options.recipient;
+		if ((isOfRecipient || this.#isRecipient) && AMONG_VOTERS.includes(message.kind)) return;
+
 		switch (message.kind) {
 			case "proposal":
 				this.#bringUp(out, from, message.generation);
@@ -446,7 +478,7 @@ export class JobAgreement {
 				else this.#forged(out, from, "response");
 				break;
 			case "hold":
-				this.#addHold(out, from, message.hold);
+				if (!isOfRecipient) this.#addHold(out, from, message.hold);
 				break;
 			case "misfit":
 				if (this.proposal.submitter === this.#options.self.peer) this.#noteMisfit(from, message.misfit);
@@ -500,7 +532,7 @@ export class JobAgreement {
 
 		this.#ticking = false;
 		if (isUrgent || this.isDeciding || this.#fetch.isPending) this.#keepTime(out);
-		else if (this.isOpen && [...this.#others].some(isWanted))
+		else if (this.isOpen && [...this.#audience].some(isWanted))
 			out.timer("tick", Math.max(TICK_MS, this.#resending.pauseMs(nowMs)));
 		return out.effects();
 	}
@@ -623,7 +655,7 @@ export class JobAgreement {
 		if (this.#abort !== undefined) out.send(peer, this.#abortMessage(this.#abort));
 		else if (!this.#over) {
 			this.#tell(out, peer, this.#resending.briefs(peer));
-			if (this.#decision.isUnderWay) this.#decision.introduce(peer, out);
+			if (this.#decision.isUnderWay && this.#others.has(peer)) this.#decision.introduce(peer, out);
 		}
 	}
 
@@ -733,6 +765,10 @@ export class JobAgreement {
 		this.#beginDecided(out);
 		if (!this.isOpen) return;
 		if (this.#generation === 0 && this.#isHopeless(out)) return;
+		if (this.#isRecipient) {
+			this.#keepTime(out);
+			return;
+		}
 		// A quorum has committed, so no nonce can depend on the revealed ones. Late nonces do not count.
 		const isCommitted = this.#generation > 0 || this.#acceptances >= acceptancesNeeded(this.#options);
 		if (isCommitted) this.#reveal(out);
@@ -811,7 +847,7 @@ export class JobAgreement {
 			...(generation > 0 ? { generation } : {}),
 		});
 		this.#reveals.set(self.peer, reveal);
-		out.sendAll(this.#others, { kind: "reveal", reveal });
+		out.sendAll(this.#audience, { kind: "reveal", reveal });
 	}
 
 	/**
@@ -869,6 +905,8 @@ export class JobAgreement {
 		this.#decision = this.#nextDecision();
 		out.persist(encodeWriteAhead({ kind: "start", ...started }));
 		out.output({ kind: "started", ...started });
+		const { recipient } = this.#options;
+		if (recipient !== undefined && !this.#isRecipient) this.#bringUp(out, recipient, started.generation);
 	}
 
 	#receiveAbort(

@@ -222,6 +222,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly jobId: string;
 	/** The later generations that are already known. {@link TrainingJob.admit} adds more. */
 	readonly later?: readonly JobParticipants[] | undefined;
+	/** A member that is no participant, and receives the certified results and the final state (delivery/). */
+	readonly recipient?: PeerId | undefined;
 	/** Whether an unknown peer may have become a participant. Defaults to false. */
 	readonly mayHaveJoined?: ((peer: PeerId) => boolean) | undefined;
 	/** Cohort tree: the maximum cohort size, and the fraction of a cohort that may drop out. */

@@ -24,6 +24,7 @@ export type {
 	TrainingTask,
 	TrainingTaskResult,
 } from "./contract.ts";
+export { ResultReceiver } from "./delivery/receiver.ts";
 export { TrainingJob } from "./job.ts";
 export { hashOfState, type JobState, type StoredState, storedState } from "./jobState.ts";
 export { decodeTrainingMessage, encodeTrainingMessage, type TrainingMessage } from "./messages.ts";

@@ -21,6 +21,7 @@ import type {
 	TrainingTaskResult,
 } from "./contract.ts";
 import { Deadlines } from "./deadlines.ts";
+import { ResultSender } from "./delivery/sender.ts";
 import { type Breakdown, breakdownAfter } from "./ending.ts";
 import type { JobState } from "./jobState.ts";
 import { Membership } from "./membership.ts";
@@ -49,6 +50,8 @@ export class TrainingJob
 	readonly #lifecycle: RoundLifecycle;
 	readonly #recovery: Recovery;
 	readonly #comparison: ResultComparison | undefined;
+	/** Absent if the job has no recipient. */
+	readonly #sender: ResultSender | undefined;
 	/** Absent if the deadlines are fixed. */
 	readonly #deadlines: Deadlines | undefined;
 	/** The last result that the journal proves, if the state after it was missing from disk at startup. */
@@ -103,6 +106,9 @@ export class TrainingJob
 			closed,
 		});
 		this.#recovery = new Recovery({ membership, chain, catchUp, rounds: this.#lifecycle });
+		const { recipient } = options;
+		this.#sender =
+			recipient === undefined ? undefined : new ResultSender(recipient, { membership, chain, catchUp });
 		const { input } = this.#lifecycle;
 		this.#deadlines =
 			options.patience && new Deadlines(self.peer, options.patience, { membership, chain, rounds, input });
@@ -275,7 +281,8 @@ export class TrainingJob
 	receive(from: PeerId, message: TrainingMessage, nowMs: number, blob?: Uint8Array): JobEffects {
 		this.#membership.noteHeard(from, nowMs);
 		return this.#collect((out) => {
-			if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
+			if (from === this.#sender?.recipient) this.#sender.receive(out, message, nowMs);
+			else if (!this.#membership.isOther(from)) this.#receiveFromStranger(out, from);
 			else if (message.kind === "sum") this.#lifecycle.deliver(out, from, message, nowMs, blob);
 			else if (message.kind === "working") this.#deadlines?.noteBusy(from, message.activity, nowMs);
 			else {
@@ -357,6 +364,7 @@ export class TrainingJob
 	#collect(step: (out: Collector) => void): JobEffects {
 		const out: Collector = new EffectCollector();
 		step(out);
+		this.#sender?.announce(out);
 		const effects = out.effects();
 		this.#deadlines?.watch(effects);
 		return effects;

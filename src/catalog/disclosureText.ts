@@ -126,6 +126,8 @@ function protectionText(protection: Protection, size: string): string {
 
 function audienceText(to: Audience, { submitter, nameOf }: Reader): string {
 	if (to.kind === "role") return to.role;
+	if (to.kind === "participants" && to.recipient !== undefined)
+		return `${AUDIENCES.participants}, and ${nameOf(to.recipient)} (a recipient without records)`;
 	if (to.kind === "submitter" && submitter !== undefined) return `${nameOf(submitter)} (the submitter)`;
 	if (to.kind !== "peers") return AUDIENCES[to.kind];
 	const names = to.peers.slice(0, MAX_NAMES).map(nameOf).join(", ");

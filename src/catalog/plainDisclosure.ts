@@ -66,7 +66,10 @@ const TOPICS: readonly Topic[] = [
 ];
 
 const MEMBERS = "All members";
+const WITH_RECIPIENT = "Participants and the requester";
 const PARTICIPANTS = "Participants";
+/** Each of these audiences includes the later ones, and all other audiences. */
+const WIDEST_FIRST = [MEMBERS, WITH_RECIPIENT, PARTICIPANTS];
 
 /** Organizations choose their own names, so none appears here. A coordinator or a role may be any participant. */
 const AUDIENCES: Readonly<Record<Audience["kind"], string>> = {
@@ -137,15 +140,20 @@ function learnedSentences(
 ): string[] {
 	const { alone } = techniqueOf(spec);
 	const groups = Map.groupBy(items, ({ to }) =>
-		alone ? "Whoever gets the model or sees the job" : AUDIENCES[to.kind],
+		alone ? "Whoever gets the model or sees the job" : nameAudience(to),
 	);
 	const topicsFor = (audience: string) => topicsOf(groups.get(audience) ?? []);
 	return [...groups.keys()].flatMap((audience) => {
-		const wider = audience === MEMBERS ? [] : [MEMBERS, PARTICIPANTS].filter((one) => one !== audience);
+		const rank = WIDEST_FIRST.indexOf(audience);
+		const wider = rank < 0 ? WIDEST_FIRST : WIDEST_FIRST.slice(0, rank);
 		const known = wider.flatMap(topicsFor);
 		const topics = topicsFor(audience).filter((topic) => !known.includes(topic));
 		return topics.length === 0 ? [] : [`${audience} ${verb} ${listText(topics)}.`];
 	});
+}
+
+function nameAudience(to: Audience): string {
+	return to.kind === "participants" && to.recipient !== undefined ? WITH_RECIPIENT : AUDIENCES[to.kind];
 }
 
 function sharedTopics(spec: Specification, items: readonly DisclosedItem[]): string[] {

@@ -9,7 +9,7 @@ import { columnsOf, embeddedColumnsOf, hasRichColumns } from "../data/features/f
 import { keepsNa } from "../data/features/valueWords.ts";
 import { capabilitiesWhere, type JobCapability } from "../jobs/capabilities.ts";
 import { assuming, withChosenCohort, withTestedKeys } from "../jobs/commonDisclosures.ts";
-import { type Disclosure, withCorruption } from "../jobs/disclosure.ts";
+import { type Disclosure, withCorruption, withRecipientNamed } from "../jobs/disclosure.ts";
 import { isEdition5, type WithEdition } from "../jobs/edition.ts";
 import { statusOf } from "../jobs/featureStatus.ts";
 import { choiceFacts } from "../jobs/keys/columnChoices.ts";
@@ -60,7 +60,9 @@ export function asProposed(
 }
 
 export function traitsOf(spec: Specification): JobTraits {
-	return techniqueOf(spec).traits(spec);
+	const traits = techniqueOf(spec).traits(spec);
+	const { recipient } = spec;
+	return recipient === undefined ? traits : { ...traits, bringsRecords: (peer) => peer !== recipient };
 }
 
 /** The capabilities that a member needs to read and run a resolved job. */
@@ -76,7 +78,7 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"hashed-words": schema !== undefined && columnsOf(registeredSchemaOf(schema).features).some(keepsNa),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
 		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
-		"edition-5": isEdition5(spec) || schema?.label.kind === "survival",
+		"edition-5": isEdition5(spec) || schema?.label.kind === "survival" || spec.recipient !== undefined,
 		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});
 	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];
@@ -100,10 +102,12 @@ export function disclosureOf(spec: Specification): Disclosure {
 	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled, isHeld) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
 	const own = choices ? withTestedKeys(stated) : stated;
-	const statement =
+	const chosen =
 		choices || spec.data.description?.derivation
 			? withChosenCohort(own, promise === undefined && !technique.alone, fixedSet)
 			: own;
+	const ofPartner = stated.items.find((item) => !noised.items.includes(item));
+	const statement = withRecipientNamed(chosen, spec.recipient, ofPartner);
 	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
 	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;

@@ -6,7 +6,9 @@
 
 /** The recipients of a disclosed item. */
 export type Audience =
-	| { readonly kind: "participants" | "members" | "submitter" | "coordinator" }
+	/** With `recipient`, also the member with this peer id, which contributes no records. */
+	| { readonly kind: "participants"; readonly recipient?: string }
+	| { readonly kind: "members" | "submitter" | "coordinator" }
 	/** The data scientists of the organization whose records the item depends on. */
 	| { readonly kind: "own_data_scientists" }
 	/** Particular organizations, by peer id. */
@@ -94,6 +96,23 @@ export function withCorruption(statement: Disclosure, corruption: number | undef
 		...item,
 		assumes: item.assumes.map((one) => (one === ASSUMPTIONS.fewCorrupt ? bound : one)),
 	}));
+	return { ...statement, items };
+}
+
+/**
+ * Adds a job's recipient to the audience of all that its participants learn. It is sent less than that, but a result
+ * can give away any of the sums behind it.
+ * @param ofPartner an item that only the partner in a sum of two can derive
+ */
+export function withRecipientNamed(
+	statement: Disclosure,
+	recipient: string | undefined,
+	ofPartner: DisclosedItem | undefined,
+): Disclosure {
+	if (recipient === undefined) return statement;
+	const items = statement.items.map((item) =>
+		item.to.kind === "participants" && item !== ofPartner ? { ...item, to: { ...item.to, recipient } } : item,
+	);
 	return { ...statement, items };
 }
 

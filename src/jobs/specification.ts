@@ -17,6 +17,8 @@ export interface Specification extends WithEdition {
 	readonly description?: string | undefined;
 	readonly waitFor?: WaitFor | undefined;
 	readonly expires?: string | undefined;
+	/** In a signed job, the peer id of its submitter, if that contributes no records and only receives the result. */
+	readonly recipient?: string | undefined;
 	readonly data: {
 		/** The name under which every organization registered its dataset. */
 		readonly set: string;

@@ -4,6 +4,7 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type AffectedJob, affectedJobs, erasureRecords } from "../../../src/compliance/registers/erasure.ts";
 import type { History } from "../../../src/compliance/registers/history.ts";
+import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Erased, ErasureView, Retraining } from "../../api/compliance/registers.ts";
@@ -155,7 +156,10 @@ export class Erasures {
 				: (retraining.start ?? replacementOf(before, history, affected));
 		requireUnaffected(start, history, affected);
 		// The first proposal's date may have passed.
-		const { expires: _, ...again } = start === before ? spec : startingFrom(spec, start);
+		const { expires: _, ...repeated } = start === before ? spec : startingFrom(spec, start);
+		// An organization that has withdrawn its records asks the others to retrain, and does not want their model.
+		const isWithdrawn = own === undefined && repeated.technique === "federated_learning";
+		const again = isWithdrawn ? { ...repeated, recipient: NO_RECIPIENT } : repeated;
 		const { cannotRun } = await jobs.check({ file: JSON.stringify(again) }, context);
 		if (cannotRun !== undefined) throw cannotRetrain(cannotRun.message, dataset, own !== undefined);
 		await authorize?.({ job: id, dataset, start });

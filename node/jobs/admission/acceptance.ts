@@ -17,7 +17,7 @@ import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
-import { requireSumProtection } from "./sumProtection.ts";
+import { isPair, requireSumProtection } from "./sumProtection.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 import { adviseRegistration } from "./validatedModel.ts";
 
@@ -92,7 +92,11 @@ function needsApproval(input: Judgement): boolean {
 }
 
 /** Whether a job does something that nobody can approve in advance. */
-export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">): boolean {
+export function isUnforeseeable({
+	spec,
+	self,
+	charter,
+}: Pick<Judgement, "spec" | "self" | "charter">): boolean {
 	const { start, validates, promise, identifying = [] } = traitsOf(spec);
 	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
 	// Without noise, a policy cannot distinguish such a model from an honest one.
@@ -100,7 +104,9 @@ export function isUnforeseeable({ spec, self }: Pick<Judgement, "spec" | "self">
 		(start !== undefined && !start.noised) || (validates !== undefined && promise === undefined);
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	return isCrafted || testsPersons || identifying.length > 0 || readProposal(spec) !== undefined;
+	// The members agreed to sums of two for a federation of two. A third must not bring them back by claiming to have no records.
+	const leavesTwo = spec.recipient !== undefined && isPair(spec, charter);
+	return isCrafted || testsPersons || leavesTwo || identifying.length > 0 || readProposal(spec) !== undefined;
 }
 
 function refusalByData({

@@ -13,30 +13,40 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
+import { listAskedMembers, requireDeliverable } from "./recipient.ts";
 import { requireProposalRoom } from "./resourceLimits.ts";
-import { charterMinimumOf, organizationsOf, participationOf, requireSafeChoice } from "./selection.ts";
+import {
+	charterMinimumOf,
+	organizationsOf,
+	participationOf,
+	requireEnoughWithRecords,
+	requireSafeChoice,
+} from "./selection.ts";
 
 const NOT_ALLOWED = "the federation's charter does not allow this job";
 
 /**
  * Checks a specification against the charter's privacy floor. Every member would refuse a violation, so the
  * submitter learns of it immediately.
- * @returns the participation to plan for, assuming that every member takes part
+ * @returns the participation to plan for, assuming that every member but the job's recipient takes part
  * @throws AlthingError `job.below_privacy_floor`, `job.cohort_too_small`, `job.invalid`,
- *   `job.too_large`, `aggregation.no_parameters`
+ *   `job.too_large`, `job.needs_records`, `aggregation.no_parameters`
  */
 export function requireCharter(spec: ResolvedSpecification, charter: Charter): Participation {
 	requireProposalRoom(spec);
 	const violation = floorViolation(spec, charter.rules.privacyFloor);
 	if (violation !== undefined) throw violation;
+	requireDeliverable(spec);
 	requireFederationSize(traitsOf(spec), charter);
 	const { set, description } = spec.data;
 	const mismatch = description && unitMismatch(traitsOf(spec).promise, set, description);
 	if (mismatch !== undefined) throw new AlthingError("job.invalid", mismatch, { key: "privacy.unit" });
 	const minimum = spec.aggregation.minimumSurvivors;
-	const charterMinimum = charterMinimumOf(spec, charter, charter.members.length);
-	if (minimum !== undefined && minimum > charter.members.length) {
-		const why = `it requires ${minimum} survivors of ${charter.members.length} members`;
+	const members = listAskedMembers(spec, charter);
+	requireEnoughWithRecords(spec, charter);
+	const charterMinimum = charterMinimumOf(spec, charter, members.length);
+	if (minimum !== undefined && minimum > members.length) {
+		const why = `it requires ${minimum} survivors of ${members.length} members`;
 		throw new AlthingError("job.below_privacy_floor", `${NOT_ALLOWED}: ${why}`);
 	}
 	// A sum of fewer inputs reveals more about each, so the charter's threshold is a minimum.
@@ -47,11 +57,10 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	}
 	requireMembers(spec, charter);
 	requireSafeChoice(spec, charter);
-	traitsOf(spec).requireSafe?.(charter.members.length);
-	const who = participationOf(spec, charter, charter.members.length);
+	traitsOf(spec).requireSafe?.(members.length);
+	const who = participationOf(spec, charter, members.length);
 	// A large cohort may have no secure masking graph. Refuse it here, not in the first round.
 	cohortSecurityOf(spec, who);
-	const members = charter.members.map(({ peer }) => peer);
 	return { ...who, ...organizationsOf(spec, members) };
 }
 

@@ -7,12 +7,7 @@ import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
 import { acceptancesNeeded, type JobStart } from "../../../protocols/agreement/index.ts";
-import {
-	type Charter,
-	corruptionOf,
-	electorateOf,
-	minimumSurvivorsOf,
-} from "../../../protocols/federation/index.ts";
+import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -35,6 +30,7 @@ import {
 } from "../../../src/techniques/training/selection/cohort.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { cohortParticipation, cohortTreeOf } from "./cohortTree.ts";
+import { deriveStartElectorate, listAskedMembers } from "./recipient.ts";
 import { corruptionIn, isPair, runsSumsOfTwo, runsWithTwo } from "./sumProtection.ts";
 
 /** Returns only the declared characteristic that the job's selection uses, so that no other is revealed. */
@@ -62,14 +58,14 @@ export function minParticipantsOf(spec: ResolvedSpecification, charter: Charter)
 	// Version 0.4.0 starts other jobs with fewer participants than their sums need, and they then fail.
 	const stated = fixedSet || isEdition5(spec as WithEdition) ? (spec.aggregation.minimumSurvivors ?? 0) : 0;
 	const suitsPair = sums === "synchronous" && (selection ?? alignment) === undefined;
-	const adding = isPair(charter) || (suitsPair && runsWithTwo(spec, charter)) ? PAIR : MIN_ADDING;
+	const adding = isPair(spec, charter) || (suitsPair && runsWithTwo(spec, charter)) ? PAIR : MIN_ADDING;
 	return Math.max(charter.rules.minimumCohort, sums === "none" ? 0 : adding, stated);
 }
 
 /** Returns how many members must accept a job, so that it starts and its rounds have enough participants. */
 export function countNeededToStart(spec: ResolvedSpecification, charter: Charter): number {
 	const minimumCohort = Math.max(minParticipantsOf(spec, charter), spec.aggregation.minimumSurvivors ?? 0);
-	return acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort });
+	return acceptancesNeeded({ electorate: deriveStartElectorate(spec, charter), minimumCohort });
 }
 
 /** Names the participants in the plan of a job with a fixed set. The plan hashes of other jobs do not cover them. */
@@ -88,25 +84,46 @@ export function organizationsOf(
 export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter): void {
 	const { sums, selection, contributors } = traitsOf(spec);
 	if (sums === "none") return;
-	if (charter.members.length < MIN_ADDING) requirePairCanRun(spec, charter);
+	const members = listAskedMembers(spec, charter).length;
+	if (members < MIN_ADDING) requirePairCanRun(spec, charter, members);
 	const corruption = corruptionOf(charter);
-	const asked = contributors(charter.members.length);
+	const asked = contributors(members);
 	requireSafeCohort({
 		// A Poisson sample has no fixed size, and always invites at least the minimum number of survivors.
 		contributors: selection?.strategy === "poisson" ? Math.max(asked, minSafeSurvivors(corruption)) : asked,
 		corruption,
-		minimumSurvivors: charterMinimumOf(spec, charter, charter.members.length),
+		minimumSurvivors: charterMinimumOf(spec, charter, members),
 	});
 }
 
+/**
+ * Refuses a job with a recipient if the other members are too few, because the recipient counts toward no minimum.
+ * @throws AlthingError `job.too_few_parties`
+ */
+export function requireEnoughWithRecords(spec: ResolvedSpecification, charter: Charter): void {
+	if (spec.recipient === undefined) return;
+	const members = listAskedMembers(spec, charter).length;
+	const needed = Math.max(charter.rules.minimumCohort, isPair(spec, charter) ? PAIR : MIN_ADDING);
+	if (members >= needed) return;
+
+	const counts = `This job needs ${needed} or more organizations with records. Its submitter has no dataset named ${spec.data.set} and does not count, which leaves ${members}.`;
+	const ways = ["Add members with `althing federation invite`."];
+	if (members === PAIR)
+		ways.push(
+			`Two can run it if the charter has minimumCohort: 2 and sumsOfTwo: true, and a person at each approves the job. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+		);
+	else if (members > PAIR) ways.push(howToAmend("minimumCohort"));
+	throw new AlthingError("job.too_few_parties", [counts, ...ways].join(" "), { members });
+}
+
 /** @throws AlthingError `job.too_few_parties` */
-function requirePairCanRun(spec: ResolvedSpecification, charter: Charter): void {
-	const members = charter.members.length;
+function requirePairCanRun(spec: ResolvedSpecification, charter: Charter, members: number): void {
 	const refuse = (why: string) => {
-		const message = `This job needs ${MIN_ADDING} or more organizations, but the federation has ${members}. ${why}`;
+		const counted = spec.recipient === undefined ? members : `${members} with records`;
+		const message = `This job needs ${MIN_ADDING} or more organizations, but the federation has ${counted}. ${why}`;
 		throw new AlthingError("job.too_few_parties", message, { members });
 	};
-	if (!isPair(charter))
+	if (!isPair(spec, charter))
 		refuse(
 			`Two can run it if their charter has minimumCohort: 2 and sumsOfTwo: true, which \`althing federation create --two-members\` sets. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
 		);

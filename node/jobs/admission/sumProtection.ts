@@ -15,6 +15,7 @@ import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { isEdition5, type WithEdition } from "../../../src/jobs/edition.ts";
 import { hasSumsOfTwo } from "../../../src/jobs/smallSums.ts";
 import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts";
+import { listAskedMembers } from "./recipient.ts";
 
 type ProtectionKeys = Pick<ResolvedSpecification["aggregation"], "assumedCorrupt" | "minimumSurvivors">;
 
@@ -23,20 +24,21 @@ export function corruptionIn(spec: ResolvedSpecification, charter: Charter, part
 	return Math.min(Math.max(corruptionOf(charter), spec.aggregation.assumedCorrupt ?? 0), participants);
 }
 
-/** Whether the federation has two members and a charter that lets them compute sums. */
-export function isPair({ members, rules }: Charter): boolean {
-	return members.length === PAIR && rules.sumsOfTwo === true;
+/** Whether a job asks two members for their records, under a charter that lets two compute sums. */
+export function isPair(spec: ResolvedSpecification, charter: Charter): boolean {
+	return charter.rules.sumsOfTwo === true && listAskedMembers(spec, charter).length === PAIR;
 }
 
 /** Whether a job's sums may hold two contributions. */
 function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean {
-	if (isPair(charter)) return true;
+	if (isPair(spec, charter)) return true;
 
 	const { fixedSet, cohortSize, contributors } = traitsOf(spec);
 	if (fixedSet || cohortSize !== undefined || (spec.aggregation.minimumSurvivors ?? PAIR) > PAIR)
 		return false;
 	// The charter must allow two of three. A submitter who selects only two does not get around it.
-	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, contributors(charter.members.length))) === PAIR;
+	const asked = contributors(listAskedMembers(spec, charter).length);
+	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, asked)) === PAIR;
 }
 
 /** Writes into a new job what its sums withstand under a charter. */
@@ -111,7 +113,7 @@ function needsProtection(spec: ResolvedSpecification, charter: Charter): boolean
 
 function keysFor(spec: ResolvedSpecification, charter: Charter): ProtectionKeys {
 	const { minimumSurvivors } = spec.aggregation;
-	if (isPair(charter)) return { assumedCorrupt: 1, minimumSurvivors: minimumSurvivors ?? PAIR };
+	if (isPair(spec, charter)) return { assumedCorrupt: 1, minimumSurvivors: minimumSurvivors ?? PAIR };
 	// With f = 1, all three would have to vote, and the charter allows one to be away.
 	if (allowsSumsOfTwo(spec, charter) && spec.aggregation.assumedCorrupt === undefined)
 		return { minimumSurvivors: PAIR };

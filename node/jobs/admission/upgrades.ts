@@ -13,6 +13,7 @@ import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabili
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
 import { buildText } from "../../network/upgrades.ts";
+import { listAskedMembers } from "./recipient.ts";
 import { countNeededToStart } from "./selection.ts";
 
 type Known = Pick<Network, "versions">;
@@ -88,7 +89,7 @@ export function requireEnoughUpgraded(spec: Specification, charter: Charter, net
 	const outdated = outdatedMembers(spec, charter, network);
 	if (outdated.length === 0) return [];
 	const messages = outdated.map(({ message }) => message);
-	const able = charter.members.length - outdated.length;
+	const able = listAskedMembers(spec, charter).length - outdated.length;
 	const needed = Math.max(
 		countNeededToStart(spec, charter),
 		// A member that cannot read the job never learns of its start, and so gives no share of its beacon.

@@ -48,6 +48,13 @@ export function requireWaitable(
 			{ key: "waitFor" },
 		);
 
+	if (spec.recipient !== undefined && named.includes(spec.recipient))
+		throw new AlthingError(
+			"job.invalid",
+			`waitFor names this organization, which has no dataset named ${spec.data.set} and so takes no part. Remove it from the list.`,
+			{ key: "waitFor" },
+		);
+
 	const outdated = outdatedMembers(spec, charter, network).filter(
 		({ peer }) => spec.waitFor === "all" || named.includes(peer),
 	);

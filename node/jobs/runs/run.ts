@@ -192,6 +192,8 @@ export interface FinishedRound extends RoundModel {
 	/** The participants that were asked to contribute. */
 	readonly invited: readonly PeerId[];
 	readonly isFast?: boolean | undefined;
+	/** Whether this node lacks the state after the round, as a recipient does before the last one. */
+	readonly lacksState?: boolean;
 	/** The participants whose contributions are in the outcome. */
 	readonly survivors: readonly PeerId[];
 	readonly excluded?: readonly PeerId[] | undefined;
@@ -292,6 +294,12 @@ export interface StartedJob<Plan extends JobPlan = JobPlan> extends Generation<P
 	/** The write-ahead records of the job's earlier runs, in order. */
 	readonly records: readonly Uint8Array[];
 }
+
+/** A job that has started, at its recipient. The seed and the starting model are loaded only if they are needed. */
+export interface FollowedJob<Plan extends JobPlan = JobPlan> extends Omit<StartedJob<Plan>, Beginning> {
+	readonly loadBeginning: () => Promise<Pick<StartedJob, Beginning>>;
+}
+type Beginning = "seed" | "startingParameters";
 
 /** @param charges the round's charges that became final */
 export function paymentOf(plan: JobPlan, round: number, charges: readonly ChargeView[]): Payment {

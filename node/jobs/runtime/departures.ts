@@ -161,6 +161,14 @@ export class Departures {
 		if (lacked.length > 0) throw this.#memberGone(job, lacked);
 	}
 
+	/** Whether so many members have refused a proposal, left, or said that it has expired, that it cannot have started. */
+	isUnstartable(job: JobRuntime): boolean {
+		const { askedMembers, agreement } = job;
+		const refusing = agreement.responses.flatMap(({ peer, accept }) => (accept ? [] : peer));
+		const out = new Set([...refusing, ...this.#absent(job, ["aborted"])]);
+		return askedMembers.filter((peer) => !out.has(peer)).length < agreement.acceptancesNeeded;
+	}
+
 	forget(jobId: string): void {
 		this.#stalled.delete(jobId);
 	}
@@ -217,7 +225,7 @@ export class Departures {
 	#lacked(job: JobRuntime, absent: readonly PeerId[] = this.#goneForGood(job)): readonly PeerId[] {
 		const { agreement, run, spec, charter } = job;
 		// A job that closed without this organization is not its concern.
-		if (absent.length === 0 || !(job.participates || agreement.isOpen)) return [];
+		if (absent.length === 0 || !(job.isInvolved || agreement.isOpen)) return [];
 		// Even a generation that adds members begins with a decision of the one before it.
 		const start = run === undefined ? agreement.started : agreement.starts[run.generation ?? 0];
 		if (start === undefined) return lackedToStart(job);
@@ -228,10 +236,10 @@ export class Departures {
 	}
 }
 
-function lackedToStart({ agreement, charter, departed }: JobRuntime): readonly PeerId[] {
+function lackedToStart({ agreement, askedMembers, departed }: JobRuntime): readonly PeerId[] {
 	const refused = new Set(agreement.responses.flatMap(({ peer, accept }) => (accept ? [] : [peer])));
-	const gone = departed.filter((peer) => !refused.has(peer));
-	return charter.members.length - refused.size - gone.length < agreement.acceptancesNeeded ? gone : [];
+	const gone = departed.filter((peer) => askedMembers.includes(peer) && !refused.has(peer));
+	return askedMembers.length - refused.size - gone.length < agreement.acceptancesNeeded ? gone : [];
 }
 
 /** Includes the peer ids, because a member's new identity usually has the same name. */

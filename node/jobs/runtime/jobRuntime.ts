@@ -17,7 +17,7 @@ import {
 	type Misfit,
 } from "../../../protocols/agreement/index.ts";
 import type { Fault } from "../../../protocols/contract.ts";
-import { type Charter, corruptionOf, electorateOf, isLarge } from "../../../protocols/federation/index.ts";
+import { type Charter, corruptionOf, isLarge } from "../../../protocols/federation/index.ts";
 import { type Capability, lackedBy } from "../../../protocols/version.ts";
 import {
 	checkSignedJob,
@@ -36,6 +36,7 @@ import { MAX_MESSAGE_BYTES, type Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
+import { deriveStartElectorate, requireOwnRecipient } from "../admission/recipient.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
 import { knownToLack } from "../admission/upgrades.ts";
 import { waitForOf } from "../admission/waiting.ts";
@@ -50,6 +51,7 @@ import {
 	type RunSurroundings,
 } from "../runs/run.ts";
 import type { Runs } from "../runs/runs.ts";
+import { RecipientRun } from "../runs/training/recipientRun.ts";
 import { EarlyMessages } from "./earlyMessages.ts";
 import { checkKeyHolders } from "./startBeacons.ts";
 
@@ -115,6 +117,10 @@ export class JobRuntime {
 	readonly proposal: JobProposal;
 	readonly spec: ResolvedSpecification;
 	readonly agreement: JobAgreement;
+	/** The members that are asked to take part: all of the job's charter version but its recipient. */
+	readonly askedMembers: readonly PeerId[];
+	/** Whether this organization has no records for the job, and only receives its result. */
+	readonly isRecipient: boolean;
 	/** The Unix time in ms at which the proposal expires, if it does. */
 	readonly expiryMs: number | undefined;
 	/** When the proposal arrived, on the monotonic clock. Undefined if that was before this process started. */
@@ -157,6 +163,10 @@ export class JobRuntime {
 		this.#paused = options.paused;
 		this.proposal = proposal;
 		this.spec = specOf(proposal);
+		requireOwnRecipient(this.spec, proposal.submitter);
+		const electorate = deriveStartElectorate(this.spec, around.charter);
+		this.askedMembers = electorate.members;
+		this.isRecipient = this.spec.recipient === around.self.peer;
 		this.expiryMs = expiryMsOf(this.spec.expires, proposal.createdAt);
 		this.arrivedMs = records.agreement.length === 0 ? around.nowMs() : undefined;
 		this.#around = around;
@@ -164,7 +174,8 @@ export class JobRuntime {
 		this.agreement = new JobAgreement({
 			self: around.self,
 			proposal,
-			electorate: electorateOf(around.charter),
+			electorate,
+			recipient: this.spec.recipient,
 			characteristics: declaredFor(traitsOf(this.spec).selection, around.characteristics),
 			minimumCohort: minParticipantsOf(this.spec, around.charter),
 			gatherMs: around.gatherMs,
@@ -172,14 +183,15 @@ export class JobRuntime {
 			waitFor: waitForOf(this.spec),
 			hasFactFields: capabilitiesOf(this.spec).includes("edition-5"),
 			boundTo: around.boundTo,
-			hasExpired: () => this.hasExpired,
+			// The others may have started the job in time while its recipient was away.
+			hasExpired: () => this.hasExpired && !this.isRecipient,
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
 			nameOf: (peer) => organizationOf(around.charter, peer),
 			leaderTimeoutMs: 3000,
 			isLarge: isLarge(around.charter.rules),
 			joinable: traitsOf(this.spec).joinable,
-			beaconKey: () => around.beacons?.keyAmong(new Set(electorateOf(around.charter).members)),
+			beaconKey: () => around.beacons?.keyAmong(new Set(electorate.members)),
 			random: randomBytes,
 			writeAheads: records.agreement,
 		});
@@ -234,6 +246,18 @@ export class JobRuntime {
 
 	get participates(): boolean {
 		return this.participants?.includes(this.#around.self.peer) ?? false;
+	}
+
+	/** The participants, and the recipient of their result. Undefined before the start. */
+	get involved(): readonly PeerId[] | undefined {
+		const { participants } = this;
+		const { recipient } = this.spec;
+		return participants && recipient !== undefined ? [...participants, recipient] : participants;
+	}
+
+	/** Whether the job has started, and this node has a run of it: as a participant or as its recipient. */
+	get isInvolved(): boolean {
+		return this.involved?.includes(this.self) ?? false;
 	}
 
 	/**
@@ -331,7 +355,8 @@ export class JobRuntime {
 	/** Whether a peer's run of a new study may have opened before this node's. Nobody else may take up the room. */
 	#expectsEarly(from: PeerId): boolean {
 		const { ownResponse, responses, isOpen } = this.agreement;
-		if (this.arrivedMs === undefined || !traitsOf(this.spec).fixedSet || !ownResponse?.accept) return false;
+		const isDue = this.isRecipient || (traitsOf(this.spec).fixedSet && ownResponse?.accept);
+		if (this.arrivedMs === undefined || !isDue) return false;
 		return (
 			this.participants?.includes(from) ??
 			(isOpen && responses.some(({ peer, accept }) => accept && peer === from))
@@ -344,7 +369,7 @@ export class JobRuntime {
 		if (run === undefined) {
 			if (this.#expectsEarly(from)) this.#early.keep(from, packet, channel);
 			// Any other message can be dropped, because a starting run asks all peers to resend.
-			if (this.participants?.includes(from)) void this.wake();
+			if (this.involved?.includes(from)) void this.wake();
 			return;
 		}
 		this.#decodeAndUse(
@@ -392,7 +417,7 @@ export class JobRuntime {
 
 	/** Reopens a finished job to answer a request. */
 	async wake(): Promise<void> {
-		if (this.#run !== undefined || this.#paused || !this.participates || !this.#around.isOver(this)) return;
+		if (this.#run !== undefined || this.#paused || !this.isInvolved || !this.#around.isOver(this)) return;
 		this.#waking ??= this.guard(() => this.#begin()).finally(() => {
 			this.#waking = undefined;
 		});
@@ -485,7 +510,7 @@ export class JobRuntime {
 		if (output.kind === "started") {
 			this.#starts[output.generation] = output.start;
 			await this.#around.onEvent(this, { kind: "agreement", output });
-			if (!this.participates || this.#paused || !this.#around.admitted(this)) return;
+			if (!this.isInvolved || this.#paused || !this.#around.admitted(this)) return;
 			// Not awaited: the beacon needs the other members, who may be waiting for this node's agreement
 			// messages.
 			void this.guard(() => (this.#run === undefined ? this.#begin() : this.#admitJoined()));
@@ -526,7 +551,7 @@ export class JobRuntime {
 			this.#records = undefined;
 			return;
 		}
-		if (!this.#around.isOver(this)) {
+		if (!this.#around.isOver(this) && !this.isRecipient) {
 			await this.#around.onEvent(this, { kind: "takenUp" });
 			if (this.#turn !== turn) return;
 			await this.#around.requireRecords(this);
@@ -534,6 +559,12 @@ export class JobRuntime {
 
 		const kind = runs.of(this.spec);
 		const { submitter, federationId } = this.proposal;
+		const loadBeginning = async () => ({
+			seed: await this.#drawSeed(start, turn),
+			startingParameters: await startingParameters(this),
+		});
+		const beginning = this.isRecipient ? undefined : await loadBeginning();
+		const channel = channelOf(kind, this.jobId);
 		const started = {
 			jobId: this.jobId,
 			federationId,
@@ -542,27 +573,28 @@ export class JobRuntime {
 			isOfOldRelease: this.agreement.startedByOldRelease,
 			...first,
 			later,
-			seed: await this.#drawSeed(start, turn),
 			beaconKey: start.beaconKey,
-			startingParameters: await startingParameters(this),
-			records: this.#records ?? (await recordsOf(channelOf(kind, this.jobId))),
+			records: this.#records ?? (await recordsOf(channel)),
 		};
 		if (this.#turn !== turn) return;
 
-		const run = await kind.open(started, this.#runSurroundings());
+		const node = this.#runSurroundings();
+		const run = await (beginning === undefined
+			? RecipientRun.open({ ...started, loadBeginning }, node, channel)
+			: kind.open({ ...started, ...beginning }, node));
 		// The job was stopped, and perhaps resumed, in the meantime.
 		if (this.#turn !== turn) return;
 		this.#run = run;
-		this.#disallowPayloads = this.#around.network.allowPayloads?.(channelOf(kind, this.jobId), (peer) =>
+		this.#disallowPayloads = this.#around.network.allowPayloads?.(channel, (peer) =>
 			this.#payloadBytesOf(peer),
 		);
 		this.#lastError = undefined;
 		this.#records = undefined;
 		await run.start();
-		for (const [from, packet, channel] of this.#early.close())
+		for (const [from, packet, arrivedOn] of this.#early.close())
 			this.#decodeAndUse(
 				from,
-				() => run.receive(from, packet, channel),
+				() => run.receive(from, packet, arrivedOn),
 				() => {},
 			);
 		await this.#admitJoined();

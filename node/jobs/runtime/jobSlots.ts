@@ -23,6 +23,8 @@ export interface SlotPatience {
 export interface SlotRequest {
 	readonly jobId: string;
 	readonly proposal: Pick<JobProposal, "createdAt">;
+	/** A recipient computes nothing, and needs no slot. */
+	readonly isRecipient?: boolean;
 }
 
 interface Holder {
@@ -55,8 +57,8 @@ export class JobSlots {
 	 * Requests a slot.
 	 * @returns whether the job may run now; otherwise {@link next} returns it later
 	 */
-	enter({ jobId, proposal }: SlotRequest, nowMs: number): boolean {
-		if (this.#holders.has(jobId)) return true;
+	enter({ jobId, proposal, isRecipient }: SlotRequest, nowMs: number): boolean {
+		if (isRecipient || this.#holders.has(jobId)) return true;
 		this.#queue.set(jobId, `${proposal.createdAt} ${jobId}`);
 		if (this.queue.indexOf(jobId) >= this.#slots - this.#counted(nowMs).length) return false;
 		this.#admit(jobId, nowMs, true);

@@ -116,7 +116,13 @@ export class JobEntries {
 			const stated = this.#options.network?.versions?.of(peer).software;
 			if (stated !== undefined) software[peer] = stated;
 		}
-		await this.#log.append({ type: "job.started", ...subjectOf(job), facts: { participants, software } });
+		const { recipient } = job.spec;
+		const facts = {
+			participants,
+			...(recipient !== undefined && { recipient: named(job, recipient) }),
+			software,
+		};
+		await this.#log.append({ type: "job.started", ...subjectOf(job), facts });
 	}
 
 	async logDataUse({ jobId, spec, proposal }: JobRuntime): Promise<void> {

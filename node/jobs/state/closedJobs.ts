@@ -44,7 +44,7 @@ interface ClosedJobsOptions {
 /** Returns the members that may learn that this node no longer takes part in a job. */
 export function concernedBy(job: JobRuntime, state: JobState): readonly PeerId[] {
 	// Members with slower clocks may have started the job, unknown to this one.
-	return state === "expired" ? job.charter.members.map(({ peer }) => peer) : (job.participants ?? []);
+	return state === "expired" ? job.charter.members.map(({ peer }) => peer) : (job.involved ?? []);
 }
 
 /** @param job has stopped */

@@ -47,7 +47,7 @@ export function heldView(
 	}
 	const partState = states.of(part.job);
 	// After a quick approval, the study overtakes its part.
-	if (job.participates && isEnd(partState) && partState !== "completed") return undefined;
+	if (job.isInvolved && isEnd(partState) && partState !== "completed") return undefined;
 	const message = `${fate} ${partText(part.job.slice(0, 12), partState)}`;
 	return { analyses, part: part.job, partState, message };
 }

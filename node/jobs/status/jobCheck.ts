@@ -100,7 +100,10 @@ function judgedOf({
 	return { jobId: "draft", spec, charter, token, proposal: { submitter }, hasOldNoise: false };
 }
 
-/** Warns the submitter if its own organization will refuse the job, and says whether the others can still run it. */
+/**
+ * Warns the submitter if its own organization will refuse the job, and says whether the others can still run it.
+ * @throws AlthingError `job.refused_by_policy` at a recipient, which has no later occasion to refuse
+ */
 export async function ownRefusal(
 	draft: Draft,
 	decisions: Pick<JobDecisions, "judge">,
@@ -110,6 +113,12 @@ export async function ownRefusal(
 	if (verdict?.decision !== "refuse") return {};
 
 	const { code, reason } = verdict;
+	if (draft.spec.recipient !== undefined)
+		throw new AlthingError(
+			"job.refused_by_policy",
+			`The job was not submitted, because this organization would not take its result: ${reason.replace(/\.$/, "")}.`,
+			{ because: code },
+		);
 	const notices = [`This organization will refuse the job: ${reason.replace(/\.$/, "")}.`];
 	if (dependsOnSubmitter(draft)) return { notices, cannotRun: { code, message: reason } };
 	// It is usual to submit a job for other members' records.
@@ -130,7 +139,8 @@ export async function judgeDraft(
 	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
 	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
 	const notes = spec.waitFor === "quorum" ? beyondQuorumNotes(job) : [];
-	const isUnapproved = verdict.decision === "accept" && exactDisclosureOf(spec) !== undefined;
+	const usesOwnRecords = verdict.decision === "accept" && spec.recipient === undefined;
+	const isUnapproved = usesOwnRecords && exactDisclosureOf(spec) !== undefined;
 	const problems = verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [];
 	return {
 		problems,

@@ -2,13 +2,14 @@
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
-import { electorateOf } from "../../../protocols/federation/index.ts";
 import type { Activity, Step, Wait } from "../../../protocols/wait.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { minuteText } from "../../../src/compliance/sentences.ts";
 import { awaitedText } from "../../../src/jobs/awaitedText.ts";
+import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
+import { deriveStartElectorate } from "../admission/recipient.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { OutOfReach } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -79,8 +80,8 @@ const MIN_BUSY_MS = 1000;
 export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 	// The agreement learns of a start before the runtime does.
 	const { started, isOpen } = job.agreement;
-	if (!isOpen && !started?.start.participants.some(({ response }) => response.peer === known.self))
-		return undefined;
+	const isInStart = started?.start.participants.some(({ response }) => response.peer === known.self);
+	if (!isOpen && !isInStart && !(job.isRecipient && started !== undefined)) return undefined;
 	const { wait, connected, nowMs } = known;
 	const { awaited, cause, ...found } = findingOf(job, known);
 	const partOf = partsIn(job, known);
@@ -108,7 +109,8 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 		const { code, members } = shortfall.cause;
 		return { step: "quorum", awaited: code === "members_gone" ? [] : members, ...shortfall };
 	}
-	if (job.participates) return afterStart(job, known);
+	if (job.isInvolved) return afterStart(job, known);
+	if (job.isRecipient && job.hasExpired) return afterExpiry(job, known);
 
 	const found = explainFullDisks(beforeStart(job, known), job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
@@ -149,9 +151,9 @@ function waysOut(job: JobRuntime, { self, answers }: Known): string[] {
 /** Returns the members whose decision a proposed job waits for. */
 export function awaitedDecisions(job: JobRuntime, answers: Known["answers"]): readonly PeerId[] {
 	const { departed, agreement, self } = job;
-	if (agreement.started !== undefined) return answers.has(self) ? [] : [self];
+	if (agreement.started !== undefined) return answers.has(self) || job.isRecipient ? [] : [self];
 
-	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
+	const members = job.askedMembers.filter((peer) => !departed.includes(peer));
 	const accepted = members.filter((peer) => answers.get(peer)?.accept);
 	// The agreement also awaits nonces, and after a restart the answers that it has forgotten.
 	const awaited = accepted.length < agreement.acceptancesNeeded ? members : agreement.awaited;
@@ -166,13 +168,13 @@ function whyAwaited({ spec: { waitFor } }: JobRuntime): string {
 function beforeStart(job: JobRuntime, known: Known): Finding {
 	const { answers, self, connected } = known;
 	const { departed } = job;
-	const members = job.charter.members.map(({ peer }) => peer).filter((peer) => !departed.includes(peer));
+	const members = job.askedMembers.filter((peer) => !departed.includes(peer));
 	if (job.participants !== undefined) {
 		if (answers.has(self)) return whileJoining(members, job, known);
 		const joining = waiting("approval", [self], "decide whether to join the running job", job, known);
 		return { ...joining, cause: { code: "approval" } };
 	}
-	if (!answers.has(self) && !known.isLeftToPerson)
+	if (!answers.has(self) && !known.isLeftToPerson && !job.isRecipient)
 		return {
 			step: "preparation",
 			awaited: [self],
@@ -202,9 +204,17 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 	return { step: "start", awaited: [], message };
 }
 
+/** Only the other members know whether the job started in time. */
+function afterExpiry(job: JobRuntime, known: Known): Finding {
+	const away = job.askedMembers.filter((peer) => !known.connected.has(peer) && !job.departed.includes(peer));
+	const reason = "the time to start the job is over, and this node has yet to learn whether it started";
+	if (away.length > 0) return describeUnreachable({ away, reason }, job, known);
+	return { step: "start", awaited: [], message: `${capitalized(reason)}.` };
+}
+
 /** A quorum of the charter's members decides who joins. */
 function whileJoining(members: readonly PeerId[], job: JobRuntime, known: Known): Finding {
-	const needed = quorum(electorateOf(job.charter));
+	const needed = quorum(deriveStartElectorate(job.spec, job.charter));
 	const away = members.filter((peer) => !known.connected.has(peer));
 	if (away.length === 0 || members.length - away.length >= needed)
 		return { step: "start", awaited: [], message: "This organization is joining the job." };
@@ -233,12 +243,24 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return { step: "preparation", awaited: [self], message };
 	}
 
+	if (job.isRecipient) return whileReceiving(wait);
+
 	const found = inRound(wait, job, known);
 	if (job.awaitsAgreement) return { ...found, cause: { code: "consent", members: [self] } };
 
 	const isEndless = ENDLESS_STEPS.includes(found.step);
 	const areAway = found.awaited.length > 0 && found.awaited.every((peer) => !known.connected.has(peer));
 	return isEndless && areAway ? { ...found, cause: { code: "members_unreachable" } } : found;
+}
+
+function whileReceiving(wait: Wait | undefined): Finding {
+	if (wait?.step === "computation") {
+		const message =
+			"Waiting for the participants to complete their rounds. This organization contributes no records, and then receives the result.";
+		return { step: "computation", awaited: [], message };
+	}
+	const message = "The participants have finished. This node is fetching the result.";
+	return { step: "catch_up", awaited: [], message };
 }
 
 function inRound(wait: Wait | undefined, job: JobRuntime, known: Known): Finding {
@@ -318,7 +340,7 @@ function partsIn(
 	const remaining = new Set(wait?.remaining ?? invited);
 	return (peer) => {
 		if (invited.has(peer)) return remaining.has(peer) ? "in_round" : "dropped_out";
-		if (participants.has(peer)) return "not_asked";
+		if (participants.has(peer) || peer === job.spec.recipient) return "not_asked";
 		const answer = answers.get(peer);
 		if (answer === undefined) return "undecided";
 		return answer.accept ? "accepted" : "rejected";

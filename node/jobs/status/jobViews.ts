@@ -33,10 +33,13 @@ import {
 } from "./fileNotices.ts";
 import { coverageOf } from "./jobCoverage.ts";
 
+/** Stands for the answer of a job's recipient, which gives none. */
+const RECEIVES: MemberAnswer = { accept: true, reason: "contributes no records, and receives the result" };
+
 /** @param roundsOver the number of stored rounds, used if the job has no run */
 export function summaryOf(job: JobRuntime, states: JobStates, roundsOver: number): JobSummary {
 	const { jobId, spec, proposal } = job;
-	const own = job.agreement.ownResponse;
+	const own = job.isRecipient ? RECEIVES : job.agreement.ownResponse;
 	const { title, tracked, alone } = techniqueOf(spec);
 	const reason = states.reasonOf(jobId);
 	const { rounds, finishesEarly, reportsProgress } = traitsOf(spec);
@@ -117,9 +120,10 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		...(model === undefined || model.isFinalOnly ? {} : { parameters: model.parameters() }),
 		spec: JSON.parse(JSON.stringify(job.spec)) as JsonObject,
 		participants: job.charter.members.map(({ peer, organization }) => {
-			const response = answers.get(peer);
+			const isRecipient = peer === job.spec.recipient;
+			const response = isRecipient ? RECEIVES : answers.get(peer);
 			const upgrade = upgrades.get(peer);
-			const isPlain = response?.accept && !response.omitsDeliveries && !isMeasuring(job.spec);
+			const isPlain = response?.accept && !response.omitsDeliveries && !isMeasuring(job.spec) && !isRecipient;
 			const absentColumns = nameAbsentColumns(job.spec, response);
 			const namedCategories = listNamedCategories(job.spec, response);
 			const reason = [

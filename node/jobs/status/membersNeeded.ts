@@ -1,7 +1,8 @@
 /** Explains why a job needs more than a quorum in order to start. */
 import { acceptancesNeeded } from "../../../protocols/agreement/index.ts";
-import { type Charter, electorateOf } from "../../../protocols/federation/index.ts";
+import type { Charter } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
+import { deriveStartElectorate } from "../admission/recipient.ts";
 import { countNeededToStart } from "../admission/selection.ts";
 
 interface Job {
@@ -11,14 +12,14 @@ interface Job {
 
 /** Returns a sentence if a quorum is too few for the job. */
 export function beyondQuorumNotes(job: Job, needed = countNeededToStart(job.spec, job.charter)): string[] {
-	const { charter } = job;
-	const quorum = acceptancesNeeded({ electorate: electorateOf(charter), minimumCohort: 0 });
+	const electorate = deriveStartElectorate(job.spec, job.charter);
+	const quorum = acceptancesNeeded({ electorate, minimumCohort: 0 });
 	if (needed <= quorum) return [];
 
-	const members = charter.members.length;
+	const members = electorate.members.length;
 	const who = needed === members ? `all ${members}` : `${needed} of the ${members}`;
 	return [
-		`A quorum of ${quorum} is not enough: ${who} members must take part, because ${causeOf(job, needed)}.`,
+		`A quorum of ${quorum} is not enough: ${who} ${job.spec.recipient === undefined ? "members" : "members with records"} must take part, because ${causeOf(job, needed)}.`,
 	];
 }
 

@@ -39,14 +39,15 @@ export function schemaFitOf(job: Proposed, known: Known): SchemaFit {
 		...fitOf(peer, job, known),
 	}));
 	const needed = countNeededToStart(spec, charter);
-	return { members, needed, ...outlookOf(members, needed, namedParties(spec)) };
+	const asked = members.filter(({ peer }) => peer !== spec.recipient);
+	return { members, needed, ...outlookOf(asked, needed, namedParties(spec)) };
 }
 
 /** Whether a job cannot run without its submitter. Unlike the fit, this depends on no other member's word. */
 export function dependsOnSubmitter(job: Proposed): boolean {
 	const { spec, charter, submitter } = job;
-	if (traitsOf(spec).needsSubmitter || countNeededToStart(spec, charter) >= charter.members.length)
-		return true;
+	if (spec.recipient !== undefined || traitsOf(spec).needsSubmitter) return true;
+	if (countNeededToStart(spec, charter) >= charter.members.length) return true;
 
 	const { to: recipients = [] } = (spec as { results?: { to?: readonly string[] } }).results ?? {};
 	return [...namedParties(spec), ...recipients].includes(submitter);

@@ -89,6 +89,8 @@ export const jobEntries = {
 	"job.started": z
 		.object({
 			participants: z.array(organization),
+			/** The submitter, if it contributes no records and only receives the results. */
+			recipient: organization.optional(),
 			/** What the submitter and the other participants had stated, by peer ID. Absent in entries of earlier releases. */
 			software: z.record(z.string(), label).optional(),
 		})

@@ -23,7 +23,8 @@ function eachPartner(problemOf: (inForce: readonly (Agreement | undefined)[]) =>
 		return eachJob(({ starts, worked }) => {
 			const start = starts.at(-1);
 			if (start === undefined || worked === undefined) return [];
-			return start.facts.participants
+			const { participants, recipient } = start.facts;
+			return (recipient === undefined ? participants : [...participants, recipient])
 				.filter(({ peer }) => !own.has(peer))
 				.map(({ peer, organization }) => {
 					const agreements = byPeer.get(peer);

@@ -35,7 +35,9 @@ export interface JobHistory {
 	use?: Entry<"data.used">;
 	/** The first entry that shows the job using this organization's records, or the restore before which it did. */
 	firstUse?: Entry;
-	/** Every organization that ever participated, by peer id. */
+	/** Whether this organization contributed no records, and only received the results. */
+	isOnlyReceived?: true;
+	/** Every organization that ever participated or received the results, by peer id. */
 	readonly participants: Map<string, string>;
 	/** The peer ids under which this node is among the participants. A restore gives it another. */
 	readonly ownPeers: Set<string>;
@@ -202,13 +204,16 @@ export class History {
 	}
 
 	/** A former identity that takes part beside the present one is another node, which may be in other hands. */
-	#addParticipants(job: JobHistory, { facts: { participants } }: Entry<"job.started">): void {
+	#addParticipants(job: JobHistory, { facts }: Entry<"job.started">): void {
 		const self = this.node?.facts.peer;
+		const { recipient } = facts;
+		const participants = recipient === undefined ? facts.participants : [...facts.participants, recipient];
 		const takesPart = participants.some(({ peer }) => peer === self);
 		for (const { peer, organization } of participants) {
 			job.participants.set(peer, organization);
 			if (takesPart ? peer === self : this.#formerPeers.has(peer)) job.ownPeers.add(peer);
 		}
+		if (recipient !== undefined && job.ownPeers.has(recipient.peer)) job.isOnlyReceived = true;
 	}
 
 	#addOfNode(entry: Entry): void {
@@ -277,7 +282,7 @@ export class History {
 				break;
 			case "model.recorded":
 				job.model = entry;
-				job.firstUse ??= entry;
+				if (!job.isOnlyReceived) job.firstUse ??= entry;
 				this.makers.set(entry.facts.hash, (this.makers.get(entry.facts.hash) ?? new Set<string>()).add(id));
 				break;
 			case "model.exported":

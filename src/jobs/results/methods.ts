@@ -97,6 +97,8 @@ function leadOf({ to, protection }: DisclosedItem, nameOf: NameOf): string {
 
 function audienceText(to: Audience, nameOf: NameOf): string {
 	if (to.kind === "peers") return listText(to.peers.map(nameOf));
+	if (to.kind === "participants" && to.recipient !== undefined)
+		return `${AUDIENCES.participants} and to ${nameOf(to.recipient)}, which contributed no records`;
 	return to.kind === "role" ? to.role : AUDIENCES[to.kind];
 }
 

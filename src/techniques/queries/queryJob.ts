@@ -11,6 +11,7 @@ import {
 	phaseTimeoutMs,
 } from "../../jobs/keys/commonKeys.ts";
 import { statisticsData } from "../../jobs/keys/describedRecords.ts";
+import { recipientKey } from "../../jobs/keys/recipientKey.ts";
 import { sumBits } from "../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../jobs/keys/waitingKeys.ts";
 import { followedBySchema } from "./followedBy.ts";
@@ -21,6 +22,7 @@ export const queryJobSchema = z.strictObject({
 	technique: z.literal("query"),
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	...editionField,
 	data: statisticsData,
 	query: federatedQuerySchema,

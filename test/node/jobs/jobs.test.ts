@@ -86,7 +86,7 @@ it("proposes no job whose slack exceeds its delta", async () => {
 	const submit = (epsilon: number) => {
 		const job = digitsJob({ privacy: { epsilon, delta: 1e-6, samplingRate: 0.3 }, training: { rounds: 5 } });
 		return node.jobs.submit({
-			spec: { ...job, robustness: { mode: "norm_bound", clientMomentum: 0 } } as never,
+			spec: { ...job, recipient: "none", robustness: { mode: "norm_bound", clientMomentum: 0 } } as never,
 		});
 	};
 

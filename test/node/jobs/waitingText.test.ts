@@ -9,8 +9,9 @@ const job = {
 	spec: digitsJob({ privacy: { mechanism: "none" } }),
 	agreement: { isOpen: true },
 	charter: { members: peers.map((peer) => ({ peer, organization: peer.toUpperCase() })) },
+	askedMembers: peers,
 	participants: peers,
-	participates: true,
+	isInvolved: true,
 	departed: [],
 	run: { round: 0 },
 	outOfReach: () => undefined,
@@ -43,7 +44,7 @@ test.each(STEPS)("a node never says that it waits for itself in the step %s", (s
 });
 
 test("each phase names its cause", () => {
-	const proposed = { participants: undefined, participates: false, run: undefined, proposal: {} };
+	const proposed = { participants: undefined, isInvolved: false, run: undefined, proposal: {} };
 	const agreement = { isOpen: true, acceptancesNeeded: 2, awaited: [], responses: [], misfits: [] };
 	const answers = new Map(["a", "b"].map((peer) => [peer, { accept: true }]));
 	const alone = new Set(["a"]);
@@ -69,7 +70,7 @@ test("each phase names its cause", () => {
 test("a wait for members that are not connected is not reported as work", () => {
 	const charter = { ...job.charter, rules: { assumedCorruptFraction: 0.2, maximumMembers: 3 } };
 	const agreement = { isOpen: true, misfits: [] };
-	const joining = { charter, agreement, participants: ["b", "c"], participates: false, run: undefined };
+	const joining = { charter, agreement, participants: ["b", "c"], isInvolved: false, run: undefined };
 	const answers = new Map([["a", { accept: true }]]);
 	const connected = new Set(["a"]);
 	const outOfReach = () => ({ away: ["b", "c"], needed: 2, reason: "" });
@@ -90,7 +91,7 @@ test("a wait for members that are not connected is not reported as work", () => 
 });
 
 test("a member that has approved is never awaited for its approval", () => {
-	const proposed = { participants: undefined, participates: false, run: undefined, proposal: {} };
+	const proposed = { participants: undefined, isInvolved: false, run: undefined, proposal: {} };
 	const answers = new Map(peers.map((peer) => [peer, { accept: true }]));
 	const findCause = (acceptancesNeeded: number, awaited: string[]) => {
 		const agreement = { isOpen: true, acceptancesNeeded, awaited, responses: [], misfits: [] };

@@ -77,6 +77,7 @@ export function machineOf(
 		...participantsOf(spec, charter, job),
 		later: later.map((generation) => participantsOf(spec, charter, generation)),
 		mayHaveJoined,
+		recipient: spec.recipient,
 		tree,
 		treeProtocol,
 		rounds: plan.rounds,

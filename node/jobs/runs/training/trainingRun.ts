@@ -1,7 +1,7 @@
 /** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
 
 import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
-import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
+import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
@@ -17,7 +17,6 @@ import {
 	hashOfState,
 	type JobState,
 	type RoundResult,
-	resultHash,
 	type TrainingJob,
 	type TrainingMessage,
 	type TrainingOutput,
@@ -53,7 +52,7 @@ import {
 	storedFor,
 } from "../run.ts";
 import { settlementOf } from "../settlement.ts";
-import { failureOf, outOfRounds } from "./fixedSet.ts";
+import { findFailure, modelAfter } from "./outcome.ts";
 import { RoundBlobs } from "./roundBlobs.ts";
 import { explainShortfall, lackedForRounds } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
@@ -283,16 +282,8 @@ class TrainingRun implements Run {
 
 	/** Returns why a job that is done has no result. */
 	#failure(): AlthingError | undefined {
-		const { spec, plan } = this.#started;
-		const { lastRound } = this.#machine;
-		if (traitsOf(spec).fixedSet)
-			return failureOf(this.#node.charter, this.#machine, this.#answer() !== undefined);
-		if (lastRound?.outcome !== "void") return undefined;
-
-		// A model can do without some of its rounds, but not without all.
-		const isUnchanged = equalBytes(lastRound.stateHash, this.#initialHash);
-		const lacksAnswer = plan.answer !== undefined && this.#answer() === undefined;
-		return isUnchanged || lacksAnswer ? outOfRounds(this.round) : undefined;
+		const final = { hasAnswer: this.#answer() !== undefined, initialHash: this.#initialHash };
+		return findFailure(this.#started, this.#node.charter, this.#machine, final);
 	}
 
 	async stop(): Promise<void> {
@@ -532,9 +523,4 @@ class TrainingRun implements Run {
 	#noteState(round: number, hash: Uint8Array): void {
 		this.#roundBlobs.note({ kind: "state", round: round + 1, hash: toHex(hash) });
 	}
-}
-
-function modelAfter(content: RoundResult): RoundModel {
-	const { round, metrics: commonMetrics, stateHash } = content;
-	return { round, commonMetrics, stateHash, resultHash: resultHash(content) };
 }

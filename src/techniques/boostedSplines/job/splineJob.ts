@@ -11,6 +11,7 @@ import {
 	trainingName,
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { leaveSitesOut, SPLINE_KIND, takesFile } from "../../training/job/exactTraining.ts";
 import { contributionTimeoutMs, federatedLearning } from "../../training/job/jobSchema.ts";
@@ -28,6 +29,7 @@ export const splineJobSchema = z.strictObject({
 	technique: federatedLearning,
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	...editionField,
 	takesFile,
 	leaveSitesOut,

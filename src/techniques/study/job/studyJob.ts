@@ -15,6 +15,7 @@ import {
 	rowsPerPerson,
 	unitKeys,
 } from "../../../jobs/keys/privacyUnit.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { contributionTimeoutMs } from "../../training/job/jobSchema.ts";
@@ -53,6 +54,7 @@ export const studyJobSchema = z.strictObject({
 	technique: z.literal("study"),
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	data: statisticsData,
 	privacy: z
 		.discriminatedUnion("mechanism", [exact, noised])

@@ -5,6 +5,7 @@ import type { DatasetSchema } from "../../../data/schema.ts";
 import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { proposedRangesSchema } from "../../../jobs/keys/proposedRanges.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 
@@ -39,6 +40,7 @@ export const exactTrainingSchema = z.strictObject({
 	technique: z.enum(TECHNIQUES).default("federated_learning"),
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	takesFile,
 	leaveSitesOut,
 	data: describedData,

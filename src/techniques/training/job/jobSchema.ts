@@ -11,6 +11,7 @@ import {
 	trainingName,
 } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { robustnessSchema } from "../robustness/robustnessChoice.ts";
@@ -64,6 +65,7 @@ export const jobSpecSchema = z.strictObject({
 	technique: federatedLearning,
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	...editionField,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe(

@@ -6,6 +6,7 @@ import { derivationKeys } from "../../../data/features/derivationKeys.ts";
 import { jobDescription, trainingName } from "../../../jobs/keys/commonKeys.ts";
 import { describedData } from "../../../jobs/keys/describedRecords.ts";
 import { unitKeys } from "../../../jobs/keys/privacyUnit.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { waitingKeys } from "../../../jobs/keys/waitingKeys.ts";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 import { exactTrainingSchema, isExactTraining } from "./exactTraining.ts";
@@ -28,6 +29,7 @@ export const openTrainingSchema = z.strictObject({
 	technique: z.enum(TECHNIQUES).default("federated_learning"),
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	data: describedData,
 	training: training.optional(),
 	privacy,

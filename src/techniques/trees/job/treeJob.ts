@@ -21,6 +21,7 @@ import {
 	sitesPerPerson,
 	unitContradiction,
 } from "../../../jobs/keys/privacyUnit.ts";
+import { recipientKey } from "../../../jobs/keys/recipientKey.ts";
 import { MAX_RECORD_CAP, recordCap } from "../../../jobs/keys/recordCap.ts";
 import { selectionContradiction, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { sumBits } from "../../../jobs/keys/sumBits.ts";
@@ -190,6 +191,7 @@ export const treeJobSchema = z.strictObject({
 	technique: federatedLearning,
 	description: jobDescription,
 	...waitingKeys,
+	...recipientKey,
 	...editionField,
 	data: describedData.extend({
 		maximumRecordsPerSite: z

@@ -9,10 +9,12 @@ import {
 	type SigningKey,
 	signingKeyFromSeed,
 } from "../../../../crypto/primitives/identity.ts";
+import type { JsonObject } from "../../../../node/api/common.ts";
 import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
+import type { RoundModel } from "../../../../node/jobs/runs/run.ts";
 import type { Network } from "../../../../node/network/port.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import type { Charter } from "../../../../protocols/federation/index.ts";
@@ -33,7 +35,8 @@ export interface Registered {
 /** A CSV file, which the node registers and reads as a daemon does. */
 export interface TableFile {
 	readonly schema: Record<string, unknown>;
-	readonly csv: string;
+	/** Absent at an organization without records. */
+	readonly csv?: string;
 }
 
 interface Node {
@@ -42,6 +45,9 @@ interface Node {
 	readonly store: Store;
 	readonly budgets: Budgets;
 	readonly network: Network;
+	/** What it has published, and the rounds whose model it would have recorded. */
+	readonly events: { readonly type: string; readonly data: JsonObject }[];
+	readonly models: RoundModel[];
 	/** In force: a test changes it as a restart with another configuration would. */
 	readonly policy: { -readonly [Key in keyof JobPolicy]: JobPolicy[Key] };
 }
@@ -104,7 +110,6 @@ export class ComputingNodes {
 
 	async #registry(store: Store, budgets: Budgets, { set, schema, csv }: TableFile & { set: string }) {
 		const path = join(this.#directory, `${this.#registries.length}.csv`);
-		await writeFile(path, csv);
 		const streaming = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 };
 		const datasets = await Datasets.open(
 			store,
@@ -114,6 +119,9 @@ export class ComputingNodes {
 			() => ({ jobs: NO_TRAINERS }) as never,
 		);
 		this.#registries.push(datasets);
+		if (csv === undefined) return datasets;
+
+		await writeFile(path, csv);
 		await datasets.add({ name: set, path, description: schema, accept: true });
 		return datasets;
 	}
@@ -145,6 +153,7 @@ export class ComputingNodes {
 						description: registered.description,
 					};
 		};
+		const [events, models]: [Node["events"], Node["models"]] = [[], []];
 		const options = jobsOptions({
 			self,
 			network: this.#world.join(self.peer, { classify: () => "member" }),
@@ -173,6 +182,8 @@ export class ComputingNodes {
 					},
 				},
 			} as never,
+			publish: (event) => void events.push(event),
+			onRound: async (_job, model) => void models.push(model),
 			onFatal: (error) => this.fatal.push(error),
 		});
 		const inForce = { ...options.policy, ...policy };
@@ -189,7 +200,8 @@ export class ComputingNodes {
 				policy: inForce,
 			});
 		};
-		this.nodes.push({ jobs: await open(), open, store, budgets, network: options.network, policy: inForce });
+		const { network } = options;
+		this.nodes.push({ jobs: await open(), open, store, budgets, network, events, models, policy: inForce });
 	}
 
 	/** Stops a node's jobs, and recovers them from its store and ledger. */
@@ -198,6 +210,14 @@ export class ComputingNodes {
 		await node.jobs.stop();
 		whileStopped();
 		this.nodes[place] = { ...node, jobs: await node.open() };
+	}
+
+	/** Cuts these nodes off from each other and from the rest. Without any, it connects all nodes again. */
+	isolate(...places: number[]): void {
+		const peers = this.keys.map(({ peer }) => peer);
+		const rest = peers.filter((_, place) => !places.includes(place));
+		if (places.length === 0) this.#world.heal();
+		else this.#world.partition(rest, ...places.map((place) => [peers[place]!]));
 	}
 
 	/** Puts a charter in force that lacks a member, and cuts its links. Running nodes need `charterChanged`. */

@@ -49,7 +49,7 @@ async function findStatus({ terms, answers = {}, away = [], awaitsAgreement = fa
 		outOfReach,
 		awaitsAgreement,
 		participants: PEERS,
-		participates: true,
+		isInvolved: true,
 		departed: [],
 		agreement: { isOpen: true, starts: [{ start }] },
 	} as never;
