@@ -49,6 +49,8 @@ const DEFAULT_ROWS = 1000;
 const MEMBERS = { least: 3, most: 8 };
 /** The refusals that concern one organization's state and not the job file. A submission only warns of them. */
 const OWN_REFUSAL = /^(?:policy|budget)\./;
+/** With the key `data.set`, these would pass once this organization has registered the dataset. */
+const WITHOUT_RECORDS = ["job.needs_records", "job.too_few_parties"];
 
 /** @returns the exit code @throws AlthingError as `job submit` would, or `usage.*` */
 export async function rehearse(
@@ -202,9 +204,10 @@ function cannotRehearse(why: string): AlthingError {
  */
 async function checkedBy(client: RpcClient, job: OpenJob, note: (text: string) => void): Promise<boolean> {
 	const { problems, schemas, cost } = await client.call("job.check", { file: JSON.stringify(job) });
+	const lacksRecords = problems.some(({ code, key }) => key === "data.set" && WITHOUT_RECORDS.includes(code));
 	for (const { code, message } of [...problems, ...schemaProblems(schemas)]) {
 		if (code === "federation.not_member") return false;
-		if (cost === undefined && !OWN_REFUSAL.test(code)) throw new AlthingError(code, message);
+		if (cost === undefined && !lacksRecords && !OWN_REFUSAL.test(code)) throw new AlthingError(code, message);
 		if (code !== "policy.no_data")
 			note(printable(`warning: The real job would be refused: ${message} (${code})`));
 	}

@@ -44,7 +44,7 @@ export function requireDeliverable(spec: Specification): void {
 	if (feature === undefined) return;
 	throw new AlthingError(
 		"job.needs_records",
-		`The submitter has no dataset named ${spec.data.set}, and a member without records cannot receive the result of a job with ${feature}. Leave that out, or have a member with records submit the job. To run it for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
+		`The submitter has no dataset named ${spec.data.set}, and a member without records cannot receive the result of a job with ${feature}. Leave that out, register the dataset, or have a member with records submit the job. To run it for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
 		{ key: "data.set" },
 	);
 }

@@ -107,13 +107,15 @@ export function requireEnoughWithRecords(spec: ResolvedSpecification, charter: C
 	if (members >= needed) return;
 
 	const counts = `This job needs ${needed} or more organizations with records. Its submitter has no dataset named ${spec.data.set} and does not count, which leaves ${members}.`;
-	const ways = ["Add members with `althing federation invite`."];
+	const ways = [
+		"Register the dataset with `althing data add`, or add members with `althing federation invite`.",
+	];
 	if (members === PAIR)
 		ways.push(
 			`Two can run it if the charter has minimumCohort: 2 and sumsOfTwo: true, and a person at each approves the job. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
 		);
 	else if (members > PAIR) ways.push(howToAmend("minimumCohort"));
-	throw new AlthingError("job.too_few_parties", [counts, ...ways].join(" "), { members });
+	throw new AlthingError("job.too_few_parties", [counts, ...ways].join(" "), { members, key: "data.set" });
 }
 
 /** @throws AlthingError `job.too_few_parties` */

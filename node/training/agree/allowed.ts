@@ -3,6 +3,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { normalText } from "../../../src/data/features/text.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { JOB_CAPABILITIES } from "../../../src/jobs/capabilities.ts";
+import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
 import { checkValue } from "../../../src/yaml/issues.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
@@ -68,7 +69,9 @@ export async function requireAllowed(
 		const leastSites = parts.rules()?.privacyFloor.minimumSitesPerPerson;
 		job = { ...buildMeasuringJob(schema.name, schema, { choices }, leastSites), waitFor };
 	}
-	const { problems } = await parts.jobs.check({ file: JSON.stringify(job) }, context);
+	// This organization will have the real job's dataset, so it must count as a participant.
+	const file = JSON.stringify({ ...job, recipient: NO_RECIPIENT });
+	const { problems } = await parts.jobs.check({ file }, context);
 	requireProposable(problems.filter(({ code }) => !DATASET_REFUSALS.includes(code)));
 }
 

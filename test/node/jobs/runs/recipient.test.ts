@@ -42,6 +42,12 @@ function writeTable(site: number): string {
 	return ["age,died", ...rows].join("\n");
 }
 
+function skipTwoHours(): void {
+	const { now } = Date;
+	const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 7_200_000);
+	onTestFinished(() => clock.mockRestore());
+}
+
 async function openFederation(hospitals = 3, policy: Partial<JobPolicy> = {}, rules: object = {}) {
 	const files = Array.from({ length: hospitals }, (_, site) => ({ schema, csv: writeTable(site) }));
 	const techniques = ["study", "query", "federated_learning"];
@@ -153,8 +159,7 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		await approve(job, 2, 3);
 		await reach("completed", job, 1, 2, 3);
 
-		const clock = vi.spyOn(Date, "now").mockImplementation(() => new Date().getTime() + 7_200_000);
-		onTestFinished(() => clock.mockRestore());
+		skipTwoHours();
 		for (const place of [0, 1]) await all.restart(place, () => {});
 		all.skippedMs = 120_000;
 		await jobsAt(1).watch.closeIdle();
@@ -174,8 +179,7 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		const job = await submit({ ...QUERY, expires: "1h" });
 		await vi.waitUntil(() => jobsAt(1).waitingForPerson().length > 0, WAIT);
 
-		const clock = vi.spyOn(Date, "now").mockImplementation(() => new Date().getTime() + 7_200_000);
-		onTestFinished(() => clock.mockRestore());
+		skipTwoHours();
 		all.skippedMs = 120_000;
 		for (const place of [1, 0, 0]) await jobsAt(place).watch.checkStalled();
 		expect((await jobsAt(0).status({ job })).state).toBe("expired");
