@@ -4,12 +4,7 @@
  *
  *   npx node scripts/sdkCategoricalAnswers.ts
  */
-import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { gzipSync } from "node:zlib";
-import { detailOfStudy } from "../test/src/techniques/study/presentation/jobDetail.ts";
-import { finishedStudy } from "../test/src/techniques/study/presentation/studies.ts";
+import { storeSdkAnswers } from "./sdkAnswers.ts";
 
 const TERMS = "horTh + log1p(pnodes) + ns(age, knots = 53, Boundary.knots = c(36, 68))";
 const order = ["I", "II", "III"];
@@ -35,13 +30,4 @@ cat(jsonlite::toJSON(digits = 10, na = "null", dataframe = "columns", auto_unbox
   intervals = unname(confint(unordered)["horThyes", , "III"]), ratio = deviance(smaller) - deviance(unordered)
 )))`;
 
-const root = join(import.meta.dirname, "..");
-const inR = JSON.parse(String(execFileSync("Rscript", ["-"], { input: IN_R, cwd: root })));
-const { id, state, technique, spec, participants, answer, presentation } = detailOfStudy(
-	finishedStudy(ANALYSES, undefined, { revision: 5 }),
-);
-const stored = gzipSync(
-	JSON.stringify({ id, state, technique, spec, participants, answer, presentation, inR }),
-);
-for (const folder of ["sdk/r/tests/testthat", "sdk/python/tests"])
-	writeFileSync(join(root, folder, "categorical.json.gz"), stored);
+storeSdkAnswers("categorical.json.gz", ANALYSES, IN_R);

@@ -47,7 +47,7 @@ export function registerFit(program: Command, bind: Bind): void {
 	bind<Options>(
 		program
 			.command("fit")
-			.description("fit a generalized linear, ordinal, multinomial or Cox model across the federation")
+			.description("fit a generalized linear, ordinal, multinomial or survival model across the federation")
 			.argument("<formula>", "the model in R's notation, in quotes")
 			.requiredOption("--data <set>", "dataset to analyze")
 			.addOption(
@@ -69,6 +69,18 @@ export function registerFit(program: Command, bind: Bind): void {
 					"inverse",
 					"log",
 				]),
+			)
+			.addOption(
+				new Option(
+					"--distribution <name>",
+					"fit Surv() by an accelerated failure time model, instead of Cox's",
+				).choices(["weibull", "exponential", "lognormal", "loglogistic"]),
+			)
+			.addOption(
+				new Option(
+					"--correlation <structure>",
+					"working correlation of generalized estimating equations",
+				).choices(["exchangeable"]),
 			)
 			.option("--order <level>", "level of an ordinal outcome; repeat for each, from the lowest", repeated)
 			.option(

@@ -10,6 +10,8 @@ export interface FitOptions extends CohortOptions, BoundOptions {
 	readonly purpose?: string;
 	readonly family?: string;
 	readonly link?: string;
+	readonly distribution?: string;
+	readonly correlation?: string;
 	readonly order?: readonly string[];
 	readonly weights?: string;
 	readonly errors?: string;
@@ -45,7 +47,8 @@ export function fitSpecOf(formula: string, options: FitOptions, hasPerson: boole
 }
 
 function analysisOf(formula: string, options: FitOptions): JsonObject {
-	const { family, link, order, weights, errors, reference, ridge, horizon } = options;
+	const { family, link, distribution, correlation, order, weights, errors, reference, ridge, horizon } =
+		options;
 	const isCox = family === undefined ? SURVIVAL.test(formula) : family === "cox";
 	const { standardize, times, competing, splitAt, splitTerm: splitTerms } = options;
 	const ofSurvival = { horizon, times, competing, "split-at": splitAt, "split-term": splitTerms };
@@ -58,11 +61,16 @@ function analysisOf(formula: string, options: FitOptions): JsonObject {
 	if (ridge !== undefined && hasLevels) throw badOption("--ridge", `does not apply to --family ${family}`);
 	if (standardize !== undefined && hasLevels)
 		throw badOption("--standardize", `does not apply to --family ${family}`);
+	if (correlation !== undefined && (isCox || hasLevels))
+		throw badOption("--correlation", "requires the gaussian, binomial or poisson family");
+	if (distribution !== undefined) checkDistribution(formula, options);
 	const ofOutcome = hasLevels ? { kind: family } : { kind: "glm", family };
-	const model = isCox ? { kind: "cox" } : ofOutcome;
+	const ofTimes = distribution === undefined ? { kind: "cox" } : { kind: "aft", distribution };
+	const model = isCox ? ofTimes : ofOutcome;
 	return given({
 		...model,
 		link,
+		correlation,
 		formula,
 		order,
 		weights,
@@ -77,6 +85,23 @@ function analysisOf(formula: string, options: FitOptions): JsonObject {
 		splitTerms,
 		smallLevels: options.smallLevels,
 	});
+}
+
+function checkDistribution(formula: string, options: FitOptions): void {
+	if (!SURVIVAL.test(formula))
+		throw badOption("--distribution", "requires a survival model, such as Surv(months, died) ~ age");
+	const { family, ridge, standardize, times, competing, splitAt, splitTerm } = options;
+	const others = {
+		family,
+		ridge,
+		standardize,
+		times,
+		competing,
+		"split-at": splitAt,
+		"split-term": splitTerm,
+	};
+	const [other] = Object.keys(given(others));
+	if (other !== undefined) throw badOption(`--${other}`, "cannot be combined with --distribution");
 }
 
 function privacyOf(options: FitOptions, hasPerson: boolean): JsonObject {

@@ -17,7 +17,8 @@ PAGES = {
     ),
     "studies": (
         "Studies",
-        """Node.glm Node.coxph Node.polr Node.multinom Node.study Node.results study.calls.StudyOptions study.Study
+        """Node.glm Node.coxph Node.survreg Node.polr Node.multinom Node.study Node.results
+        study.calls.StudyOptions study.Study study.AftFit
         study.Analysis study.Fit study.GlmFit study.CoxFit study.Propensity study.TableOne study.KaplanMeier
         study.CumulativeIncidence study.OrdinalFit study.MultinomialFit study.MetaAnalysis study.Validation
         study.Summary""",

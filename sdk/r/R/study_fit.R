@@ -72,6 +72,7 @@ study_fit_of <- function(answer, spec, sites, shown = answer) {
   if (!is.null(answer[["theta"]])) {
     fit[c("theta", "SE.theta")] <- list(answer$theta[["estimate"]] %||% Inf, number_in(answer$theta, "standardError"))
   }
+  fit$working_correlation <- answer[["workingCorrelation"]]
   fit$parameters <- count_parameters(answer)
   c(fit, comparison_frames(shown), answer[intersect(copied, names(answer))])
 }
@@ -217,6 +218,7 @@ print_title <- function(fit) {
 
 model_notes <- function(fit) {
   random <- fit$answer[["randomIntercepts"]]
+  working <- fit[["working_correlation"]]
   knots <- function(one) toString(sort(c(unlist(one$knots), one$boundaryKnots)))
   c(
     vapply(fit$answer[["splines"]], function(one) paste0("Knots of ", one$term, ", with the boundary knots: ", knots(one), "."), ""),
@@ -225,6 +227,9 @@ model_notes <- function(fit) {
       toupper(random$method), random$clusters, random$standardDeviation
     ),
     describe_components(fit$answer),
+    sprintf(
+      "Generalized estimating equations: %s working correlation %.4g, scale %.4g.", working$structure, working$estimate, working$scale
+    ),
     sprintf("Pooled from %s imputed copies.", fit$answer[["imputation"]]$copies),
     if (identical(fit$family, "poisson") && !is.null(fit[["promise"]])) {
       "A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part."
@@ -251,7 +256,8 @@ measure_notes <- function(fit, digits) {
   shown <- fit[["shown"]] %||% fit
   measures <- unlist(list(
     events = shown$events, concordance = fit$concordance, `residual deviance` = shown$deviance, `null deviance` = shown$nullDeviance,
-    dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, theta = fit[["theta"]], AIC = if (has_likelihood(fit)) stats::AIC(fit)
+    dispersion = if (identical(fit$family, "gaussian")) fit$dispersion, theta = fit[["theta"]], scale = fit[["scale"]],
+    AIC = if (has_likelihood(fit)) stats::AIC(fit)
   ))
   texts <- paste(names(measures), vapply(measures, format, "", digits = max(5L, digits + 1L)))
   clusters <- fit$answer[["errorClusters"]]

@@ -117,7 +117,7 @@ function drawFormula(place: Place): string {
 	const hasLevels = parent.kind === "ordinal" || parent.kind === "multinomial";
 	const outcome = hasLevels ? "arm" : column(isBinary ? "yes-no" : "number")(place);
 	const takesEither = parent.kind === "meta_analysis" || parent.kind === "validation";
-	const isSurvival = parent.kind === "cox" || (takesEither && dice.chance(0.4));
+	const isSurvival = parent.kind === "cox" || parent.kind === "aft" || (takesEither && dice.chance(0.4));
 	const start = dice.chance(0.15) ? "age, " : "";
 	const response = isSurvival ? `Surv(${start}${outcome}, ${column("yes-no")(place)})` : outcome;
 

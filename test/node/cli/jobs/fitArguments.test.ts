@@ -63,6 +63,17 @@ it("fits an outcome with several levels, and needs the order of an ordinal one",
 	expect(() => specOf("stage ~ age", { family: "multinomial", ridge: 1 })).toThrow("does not apply");
 });
 
+it("fits parametric survival models and estimating equations", () => {
+	const [formula, distribution, correlation] = ["Surv(age, died) ~ stage", "weibull", "exchangeable"];
+	expect(resolved(formula, { distribution, horizon: 50 })).toMatchObject({
+		analyses: [{ kind: "aft", distribution, horizon: 50 }],
+	});
+	expect(specOf("died ~ age", { correlation })).toMatchObject({ analyses: [{ kind: "glm", correlation }] });
+	expect(() => specOf("died ~ age", { distribution })).toThrow("requires a survival model");
+	expect(() => specOf(formula, { distribution, ridge: 1 })).toThrow("--ridge cannot be combined");
+	expect(() => specOf(formula, { correlation })).toThrow("requires the gaussian");
+});
+
 it("passes on the options, and protects persons if the schema names them", () => {
 	const model = { weights: "age", errors: "robust", ridge: 0 };
 	const options = { ...model, reference: ["stage=>=2"], where: ["age > 17"], epsilon: 2 };

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal, Mapping, Sequence, TypedDict
 from ..errors import AlthingError, RefusedError, printable, warn, warn_about
 from ..events import PATIENCE_SECONDS
 from ..job_states import ENDED
+from .aft import AftFit
 from .categorical import MultinomialFit, OrdinalFit
 from .fits import CoxFit, GlmFit
 from .next_steps import describe_next_step
@@ -83,6 +84,7 @@ class StudyCalls(ABC):
         errors: Literal["model", "robust"] | None = None,
         reference: Mapping[str, str | float] | None = None,
         ridge: float | None = None,
+        correlation: Literal["exchangeable"] | None = None,
         reml: bool | None = None,
         cluster_effects: bool | None = None,
         standardize: str | Sequence[Mapping[str, str | float]] | None = None,
@@ -100,6 +102,7 @@ class StudyCalls(ABC):
             family: by default, the node chooses `binomial` or `gaussian` from the outcome's schema.
             link: the link of the `gamma` family. The default is `inverse`, as in R.
             reference: the reference level of a factor, by column.
+            correlation: fits generalized estimating equations, within persons or the groups of `cluster()`.
             reml: False fits a linear model with random effects by maximum likelihood.
             cluster_effects: Reports the predicted random effects of organizations and of listed cluster labels, by name.
             standardize: a column whose levels get standardized risks or means, or scenarios such as
@@ -112,7 +115,7 @@ class StudyCalls(ABC):
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
         keys |= _given(link=link, reml=reml, clusterEffects=cluster_effects, standardize=standardize, impute=impute, onePerPerson=one_per_person)
-        keys |= _given(crude=crude, levelCounts=level_counts, subgroups=subgroups)
+        keys |= _given(correlation=correlation, crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(
@@ -157,6 +160,30 @@ class StudyCalls(ABC):
         keys |= _given(times=times, standardize=standardize, competing=competing, splitAt=split_at, splitTerms=split_terms)
         keys |= _given(crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "cox", "formula": formula, **keys}, data, options)
+
+    def survreg(
+        self,
+        formula: str,
+        data: str,
+        distribution: Literal["weibull", "exponential", "lognormal", "loglogistic"] = "weibull",
+        *,
+        weights: str | None = None,
+        errors: Literal["model", "robust"] | None = None,
+        reference: Mapping[str, str | float] | None = None,
+        horizon: float | None = None,
+        one_per_person: Mapping[str, str] | None = None,
+        **options: Unpack[StudyOptions],
+    ) -> AftFit:
+        """Fits an exact accelerated failure time model across the federation. It waits, warns and raises as `study` does.
+
+        Args:
+            formula: such as `Surv(months, died) ~ arm + age`. The times are positive and right-censored.
+            horizon: the end of follow-up, in the unit of the time.
+            reference, one_per_person: as for `glm`.
+        """
+        keys = _given(distribution=distribution, weights=weights, errors=errors, reference=reference)
+        keys |= _given(horizon=horizon, onePerPerson=one_per_person)
+        return self._fit({"kind": "aft", "formula": formula, **keys}, data, options)
 
     def polr(
         self,

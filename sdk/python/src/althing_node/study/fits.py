@@ -277,6 +277,11 @@ class GlmFit(Fit):
         return number(self.answer.get("aic"))
 
     @property
+    def working_correlation(self) -> Answer | None:
+        """Its `structure` and `estimate`, and the `scale`, if the analysis has `correlation`."""
+        return self.answer.get("workingCorrelation")
+
+    @property
     def random_intercepts(self) -> Answer | None:
         """Their `standardDeviation`, `intraclassCorrelation` and number of `clusters`, if the model has them."""
         return self.answer.get("randomIntercepts")
