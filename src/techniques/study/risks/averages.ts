@@ -12,13 +12,15 @@ import { preciseSum } from "../regression/preciseSum.ts";
 import type { Pool } from "../regression/valueGuards.ts";
 import { cached } from "../survival/baselines.ts";
 import { standardizationFindings } from "./findings.ts";
-import { countLeverageWords, LEVERAGE_SUMS, singlesOutUnit } from "./leverageGuard.ts";
+import { countLeverageWords, findSafeWeights, LEVERAGE_SUMS, type SafeWeights } from "./leverageGuard.ts";
 import { applyScenario, type Scenario } from "./scenarios.ts";
 
 const MAX_MOMENT_SUMS = 8;
 export const MAX_AVERAGE_SUMS = MAX_MOMENT_SUMS + LEVERAGE_SUMS + 1;
 /** The span of a gradient, as a multiple of the total slope times the term's root mean square. */
 const SPAN = 256;
+/** The largest {@link SafeWeights.error} that gives intervals. It about bounds the relative error of a standard error. */
+const MAX_SLOPE_ERROR = 0.02;
 
 /** A fit, with the rows that it was fitted to. */
 export interface Averaged extends Pool {
@@ -64,7 +66,7 @@ export interface Averages {
 	readonly gradients: readonly Float64Array[];
 	/** The totals of the values that `finish` appended. */
 	readonly further: Float64Array;
-	/** There is one if the gradients would single out a unit. They are then NaN. */
+	/** There is one if the exact gradients would single out a unit. They are then approximate, or NaN. */
 	readonly warnings: readonly Finding[];
 }
 
@@ -117,7 +119,9 @@ export function* average<Own extends Predictor>(
 		norm: Math.sqrt(units * (mean * mean + spread * spread)),
 		values: (table: StudyTable) => weighted(table, at, 1),
 	}));
-	const isWithheld = yield* afterScans(singlesOutUnit(fit, weightings), prepareBlocks);
+	const safe = yield* afterScans(findSafeWeights(fit, weightings), prepareBlocks);
+	const isWithheld = safe === undefined || !(safe.error <= MAX_SLOPE_ERROR);
+	const sumOwn = (own: Own, table: StudyTable) => sumSlopes(fit, method.times, own, table, safe);
 
 	const totalSlopes = slopes.map(({ mean }) => units * mean);
 	const sizes = moments
@@ -131,12 +135,11 @@ export function* average<Own extends Predictor>(
 		const all = Float64Array.from(method.finish(own, sums.subarray(0, count * p), sums.subarray(count * p)));
 		return isWithheld ? all.fill(0, 0, count * p) : all;
 	};
-	const local = (table: StudyTable) =>
-		finish(inMemory(table), sumSlopes(fit, method.times, inMemory(table), table));
+	const local = (table: StudyTable) => finish(inMemory(table), sumOwn(inMemory(table), table));
 	function* scans(): Scans<Float64Array> {
 		const own = yield* method.prepare(true);
 		const length = count * (p + own.strata);
-		return finish(own, yield* sumOverBlocks(length, (block) => sumSlopes(fit, method.times, own, block)));
+		return finish(own, yield* sumOverBlocks(length, (block) => sumOwn(own, block)));
 	}
 	const sum = { name: "gradients of mean predictions", length: span.length, span, local, scans };
 	const { total } = yield* preciseSum(sum, organizations);
@@ -150,8 +153,15 @@ export function* average<Own extends Predictor>(
 				.map((one) => (isWithheld ? Number.NaN : one / (records * meanWeight))),
 		),
 		further: total.slice(count * p),
-		warnings: isWithheld ? [standardizationFindings.create("study.no_standardized_intervals")] : [],
+		warnings: isWithheld
+			? [standardizationFindings.create("study.no_standardized_intervals")]
+			: warnOfError(safe),
 	};
+}
+
+function warnOfError({ error }: SafeWeights): Finding[] {
+	if (error === 0) return [];
+	return [standardizationFindings.create("study.approximate_intervals", { percent: Math.ceil(100 * error) })];
 }
 
 /** Returns each fitted row's weight times its prediction (part 0) or its slope (part 1). */
@@ -227,20 +237,35 @@ function readScenarioRows({ design, beta, frameOf }: Averaged, scenario: Scenari
 }
 
 /** Returns the arguments `gradients` and `slopes` of {@link Method.finish}, one after the other. */
-function sumSlopes(fit: Averaged, times: number, own: Predictor, table: StudyTable): Float64Array {
+function sumSlopes(
+	fit: Averaged,
+	times: number,
+	own: Predictor,
+	table: StudyTable,
+	safe: SafeWeights | undefined,
+): Float64Array {
 	const { weight, stratum } = own.frameOf(table);
-	const [p, count] = [fit.beta.length, times * fit.scenarios.length];
+	const [p, scenarios] = [fit.beta.length, fit.scenarios.length];
+	const exact: Float64Array[] = [];
+	// Each scenario's terms are read twice, because those of all scenarios together could fill the memory.
+	for (const [index, scenario] of fit.scenarios.entries()) {
+		const { etas } = readScenarioRows(fit, scenario, table);
+		for (let time = 0; time < times; time++)
+			exact[time * scenarios + index] = etas.map(
+				(eta, row) => weight[row]! * own.predict(eta, stratum[row]!, time)[1],
+			);
+	}
+	const slopes = safe?.replace(exact) ?? exact;
+
+	const count = times * scenarios;
 	const sums = new Float64Array(count * (p + own.strata));
 	for (const [index, scenario] of fit.scenarios.entries()) {
-		const { x, etas } = readScenarioRows(fit, scenario, table);
-		for (let time = 0; time < times; time++) {
-			const estimate = time * fit.scenarios.length + index;
-			for (let row = 0; row < etas.length; row++) {
-				const slope = weight[row]! * own.predict(etas[row]!, stratum[row]!, time)[1];
+		const { x } = readScenarioRows(fit, scenario, table);
+		for (let estimate = index; estimate < count; estimate += scenarios)
+			for (const [row, slope] of slopes[estimate]!.entries()) {
 				for (let j = 0; j < p; j++) sums[estimate * p + j]! += slope * x[row * p + j]!;
 				sums[count * p + estimate * own.strata + stratum[row]!]! += slope;
 			}
-		}
 	}
 	return sums;
 }

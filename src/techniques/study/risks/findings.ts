@@ -6,6 +6,7 @@ export const standardizationFindings = defineFindings(
 	{
 		"study.not_standardized/concentrated": { scenario: z.string(), smallestCell: z.number() },
 		"study.no_standardized_intervals": {},
+		"study.approximate_intervals": { percent: z.number() },
 		"study.not_standardized/no_prediction": { scenario: z.string() },
 		"study.not_standardized/no_estimates": {},
 		"study.not_standardized/no_baseline": { times: z.array(z.number()) },
@@ -16,6 +17,8 @@ export const standardizationFindings = defineFindings(
 			`There are no standardized estimates. In the scenario ${scenario}, fewer than ${smallestCell} records or persons would in effect decide the interval, which could reveal their values. Choose less extreme values.`,
 		"study.no_standardized_intervals": () =>
 			"The standardized estimates have no intervals, because the sums that those need for all scenarios and times together could reveal the values of a record or person with an unusual prediction. Use fewer scenarios or times, or take the logarithm of a skewed term.",
+		"study.approximate_intervals": ({ percent }) =>
+			`The standard errors of the standardized estimates may be off by about ${percent}% or less, because their exact sums could reveal the values of a record or person with an unusual prediction. The estimates are exact. For exact intervals, use fewer scenarios or times.`,
 		"study.not_standardized/no_prediction": ({ scenario }) =>
 			`There are no standardized estimates, because the fit cannot predict in the scenario ${scenario}. Use a level that some records have, or a less extreme number for which every term is defined.`,
 		"study.not_standardized/no_estimates": () =>

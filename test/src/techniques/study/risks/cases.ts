@@ -31,6 +31,16 @@ export const rotterdam = listRows(TABLES.rotterdam!);
 export const mgus = listRows(PAPER_TABLES.mgus2!);
 export const bmt = listRows(PAPER_TABLES.bmt!);
 
+/** The first record has by far the largest x. */
+export const OUTLIER: Row[] = Array.from({ length: 300 }, (_, at) => {
+	const [x, dose] = [at === 0 ? 5 : (at % 23) / 11 - 1, at % 5];
+	return { x, dose, y: Number((37 * at) % 100 < 100 / (1 + Math.exp(1 - x - dose / 2))) };
+});
+
+export function standardizeAt(doses: readonly number[]) {
+	return { kind: "glm", formula: "y ~ x + dose", standardize: doses.map((dose) => ({ dose })) };
+}
+
 export function run<Result extends AnalysisResult>(
 	rows: readonly Row[],
 	analysis: object,

@@ -1,7 +1,19 @@
 import { describe, expect, it } from "vitest";
 import { exp } from "../../../../../src/statistics/elementary.ts";
 import type { CoxFit, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
-import { colon, expectComparison, findGap, inR, listCodes, lung, mgus, rotterdam, run } from "./cases.ts";
+import {
+	colon,
+	expectComparison,
+	findGap,
+	inR,
+	listCodes,
+	lung,
+	mgus,
+	OUTLIER,
+	rotterdam,
+	run,
+	standardizeAt,
+} from "./cases.ts";
 
 const glm = (formula: string, standardize: unknown, keys = {}) => ({
 	kind: "glm",
@@ -97,32 +109,17 @@ describe("a standardized GLM", { tags: ["slow"] }, () => {
 	it.each([undefined, 60])(
 		"sums no gradients that together single out a record, in blocks of %s",
 		(blockUnits) => {
-			// Each scenario passes alone. The first record has by far the largest x.
-			const rows = Array.from({ length: 300 }, (_, at) => {
-				const [x, dose] = [at === 0 ? 5 : (at % 23) / 11 - 1, at % 5];
-				return { x, dose, y: Number((37 * at) % 100 < 100 / (1 + exp(1 - x - dose / 2))) };
-			});
-			const at = (doses: number[]) =>
-				run<GlmFit>(
-					rows,
-					glm(
-						"y ~ x + dose",
-						doses.map((dose) => ({ dose })),
-					),
-					blockUnits,
-				).result;
-			expect(listCodes(at([0, 4]))).toEqual([]);
-			for (const doses of [
-				[0, 1, 2, 3, 4],
-				[2, 2.01, 2.02, 2.03, 2.04],
-			]) {
-				const result = at(doses);
-				expect(listCodes(result)).toEqual(["study.no_standardized_intervals"]);
-				expect(result.standardized!.estimates[0]).toMatchObject({
-					estimate: expect.any(Number),
-					lower: null,
-				});
-			}
+			const at = (doses: number[]) => run<GlmFit>(OUTLIER, standardizeAt(doses), blockUnits).result;
+			expect(listCodes(at([0, 1, 2, 3, 4]))).toEqual(["study.no_standardized_intervals"]);
+
+			const [all, two] = [at([2, 2.01, 2.02, 2.03, 2.04]), at([2, 2.03])];
+			expect([all, two].map(listCodes)).toEqual([["study.approximate_intervals"], []]);
+			const listErrors = ({ standardized }: GlmFit) =>
+				[...standardized!.estimates, ...standardized!.contrasts].flatMap(({ group, standardError }) =>
+					group === "dose=2.03" ? standardError! : [],
+				);
+			expect(listErrors(two)).toHaveLength(3);
+			expect(findGap(listErrors(all), listErrors(two))).toBeLessThan(0.002);
 		},
 	);
 });
@@ -157,9 +154,9 @@ describe("a standardized Cox model", { tags: ["slow"] }, () => {
 		const values = estimates.map(({ estimate }) => estimate);
 		const errors = estimates.map(({ standardError }) => standardError);
 		expect(findGap(values, expected.estimates!, expected.errors)).toBeLessThan(0.06);
-		// In colon, the six estimates' sums would single out the patient with the most nodes.
-		if (rows === colon) expect(listCodes(result)).toEqual(["study.no_standardized_intervals"]);
-		else expect(findGap(errors, expected.errors!)).toBeLessThan(0.01);
+		// In colon, the six estimates' exact sums would single out the patient with the most nodes.
+		expect(listCodes(result)).toEqual(rows === colon ? ["study.approximate_intervals"] : []);
+		expect(findGap(errors, expected.errors!)).toBeLessThan(0.01);
 	});
 
 	it("warns if an organization's follow-up ends early", () => {
