@@ -26,6 +26,7 @@ export function summedColumn(column: StudyColumn, by?: ReturnType<typeof groupsB
 				name: column.name,
 				columns: [column.name],
 				role: "tabulated",
+				base: column.name,
 				values: (table) => table.values(column.name),
 			},
 			...listGroupInputs(by),
@@ -189,6 +190,12 @@ export function summedModel(design: Design, { horizon, baseline, step }: ModelKe
 			if (isLevel) return { ...term, column: factor.column?.name, input: factor.name };
 			const column = own.find((one) => name === quotedName(one));
 			return { ...term, column, input: isIndicator ? name : undefined };
+		}),
+		...design.factors.flatMap(({ name, levels, column }, f): Quantity | [] => {
+			const coded = terms.filter((term) => levels.some((level) => term.name === name + level));
+			if (levels.length < 3 || coded.length !== levels.length - 1) return [];
+			const reference = quantity(name + levels[0], (frame, row) => Number(frame.levels[f]![row] === 0), [1]);
+			return { ...reference, column: column?.name, input: name, isReference: true };
 		}),
 	];
 	return { columns, quantities, inputs };

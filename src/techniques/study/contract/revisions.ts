@@ -59,6 +59,8 @@ const FIRST_REVISIONS = {
 	searchesComponents: 5,
 	/** Kaplan-Meier curves with `times` have the differences and ratios of their groups' risks. */
 	comparesCurves: 5,
+	/** Table 1 hides a rare level together with those that the study merges it with. */
+	hidesMergedLevels: 5,
 } as const satisfies Record<string, Revision>;
 
 export type Behaviors = Readonly<Record<keyof typeof FIRST_REVISIONS, boolean>>;

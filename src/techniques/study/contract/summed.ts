@@ -16,6 +16,8 @@ export interface Quantity {
 	readonly listed?: { readonly step: number | undefined } | undefined;
 	/** Present if it is an event up to a horizon. The set's first quantity is then the time. */
 	readonly cut?: { readonly horizon: number; readonly whole: Quantity } | undefined;
+	/** Present if it marks a factor's reference level. The model has no term for it, but its sums follow from the others'. */
+	readonly isReference?: true | undefined;
 	/** Returns one value per row. A row is in the set if none of the set's quantities is NaN. */
 	values(table: StudyTable): Float64Array;
 }
@@ -37,6 +39,19 @@ export interface Input {
 	readonly values?: Quantity["values"] | undefined;
 }
 
+/** Further sums of a model's terms, each weighted by a function of the linear predictor under a scenario. */
+export interface SummedScenarios {
+	/** The outcome's index among the set's quantities, and the columns that it reads. */
+	readonly outcome: { readonly index: number; readonly columns: readonly string[] };
+	/** The names of the quantities that are terms, and of those among them that read only the scenarios' columns. */
+	readonly terms: readonly string[];
+	readonly fixed: readonly string[];
+	/** The columns that the scenarios set. */
+	readonly columns: readonly string[];
+	/** One text for each weighting. */
+	readonly estimates: readonly string[];
+}
+
 export interface Summed {
 	/** Distinguishes it from the analysis's other sets: the column that it summarizes, or the version of a model's table. */
 	readonly subject?: { readonly column: string } | { readonly table: "complete" | "imputed" };
@@ -47,6 +62,7 @@ export interface Summed {
 	readonly quantities: readonly Quantity[];
 	/** A column that none of them reads counts as an input without values. */
 	readonly inputs?: readonly Input[];
+	readonly scenarios?: SummedScenarios;
 	/** Whether the sums list each row's quantities together, and hold nothing else. */
 	readonly isCurve?: boolean;
 	/** Whether it is summed in place of the next set, if too few values are missing to impute any. */

@@ -73,6 +73,15 @@ export interface StudySetting {
 	readonly imputingAnalyses?: number;
 	/** The groups of levels that the pooled counts have merged, by the name of a formula's factor or of `by`. */
 	readonly merges?: ReadonlyMap<string, readonly (readonly string[])[]>;
+	/**
+	 * Returns the sets of a tabulated column's levels whose totals the study can show, as indices. It is absent if the
+	 * revision's tables ignore those.
+	 * @param units the units with each level, which decide the merges of `smallLevels`
+	 */
+	listMergedLevels?(
+		column: { readonly name: string; readonly levels: readonly string[] },
+		units: readonly number[],
+	): number[][];
 	/** The knots that earlier sums have placed, with the boundary knots, by the text of a formula's `ns()`. */
 	readonly knots?: ReadonlyMap<string, readonly number[]>;
 }

@@ -23,6 +23,7 @@ export const coxAveraging: Averaging<CoxSpec, CoxFit> = {
 			"`standardize` cannot be combined with Surv(start, stop, event), whose rows are not followed from time 0. Remove one of the two.",
 		);
 	},
+	variesSlopes: () => true,
 	measure: ({ times, baseline }, { strata }) => ({
 		times: times!.length,
 		further: baseline === "common" ? Math.max(1, strata.length) : OWN_VALUES,

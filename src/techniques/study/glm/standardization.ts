@@ -22,6 +22,8 @@ export const glmAveraging: Averaging<StatedGlm, GlmFit> = {
 		);
 	},
 	measure: () => ({ times: 1, further: 0 }),
+	variesSlopes: ({ family }, hasChangedTerms) =>
+		family === "binomial" || family === "quasibinomial" || (family !== "gaussian" && hasChangedTerms),
 	average: (fit, result, spec, setting) =>
 		averageGlm(fit, result, glmAsModel.describe(result, spec, setting).outcome.link as Link),
 	reveals: () => [],

@@ -28,6 +28,7 @@ import {
 	refuseUnknown,
 	withListedLevels,
 } from "../formula/columns.ts";
+import { listMergedLevels, listUses } from "../recoding/mergesOfColumns.ts";
 import { analysisLabel } from "./analysisText.ts";
 import { findWeightSource, KINDS } from "./kinds.ts";
 import { readLabels } from "./labels.ts";
@@ -174,7 +175,7 @@ function weightSource(
 export function settingOf(
 	job: Pick<ResolvedStudyJob, "analyses"> &
 		RevisedJob &
-		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "predictions">> & {
+		Partial<Pick<ResolvedStudyJob, "levels" | "smallestCell" | "predictions" | "partOf">> & {
 			readonly data: Pick<ResolvedStudyJob["data"], "description">;
 		},
 	organizations: readonly string[] = PLACEHOLDERS,
@@ -190,7 +191,7 @@ export function settingOf(
 	const all = readableColumns(withClusterColumns(withModelColumns(schema, job.predictions)));
 	const plain = all.flatMap((column) => (isEmbedded(column) ? [] : studyColumn(column)));
 	const columns = withListedLevels(behaviors.keepsOutsideValues ? plain.map(liftClamp) : plain, job.levels);
-	return {
+	const setting: StudySetting = {
 		columns,
 		...(columns.length < all.length && { recordColumns: all.map(({ name }) => name) }),
 		hasPersons: schema.person !== undefined,
@@ -202,6 +203,23 @@ export function settingOf(
 		behaviors,
 		hasFixedSweeps: hasFixedSweeps(job),
 		imputingAnalyses: imputingAnalyses(job),
+	};
+	if (!behaviors.hidesMergedLevels) return setting;
+
+	return {
+		...setting,
+		listMergedLevels(column, units) {
+			// A part lacks the analyses that wait, and those may merge any levels.
+			if (job.partOf !== undefined) return [[...column.levels.keys()]];
+			const registered = settingOf({
+				...job,
+				data: { description: registeredSchemaOf(schema) },
+				levels: undefined,
+				predictions: undefined,
+			});
+			const uses = job.analyses.flatMap((spec) => listUses(kindOf(spec), spec, setting));
+			return listMergedLevels({ schema, setting, registered, uses }, column, units);
+		},
 	};
 }
 

@@ -172,7 +172,7 @@ function* chooseMerges(
  * several levels, and none unless two levels are common. The neighbor does not depend on which is smaller, so whatever
  * two analyses' merged levels differ by holds a level that one of them found common.
  */
-function groupLevels(units: Float64Array, smallestCell: number): number[][] {
+export function groupLevels(units: Float64Array, smallestCell: number): number[][] {
 	if (!canMergeLevels(units, smallestCell)) return [];
 
 	const common = [...units.keys()].filter((level) => units[level]! >= smallestCell);

@@ -4,10 +4,12 @@ import type { ExactSum, RowWeights, Steps } from "../contract/analysis.ts";
 import type { AnalysisResult, Fit } from "../contract/answer.ts";
 import type { FindingTable } from "../contract/finding.ts";
 import type { AnalysisKind, AnalysisSpec } from "../contract/kind.ts";
-import type { Quantity, Summed } from "../contract/summed.ts";
+import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { isRefusal } from "../findings/table.ts";
+import { parseFormula } from "../formula/parse.ts";
 import type { Design } from "../formula/types.ts";
+import { columnsIn } from "../formula/variables.ts";
 import { listComparisonRows } from "../presentation/contrastTables.ts";
 import { summedModel } from "../summedSets.ts";
 import { fittedDesign } from "../terms/describeTerms.ts";
@@ -22,17 +24,24 @@ export interface Averaging<Spec, Result> {
 	buildDesign(spec: Spec, setting: StudySetting): Design;
 	/** Returns the number of times, or 1, and how many values the last sum adds to each estimate's gradient. */
 	measure(spec: Spec, design: Design): { readonly times: number; readonly further: number };
+	/** Whether the slopes of two scenarios can differ by more than a constant factor. */
+	variesSlopes(spec: Spec, hasChangedTerms: boolean): boolean;
 	average(fit: Averaged, result: Result, spec: Spec, setting: StudySetting): Steps<ExactSum, AveragedResult>;
 	/** Returns noun phrases for what those further values reveal. */
 	reveals(spec: Spec): readonly string[];
 }
 
-type Keys = AnalysisSpec & Standardizing & { readonly impute?: unknown; readonly ridge?: number | undefined };
+type Keys = AnalysisSpec &
+	Standardizing & {
+		readonly impute?: unknown;
+		readonly ridge?: number | undefined;
+		readonly times?: readonly number[] | undefined;
+	};
 
 const REVEALED = [
 	"to standardize, for each scenario and time, the mean and the variance of the predictions and of their slopes, even if one record's extreme prediction dominates them and stops the standardization",
-	"the products of the slopes of any two scenarios and times, which can reveal an extreme prediction, and the number of records or persons that a combination of those slopes singles out, in which case the terms are not summed with those weights",
-	"for each scenario and time, the sum of every term, weighted by those slopes; comparing these can reveal the totals of a few records with extreme predictions, or together with other analyses the values of one",
+	"the products of the slopes of any two scenarios and times, which can reveal an extreme prediction, and the number of records or persons that each further scenario and time singles out, in which case the terms are summed with smoothed weights or not at all",
+	"for each scenario and time, the sum of every term, weighted by those slopes; comparing these can reveal the totals of a few records with extreme predictions, or together with other analyses that the local trial does not flag the values of one",
 ];
 
 /** The guard's time grows with the square of the scenarios times the times. */
@@ -82,9 +91,15 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 		summed(spec, setting) {
 			const sets = kind.summed(spec, setting);
 			if (spec.standardize === undefined) return sets;
-			const further = listChangedTerms(spec, averaging.buildDesign(spec, setting), setting);
+			const design = averaging.buildDesign(spec, setting);
+			const further = listChangedTerms(spec, design, setting);
+			const scenarios =
+				averaging.variesSlopes(spec, further.length > 0) && describeScenarios(spec, design, setting);
 			return sets.map(
-				(set, at): Summed => (at > 0 ? set : { ...set, quantities: [...set.quantities, ...further] }),
+				(set, at): Summed =>
+					at > 0
+						? set
+						: { ...set, quantities: [...set.quantities, ...further], ...(scenarios && { scenarios }) },
 			);
 		},
 		presentation: {
@@ -176,4 +191,24 @@ function listChangedTerms({ standardize }: Keys, design: Design, setting: StudyS
 				};
 			}),
 	);
+}
+
+function describeScenarios(
+	{ standardize, times }: Keys,
+	design: Design,
+	setting: StudySetting,
+): SummedScenarios {
+	const scenarios = listScenarios(standardize!, design, setting);
+	const columns = [...new Set(scenarios.flatMap(({ codes }) => [...codes.keys()]))];
+	const terms = design.terms.filter((term) => term.columns.length > 0);
+	return {
+		outcome: {
+			index: design.time ? 1 : 0,
+			columns: columnsIn(parseFormula(design.formula).response, setting),
+		},
+		terms: terms.map(({ name }) => name),
+		fixed: terms.flatMap((term) => (term.columns.every((one) => columns.includes(one)) ? term.name : [])),
+		columns,
+		estimates: scenarios.flatMap(({ group }) => times?.map((time) => `${group} at ${time}`) ?? group),
+	};
 }

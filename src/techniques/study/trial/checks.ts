@@ -11,6 +11,7 @@ import { findOverlaps } from "./overlaps.ts";
 import type { TriedJob } from "./parts.ts";
 import type { Reader } from "./records.ts";
 import { findNearSets, findSmallSets } from "./rowSets.ts";
+import { findSpreadScenarios } from "./scenarios.ts";
 import { measure } from "./sizes.ts";
 import { isRegistered } from "./values.ts";
 
@@ -42,7 +43,7 @@ export async function checkStudy(
 	await records.run(reader, measure(parts, sizes, requireTime));
 	const census = new Census(parts, { ...study.setting, ...records.survey!, sizes, requireTime });
 
-	const [identifying, small, near, allCopies, allLeverages, merges] = await records.run(
+	const [identifying, small, near, allCopies, allLeverages, merges, spreads] = await records.run(
 		reader,
 		findIdentifying(study, schema, census),
 		findSmallSets(census),
@@ -50,6 +51,7 @@ export async function checkStudy(
 		findNearCopies(census),
 		findLeverages(census),
 		findSplitMerges(census),
+		findSpreadScenarios(census),
 	);
 
 	const unaccepted = async <One extends Finding>(findings: One[]) => {
@@ -68,6 +70,12 @@ export async function checkStudy(
 		allLeverages.filter(({ values }) => !values.some(({ key }) => named.has(key))),
 	);
 
-	const findings = [...sets, ...overlaps, ...copies, ...leverages, ...(await unaccepted(merges))];
+	const findings = [
+		...sets,
+		...overlaps,
+		...copies,
+		...leverages,
+		...(await unaccepted([...merges, ...spreads])),
+	];
 	return { census, identifying, findings, hasOrdinaryDifferences: near.hasOrdinaryDifferences };
 }

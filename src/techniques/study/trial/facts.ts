@@ -48,6 +48,8 @@ interface FactsByCode {
 	near_constant: { value: ValueName };
 	/** `merged` joins levels of the registered column, and `other` is a variable or a condition that separates them. */
 	split_merge: { column: string; merged: ValueName; other: ValueName };
+	/** `estimates` counts the distinct pairs of a scenario and a time in all these analyses. */
+	spread_scenarios: { parts: readonly PartName[]; estimates: number };
 	high_leverage: {
 		values: readonly ValueName[];
 		threshold: number;

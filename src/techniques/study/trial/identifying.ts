@@ -60,7 +60,7 @@ class MarkedColumns {
 				const [{ isIn }, changed] = [slice.read(part), readings.get(part)!];
 				if (isIn.some((own, row) => own !== changed.isIn[row]))
 					users.set(part, `the rows of ${describePart(part.name)}`);
-				for (const value of part.values) {
+				for (const value of part.values.filter(({ isReference }) => !isReference)) {
 					const others = changed.values[value.index]!;
 					if (slice.valuesOf(value).some((own, row) => isDifferent(own, others[row]!)))
 						users.set(value.key, describeValue(nameValue(value)));

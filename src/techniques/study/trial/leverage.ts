@@ -11,7 +11,7 @@ import type { Slice } from "./slice.ts";
 import { Span } from "./span.ts";
 import { areLevelsOfOneMerge, isRegistered, nameValue } from "./values.ts";
 
-const HIGH_LEVERAGE = 0.98;
+export const HIGH_LEVERAGE = 0.98;
 /** A unit does not count if the leading values alone give it this leverage. */
 const EXPOSED_LEVERAGE = 0.9;
 /** A registered number with so narrow a range is a code or a score, whose values are levels. */
@@ -105,7 +105,9 @@ function columnsOf(
 	);
 
 	// Beside the whole follow-up, a horizon would isolate a single late event. The near copies judge that.
-	const values = distinctBy([...part.values, ...related], ({ key }) => key).filter(({ cut }) => !cut);
+	const values = distinctBy([...part.values, ...related], ({ key }) => key).filter(
+		({ cut, isReference }) => !cut && !isReference,
+	);
 	const leading = values.filter((value) => !value.part.isNew || isRegisteredLevel(value, census));
 	return { values: [...new Set([...leading, ...values])], leading: leading.length };
 }

@@ -3,8 +3,8 @@
  * count only the merged level, so they do not protect the difference.
  */
 import { distinctBy } from "../contract/lists.ts";
+import { type Coding, findState, hasUnion, listGroup } from "../recoding/codings.ts";
 import type { Census } from "./census.ts";
-import { type Coding, findState, hasUnion, listGroup } from "./codings.ts";
 import type { Finding } from "./findings.ts";
 import { AGREEMENT } from "./nearCopies.ts";
 import type { Part } from "./parts.ts";

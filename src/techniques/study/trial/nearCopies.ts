@@ -1,10 +1,11 @@
 /** Finds an expression that equals a constant, or another value, in all but a few units. */
+import type { Coding } from "../recoding/codings.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 import type { Census } from "./census.ts";
 import { type Difference, isAlreadyRevealed } from "./differences.ts";
 import type { FindingFacts } from "./facts.ts";
 import type { Finding } from "./findings.ts";
-import type { Value } from "./parts.ts";
+import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
 import type { Slice } from "./slice.ts";
 import { areMergesOfOneColumn, isDifferent, isRegistered, isSame, nameValue } from "./values.ts";
@@ -23,6 +24,8 @@ interface Pair {
 	notOne: number;
 	/** Present if only one of them ends at a horizon. */
 	readonly horizon: Horizon | undefined;
+	/** For an indicator alone, the registered columns that are 0 exactly where it has its usual value. */
+	readonly zeroColumns: Set<string>;
 }
 
 interface Horizon {
@@ -80,7 +83,7 @@ function* newPairs(census: Census): Generator<Pair> {
 	);
 
 	for (const [index, one] of own.entries()) {
-		if (census.isChosen(one)) yield pairOf(one, undefined);
+		if (census.isChosen(one) && !one.isReference) yield pairOf(one, undefined);
 		for (const other of [...own.slice(index + 1), ...(isRegistered(one) ? expressions : others)]) {
 			const isExempt = (isRegistered(one) && isRegistered(other)) || isGuardedMerge(one, other, census);
 			if (other.key !== one.key && !isExempt) yield pairOf(one, other);
@@ -91,19 +94,33 @@ function* newPairs(census: Census): Generator<Pair> {
 
 /**
  * Whether both are levels of one column, and mergedLevels.ts or the guards judge their difference. A table hides a small
- * count instead of refusing it, so its levels are exempt only beside registered levels that the guards count.
+ * count instead of refusing it, so its levels are exempt only beside registered levels that the guards count, or that
+ * their own tables hide together with the rest of the merged level.
  */
 function isGuardedMerge(one: Value, other: Value, census: Census): boolean {
 	if (!areMergesOfOneColumn([one, other])) return false;
 
-	const listUses = (value: Value) =>
+	const { name } = one.registered!;
+	const listUsers = (value: Value, isUse: (coding: Coding) => boolean) =>
 		census
 			.partsWith(value)
-			.flatMap(({ codings }) => codings.filter(({ column }) => column.name === value.registered!.name));
-	const isTabulated = (value: Value) => listUses(value).some(({ role }) => role === "tabulated");
-	const isCounted = (value: Value) =>
-		isRegistered(value) && !isTabulated(value) && !listUses(value).some(({ mergesRare }) => mergesRare);
-	return [one, other].some(isCounted) || ![one, other].some(isTabulated);
+			.filter(({ codings }) => codings.some((own) => own.column.name === name && isUse(own)));
+	const listTables = (value: Value) => listUsers(value, ({ role }) => role === "tabulated");
+	const isProtected = (level: Value, merged: Value) =>
+		isRegistered(level) &&
+		listUsers(level, ({ mergesRare }) => mergesRare).length === 0 &&
+		listTables(level).every((table) => hidesMerge(table, merged, census));
+	return isProtected(one, other) || isProtected(other, one) || [one, other].flatMap(listTables).length === 0;
+}
+
+/** A table knows only the merges of its own job. */
+function hidesMerge(table: Part, { registered, mergeKey }: Value, census: Census): boolean {
+	const isSameMerge = (value: Value) =>
+		value.mergeKey === mergeKey && value.registered?.name === registered!.name;
+	return (
+		table.hidesMergedLevels &&
+		census.parts.some(({ readJob, values }) => readJob === table.readJob && values.some(isSameMerge))
+	);
 }
 
 function isUnclamped({ registered }: Value): boolean {
@@ -120,13 +137,26 @@ function* acceptedPairs(census: Census, suspects: readonly ValueDifference[]): G
 }
 
 function pairOf(one: Value, other: Value | undefined): Pair {
-	return { one, other, differing: [], notZero: 0, notOne: 0, horizon: other && horizonOf(one, other) };
+	const zeroColumns = new Set(
+		other === undefined && one.groups.length > 0 && !one.registered ? one.part.sources : [],
+	);
+	return {
+		one,
+		other,
+		differing: [],
+		notZero: 0,
+		notOne: 0,
+		horizon: other && horizonOf(one, other),
+		zeroColumns,
+	};
 }
 
 function* differencesOf(census: Census, candidates: () => Generator<Pair>): Passes<ValueDifference[]> {
 	const near = yield* census.nearPairs(candidates, (pair, slice) => compare(pair, slice, census));
-	return near.flatMap(({ one, other, differing, notZero, notOne, horizon }) => {
+	return near.flatMap(({ one, other, differing, notZero, notOne, horizon, zeroColumns }) => {
 		const units = differing.length;
+		// The submitter has not chosen these rows. The column itself, as a term, is summed over just the same.
+		if (zeroColumns.size > 0) return [];
 		if (other && Math.min(notZero, notOne) <= AGREEMENT * units) return [];
 		// A curve lists the late events anyway. A model has them only relative to all units that are still at risk.
 		if (horizon?.isWhole && (horizon.other.part.isCurve || horizon.beyond.length > census.few)) return [];
@@ -155,6 +185,11 @@ function compare(pair: Pair, slice: Slice, census: Census): void {
 		return false;
 	};
 	slice.addUnits(differing, differs, census.few);
+	for (const name of differing.length <= census.few ? pair.zeroColumns : []) {
+		const disagrees = (code: number, row: number) =>
+			own.isIn[row] === 1 && (code === 0) !== (ones[row] === others[row]);
+		if (slice.codes.get(name)!.some(disagrees)) pair.zeroColumns.delete(name);
+	}
 	if (horizon && differing.length <= census.few) addFollowUp(horizon, slice, census.few);
 }
 

@@ -4,7 +4,7 @@ import { labelName } from "../../../data/derivation/effectiveSchema.ts";
 import type { Expression } from "../../../data/expressions/expression.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { Coder, type Coding } from "./codings.ts";
+import { Coder, type Coding } from "../recoding/codings.ts";
 import { digestOf } from "./digest.ts";
 
 export type Origins = ReturnType<typeof traceOrigins>;

@@ -10,15 +10,15 @@ import type { Expression } from "../../../data/expressions/expression.ts";
 import { withClusterColumns } from "../../../data/features/clusterColumns.ts";
 import { type DatasetSchema, isEffective, type RegisteredSchema } from "../../../data/schema.ts";
 import { conditionsOf, type Selection } from "../cohort/selection.ts";
-import type { Quantity, Summed } from "../contract/summed.ts";
+import type { Quantity, Summed, SummedScenarios } from "../contract/summed.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn } from "../formula/columns.ts";
 import { kindOf, settingOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { type Coding, hasUnion, isUnionOfLevels } from "../recoding/codings.ts";
 import { placeInRecord, studyTable } from "../rounds/studyTable.ts";
 import { summedColumn } from "../summedSets.ts";
-import { type Coding, hasUnion, isUnionOfLevels } from "./codings.ts";
 import { digestOf } from "./digest.ts";
 import type { AnalysisName, PartName } from "./facts.ts";
 import { type Origins, traceOrigins } from "./origins.ts";
@@ -55,10 +55,23 @@ export interface Part {
 	readonly conditions: ReadonlySet<string>;
 	/** How its inputs and conditions divide the levels of registered columns. */
 	readonly codings: readonly Coding[];
+	/** Whether its job's tables hide a rare level together with those that the job merges it with. */
+	readonly hidesMergedLevels: boolean;
+	readonly scenarios: Scenarios | undefined;
 	readonly readJob: TriedJob["read"];
 }
 
-export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cut"> {
+/** See `SummedScenarios`. */
+interface Scenarios {
+	/** Equal for standardizations of the same registered columns by the same registered columns. */
+	readonly family: string;
+	readonly estimates: readonly string[];
+	readonly outcome: Value;
+	readonly terms: readonly Value[];
+	readonly fixed: readonly Value[];
+}
+
+export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cut" | "isReference"> {
 	readonly part: Part;
 	/** Its place in the part. */
 	readonly index: number;
@@ -225,15 +238,16 @@ function selectedRows(rows: Uint32Array, places: Uint32Array): Uint32Array {
 }
 
 function partOf(
-	{ columns, by = [], quantities, inputs = [], isCurve = false, isFallback = false }: Summed,
+	{ columns, by = [], quantities, inputs = [], isCurve = false, isFallback = false, scenarios }: Summed,
 	shared: Pick<
 		Part,
 		"key" | "place" | "readJob" | "name" | "isNew" | "isAccepted" | "conditions" | "codings"
 	>,
-	{ isDerived, sourcesOf, definitionsOf, coder }: Origins,
+	origins: Origins,
 	setting: StudySetting,
 	mergesRare: boolean,
 ): Part {
+	const { isDerived, sourcesOf, definitionsOf, coder } = origins;
 	const values: Value[] = [];
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
 	const unlisted = columns.filter((name) => !inputs.some((input) => input.columns.includes(name)));
@@ -241,8 +255,22 @@ function partOf(
 		coder.codeInput(input, mergesRare),
 	);
 	const codings = [...own, ...shared.codings];
-	const part = { ...shared, isCurve, isFallback, values, sources: sourcesOf(columns), summarized, codings };
-	for (const [index, { name, definition, column, input, groups, listed, cut }] of quantities.entries()) {
+	const { hidesMergedLevels } = setting.behaviors;
+	const part = {
+		...shared,
+		isCurve,
+		isFallback,
+		values,
+		sources: sourcesOf(columns),
+		summarized,
+		codings,
+		hidesMergedLevels,
+		scenarios: undefined as Part["scenarios"],
+	};
+	for (const [
+		index,
+		{ name, definition, column, input, groups, listed, cut, isReference },
+	] of quantities.entries()) {
 		const plain = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const union = plain ? undefined : own.find((one) => one.name === input && isUnionOfLevels(one));
 		const registered = plain ?? union?.column;
@@ -251,9 +279,27 @@ function partOf(
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
 		const further = definition === undefined ? [] : [definition];
 		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
-		values.push({ name, groups, listed, cut, part, index, key, registered, mergeKey });
+		values.push({ name, groups, listed, cut, isReference, part, index, key, registered, mergeKey });
 	}
+	part.scenarios = scenarios && traceScenarios(scenarios, values, origins);
 	return part;
+}
+
+function traceScenarios(
+	{ outcome, terms, fixed, columns, estimates }: SummedScenarios,
+	values: readonly Value[],
+	{ sourcesOf, definitionsOf }: Origins,
+): Scenarios {
+	const find = (names: readonly string[]) =>
+		names.flatMap((name) => values.findLast((one) => one.name === name) ?? []);
+	return {
+		family: digestOf([outcome.columns, columns].map((names) => [...sourcesOf(names)].sort())),
+		// The same value shifts the predictor differently if the column or its terms are defined differently.
+		estimates: estimates.map((estimate) => digestOf([estimate, definitionsOf(columns), fixed])),
+		outcome: values[outcome.index]!,
+		terms: find(terms),
+		fixed: find(fixed),
+	};
 }
 
 /** The function returns the job's table of a slice, and the slice's row of each of its rows. */

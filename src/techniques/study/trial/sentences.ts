@@ -58,6 +58,10 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			const other = `${quote(facts.other.name)} in ${describe(facts.other.analysis)}`;
 			return `Levels of \`${facts.column}\` may be merged by ${value(facts.merged)}, and ${other} can separate them. The difference covers only ${units}.`;
 		}
+		case "spread_scenarios": {
+			const names = listSome(facts.parts.slice(0, MAX_NAMED).map(part), facts.parts.length);
+			return `The ${facts.estimates} standardized estimates of ${names} together may single out ${units}, whose prediction is extreme. One analysis with all these scenarios and times would guard against that.`;
+		}
 		case "high_leverage": {
 			const { values, threshold, crowded } = facts;
 			const names = listSome(values.slice(-MAX_NAMED).map(value), values.length);

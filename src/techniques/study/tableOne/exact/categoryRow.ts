@@ -12,7 +12,7 @@ import { comparison, testCountsExactly, testOfCounts } from "./tests.ts";
 /** Cochran's rule for the chi-squared approximation. */
 export const MIN_EXPECTED = 5;
 
-export type CellRules = Pick<StudySetting, "smallestCell" | "hasPersons">;
+export type CellRules = Pick<StudySetting, "smallestCell" | "hasPersons" | "listMergedLevels">;
 
 /** One group's values of a category. */
 export interface GroupCells {
@@ -55,6 +55,7 @@ export function categoryRow(
 		overall.isHidden,
 		rules,
 		lines.map(({ joined }) => joined),
+		(units) => rules.listMergedLevels?.({ name, levels }, units) ?? [],
 	);
 	const isPrinted = !hidden.flat().includes(true);
 	const hasHidden = !isPrinted || overall.joined.length > 0;

@@ -21,6 +21,7 @@ interface Cell {
  * @param units by group and level. A group has no units, or at least the smallest cell.
  * @param hidesOverall whether all groups together are hidden anyway
  * @param joined by group, the levels that hold missing values besides their own
+ * @param listMerged returns the sets of levels whose totals may be shown elsewhere, given the units with each level
  * @returns whether each cell is hidden, by group and level. The last group is all groups together.
  */
 export function hiddenCells(
@@ -28,6 +29,7 @@ export function hiddenCells(
 	hidesOverall: boolean,
 	{ smallestCell, hasPersons }: Pick<StudySetting, "smallestCell" | "hasPersons">,
 	joined: readonly (readonly number[])[] = [],
+	listMerged: (units: readonly number[]) => readonly (readonly number[])[] = () => [],
 ): boolean[][] {
 	const together = (counts: readonly number[]) => unitsTogether(counts, hasPersons);
 	const overall = units[0]!.map((_, level) => together(units.map((group) => group[level]!)));
@@ -45,7 +47,9 @@ export function hiddenCells(
 	const levels = overall.map((_, level) => groups.map((cells) => cells[level]!));
 
 	const small = groups.flat().filter((cell) => isSmall(cell.units, smallestCell));
-	if (!small.every((cell) => hideWithRectangle(cell, groups)))
+	const rare = [...overall.keys()].filter((level) => isSmall(overall[level]!, smallestCell));
+	const isSafe = rare.length === 0 || listMerged(overall).every((set) => hideMerged(set, rare, groups));
+	if (!isSafe || !small.every((cell) => hideWithRectangle(cell, groups)))
 		return groups.map((cells) => cells.map(() => true));
 
 	// The rest of a line is its total less the cells that are shown. A level has no total once its last cell is hidden.
@@ -61,6 +65,23 @@ export function hiddenCells(
 		hasChanged = lines.filter(hasSmallRest).some(hideOneOf);
 	}
 	return groups.map((cells) => cells.map(({ isHidden }) => isHidden));
+}
+
+/**
+ * Hides all cells of a set of levels if one of them is rare, because the set's total less the others would give it.
+ * Returns false if a rare level is alone in the set within some group, so that no record can move inside the set.
+ */
+function hideMerged(
+	set: readonly number[],
+	rare: readonly number[],
+	groups: readonly (readonly Cell[])[],
+): boolean {
+	const lines = groups.map((cells) => cells.filter(({ level, units }) => units > 0 && set.includes(level)));
+	const isRare = ({ level }: Cell) => rare.includes(level);
+	if (lines.at(-1)!.length < 2 || !lines.at(-1)!.some(isRare)) return true;
+
+	for (const cell of lines.flat()) cell.isHidden = true;
+	return lines.every((line) => line.length > 1 || !line.some(isRare));
 }
 
 /** Takes the rectangle that hides the fewest further cells, and then units. Returns false if there is none. */

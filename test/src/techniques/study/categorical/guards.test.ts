@@ -177,7 +177,7 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 			(await tryOn(table, jobOf(schemaOf(table), { derive, analyses: [spec("x"), other] }))).findings;
 
 		expect(await tryBeside({ kind: "table_one", by: "y", columns: ["x"] })).toEqual([]);
-		expect(await tryBeside({ kind: "table_one", by: "y", columns: ["x", "grade"] })).not.toEqual([]);
+		expect(await tryBeside({ kind: "table_one", by: "y", columns: ["x", "grade"] })).toEqual([]);
 		expect(await tryBeside({ kind: "glm", formula: "x ~ 1", where: "grade = 'severe'" })).not.toEqual([]);
 	});
 

@@ -44,8 +44,15 @@ describe("a union of registered levels", { tags: "slow" }, () => {
 		["two tables", [tableOf("joined"), tableOf("route")]],
 		["a table's groups", [{ ...tableOf("route"), by: "joined" }]],
 		["a model", [model("route"), model("joined"), tableOf("route")]],
-		["two merges", [tableOf("joined", "fct_collapse(route, a = 'rare')")]],
-	])("is flagged if a hidden count follows from %s", async (_, analyses) => {
+	])("passes beside %s of its study, which hides both levels if one is rare", async (_, analyses) => {
+		const study = { ...merged("c"), analyses };
+		expect(await findingsOf(study)).toEqual([]);
+		expect(await findingsOf(merged("c"), [study])).toEqual([]);
+		expect((await tryOn(whole, { ...jobOf(schema, study), revision: 4 })).findings).not.toEqual([]);
+	});
+
+	it("is flagged if a hidden count follows from two merges", async () => {
+		const analyses = [tableOf("joined", "fct_collapse(route, a = 'rare')")];
 		const copy = expect.stringContaining("differ for only 5 of your records");
 		expect(await findingsOf({ ...merged("c"), analyses })).toContainEqual(copy);
 	});
@@ -89,6 +96,14 @@ describe("a union of registered levels", { tags: "slow" }, () => {
 	});
 
 	it.each([
+		["the reference level of a cut()", "joined + cut(-dose, c(-11, -5, -2, 0))"],
+		["another column, and is the reference level", 'relevel(joined, "c") + oral'],
+	])("is flagged if it nearly copies %s", async (_, terms) => {
+		const findings = await findingsOf({ ...merged("c"), analyses: [model(terms)] });
+		expect(findings).toEqual([expect.stringContaining("differ for only 5 of your records")]);
+	});
+
+	it.each([
 		["a second column", "case when route = 'rare' and y > -2 then 'x' else 'z' end"],
 		["a column with too many levels to form groups", "case when code = 'k40' then 'x' else 'z' end"],
 	])("is an expression if it reads %s", async (_, expression) => {
@@ -112,6 +127,7 @@ describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
 
 	it.each([
 		["a term", [merging("route + I(dose > 5)")]],
+		["a reference level", [merging("route"), model("cut(-dose, c(-11, -5, -2, 0))")]],
 		["a subgroup", [merging("route"), model("1", { where: "dose > 5" })]],
 		["the rest of a subgroup", [merging("route"), model("1", { where: "dose < 5" })]],
 		[
@@ -140,6 +156,25 @@ describe("a level that the pooled counts may merge", { tags: "slow" }, () => {
 		["has one value here", whole.route!.map(() => 0)],
 	])("passes beside a column that %s", async (_, oral) => {
 		expect(await findingsOf({ analyses: [merging("route + oral")] }, [], { ...whole, oral })).toEqual([]);
+	});
+});
+
+describe("a few records that the submitter has not chosen", { tags: "slow" }, () => {
+	const table = {
+		y: whole.y!,
+		events: whole.y!.map((_, row) => (row < 6 ? 20 + (row % 2) : 0)),
+		grade: whole.y!.map((_, row) => (row < 4 ? 5 : 2 + (row % 3))),
+	};
+	const tryAlone = async (analysis: object) =>
+		(await tryOn(table, jobOf(schemaOf(table), { analyses: [analysis] }))).findings;
+
+	it("pass as the rows in which a column is not 0, but not as some of those", async () => {
+		expect(await tryAlone(model("I(events > 0)"))).toEqual([]);
+		expect(await tryAlone(model("I(events > 20)"))).toEqual([expect.stringContaining("all but 3")]);
+	});
+
+	it("pass as a level of a number in a table", async () => {
+		expect(await tryAlone({ kind: "table_one", columns: ["factor(grade)"] })).toEqual([]);
 	});
 });
 

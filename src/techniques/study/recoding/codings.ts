@@ -5,10 +5,10 @@
 import { type CompiledDerivation, withSources } from "../../../data/derivation/compile.ts";
 import { evaluate } from "../../../data/expressions/evaluate.ts";
 import type { Expression } from "../../../data/expressions/expression.ts";
+import { clamp } from "../../../statistics/clamp.ts";
 import type { Input } from "../contract/summed.ts";
-import type { StudyColumn, StudySetting } from "../contract/table.ts";
+import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn, formsGroups, groupingOf } from "../formula/columns.ts";
-import { studyTable } from "../rounds/studyTable.ts";
 
 /** The code of a category's value that the schema does not list. */
 const UNLISTED = -1;
@@ -52,10 +52,7 @@ export class Coder {
 				return { role: isSummary ? role : undefined };
 			}
 
-			const rows = codes.get(column.name)!.length;
-			const read = columns.map((one) => findColumn(this.#setting, one)!);
-			const codesOf = (one: string) => (row: number) => codes.get(one)![row]!;
-			const groups = [...values(studyTable({ rows, codesOf }, read, 0))];
+			const groups = [...values(makeUpTable(codes, this.#setting))];
 			const groupCount = new Set(groups.filter((group) => !Number.isNaN(group))).size;
 			return { groups, role, mergesRare: mergesRare && role === "counted" && groupCount > 2 };
 		});
@@ -96,6 +93,22 @@ export class Coder {
 			return { ...coding, ...probe(column, codes) };
 		});
 	}
+}
+
+function makeUpTable(codes: ReadonlyMap<string, Float64Array>, setting: StudySetting): StudyTable {
+	const rows = [...codes.values()][0]!.length;
+	return {
+		rows,
+		values(name) {
+			const column = findColumn(setting, name)!;
+			if (!("bounds" in column)) return codes.get(name)!.map((code) => (code >= 0 ? code : Number.NaN));
+			return codes.get(name)!.map((code) => (column.isUnclamped ? code : clamp(code, ...column.bounds)));
+		},
+		codes: (name) => codes.get(name)!,
+		outside: () => 0,
+		unitStarts: new Uint32Array(rows + 1).map((_, row) => row),
+		organization: 0,
+	};
 }
 
 /** Returns the index of a record's code among the states, or -1 for a number that is not a level. */
