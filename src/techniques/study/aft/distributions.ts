@@ -4,7 +4,7 @@ import { logNormalTail, normalQuantile } from "../../../statistics/normal.ts";
 import { COUNT_FAMILIES, type Loss } from "../regression/families.ts";
 import type { Distribution } from "./keys.ts";
 
-export interface ErrorDistribution {
+interface ErrorDistribution {
 	/**
 	 * Takes z and the event indicator. It is minus the log density for an event, and minus the log survival function for
 	 * a censored time. Both are convex in z.

@@ -53,7 +53,7 @@ interface GeePoint extends Point {
 	readonly correlation: number;
 }
 
-export interface GeeSolution extends GeePoint {
+interface GeeSolution extends GeePoint {
 	/** The mean of the squared Pearson residuals, under the model's scaled weights. */
 	readonly scale: number;
 }

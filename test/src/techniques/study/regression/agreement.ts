@@ -5,7 +5,7 @@ import type { Fit } from "../../../../../src/techniques/study/contract/answer.ts
 import { vector } from "../pooledTable.ts";
 import type { Row } from "../presentation/publishing.ts";
 
-export interface StoredFit {
+interface StoredFit {
 	readonly names: string[];
 	readonly estimates: number[];
 	readonly covariance: number[][];
