@@ -12,7 +12,8 @@
 #'   `times`. Under competing risks, the rows also have a `cause`.
 #'
 #'   For Table 1, they have a row for each column, group and level. The group is `NA` in the rows for all records. In a
-#'   private study, `conf.low` and `conf.high` are the interval of the mean or proportion.
+#'   private study, `conf.low` and `conf.high` are the interval of the mean or proportion. If a rank test is of binned
+#'   values, `wilcox.test` or `kruskal.test` would very likely give a p-value from `likely.p.low` to `likely.p.high`.
 #'
 #'   A meta-analysis has rows for each term, on the coefficients' scale: by `model`, each `site`, `fixed` and `random`. A
 #'   validation has a row for each `measure` and `sample`: `apparent`, `crossValidated` or a `site`.
@@ -148,10 +149,11 @@ table_one_of <- function(answer) {
 # The rows of one column: for all records, then for each group. A withheld column has one row.
 column_rows <- function(row, groups) {
   summaries <- c(list(row[["overall"]]), unclass(row[["groups"]]))
+  likely <- as.numeric(row[["test"]][["likelyPValues"]] %||% c(NA, NA))
   cbind(
     column = row$column, kind = row$kind, stacked(Map(summary_rows, summaries, c(NA, groups)[seq_along(summaries)])),
     smd = number_in(row, "standardizedDifference"), test = text_in(row[["test"]], "name"),
-    p.value = number_in(row[["test"]], "pValue"), withheld = text_in(row, "reason")
+    p.value = number_in(row[["test"]], "pValue"), likely.p.low = likely[1], likely.p.high = likely[2], withheld = text_in(row, "reason")
   )
 }
 

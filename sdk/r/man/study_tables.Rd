@@ -41,7 +41,8 @@ For curves, \code{as.data.frame} and \code{tidy} have a row for each group and t
 \code{times}. Under competing risks, the rows also have a \code{cause}.
 
 For Table 1, they have a row for each column, group and level. The group is \code{NA} in the rows for all records. In a
-private study, \code{conf.low} and \code{conf.high} are the interval of the mean or proportion.
+private study, \code{conf.low} and \code{conf.high} are the interval of the mean or proportion. If a rank test is of binned
+values, \code{wilcox.test} or \code{kruskal.test} would very likely give a p-value from \code{likely.p.low} to \code{likely.p.high}.
 
 A meta-analysis has rows for each term, on the coefficients' scale: by \code{model}, each \code{site}, \code{fixed} and \code{random}. A
 validation has a row for each \code{measure} and \code{sample}: \code{apparent}, \code{crossValidated} or a \code{site}.

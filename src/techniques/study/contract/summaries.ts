@@ -98,6 +98,8 @@ export interface LevelSummary {
 export interface TableTest extends HypothesisTest {
 	/** Present if a rank test is of binned values. The test of the values themselves has a p-value in this range. */
 	readonly pValueBounds?: readonly [lower: number, upper: number];
+	/** Present with the bounds. That p-value lies here for about 99 % of the orders that the bins' values can have. */
+	readonly likelyPValues?: readonly [lower: number, upper: number];
 }
 
 interface Summarized<Kind, Summary> {

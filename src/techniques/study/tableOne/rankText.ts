@@ -1,15 +1,26 @@
 /** What a Table 1 says about rank tests that are approximate or missing. */
 import type { AnswerWarning } from "../../../jobs/results/answerWarnings.ts";
-import type { TableOne, TableOneRow } from "../contract/answer.ts";
+import type { TableOne, TableOneRow, TableTest } from "../contract/answer.ts";
 import { type Context, labelOf } from "../presentation/context.ts";
+import { pText } from "../presentation/numbers.ts";
 
-export const BINNED = "‡";
+const BINNED = "‡";
 
 const LEVEL = 0.05;
 const MIN_PRINTED = 0.001;
 
 export function findBounds(row: TableOneRow): readonly [number, number] | undefined {
 	return row.kind === "withheld" ? undefined : row.test?.pValueBounds;
+}
+
+/** Writes the likely range of a binned test's p-value, or one number if both ends have the same digits. */
+function describeLikely({ pValue, likelyPValues = [pValue, pValue] }: TableTest): string {
+	return [...new Set(likelyPValues.map(pText))].join(" to ");
+}
+
+/** Returns the cell of a test's p-value. A test without bins gets `mark`. */
+export function describePValue(test: TableTest | undefined, mark: string): string {
+	return test?.pValueBounds ? describeLikely(test) + BINNED : pText(test?.pValue) + mark;
 }
 
 function describeBounds([lower, upper]: readonly [number, number]): string {
@@ -25,11 +36,11 @@ export function describeBinnedRanks({ rows }: TableOne, context: Context): strin
 	});
 	if (ranges.length === 0) return [];
 	return [
-		`${BINNED}: approximate, because rare values share a rank in bins of at least ${context.setting.smallestCell} records or persons. Whatever the order within the bins, exact ranks would give a p-value ${ranges.join("; ")}.`,
+		`${BINNED}: approximate, because rare values share a rank in bins of at least ${context.setting.smallestCell} records or persons. The cell has the p-value of exact ranks for about 99% of the possible orders within the bins. For any order, exact ranks would give a p-value ${ranges.join("; ")}.`,
 	];
 }
 
-/** Warns if the bins could have moved a p-value across 0.05, or have left a column without its test. */
+/** Warns if the bins may well have moved a p-value across 0.05, or have left a column without its test. */
 export function diagnoseRanks({ rows }: TableOne): AnswerWarning[] {
 	return rows.flatMap((row) => {
 		if (row.kind === "withheld" || !row.isSkewed) return [];
@@ -39,11 +50,11 @@ export function diagnoseRanks({ rows }: TableOne): AnswerWarning[] {
 				message: `"${row.column}" has no rank test, because too few of its values differ from the rest. Widen the cohort.`,
 			};
 
-		const bounds = findBounds(row);
-		if (bounds === undefined || bounds[0] >= LEVEL || bounds[1] < LEVEL) return [];
+		const likely = row.test?.likelyPValues;
+		if (likely === undefined || likely[0] >= LEVEL || likely[1] < LEVEL) return [];
 		return {
 			code: "study.binned_ranks",
-			message: `The rank test of "${row.column}" is approximate, because rare values share a rank to protect single records. It is a valid test of the binned values, but exact ranks could give a p-value on either side of ${LEVEL}: ${describeBounds(bounds)}.`,
+			message: `The rank test of "${row.column}" is approximate, because rare values share a rank to protect single records. It is a valid test of the binned values, but exact ranks could give a p-value on either side of ${LEVEL}: ${describeLikely(row.test!)}.`,
 		};
 	});
 }

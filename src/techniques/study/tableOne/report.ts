@@ -11,7 +11,13 @@ export const tableOneReport: KindReport<TableOne> = {
 	startsWithCounts: true,
 };
 
-const BINNED_NOTE = "The test is of binned values. Exact ranks would give a p-value in this range.";
+const BINNED_NOTES = [
+	["pValueBounds", "The test is of binned values. Exact ranks would give a p-value in this range."],
+	[
+		"likelyPValues",
+		"Exact ranks would give a p-value in this range for about 99% of the orders within the bins.",
+	],
+] as const;
 
 /** The rows for all records have no group. */
 function tableRows({ groups, rows }: TableOne): TidyRow[] {
@@ -19,7 +25,6 @@ function tableRows({ groups, rows }: TableOne): TidyRow[] {
 	const summaries = rows.flatMap((row): TidyRow[] => {
 		const term = row.column;
 		if (row.kind === "withheld") return [{ quantity: "withheld", term, note: describeFinding(row.reason) }];
-		const bounds = row.test?.pValueBounds;
 		const note = row.kind === "date" ? "Dates are days since 1970-01-01." : undefined;
 		return [
 			...[row.overall, ...row.groups].flatMap((one, at) =>
@@ -30,9 +35,10 @@ function tableRows({ groups, rows }: TableOne): TidyRow[] {
 			...[...fieldRows(row, ["standardizedDifference"], { term }), ...testRows(row.test, term)].map((one) =>
 				withMissingNote(one, row.overall),
 			),
-			...(bounds
-				? [{ quantity: "pValueBounds", term, lower: bounds[0], upper: bounds[1], note: BINNED_NOTE }]
-				: []),
+			...BINNED_NOTES.flatMap(([quantity, note]) => {
+				const range = row.test?.[quantity];
+				return range ? { quantity, term, lower: range[0], upper: range[1], note } : [];
+			}),
 			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
 		];
 	});

@@ -14,12 +14,12 @@ import {
 	type SectionBody,
 	withUnit,
 } from "../presentation/context.ts";
-import { countText, decimalsOf, fixed, NO_VALUE, percentText, pText } from "../presentation/numbers.ts";
+import { countText, decimalsOf, fixed, NO_VALUE, percentText } from "../presentation/numbers.ts";
 import { sortByName } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
-import { BINNED, describeBinnedRanks, diagnoseRanks, findBounds } from "./rankText.ts";
+import { describeBinnedRanks, describePValue, diagnoseRanks, findBounds } from "./rankText.ts";
 import { shownTable } from "./shownCells.ts";
 import { wideBounds } from "./wideBounds.ts";
 
@@ -96,7 +96,7 @@ function tableOneSection(answer: TableOne, context: Context): SectionBody {
 				-2,
 				2,
 				fixed(standardizedDifference, row.overall.hasFewMissing ? 2 : 3) + mark,
-				pText(test?.pValue) + (test?.pValueBounds ? BINNED : mark),
+				describePValue(test, mark),
 			);
 		for (const line of linesOf(row, context)) indented.push(rows.push(padded(line)) - 1);
 	}

@@ -142,16 +142,22 @@ function roundedSummary(summary: NumberSummary, records: number): NumberSummary 
 	};
 }
 
-/** The last degrees of freedom of a test of means follow from the counts. A p-value stays on its side of 0.05. */
+/** The last degrees of freedom of a test of means follow from the counts. */
 function roundedTest(test: TableTest, isOfRanks = false): TableTest {
-	const { name, statistic, degreesOfFreedom, pValue, pValueBounds: bounds } = test;
-	const rounded = roundedAt(pValue, placeOfDigit(pValue, pValue < 0.01 ? 1 : 2));
-	const shown = pValue < 0.05 ? Math.min(rounded, 0.049) : rounded;
+	const { name, statistic, degreesOfFreedom, pValue, pValueBounds: bounds, likelyPValues: likely } = test;
+	const shown = roundPValue(pValue);
 	return {
 		name,
 		statistic: roundedAt(statistic, Math.max(-1, placeOfDigit(statistic, 2))),
 		degreesOfFreedom: isOfRanks ? degreesOfFreedom : degreesOfFreedom.slice(0, -1),
 		pValue: shown,
 		...(bounds && { pValueBounds: [Math.min(bounds[0], shown), Math.max(bounds[1], shown)] }),
+		...(likely && { likelyPValues: [roundPValue(likely[0]), roundPValue(likely[1])] }),
 	};
+}
+
+/** It stays on its side of 0.05. */
+function roundPValue(pValue: number): number {
+	const rounded = roundedAt(pValue, placeOfDigit(pValue, pValue < 0.01 ? 1 : 2));
+	return pValue < 0.05 ? Math.min(rounded, 0.049) : rounded;
 }

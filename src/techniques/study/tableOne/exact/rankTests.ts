@@ -2,7 +2,7 @@
  * The tests of Wilcoxon (1945) and of Kruskal and Wallis (1952), corrected for ties. Each value gets the middle rank of
  * its bin, and only each group's sum of ranks is revealed. ../README.md derives the bounds.
  */
-import { chiSquaredTail } from "../../../../statistics/distributions.ts";
+import { chiSquaredQuantile, chiSquaredTail } from "../../../../statistics/distributions.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { ExactSum, Steps } from "../../contract/analysis.ts";
 import type { TableTest } from "../../contract/answer.ts";
@@ -21,6 +21,9 @@ import {
 } from "./rankBins.ts";
 
 export const MAX_RANK_SUMS = MAX_BIN_SUMS + 1;
+
+/** A normal variable lies within this many standard deviations with a probability of 99 %. */
+const LIKELY_DEVIATIONS = 2.576;
 
 /** These names are certified. */
 const WILCOXON = "Wilcoxon rank-sum test";
@@ -143,13 +146,29 @@ function computeTest(excesses: readonly number[], sizes: readonly number[], bins
 
 	const parts = bins.flatMap((bin) => bin.parts);
 	const knownTies = sumScatters(parts.filter(({ state }) => state === "tied"));
+	const unknownScatter = sumScatters(bins) - knownTies;
 	const maxShift = Math.min(
-		Math.sqrt(sumScatters(bins) - knownTies),
+		Math.sqrt(unknownScatter),
 		sumOf(bins.map(boundRankShift)) * Math.sqrt(sumOf(sizes.map((size) => 1 / size))),
 	);
-	const lower = computePValue(between + maxShift, computeScatter(total) - sumScatters(parts), sizes);
-	const upper = computePValue(Math.max(0, between - maxShift), computeScatter(total) - knownTies, sizes);
-	return { ...test, pValue, pValueBounds: [roundOutward(lower, -1), roundOutward(upper, 1)] };
+	const findLower = (norm: number) => computePValue(norm, computeScatter(total) - sumScatters(parts), sizes);
+	const findUpper = (norm: number) =>
+		computePValue(Math.max(0, norm), computeScatter(total) - knownTies, sizes);
+
+	// A random order within the bins moves the norm in one direction, and adds to its square in all others.
+	const variance = unknownScatter / (total - bins.length);
+	const reach = Math.min(maxShift, LIKELY_DEVIATIONS * Math.sqrt(variance));
+	const across = sizes.length > 2 ? chiSquaredQuantile(0.995, sizes.length - 2) * variance : 0;
+	const largest = Math.min(between + maxShift, Math.sqrt((between + reach) * (between + reach) + across));
+	return {
+		...test,
+		pValue,
+		pValueBounds: [
+			roundOutward(findLower(between + maxShift), -1, 2),
+			roundOutward(findUpper(between - maxShift), 1, 2),
+		],
+		likelyPValues: [roundOutward(findLower(largest), -1, 3), roundOutward(findUpper(between - reach), 1, 3)],
+	};
 }
 
 /** Returns the sum of squares of this many consecutive ranks around their mean. A tie removes it. */
@@ -178,9 +197,9 @@ function computePValue(between: number, scatter: number, sizes: readonly number[
 	return chiSquaredTail(((total - 1) * corrected * corrected) / scatter, sizes.length - 1);
 }
 
-/** Keeps two digits, because all of them would describe the small intervals. */
-function roundOutward(value: number, direction: 1 | -1): number {
-	const place = placeOfDigit(value, 2);
+/** Keeps few digits, because all of them would describe the small intervals. */
+function roundOutward(value: number, direction: 1 | -1, digits: number): number {
+	const place = placeOfDigit(value, digits);
 	const nearest = roundedAt(value, place);
 	return direction * (nearest - value) >= 0
 		? nearest

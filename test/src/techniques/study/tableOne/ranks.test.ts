@@ -86,6 +86,8 @@ describe("a rank test", { tags: ["slow"] }, () => {
 			}
 			expect(test.pValueBounds![0]).toBeLessThanOrEqual(pValue);
 			expect(test.pValueBounds![1]).toBeGreaterThanOrEqual(pValue);
+			expect(test.likelyPValues![0]).toBeLessThanOrEqual(pValue);
+			expect(test.likelyPValues![1]).toBeGreaterThanOrEqual(pValue);
 			expect(Math.abs(Math.log(test.pValue / pValue))).toBeLessThan(0.15 * (1 - Math.log(pValue)));
 		},
 	);
@@ -110,6 +112,17 @@ describe("a rank test", { tags: ["slow"] }, () => {
 			},
 		);
 		fc.assert(property, { seed: 1, numRuns: sampleSize(40, 10) });
+	});
+
+	it.each([2, 3])("has a likely range that holds the test of the values, with %i groups", (groups) => {
+		const x = range(200).map((row) => 1.03 ** row);
+		const labels = fc.array(fc.noBias(fc.nat(groups - 1)), { minLength: 200, maxLength: 200 });
+		const misses = fc.sample(labels, { seed: 1, numRuns: 60 }).filter((g) => {
+			const { likelyPValues: [lower, upper] = [0, 0], pValueBounds: bounds } = rankTest(x, g)!;
+			expect(upper - lower).toBeLessThan(0.6 * (bounds![1] - bounds![0]));
+			return pooledPValue(x, g) < lower || pooledPValue(x, g) > upper;
+		});
+		expect(misses.length).toBeLessThanOrEqual(2);
 	});
 
 	it("is the same for streamed records, and with a person for each record", () => {
@@ -180,7 +193,13 @@ describe("a skewed row", () => {
 			/‡\nMedian \[IQR\].*exact ranks would give a p-value.*Wilcoxon rank-sum test \(x\)/s,
 		);
 		expect(text).toContain("either side of 0.05");
-		expect(csv).toContain("pValueBounds");
+		expect(text).toMatch(/\| 0\.0[0-4]\d to 0\.\d+‡/);
+		expect(csv).toMatch(/pValueBounds.*likelyPValues/s);
+	});
+
+	it("prints one p-value if the likely ones have the same digits", () => {
+		const apart = rows.map(({ g, x }) => ({ g, x: x * 100 ** g }));
+		expect(publish(apart, SKEWED).text).toContain("| <0.001‡");
 	});
 
 	it("rounds the test if a few values are missing", () => {
