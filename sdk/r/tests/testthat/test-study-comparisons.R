@@ -11,6 +11,8 @@ test_that("the frames have the crude effects, the counts and the subgroups", {
   expect_equal(fit$level_counts$events, c(tapply(g$cens, g$horTh, sum), tapply(g$cens, g$tgrade, sum)), ignore_attr = TRUE)
   expect_equal(fit$subgroups$estimate[1:3], unname(pooled("tgrade/horTh", "pnodes")[4:6]), tolerance = 1e-6)
   expect_equal(model_get_n.althing_fit(fit)[1:2, "n_event"], fit$level_counts$events[1:2])
+  older <- fit$arm_counts[fit$arm_counts$by != "tgrade", ]
+  expect_equal(older$events, c(tapply(g$cens, list(g$horTh, g$age >= 55), sum)))
   expect_null(stored_study("exact")$odds$subgroups)
 })
 

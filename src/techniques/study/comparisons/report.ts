@@ -22,12 +22,16 @@ export function extendReport<Result extends ComparedFit>(own: KindReport<Result>
 	};
 }
 
-function drawSubgroups({ title, rows }: SubgroupView, fit: ComparedFit, context: Context): Figure[] {
+function drawSubgroups(
+	{ title, armsTitle, rows }: SubgroupView,
+	fit: ComparedFit,
+	context: Context,
+): Figure[] {
 	const hasEvents = rows.some(({ counts }) => counts && "events" in counts);
 	const cells = rows.map(({ counts }) =>
 		counts ? [...(hasEvents ? [counts.events ?? null] : []), counts.records].map(cellText) : [],
 	);
-	const drawn = rows.map(({ label, counts, coefficient, effectText, pText }, at): ForestRow => {
+	const drawn = rows.map(({ label, counts, armsText, coefficient, effectText, pText }, at): ForestRow => {
 		const { estimate, lower, upper } = coefficient ?? {};
 		const role = counts ? "level" : "heading";
 		return {
@@ -35,7 +39,7 @@ function drawSubgroups({ title, rows }: SubgroupView, fit: ComparedFit, context:
 			role: at === 0 ? "pooled" : role,
 			estimate: estimate ?? undefined,
 			interval: typeof lower === "number" && typeof upper === "number" ? [lower, upper] : undefined,
-			countText: cells[at]!.join(" / "),
+			countText: armsText ?? cells[at]!.join(" / "),
 			effectText,
 			pText,
 		};
@@ -50,7 +54,8 @@ function drawSubgroups({ title, rows }: SubgroupView, fit: ComparedFit, context:
 	});
 	const caption =
 		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line is no effect. A small p suggests that the effect differs between a variable's levels.";
-	return pagedFigures(title, [caption, ...hiddenNotes(cells, context)].join(" "), pages);
+	const arms = armsTitle ? ['Counts with "vs" are by arm, with the reference last.'] : [];
+	return pagedFigures(title, [caption, ...arms, ...hiddenNotes(cells, context)].join(" "), pages);
 }
 
 /** A subgroup's rows have the variable in `group`, and its level in `level`. */
@@ -87,6 +92,13 @@ function listRows({ crude = [], levelCounts = [], subgroups, ratio }: ComparedFi
 		...levelCounts.flatMap((one) => listCounts("levelRecords", one)),
 		...(subgroups?.by ?? []).flatMap((one) => [
 			...listCounts("subgroupRecords", one),
+			...one.levels.flatMap(({ level, arms = [] }) =>
+				listCounts("armRecords", { ...one, levels: arms }).map((row) => ({
+					...row,
+					term: `${subgroups!.effect}=${row.level}`,
+					level,
+				})),
+			),
 			...one.levels.flatMap(({ level, coefficients }) =>
 				listEffects("subgroup", coefficients, { group: one.term, level }),
 			),

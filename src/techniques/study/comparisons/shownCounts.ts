@@ -67,5 +67,12 @@ function showLevels(
 		...level,
 		...(hidesRecords && { records: null }),
 		...(hidesEvents && "events" in level && { events: null }),
+		// The study does not compare these cells with another analysis's, such as those of a Table 1.
+		...("arms" in level &&
+			(hidesEvents || context.hasOthers) && { arms: (level.arms as LevelCount[]).map(hideCounts) }),
 	}));
+}
+
+function hideCounts(level: LevelCount): LevelCount {
+	return { ...level, records: null, ...("events" in level && { events: null }) };
 }

@@ -10,6 +10,7 @@ import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { isRefusal } from "../findings/table.ts";
 import type { Design } from "../formula/types.ts";
 import { censored } from "../survival/timeGrid.ts";
+import { crossLevels, listSubgroupCounts } from "./arms.ts";
 import { type Attempt, readCrude, readSubgroups } from "./estimates.ts";
 import { type ComparedSpec, type Comparing, comparisonKeys, findComparisonKey } from "./keys.ts";
 import { type Counting, countLevels, findLevels, measureLevelSum } from "./levels.ts";
@@ -86,6 +87,7 @@ function listRevealedSums({ crude, levelCounts, subgroups }: Comparing): string[
 			"all sums of the fit again for each entry of subgroups.by, with it and its interaction as terms; these leave out the records that lack it, so the difference from the first sums can reveal those records' values if they are few",
 		(levelCounts || subgroups) &&
 			"for each counted level or subgroup, and for the records that lack one, the numbers of records, of events, and of persons with and without an event, however small (the answer hides small ones), and the number of outcomes that are not whole numbers up to a million",
+		subgroups && "if the effect has levels, those numbers for each of its levels within each subgroup too",
 	].filter((fact) => typeof fact === "string");
 }
 
@@ -100,7 +102,12 @@ function compare<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>
 	const own = spec.levelCounts
 		? listMainTerms(design).flatMap((term) => findLevels(design, term, setting) ?? [])
 		: [];
-	const countsLength = measureLevelSum([...own, ...subgroups.map(({ levels }) => levels)]);
+	const arms = subgroups[0] && findLevels(design, subgroups[0].effect, setting);
+	const listCounted = (models: typeof subgroups) => [
+		...own,
+		...models.flatMap(({ levels }) => (arms ? [levels, crossLevels(levels, arms)] : levels)),
+	];
+	const countsLength = measureLevelSum(listCounted(subgroups));
 
 	const main = kind.exact(spec, setting);
 	const further = [...crude, ...subgroups].map((model) => kind.exact(model.spec, withoutBaseline(setting)));
@@ -120,11 +127,11 @@ function compare<Spec extends ComparedSpec, Result extends AnalysisResult & Fit>
 			const fitted = subgroups.filter((_, k) => !("refused" in fits[crude.length + k]!));
 			const readFrame = (table: StudyTable) => censored(design.frame(table, weights), spec.horizon);
 			const counting = { setting, weights, outcome: OUTCOMES[fit.ratio ?? ""], readFrame };
-			const counts = yield* countLevels([...own, ...fitted.map(({ levels }) => levels)], counting);
+			const counts = yield* countLevels(listCounted(fitted), counting);
 
 			const by = subgroups.map((model, k) => {
-				const counted = counts.slice(own.length).find(({ term }) => term === model.term);
-				return readSubgroups(model, fits[crude.length + k]!, counted?.levels ?? [], fit);
+				const counted = listSubgroupCounts(model.term, counts.slice(own.length));
+				return readSubgroups(model, fits[crude.length + k]!, counted, fit);
 			});
 			return {
 				...fit,

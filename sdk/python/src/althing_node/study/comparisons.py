@@ -46,8 +46,9 @@ def label_subgroups(subgroups: Answer, overall: Answer, index: int, table: Answe
 
     labels = []
     for at, (label, *counts, _, interaction) in enumerate(table["rows"]):
+        arms = counts.pop() if table["columns"][-3].endswith("by arm") else "*"
         if at in table["indented"]:
-            detail = "/".join(reversed(counts))
+            detail = "/".join(reversed(counts)) if arms == "*" else arms
         else:
             detail = interaction and f"interaction p {interaction}"
         labels.append(f"{label} ({detail})" if detail else label)

@@ -143,6 +143,21 @@ describe("the counts of levels", () => {
 		expect(csv).not.toMatch(/levelRecords,.*,7\d,/);
 	});
 
+	it("are by arm in subgroups, unless one is small or the study has another analysis", () => {
+		const { text, csv } = publish(makeRows(21), bySubgroup("group"));
+		expect(text).toContain("b | 80 | 21 | 10/40 vs 11/40 |");
+		expect(csv).toMatch(/armRecords,treated=yes,b,group,,40,,+10,/);
+
+		const table = { kind: "table_one", by: "treated", columns: ["group"] };
+		for (const hidden of [
+			publish(makeRows(19), bySubgroup("group")),
+			publish(makeRows(21), [bySubgroup("group"), table]),
+		]) {
+			expect(hidden.text + hidden.figures()).not.toContain(" vs ");
+			expect(hidden.csv).not.toMatch(/armRecords,.*,(9|10|11),/);
+		}
+	});
+
 	it("have no events for a linear model", () => {
 		const { text } = publish(makeRows(), { ...COUNTED, formula: "x ~ treated + group" });
 		expect(text).toContain("Variable | Records | Coefficient (95% CI) | p");
@@ -163,7 +178,7 @@ describe("the tables", () => {
 			"no | 80 | 30 | 1 (reference) |  | 1 (reference) | \nyes | 80 | 30 | 1.00 (0.53 to 1.90) | >0.99 |",
 		);
 		expect(text).toContain("b | 80 | 20 | 0.33 (0.17 to 0.65) | 0.001 |");
-		expect(figures()).toMatch(/by subgroup: treated, yes versus no.*Interaction.*20 \/ 80/);
+		expect(figures()).toMatch(/by subgroup: treated, yes versus no.*Interaction.*10\/40 vs 10\/40/);
 	});
 
 	it("keep the fit if a further model is refused, and do not count its levels", () => {
@@ -173,8 +188,9 @@ describe("the tables", () => {
 		expect(text).toContain("The model of the subgroups by rare was refused");
 		expect(figures()).toContain("rare");
 
-		// The sum of counts has five values for each level of `group` and for its missing values, and one more.
-		expect(publish(rows, bySubgroup("rare", "group")).totals.at(-1)).toHaveLength(16);
+		// The sum of counts has five values for each level of `group` and for its missing values, alone and in both
+		// arms. It has five for the records without an arm, and one more.
+		expect(publish(rows, bySubgroup("rare", "group")).totals.at(-1)).toHaveLength(51);
 	});
 
 	it("work with strata, a chosen reference, a spline and an interaction", () => {
