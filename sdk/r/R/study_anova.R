@@ -5,7 +5,8 @@
 #' one more exact study, which the organizations must approve. The smaller models have the fit's own records.
 #'
 #' Likelihood ratio and F tests need model-based errors, and a fit without noise, a ridge or imputation. Other fits have
-#' Wald tests. A negative binomial model estimates its theta again in each smaller model.
+#' Wald tests. A negative binomial model estimates its theta again in each smaller model, as `MASS::dropterm` does. For type
+#' II tests, use [car::Anova()][study_car].
 #'
 #' @param object A [fit][study_fit].
 #' @param ... For `anova`, other fits of the same records. Each must contain the one before, or be contained in it.
@@ -69,7 +70,7 @@ drop1.althing_fit <- function(object, scope, test = "none", k = 2, node = NULL, 
     table[[if (isScaled) "scaled dev." else "LRT"]] <- c(NA, statistic[-1])
     table$`Pr(>Chi)` <- stats::pchisq(statistic, degrees, lower.tail = FALSE)
   }
-  as_anova(table, c("Single term deletions", "\nModel:", printable(object$formula)))
+  as_anova(table, c("Single term deletions", "\nModel:", printable(object$formula), note_theta(object)))
 }
 
 as_anova <- function(table, heading) structure(table, heading = heading, class = c("anova", "data.frame"))

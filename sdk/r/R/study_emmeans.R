@@ -25,14 +25,7 @@ recover_data.althing_fit <- function(object, data = NULL, ...) {
 
 #' @exportS3Method emmeans::emm_basis
 emm_basis.althing_fit <- function(object, trms, xlev, grid, misc = NULL, ...) {
-  # The predictor reads a column's own levels, so one of them stands for each merged level.
-  for (factor in Filter(is_merged_column, fit_design(object)$factors)) {
-    name <- list_columns(factor$code)
-    own <- as.character(Find(function(one) one$name == name, fit_design(object)$columns)$levels)
-    merged <- recode_factor(factor, grid[name])
-    grid[[name]] <- own[match(merged, recode_factor(factor, stats::setNames(list(own), name)))]
-  }
-  x <- predictor_rows(object, grid, hasOffset = FALSE)[, -1, drop = FALSE]
+  x <- grid_rows(object, grid)
   if (ncol(x) != length(object$coefficients)) stop("emmeans does not support this kind of fit. Use predict().", call. = FALSE)
   colnames(x) <- names(object$coefficients)
 
@@ -46,6 +39,75 @@ emm_basis.althing_fit <- function(object, trms, xlev, grid, misc = NULL, ...) {
     X = x, bhat = unname(plain_terms(object$coefficients)), nbasis = matrix(NA), V = plain_terms(emmeans::.my.vcov(object, ...)),
     dffun = function(k, dfargs) dfargs$df, dfargs = list(df = if (isAsymptotic) Inf else min(object$df)), misc = as.list(misc)
   )
+}
+
+# The columns of the design at each row of the grid.
+grid_rows <- function(object, grid) {
+  # The predictor reads a column's own levels, so one of them stands for each merged level.
+  for (factor in Filter(is_merged_column, fit_design(object)$factors)) {
+    name <- list_columns(factor$code)
+    own <- as.character(Find(function(one) one$name == name, fit_design(object)$columns)$levels)
+    merged <- recode_factor(factor, grid[name])
+    grid[[name]] <- own[match(merged, recode_factor(factor, stats::setNames(list(own), name)))]
+  }
+  predictor_rows(object, grid, hasOffset = FALSE)[, -1, drop = FALSE]
+}
+
+#' @exportS3Method emmeans::emm_basis
+emm_basis.althing_ordinal_fit <- function(object, trms, xlev, grid, mode = "latent", misc = NULL, ...) {
+  mode <- match.arg(mode, c("latent", "linear.predictor", "prob"))
+  x <- grid_rows(object, grid)
+  cuts <- length(object$zeta)
+  if (mode == "latent") return(linear_basis(object, cbind(x, matrix(-1 / cuts, nrow(x), cuts)), misc, ...))
+
+  # The logits of the cumulative probabilities, for all rows at one threshold after another.
+  logits <- cbind(kronecker(matrix(-1, cuts), x), kronecker(diag(cuts), matrix(1, nrow(x))))
+  if (mode == "linear.predictor") {
+    misc[c("ylevs", "tran", "inv.lbl")] <- list(list(cut = names(object$zeta)), "logit", "cumprob")
+    return(linear_basis(object, logits, misc, ...))
+  }
+  link <- logits %*% plain_terms(object$coefficients)
+  slopes <- c(stats::dlogis(link)) * logits
+  none <- matrix(0, nrow(x), ncol(slopes))
+  cumulative <- c(stats::plogis(link))
+  shares <- c(cumulative, rep(1, nrow(x))) - c(numeric(nrow(x)), cumulative)
+  probability_basis(object, shares, rbind(slopes, none) - rbind(none, slopes), misc, ...)
+}
+
+#' @exportS3Method emmeans::emm_basis
+emm_basis.althing_multinomial_fit <- function(object, trms, xlev, grid, mode = "prob", misc = NULL, ...) {
+  mode <- match.arg(mode, c("prob", "latent"))
+  x <- grid_rows(object, grid)
+  count <- length(object$lev)
+  # The logits of each level, for all rows at one level after another. Those of a row add up to 0.
+  logits <- kronecker((diag(count) - 1 / count)[, -1], x)
+  if (mode == "latent") {
+    misc[c("ylevs", "tran", "inv.lbl")] <- list(outcome_levels(object), "log", "e^y")
+    return(linear_basis(object, logits, misc, ...))
+  }
+  link <- matrix(logits %*% plain_terms(object$coefficients), nrow(x))
+  odds <- exp(link - apply(link, 1, max))
+  shares <- c(odds / rowSums(odds))
+  row <- rep(seq_len(nrow(x)), count)
+  probability_basis(object, shares, shares * (logits - rowsum(shares * logits, row)[row, , drop = FALSE]), misc, ...)
+}
+
+outcome_levels <- function(fit) stats::setNames(list(fit$lev), all.vars(stats::formula(fit)[[2]])[1])
+
+linear_basis <- function(fit, x, misc, ...) {
+  list(
+    X = unname(x), bhat = unname(plain_terms(fit$coefficients)), nbasis = matrix(NA), V = plain_terms(emmeans::.my.vcov(fit, ...)),
+    dffun = function(k, dfargs) dfargs$df, dfargs = list(df = min(fit$df)), misc = as.list(misc)
+  )
+}
+
+# The probabilities become the parameters, with the covariance of the delta method. slopes: their derivatives by the coefficients.
+probability_basis <- function(fit, shares, slopes, misc, ...) {
+  earlier <- misc[["postGridHook"]] %||% function(grid, ...) grid
+  name_estimates <- function(grid, ...) stats::update(earlier(grid, ...), estName = "prob")
+  misc[c("ylevs", "postGridHook")] <- list(outcome_levels(fit), name_estimates)
+  basis <- linear_basis(fit, diag(length(shares)), misc, ...)
+  replace(basis, c("bhat", "V"), list(shares, unname(slopes %*% basis$V %*% t(slopes))))
 }
 
 # The stand-in rows do not have the records' frequencies. emmeans cannot take NA for them, and averages with Inf are NaN.

@@ -15,14 +15,14 @@
 
 \item{...}{For \code{anova}, other fits of the same records. Each must contain the one before, or be contained in it.}
 
-\item{scope}{The terms to drop, as a formula or as text. The default is all that are not part of an interaction.}
-
 \item{test}{\code{"Chisq"} or \code{"LRT"} for likelihood ratio tests, \code{"F"}, or \code{"Wald"}. Without it, \code{anova} of several fits
 takes the smallest first, and has likelihood ratio tests, or F tests for least squares.}
 
-\item{k}{The penalty of each parameter in the AIC.}
-
 \item{node}{The node that submits the study. The default is the one from which this session got the fit.}
+
+\item{scope}{The terms to drop, as a formula or as text. The default is all that are not part of an interaction.}
+
+\item{k}{The penalty of each parameter in the AIC.}
 }
 \value{
 A table of class \code{anova}. With \code{test}, it has the columns that it has for \code{glm} or \code{coxph}. Wald tests warn if
@@ -35,5 +35,6 @@ one more exact study, which the organizations must approve. The smaller models h
 }
 \details{
 Likelihood ratio and F tests need model-based errors, and a fit without noise, a ridge or imputation. Other fits have
-Wald tests. A negative binomial model estimates its theta again in each smaller model.
+Wald tests. A negative binomial model estimates its theta again in each smaller model, as \code{MASS::dropterm} does. For type
+II tests, use \link[=study_car]{car::Anova()}.
 }

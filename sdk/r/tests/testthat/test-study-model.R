@@ -200,6 +200,54 @@ test_that("an outcome with several levels has terms and tests", {
   expect_equal(car::vif(study$ordered), car::vif(MASS::polr(tgrade ~ age + tsize + pnodes, g, Hess = TRUE)), tolerance = 1e-3)
 })
 
+test_that("car::Anova() agrees", {
+  skip_if_not_installed("car")
+  expect_same_tests <- function(name, known, ...) {
+    found <- quietly(car::Anova(study[[name]], ...))
+    known <- quietly(car::Anova(known, ...))[rownames(found), ]
+    expect_equal(unname(as.list(found[c("Df", names(found)[3])])), unname(as.list(known[c("Df", names(found)[3])])), tolerance = 1e-4)
+  }
+  expect_same_tests("odds", pooled$odds)
+  expect_same_tests("crossed", pooled$crossed, test.statistic = "Wald")
+  expect_same_tests("gamma", glm(tsize ~ horTh + age, Gamma, g, epsilon = 1e-14))
+  expect_same_tests("gamma", glm(tsize ~ horTh + age, Gamma, g, epsilon = 1e-14), test.statistic = "F")
+  expect_same_tests("levels", nnet::multinom(tgrade ~ age + tsize, g, trace = FALSE, reltol = 1e-14))
+  for (type in 2:3) expect_same_tests("squares", lm(tsize ~ horTh * age + tgrade, g), type = type)
+
+  hazards <- function(terms) survival::coxph(reformulate(c(terms, "strata(site)"), "Surv(time, cens)"), g)$loglik[2]
+  main <- c("horTh", "tgrade", "pnodes")
+  larger <- c(hazards(main), hazards(main), rep(hazards(c(main, "horTh:tgrade")), 2))
+  smaller <- c(hazards(main[-1]), hazards(main[-2]), hazards("horTh * tgrade"), hazards(main))
+  expect_equal(quietly(car::Anova(study$interaction))$`LR Chisq`, 2 * (larger - smaller), tolerance = 1e-5)
+  expect_error(quietly(car::Anova(study$odds, type = "I")), "must be")
+  for (name in c("mixed", "robust", "strata")) {
+    expect_equal(car::Anova(study[[name]], test.statistic = if (name == "strata") "Wald")$Df, c(2, 1))
+  }
+})
+
+test_that("drop1() of a negative binomial fit estimates theta again, as MASS::dropterm() does", {
+  found <- quietly(drop1(study$theta, ~horTh, test = "Chisq"))
+  known <- MASS::dropterm(MASS::glm.nb(pnodes ~ horTh + age, g), ~horTh, test = "Chisq")
+  expect_equal(found$LRT, known$LRT, tolerance = 1e-4)
+  expect_output(print(found), "own estimate of theta")
+})
+
+test_that("emmeans agrees for an outcome with several levels, and with strata", {
+  skip_if_not_installed("emmeans")
+  expect_same_estimates <- function(name, known, ...) {
+    means <- lapply(list(study[[name]], known), function(fit) quietly(summary(emmeans::emmeans(fit, ...))))
+    columns <- seq_len(match("SE", names(means[[2]])))
+    expect_equal(as.list(means[[1]])[columns], as.list(means[[2]])[columns], tolerance = 1e-3)
+  }
+  grades <- MASS::polr(tgrade ~ horTh * age, g, Hess = TRUE, control = list(reltol = 1e-15))
+  expect_same_estimates("grades", grades, ~horTh)
+  expect_same_estimates("grades", grades, ~ cut | horTh, mode = "linear.predictor")
+  expect_same_estimates("grades", grades, ~ tgrade | horTh, mode = "prob")
+  unordered <- nnet::multinom(tgrade ~ horTh + age, g, trace = FALSE, reltol = 1e-15)
+  for (mode in c("prob", "latent")) expect_same_estimates("unordered", unordered, ~ tgrade | horTh, mode = mode)
+  expect_same_estimates("stratified", survival::coxph(Surv(time, cens) ~ horTh + age + strata(tgrade, site), g), ~horTh)
+})
+
 test_that("recoded and merged factors are evaluated as the node does", {
   g$low <- factor(g$tgrade == "III")
   recoded <- glm(cens ~ cut(age, c(0, 50, 60, Inf)) + low, binomial, g, epsilon = 1e-14)
