@@ -23,9 +23,17 @@ export function chiSquaredTail(x: number, degrees: number): number {
 	return upperGamma(degrees / 2, x / 2);
 }
 
+export function chiSquaredQuantile(p: number, degrees: number): number {
+	return inverseOfTail((x) => chiSquaredTail(x, degrees), 1 - p);
+}
+
 export function fTail(f: number, numeratorDegrees: number, denominatorDegrees: number): number {
 	const odds = (Math.max(f, 0) * numeratorDegrees) / denominatorDegrees;
 	return incompleteBeta(denominatorDegrees / 2, numeratorDegrees / 2, odds);
+}
+
+export function fQuantile(p: number, numeratorDegrees: number, denominatorDegrees: number): number {
+	return inverseOfTail((f) => fTail(f, numeratorDegrees, denominatorDegrees), 1 - p);
 }
 
 /** Returns the x >= 0 at which a falling tail reaches the probability, by bisection to the last bit. */

@@ -73,6 +73,8 @@ analysis_result <- function(answer, spec, section, about) {
     cumulative_incidence = result(incidence_of(answer)),
     meta_analysis = result(list(rows = stacked(lapply(answer$pooled, pooled_rows)))),
     validation = result(list(rows = performance_rows(answer))),
+    event_rates = result(list(rows = rate_rows(shown))),
+    two_by_two = result(list(rows = two_by_two_rows(shown))),
     # A newer node may know other kinds. Its tables are all that can be read of them.
     result(list(rows = c(common$tables, list(data.frame()))[[1]]), "unknown")
   )

@@ -26,7 +26,7 @@ export const COUNTRIES = ["de", "fr"];
 
 /** Never generated: the node fills in the schema and `partOf`, `keep` changes no round, and the others need an open schema, an imported or stored model, or an attached trainer. */
 export const LEFT_OUT =
-	/^(data\.description|partOf|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
+	/^(data\.description|partOf|recipient|predictions|followedBy|takesFile|model\.(start|bundle|code|base|layout|buffers|flower|loop|arguments|errorReports)|training\.(metrics|learningRateFactors|keep|patience))$/;
 /** Always drawn, because their defaults take too long or are often refused. */
 export const ALWAYS =
 	/^(analyses\.(score|outcome|coefficients|horizons|order)|training\.rounds|model\.trees|program\.steps|data\.(from|maximumRecords|at\.\*\.where))$|derive\.(\*\.)?bounds$/;
@@ -111,8 +111,16 @@ function spaced([least, most]: readonly [number, number], length: number): numbe
 	return Array.from({ length }, (_, at) => Number((least + at * step).toPrecision(6)));
 }
 
+function drawCellFormula(place: Place): string {
+	const { dice, parent } = place;
+	const group = dice.pick(["arm", "smoker", "I(age > 50)", "site()", "1"]);
+	const strata = parent.kind === "two_by_two" ? dice.pick(["", " + strata(ward)", " + strata(site())"]) : "";
+	return `${column("yes-no")(place)} ~ ${group}${strata}`;
+}
+
 function drawFormula(place: Place): string {
 	const { dice, parent } = place;
+	if (parent.kind === "event_rates" || parent.kind === "two_by_two") return drawCellFormula(place);
 	const isBinary = parent.kind === "propensity" || parent.family === "binomial";
 	const hasLevels = parent.kind === "ordinal" || parent.kind === "multinomial";
 	const outcome = hasLevels ? "arm" : column(isBinary ? "yes-no" : "number")(place);
@@ -246,6 +254,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.formula$/, drawFormula],
 	[/^analyses\.weights$/, drawWeights],
 	[/^analyses\.offset$/, oneOf("log(days)", "change", "cost")],
+	[/^analyses\.personTime$/, oneOf("days", "days / 365.25", "change")],
 	[/^analyses\.reference$/, oneOf({ arm: "low" }, { smoker: true }, { ward: "<5" })],
 	[/^analyses\.order$/, oneOf(["control", "low", "high"], ["high", "control", "low"])],
 	[/^analyses\.event$/, column("yes-no")],

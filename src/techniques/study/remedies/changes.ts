@@ -1,9 +1,10 @@
 /** The changes to an analysis that avoid a refusal after approval. They read only the job and the refusal's facts. */
 import { compileOutcome } from "../categorical/design.ts";
+import { buildCellDesign, readCellFormula } from "../cells/design.ts";
 import type { Facts, Finding, JobKeys } from "../contract/finding.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { findColumn } from "../formula/columns.ts";
+import { findColumn, SITE } from "../formula/columns.ts";
 import { designOfTerms } from "../formula/design.ts";
 import { findLevel } from "../formula/factors.ts";
 import { parseFormula } from "../formula/parse.ts";
@@ -83,6 +84,20 @@ export const excludeZeroTimes: Remedy = (_, { formula = "", where = [] }) => {
 	const { value } =
 		response.args.find(({ name }) => name === "time") ?? response.args.find(({ name }) => !name)!;
 	return { where: [where, `I(${textOf(value)} > 0)`].flat() };
+};
+
+export const excludeNegativePersonTime: Remedy = ({ personTime }, { where = [] }) => ({
+	where: [where, `I(${personTime} >= 0)`].flat(),
+});
+
+/** Adjusts for the strata of a two-by-two table in a logistic model, whose sums do not count each cell's outcomes. */
+export const adjustForStrata: Remedy = (_, spec, setting) => {
+	const parts = readCellFormula(spec.formula ?? "", "");
+	const terms = buildCellDesign(parts, setting, {}).factors.map(({ name }) =>
+		name === SITE ? `strata(${SITE})` : name,
+	);
+	const formula = `${textOf(parts.response)} ~ ${terms.join(" + ")}`;
+	return { kind: "glm", family: "binomial", formula };
 };
 
 export const changeTo =

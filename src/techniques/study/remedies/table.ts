@@ -1,11 +1,13 @@
 /** The remedies of every refusal after approval. A test fails if a refusal is missing here. */
 import {
+	adjustForStrata,
 	changeTo,
 	dropAll,
 	dropClusters,
 	dropLast,
 	dropRandom,
 	dropSubject,
+	excludeNegativePersonTime,
 	excludeZeroTimes,
 	forgetReference,
 	joinPeriods,
@@ -66,6 +68,11 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.outcome/fractional": [set({ errors: "robust" })],
 	"study.outcome/out_of_range": [linear],
 	"study.outcome/not_binary": [linear],
+
+	// Rates and two-by-two tables
+	"study.outcome/not_counts": NO_CHANGE,
+	"study.outcome/negative_person_time": [excludeNegativePersonTime],
+	"study.disclosive/small_stratum": [adjustForStrata],
 
 	// Weights. A refusal for lack of them gets the remedy of the analysis that was to give them.
 	"study.disclosive/weights": [overlap, set({ weights: undefined })],

@@ -54,6 +54,10 @@ def analysis_rows(analysis: Answer) -> list[Row]:
         return [row for term in analysis["pooled"] for row in _pooled_rows(term, "ratio" in analysis)]
     if analysis["kind"] == "validation":
         return list(_performance_rows(analysis))
+    if analysis["kind"] == "event_rates":
+        return [row for group in (analysis, *(analysis["groups"] if "by" in analysis else ())) for row in _rate_rows(group)]
+    if analysis["kind"] == "two_by_two":
+        return [row for group in analysis["groups"] for row in _association_rows(group)]
     if analysis["kind"] in ("kaplan_meier", "cumulative_incidence"):
         return curve_rows(analysis, "points", ("time", "atRisk", "events", "censored", *ESTIMATE))
     return [_coefficient_row(one, "ratio" in analysis) for one in analysis.get("coefficients", ())]
@@ -68,6 +72,29 @@ def labeled_curves(analysis: Answer) -> Iterator[tuple[Row, Answer]]:
 
 def curve_rows(analysis: Answer, field: str, keys: Sequence[str]) -> list[Row]:
     return [{**labels, **numbers(point, keys)} for labels, curve in labeled_curves(analysis) for point in curve.get(field, ())]
+
+
+def _measure_rows(group: Answer, counts: Sequence[str], measures: Mapping[str, Answer]) -> list[Row]:
+    place = {"group": group.get("group"), **numbers(group, counts)}
+    return [{**place, "measure": name, **numbers(one, (*ESTIMATE, "statistic", "pValue"))} for name, one in measures.items() if one]
+
+
+def _rate_rows(group: Answer) -> list[Row]:
+    ratio = {**group["ratio"], "pValue": group["pValue"]} if "ratio" in group else {}
+    return _measure_rows(group, ("records", "events", "personTime"), {"rate": group["rate"], "rate ratio": ratio})
+
+
+def _association_rows(group: Answer) -> list[Row]:
+    crude, pooled = group.get("crude", {}), group.get("mantelHaenszel", {})
+    measures = {
+        "risk": {"estimate": number(group["events"]) / number(group["records"])},
+        "risk difference": crude.get("riskDifference", {}),
+        "risk ratio": crude.get("riskRatio", {}),
+        "odds ratio": {**crude.get("oddsRatio", {}), **crude.get("test", {})},
+        "Mantel-Haenszel odds ratio": {**pooled.get("oddsRatio", {}), **pooled.get("test", {})},
+        "homogeneity": pooled.get("homogeneity", {}),
+    }
+    return _measure_rows(group, ("records", "events"), measures)
 
 
 def _omissions(sites: Sequence[Answer]) -> Row:
@@ -111,6 +138,7 @@ def _column_rows(column: Answer, groups: Sequence[Answer]) -> Iterator[Row]:
     test = column.get("test", {})
     comparison = {**numbers(column, ["standardizedDifference"]), "test": test.get("name"), **numbers(test, ["pValue"])}
     comparison |= dict(zip(("pValueLower", "pValueUpper"), test.get("pValueBounds", ())))
+    comparison |= dict(zip(("likelyPValueLower", "likelyPValueUpper"), test.get("likelyPValues", ())))
     for row in _summary_rows(column["overall"]):
         yield {"column": name, "group": None, **row, **comparison}
     for group, summary in zip(groups, column["groups"], strict=True):

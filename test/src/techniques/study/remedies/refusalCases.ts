@@ -288,6 +288,18 @@ const CAUSED: readonly Row[] = [
 		makeClusters(repeat(12, 20), { y: (row, at) => noise(at, 2) * noise(row, 1) + noise(at, 3) }),
 	],
 
+	["outcome/not_counts", { kind: "event_rates", formula: "x ~ arm", personTime: "days" }, undefined],
+	[
+		"outcome/negative_person_time",
+		{ kind: "event_rates", formula: "died ~ arm", personTime: "x - 1" },
+		{ where: ["I(x - 1 >= 0)"] },
+	],
+	[
+		"disclosive/small_stratum",
+		{ kind: "two_by_two", formula: "died ~ arm + strata(I(x < 0.4))" },
+		{ kind: "glm", formula: "died ~ factor(arm) + I(x < 0.4)" },
+	],
+
 	["disclosive/few_censored", aft("x"), { kind: "cox" }, makeTable(90, { died: (row) => Number(row > 3) })],
 	["outcome/zero_times", aft("x"), { where: ["I(days > 0)"] }, makeTable(90, { days: (row) => row % 45 })],
 	["collinear/aft", aft("x + twice"), to("Surv(days, died) ~ x")],

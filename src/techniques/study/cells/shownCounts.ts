@@ -1,0 +1,32 @@
+/** Applies the rules for small cells across a study's analyses to the events of groups. */
+import type { Context } from "../contract/presentation.ts";
+import type { PrintedCounts } from "../contract/printedCounts.ts";
+import { columnsIn } from "../formula/variables.ts";
+import { listModelEvents } from "../presentation/groupCounts.ts";
+import { shownEvents } from "../presentation/smallCells.ts";
+import type { EventGroup, GroupedEvents } from "./counts.ts";
+import { readCellFormula } from "./design.ts";
+
+export function listGroupCounts(result: GroupedEvents<EventGroup>): PrintedCounts {
+	const { by, groups } = result;
+	const counts = groups.map(({ group, records, events }) => ({
+		by,
+		group,
+		records,
+		...(events !== null && { events }),
+	}));
+	return { groups: by === undefined ? [] : counts, events: listModelEvents(result) };
+}
+
+/** Returns which counts of all groups would make a small cell with another analysis's. */
+export function findHiddenCounts(result: GroupedEvents<EventGroup>, context: Context) {
+	const { setting, size, hiddenColumns = [], hiddenMissing = [] } = context;
+	const { response, group } = readCellFormula(result.formula, "");
+	const isHidden = (node: typeof group) =>
+		node !== undefined &&
+		columnsIn(node, setting).some((name) => hiddenColumns.includes(name) || hiddenMissing.includes(name));
+
+	const hidesRecords = size !== undefined || isHidden(group);
+	const hidesEvents = hidesRecords || shownEvents(result, context) === null || isHidden(response);
+	return { hidesRecords, hidesEvents };
+}

@@ -1,0 +1,25 @@
+/** The tidy rows of rates. */
+import type { KindReport, TidyRow } from "../contract/presentation.ts";
+import { eventRows, fieldRows } from "../presentation/commonRows.ts";
+import type { EventRates } from "./eventRates.ts";
+import { showRates } from "./section.ts";
+
+export const eventRatesReport: KindReport<EventRates> = {
+	rows(result, context) {
+		const { groups, all } = showRates(result, context);
+		const ofGroups = groups.flatMap((one): TidyRow[] => {
+			const place = { term: result.by, group: one.group };
+			return [
+				...fieldRows(one, ["records", "events", "personTime"], place),
+				{ quantity: "rate", ...place, ...one.rate },
+				...(one.ratio ? [{ quantity: "rateRatio", ...place, ...one.ratio, pValue: one.pValue ?? null }] : []),
+			];
+		});
+		return [
+			...eventRows(result.eventLevel),
+			...fieldRows({ per: result.per, personTime: all.personTime }, ["per", "personTime"]),
+			{ quantity: "rate", ...all.rate },
+			...(result.by === undefined ? [] : ofGroups),
+		];
+	},
+};

@@ -1,0 +1,96 @@
+/** The table and the methods sentence of rates. */
+import { findHiddenCounts, listGroupCounts } from "../cells/shownCounts.ts";
+import type { AnalysisSpec } from "../contract/kind.ts";
+import type { Context, KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { labelOf, levelLabel } from "../presentation/context.ts";
+import { createEstimateFormat, decimalsOf, fixed, NO_VALUE, pText } from "../presentation/numbers.ts";
+import { cellText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
+import type { EventRates, RateGroup } from "./eventRates.ts";
+import { NO_ESTIMATE } from "./poisson.ts";
+
+type ShownGroup = Omit<RateGroup, "records" | "personTime"> & Record<"records" | "personTime", number | null>;
+
+/** Returns the groups, and all of them together, without what another analysis would make a small cell of. */
+export function showRates(result: EventRates, context: Context): { groups: ShownGroup[]; all: ShownGroup } {
+	const { hidesRecords, hidesEvents } = findHiddenCounts(result, context);
+	const show = (one: RateGroup): ShownGroup => ({
+		...one,
+		...(hidesRecords && { records: null, personTime: null }),
+		...(hidesEvents && { events: null, rate: NO_ESTIMATE }),
+		...(hidesEvents && one.ratio && { ratio: NO_ESTIMATE, pValue: null }),
+	});
+	const { records, events, personTime, rate } = result;
+	return { groups: result.groups.map(show), all: show({ group: "all", records, events, personTime, rate }) };
+}
+
+export const eventRatesCells: SmallCells<EventRates> = {
+	listCounts: listGroupCounts,
+	hideFields(result, context) {
+		const { groups, all } = showRates(result, context);
+		return { groups, personTime: all.personTime, rate: all.rate };
+	},
+};
+
+export const eventRatesPresentation: KindPresentation<AnalysisSpec, EventRates> = {
+	title: () => "Event rates",
+	plainName: () => "rates of events",
+	section(result, context) {
+		const { by, per } = result;
+		const { groups, all } = showRates(result, context);
+		const writeRate = createEstimateFormat(
+			[all, ...groups].map(({ rate }) => rate),
+			false,
+		);
+		const writeRatio = createEstimateFormat(
+			groups.flatMap(({ ratio }) => ratio ?? []),
+			true,
+		);
+		const decimals = decimalsOf(
+			Math.min(...result.groups.map(({ personTime }) => personTime || Infinity)),
+			3,
+		);
+
+		const writeCounts = ({ records, events, personTime, rate }: ShownGroup) => [
+			cellText(records),
+			cellText(events),
+			personTime === null ? HIDDEN : fixed(personTime, decimals),
+			events === null ? HIDDEN : writeRate(rate),
+		];
+		const writeComparison = ({ events, ratio, pValue }: ShownGroup) => {
+			if (ratio === undefined) return ["reference", ""];
+			if (events === null || groups[0]!.events === null) return [HIDDEN, HIDDEN];
+			return [ratio.lower === null ? NO_VALUE : writeRatio(ratio), pText(pValue)];
+		};
+
+		const rate =
+			per === 1
+				? "Rate (95% CI)"
+				: `Rate per ${per.toLocaleString("en-US", { maximumFractionDigits: 6 })} (95% CI)`;
+		const columns = [
+			by === undefined ? "Group" : labelOf(by, context),
+			"Records",
+			"Events",
+			"Person-time",
+			rate,
+		];
+		const rows = [["All", ...writeCounts(all)]];
+		if (by !== undefined) {
+			columns.push("Rate ratio (95% CI)", "p");
+			rows[0]!.push("", "");
+			for (const one of groups)
+				rows.push([levelLabel(by, one.group, context), ...writeCounts(one), ...writeComparison(one)]);
+		}
+		const { personTime } = context.spec as { readonly personTime?: string };
+		return {
+			summary: [`Events and groups: ${result.formula}. The person-time is ${personTime}.`],
+			tables: [{ title: "Rates", columns, rows }],
+			notes: [
+				"The intervals assume that events are independent. If they cluster within records, a quasi-Poisson or negative binomial model gives wider ones.",
+				...hiddenNotes(rows, context),
+			],
+		};
+	},
+	method: ({ by }) =>
+		`estimated rates of events with exact Poisson intervals${by === undefined ? "" : `, and compared the groups of ${by} by rate ratios with exact conditional intervals and tests`}`,
+	statesEvents: true,
+};
