@@ -17,6 +17,7 @@ const SIZE = { kind: "glm", formula: "log(tsize) ~ tgrade + I((age - 50)/10)" };
 const QUASI = { kind: "glm", family: "quasipoisson", formula: "pnodes ~ horTh + age" };
 const THETA = { ...QUASI, family: "negative_binomial" };
 const CROSSED = { kind: "cox", formula: "Surv(time, cens) ~ horTh * tgrade + pnodes" };
+const GRADES = { kind: "ordinal", formula: "tgrade ~ horTh * age", order: ["I", "II", "III"] };
 const GAMMA = { kind: "glm", family: "gamma", link: "inverse", formula: "tsize ~ horTh + age" };
 const LEVELS = { kind: "multinomial", formula: "tgrade ~ age + tsize" };
 const HAZARDS = { kind: "cox", formula: "Surv(time, cens) ~ horTh + ns(age, 3) + strata(tgrade)" };
@@ -74,7 +75,8 @@ const ANALYSES = [
 	{ kind: "cox", name: "stratified", formula: "Surv(time, cens) ~ horTh + age + strata(tgrade, site())" },
 	{ kind: "glm", name: "squares", formula: "tsize ~ horTh * age + tgrade" },
 	{ kind: "multinomial", name: "unordered", formula: "tgrade ~ horTh + age" },
-	{ kind: "ordinal", name: "grades", formula: "tgrade ~ horTh * age", order: ["I", "II", "III"] },
+	{ ...GRADES, name: "grades" },
+	...listWithout(GRADES, ["horTh - horTh:age", "age - horTh:age", "horTh:age"]),
 	{ kind: "glm", name: "robust", formula: "cens ~ tgrade + age", errors: "robust" },
 ];
 

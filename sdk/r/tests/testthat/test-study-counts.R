@@ -11,8 +11,8 @@ expect_row <- function(result, group, measure, test, columns = c("estimate", "co
 
 test_that("the analyses have the keys of a job file", {
   rates <- event_rates_analysis(cens ~ tgrade, ~ time / 365.25, per = 100, name = "rates")
-  expect_mapequal(rates, plain_analysis(job$spec$analyses[[1]]))
-  expect_mapequal(two_by_two_analysis(cens ~ horTh + survival::strata(tgrade), name = "table"), plain_analysis(job$spec$analyses[[2]]))
+  expect_mapequal(rates, unclass(job$spec$analyses[[1]]))
+  expect_mapequal(two_by_two_analysis(cens ~ horTh + survival::strata(tgrade), name = "table"), unclass(job$spec$analyses[[2]]))
   expect_error(event_rates_analysis(cens ~ tgrade, g$time), "`person_time` must be a column", class = "job.invalid")
   expect_error(event_rates_analysis(cens ~ tgrade), "`person_time` must be a column", class = "job.invalid")
 })

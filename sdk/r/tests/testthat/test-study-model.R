@@ -212,6 +212,7 @@ test_that("car::Anova() agrees", {
   expect_same_tests("gamma", glm(tsize ~ horTh + age, Gamma, g, epsilon = 1e-14))
   expect_same_tests("gamma", glm(tsize ~ horTh + age, Gamma, g, epsilon = 1e-14), test.statistic = "F")
   expect_same_tests("levels", nnet::multinom(tgrade ~ age + tsize, g, trace = FALSE, reltol = 1e-14))
+  expect_same_tests("grades", MASS::polr(tgrade ~ horTh * age, g, Hess = TRUE, control = list(reltol = 1e-15)))
   for (type in 2:3) expect_same_tests("squares", lm(tsize ~ horTh * age + tgrade, g), type = type)
 
   hazards <- function(terms) survival::coxph(reformulate(c(terms, "strata(site)"), "Surv(time, cens)"), g)$loglik[2]

@@ -11,7 +11,7 @@ import type { Design, DesignOptions } from "../formula/types.ts";
 import { variableOf } from "../formula/variables.ts";
 import { summedModel } from "../summedSets.ts";
 
-export interface CellFormula {
+interface CellFormula {
 	readonly response: Syntax;
 	/** Absent if the right side has only strata, or is 1. */
 	readonly group: Syntax | undefined;
