@@ -49,7 +49,7 @@ function listKeys(schema: unknown, path = ""): string[] {
 
 /** The keys of a survival model, those of the label that they become in a schema, those of a proposed training, and the mark of an evaluation of boosted splines. */
 const FEATURE_KEY =
-	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$/;
+	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$|^recipient$/;
 /** The keys of a study that validates a model. */
 const VALIDATION_KEY =
 	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
@@ -69,6 +69,10 @@ const METHOD_KEYS = [
 	"analyses.distribution",
 	"analyses.splitAt",
 	"analyses.splitTerms",
+	"analyses.per",
+	"analyses.personTime",
+	"analyses.revealTimes",
+	"analyses.ties",
 	"analyses.crude",
 	"analyses.levelCounts",
 	"analyses.subgroups",

@@ -60,7 +60,7 @@ export type Expression =
 /** Score tests that effects do not change with time, as R's `cox.zph` computes them. */
 export interface ProportionalHazards {
 	/** The function of time with which the effects might change. */
-	readonly transform: "identity" | "log";
+	readonly transform: "identity" | "log" | "km";
 	readonly terms: readonly TermTest[];
 	/** Absent if the event times cannot tell all terms' changes apart. */
 	readonly global?: HypothesisTest;

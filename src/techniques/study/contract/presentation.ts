@@ -21,6 +21,7 @@ export interface Context extends Rules, ClusterUse {
 		readonly reference?: Readonly<Record<string, string | number | boolean>>;
 		readonly offset?: string;
 		readonly step?: number;
+		readonly ties?: string;
 		readonly horizon?: number;
 		readonly stabilized?: boolean;
 	};

@@ -55,6 +55,8 @@ const FIRST_REVISIONS = {
 	groupsPrivateTimes: 5,
 	/** The answer of a Cox model has a baseline hazard, with which it predicts risks. */
 	estimatesBaselineHazard: 5,
+	/** A Cox model has the score test beside the other two. */
+	testsScore: 5,
 	/** A linear model with random intercepts takes the sums of one with random slopes. */
 	searchesComponents: 5,
 	/** Kaplan-Meier curves with `times` have the differences and ratios of their groups' risks. */

@@ -1,4 +1,4 @@
-/** What the keys `times`, `competing` and `splitAt` add to a Cox model's disclosure statement and to its local trial. */
+/** What the keys `times`, `competing`, `splitAt` and the transform `km` add to a Cox model's disclosure statement and to its local trial. */
 import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { nameLevel } from "../released/trialNames.ts";
@@ -9,7 +9,7 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
 export function describeAddedSums(
-	{ times, competing, splitAt }: CoxSpec,
+	{ times, competing, splitAt, proportionalHazardsTest }: CoxSpec,
 	{ smallestCell }: StudySetting,
 ): string[] {
 	const ofTimes = [
@@ -24,13 +24,22 @@ export function describeAddedSums(
 		"for each period of `splitAt`, the number of records or persons with an event, even a small one that stops the fit",
 		"the counts, means, variances and sums of the terms that change, separately for those who reach each period, and so for those who leave in it (among whom one record may have a level)",
 	];
-	return [...(times ? ofTimes : []), ...(competing ? ofCompeting : []), ...(splitAt ? ofPeriods : [])];
+	const ofCurve = [
+		"for the transform km, the time of every single event and the number at risk then (anyone who knows a person's time may learn that it ended in an event), and the sums that test proportional hazards, weighted by the Kaplan-Meier estimate in place of the time",
+	];
+	return [
+		...(times ? ofTimes : []),
+		...(competing ? ofCompeting : []),
+		...(splitAt ? ofPeriods : []),
+		...(proportionalHazardsTest === "km" ? ofCurve : []),
+	];
 }
 
 /** @param sets those of the model without these keys, with the complete records first */
 export function addSets(sets: readonly Summed[], spec: CoxSpec, setting: StudySetting): Summed[] {
 	const { times = [], splitAt = [], competing, horizon } = spec;
-	const [whole, ...others] = sets as [Summed, ...Summed[]];
+	const listing = spec.proportionalHazardsTest === "km" ? sets.map(withListedTimes) : sets;
+	const [whole, ...others] = listing as [Summed, ...Summed[]];
 	// A sum up to a time differs from one up to a nearby time as two horizons do.
 	const upTo = [...times, ...splitAt]
 		.filter((time) => time !== horizon)
@@ -41,6 +50,14 @@ export function addSets(sets: readonly Summed[], spec: CoxSpec, setting: StudySe
 		...upTo,
 		...splitAt.map((time) => keepFollowed(whole, time)),
 	];
+}
+
+/** The first quantity is the time. */
+function withListedTimes(set: Summed): Summed {
+	return {
+		...set,
+		quantities: set.quantities.with(0, { ...set.quantities[0]!, listed: { step: undefined } }),
+	};
 }
 
 function addCauses(set: Summed, { column, levels, values }: CompetingEvents): Summed {

@@ -137,9 +137,11 @@ function listBaselineSums(spec: CoxSpec, setting: StudySetting): string[] {
 }
 
 /** The sums of survival/adaptiveBaseline.ts. */
-function adaptiveReveals({ formula }: CoxSpec, { smallestCell }: StudySetting): string[] {
+function adaptiveReveals({ formula, revealTimes }: CoxSpec, { smallestCell }: StudySetting): string[] {
 	return [
-		`to choose the intervals, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum each bin's events and the numbers at risk at its ends (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
+		revealTimes
+			? "for every single event, its stratum and its time, exactly or within one of up to 400 bins, and by stratum the numbers at risk at the ends of that bin (anyone who knows a person's time may learn that it ended in an event)"
+			: `to choose the intervals, the numbers of events in bins of time, which are quartered only while they hold at least ${2 * smallestCell} events, and by stratum each bin's events and the numbers at risk at its ends (these counts can be 1, and a time that ${2 * smallestCell} events share is revealed exactly)`,
 		"for each interval, the events' weight and the number of persons with one, even a small number that makes the intervals longer or stops the fit",
 		`at every step, the risk-weighted sum of every term over those at risk in each interval (at least ${smallestCell} records or persons have an event in it, or are at risk in a stratum's only interval, but the sums can single out one with a rare level and reveal its values)`,
 		...(usesSite(formula)

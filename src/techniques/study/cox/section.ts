@@ -119,13 +119,14 @@ function coxText(fit: CoxFit, context: Context): string {
 		: "on grouped times, with one baseline";
 	if (method === "piecewise_exponential")
 		return `the proportional hazards model ${formula} ${model} for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
+	const ties = `${context.spec.ties === "breslow" ? "Breslow" : "Efron"}'s method for ties`;
 	if (intervals !== undefined)
-		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval`;
+		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval${context.spec.ties ? `, using ${ties}` : ""}`;
 	const baseline =
 		method === "stratified"
 			? `stratified by ${clusterStrata ? countedText(clusterStrata) : "organization"}`
 			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
 	if (fit.competing)
-		return `the Fine-Gray model ${formula} with ${listText([...fit.competing])} as competing, ${baseline}${horizonText(context)}, with Kaplan-Meier weights for censoring within each stratum (treated as known), using Efron's method for ties`;
-	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using Efron's method for ties`;
+		return `the Fine-Gray model ${formula} with ${listText([...fit.competing])} as competing, ${baseline}${horizonText(context)}, with Kaplan-Meier weights for censoring within each stratum (treated as known), using ${ties}`;
+	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using ${ties}`;
 }

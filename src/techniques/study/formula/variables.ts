@@ -1,8 +1,8 @@
 /** Compiles the variables of a formula into numbers and factors. */
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { readBranches } from "./branches.ts";
-import { findColumn, groupingOf, MAX_LEVELS } from "./columns.ts";
+import { describeChoice, MISSING, readBranches } from "./branches.ts";
+import { findColumn, formsGroups, groupingOf, MAX_LEVELS } from "./columns.ts";
 import { compileCut } from "./cut.ts";
 import { expressionOf } from "./expressions.ts";
 import { describeCode, type Factor, mergeLevels, withLevels, withReference } from "./factors.ts";
@@ -81,10 +81,33 @@ export function factorOf(node: Syntax, setting: StudySetting): Factor {
 	if (isFactor(node, setting) && node.kind === "call") return compileRecoding(node, setting);
 	const compiled = numberOrLogical(node, setting);
 	if ("levels" in compiled) return compiled;
+	if (isChoice(node)) return groupIntegers(node, compiled);
 	throw invalid(
 		node,
-		"A factor needs a column or a comparison. Group the values with cut(), or put the calculation in a derived column.",
+		"This calculation cannot be used as a factor, because its possible values are not known in advance. Group the values with cut(), or put the calculation in a derived column.",
 	);
+}
+
+/** Whether a call only chooses among columns and integers, as `pmin(children, 2)` does, and so creates no fractions. */
+function isChoice(node: Syntax): boolean {
+	const isPlain = (part: Syntax) =>
+		part.kind === "name" || (part.kind === "number" && !(Math.abs(part.value % 1) > 0)) || isChoice(part);
+	if (isCall(node, "pmin", "pmax")) return node.args.every(({ value }) => isPlain(value));
+	return isCall(node, ...BRANCH_FUNCTIONS) && readBranches(node).results.every(isPlain);
+}
+
+/** As for a column, the levels are the integers within the bounds, and any other value is missing. */
+function groupIntegers(node: Syntax, { bounds, values, expression }: Described): Factor {
+	const column = { name: textOf(node), kind: "number", bounds } as const;
+	if (!formsGroups(column))
+		throw invalid(node, `${column.name} can have more than ${MAX_LEVELS} values. Group them with cut().`);
+	const grouping = groupingOf(column);
+	const conditions = grouping.levels.map((level) => ({ call: "==", of: [expression, Number(level)] }));
+	return {
+		...grouping,
+		values: (table) => grouping.values({ ...table, values: () => values(table) }),
+		code: describeChoice(conditions, [...conditions.keys(), MISSING], false),
+	};
 }
 
 function compileRecoding(call: SyntaxOf<"call">, setting: StudySetting): Factor {

@@ -36,6 +36,8 @@ const NEWER_KEYS = [
 	"competing",
 	"splitAt",
 	"splitTerms",
+	"revealTimes",
+	"ties",
 	"crude",
 	"levelCounts",
 	"subgroups",
@@ -50,6 +52,7 @@ export function hasNewerKind({ analyses, predictions }: StudyJob): boolean {
 function isNewer(spec: StudyJob["analyses"][number]): boolean {
 	if (!KINDS_OF_0_4.includes(spec.kind) || hasNewerRandomTerms(spec)) return true;
 	if (spec.kind === "cox" && "times" in spec && spec.times !== undefined) return true;
+	if ("proportionalHazardsTest" in spec && spec.proportionalHazardsTest === "km") return true;
 	if ("family" in spec && hasScale(spec.family)) return true;
 	return Object.entries(spec).some(([key, value]) => value !== undefined && NEWER_KEYS.includes(key));
 }

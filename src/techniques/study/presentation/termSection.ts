@@ -13,7 +13,7 @@ import { hidesDegrees } from "./sizes.ts";
 
 type Described = ModelTerms & Partial<Pick<CoxFit, "proportionalHazards" | "errors">>;
 
-const TIMES = { identity: "time", log: "the logarithm of time" };
+const TIMES = { identity: "time", log: "the logarithm of time", km: "the Kaplan-Meier estimate" };
 const PLACEMENTS = {
 	formula: "",
 	quantiles: " The interior knots are round numbers near the pooled quantiles.",

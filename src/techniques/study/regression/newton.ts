@@ -81,6 +81,8 @@ export interface Solution extends Point {
 	readonly logLikelihood: number;
 	/** An estimate of the numerical error of `beta`, in the whitened coordinates. */
 	readonly error: number;
+	/** Rao's score statistic for the start, if Newton's method took steps from there. */
+	readonly startScore?: number;
 }
 
 export interface Evaluation {
@@ -136,6 +138,7 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 	const solved = problem.mayEndAtOnce && solveAtOnce(problem, here);
 	if (solved) return solved;
 
+	const startScore = here.decrement * here.decrement;
 	let size = problem.size;
 	let sums = 0;
 	function* evaluateAt(share: number): Steps<ExactSum, Evaluation> {
@@ -150,7 +153,13 @@ export function* newton(problem: NewtonProblem): Steps<ExactSum, Solution> {
 		const isSlow = here.decrement >= 0.3 * previous;
 		const error = errorIfConverged(problem, beta, here, isSlow);
 		if (error !== undefined)
-			return { beta: moved(beta, here.step, 1), basis: here.basis, logLikelihood: here.logLikelihood, error };
+			return {
+				beta: moved(beta, here.step, 1),
+				basis: here.basis,
+				logLikelihood: here.logLikelihood,
+				error,
+				startScore,
+			};
 		// Under separation the likelihood levels off, while the steps stay long and their information vanishes.
 		const shift = shiftOf(here.step);
 		if (isSlow && here.decrement < 3e-3 && shift * Math.sqrt(problem.mass) > 30 * here.decrement)

@@ -6,7 +6,14 @@ import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { type Baselines, cached } from "./baselines.ts";
 import { commonRisks, eventWeights } from "./commonBaseline.ts";
-import { chooseIntervals, type Intervals, intervalsLength, MAX_INTERVALS, type Place } from "./intervals.ts";
+import {
+	chooseIntervals,
+	type IntervalKeys,
+	type Intervals,
+	intervalsLength,
+	MAX_INTERVALS,
+	type Place,
+} from "./intervals.ts";
 import { riskSetsOf } from "./riskSets.ts";
 
 /** With fewer to a stratum, real tables gave deviations from `coxph` of up to 0.9 standard errors. */
@@ -22,8 +29,13 @@ export function adaptiveLength(strata: number, terms: number): number {
  * @param end the latest possible time
  * @throws AlthingError as {@link chooseIntervals}
  */
-export function* adaptiveBaseline(pool: Guarded, end: number, events: number): Steps<ExactSum, Baselines> {
-	const intervals = yield* chooseIntervals(pool, end, events);
+export function* adaptiveBaseline(
+	pool: Guarded,
+	end: number,
+	events: number,
+	keys: IntervalKeys,
+): Steps<ExactSum, Baselines> {
+	const intervals = yield* chooseIntervals(pool, end, events, keys);
 	const { strataStarts, sizes } = intervals;
 	const center = Float64Array.from([...pool.terms, pool.offset], ({ mean }) => mean);
 	const setsOf = cached((table) => {

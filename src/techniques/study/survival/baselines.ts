@@ -53,3 +53,19 @@ export function ownBaselines(pool: Guarded): Baselines {
 	});
 	return { warnings: [], at };
 }
+
+/** Breslow's (1974) method for ties is Efron's for a single event that has the weight of all tied ones. */
+export function withBreslowTies({ inMemory, streamed, totals }: LocalRisks): LocalRisks {
+	const join = (own: CellTotals) => ({ ...own, events: own.events.map((count) => Math.min(count, 1)) });
+	return {
+		inMemory(table) {
+			const [risks, own] = inMemory(table);
+			return [risks, join(own)];
+		},
+		*streamed() {
+			const risks = yield* streamed();
+			return { ...risks, totals: join(risks.totals) };
+		},
+		...(totals && { totals: join(totals) }),
+	};
+}

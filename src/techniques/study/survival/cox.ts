@@ -32,14 +32,15 @@ import {
 	tryIntervals,
 } from "./baselineHazard.ts";
 import type { BaselinePlan } from "./baselineIntervals.ts";
-import { type Baselines, type LocalRisks, ownBaselines } from "./baselines.ts";
+import { type Baselines, type LocalRisks, ownBaselines, withBreslowTies } from "./baselines.ts";
 import { countAdditions, countFurther, guardAdditions } from "./coxAdditions.ts";
-import { type CoxModel, coxModelOf } from "./coxModel.ts";
+import { type CoxModel, coxModelOf, findEnd } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
 import { subdistributionBaselines } from "./fineGray.ts";
 import { addTimes, countTimedWords, MAX_TIMED_SUMS } from "./hazardsAtTimes.ts";
 import { hazardsTestLength, MAX_HAZARDS_TEST_SUMS, testHazards } from "./proportionalHazards.ts";
+import { RISK_BEFORE_SUMS, TIME_PARTS } from "./riskBefore.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { censored } from "./timeGrid.ts";
 
@@ -63,7 +64,10 @@ export function exactCox(
 	const readsGrid = predicts && setting.behaviors.estimatesBaselineHazard;
 	const { design, common } = model;
 	const p = design.terms.length;
-	const testSums = spec.proportionalHazardsTest ? MAX_HAZARDS_TEST_SUMS : 0;
+	const isAgainstRisk = spec.proportionalHazardsTest === "km";
+	const testSums = spec.proportionalHazardsTest
+		? MAX_HAZARDS_TEST_SUMS + RISK_BEFORE_SUMS * Number(isAgainstRisk)
+		: 0;
 	return {
 		maxSums:
 			MAX_GUARD_SUMS +
@@ -79,6 +83,7 @@ export function exactCox(
 				spec.times ? countTimedWords(design, spec.times.length) : 0,
 				newtonLength(p),
 				testSums && hazardsTestLength(p),
+				isAgainstRisk ? TIME_PARTS : 0,
 				common?.maxLength ?? 0,
 				2 * (SUMMARY_VALUES + packedLength(p)),
 			) + (plan ? countBaselineWords(plan) : 0),
@@ -155,8 +160,9 @@ function* stepsOf(
 		: result;
 	if (!spec.proportionalHazardsTest) return timed;
 
-	const transform = spec.proportionalHazardsTest === "log" ? "log" : "identity";
-	const test = yield* testHazards({ ...fit, solution, risks: yield* risksAt(fit, solution) }, transform);
+	const transform = spec.proportionalHazardsTest === true ? "identity" : spec.proportionalHazardsTest;
+	const risks = yield* risksAt(fit, solution);
+	const test = yield* testHazards({ ...fit, solution, risks, end: findEnd(design, spec.horizon) }, transform);
 	return { ...timed, ...test, warnings: [...timed.warnings, ...test.warnings] };
 }
 
@@ -175,9 +181,10 @@ interface Fitting {
 	readonly events: number;
 }
 
-function* risksAt({ baselines }: Fitting, point: Point, isFinal = false): Steps<ExactSum, LocalRisks> {
-	const risks = baselines.at(point, isFinal);
-	return "inMemory" in risks ? risks : yield* risks;
+function* risksAt({ model, baselines }: Fitting, point: Point, isFinal = false): Steps<ExactSum, LocalRisks> {
+	const started = baselines.at(point, isFinal);
+	const risks = "inMemory" in started ? started : yield* started;
+	return model.spec.ties === "breslow" ? withBreslowTies(risks) : risks;
 }
 
 /** The magnitude of the log partial likelihood: each event adds about the logarithm of its risk set's size. */

@@ -10,7 +10,7 @@ import { countByPeriod, namePeriods, type Split } from "./splitFollowUp.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
-export const EXACT_KEYS = ["times", "competing", "splitAt", "splitTerms"] as const;
+export const EXACT_KEYS = ["times", "competing", "splitAt", "splitTerms", "revealTimes", "ties"] as const;
 
 /** The parts of a `CoxModel` that the guards read. It has at most one of `split` and `competing`. */
 interface Additions {
@@ -32,6 +32,7 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 		"`proportionalHazardsTest`": Boolean(spec.proportionalHazardsTest),
 		"`baseline: common`": spec.baseline === "common",
 		"`errors: model`": spec.errors === "model",
+		"`ties: breslow`": spec.ties === "breslow",
 		"cluster()": design.errorClusters !== undefined,
 		"Surv(start, stop, event)": design.start !== undefined,
 	};
@@ -41,7 +42,7 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 			throw refuseJob(`\`${key}\` cannot be combined with ${other}. Remove one of the two.`);
 	};
 	const always = ["`impute`", "`step`"] as const;
-	refuseBeside("times", [...always, "`weights`", "`ridge`", "cluster()"]);
+	refuseBeside("times", [...always, "`weights`", "`ridge`", "`ties: breslow`", "cluster()"]);
 	refuseBeside("splitAt", [...always, "`times`", "`proportionalHazardsTest`"]);
 	refuseBeside("competing", [...always, "`times`", "`splitAt`", "`proportionalHazardsTest`"]);
 	refuseBeside("competing", ["`baseline: common`", "`errors: model`", "Surv(start, stop, event)"]);

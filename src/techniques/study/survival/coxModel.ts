@@ -84,6 +84,13 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 		throw refuseJob(
 			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
 		);
+	if (spec.revealTimes && (spec.baseline !== "common" || spec.step !== undefined))
+		throw refuseJob("`revealTimes` applies only to `baseline: common` without `step`. Remove it.");
+	const end = findEnd(design, spec.horizon);
+	if (spec.proportionalHazardsTest === "km" && !(end > 0 && Number.isFinite(end)))
+		throw refuseJob(
+			`The transform km needs a positive, finite upper bound for ${design.time!.name}. Change the bounds, or set a horizon.`,
+		);
 	checkHorizon(design.time!.bounds, spec.horizon);
 	checkAdditions(spec, design);
 
@@ -93,10 +100,13 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 	return { spec, setting, design: fitted, split, competing, common: commonOf(spec, fitted) };
 }
 
-function commonOf(
-	{ baseline, step, horizon }: CoxSpec,
-	{ time, terms, strata }: Design,
-): CommonBaseline | undefined {
+/** Returns the latest time that a fit can see, which may be infinite. */
+export function findEnd({ time }: Design, horizon: number | undefined): number {
+	return Math.min(time!.bounds[1], horizon ?? Number.POSITIVE_INFINITY);
+}
+
+function commonOf({ baseline, step, horizon, ...keys }: CoxSpec, design: Design): CommonBaseline | undefined {
+	const { time, terms, strata } = design;
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
 		throw refuseJob("`step` applies only to `baseline: common`. Remove it to use the exact times.");
@@ -113,7 +123,7 @@ function commonOf(
 		};
 	}
 
-	const end = Math.min(time!.bounds[1], horizon ?? Number.POSITIVE_INFINITY);
+	const end = findEnd(design, horizon);
 	if (!(end > 0 && Number.isFinite(end)))
 		throw refuseJob(
 			`A common baseline needs a positive, finite upper bound for ${time!.name}. Change the bounds, or set a horizon.`,
@@ -125,6 +135,6 @@ function commonOf(
 	return {
 		maxSums: MAX_INTERVAL_SUMS + 1,
 		maxLength: adaptiveLength(count, p),
-		prepare: (pool, events) => adaptiveBaseline(pool, end, events),
+		prepare: (pool, events) => adaptiveBaseline(pool, end, events, keys),
 	};
 }

@@ -89,9 +89,9 @@ export function coxResult(fitted: Fitted): CoxFit {
 	};
 }
 
-/** Tests that all coefficients are 0. The likelihood ratio test holds only for independent records. */
+/** Tests that all coefficients are 0. The likelihood ratio and score tests hold only for independent records. */
 function testsOf(
-	{ solution, summary, pool }: Fitted,
+	{ model, solution, summary, pool }: Fitted,
 	covariance: Float64Array,
 	hasRatio: boolean,
 ): HypothesisTest[] {
@@ -102,6 +102,9 @@ function testsOf(
 		...(hasRatio ? [chiSquaredTest(TEST_NAMES.likelihoodRatio, ratio, beta.length)] : []),
 		...(precision
 			? [chiSquaredTest(TEST_NAMES.wald, dot(beta, multiplyVector(precision, beta)), beta.length)]
+			: []),
+		...(hasRatio && model.setting.behaviors.testsScore
+			? [chiSquaredTest(TEST_NAMES.score, pool.weight.mean * solution.startScore!, beta.length)]
 			: []),
 	];
 }

@@ -12,6 +12,7 @@ import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { unitsByPart } from "../regression/smallCounts.ts";
 import { type Bin, binAt, eventBins, isBefore, MAX_BIN_SUMS, MAX_BINS } from "./eventBins.ts";
+import type { CoxSpec } from "./survivalKeys.ts";
 
 /** Over all strata, besides one for each stratum with few events. */
 export const MAX_INTERVALS = 100;
@@ -20,6 +21,8 @@ const MAX_ATTEMPTS = 8;
 export const MAX_INTERVAL_SUMS = MAX_BIN_SUMS + 1 + MAX_ATTEMPTS;
 /** A bin's events, and the rows at risk at its two ends. */
 const BIN_COUNTS = 3;
+
+export type IntervalKeys = Pick<CoxSpec, "revealTimes" | "ties">;
 
 /** A time within the intervals. */
 export interface Place {
@@ -58,17 +61,22 @@ export function intervalsLength(strata: number): number {
  * @param end the latest possible time
  * @throws AlthingError `study.disclosive`, and as {@link eventBins}
  */
-export function* chooseIntervals(pool: Guarded, end: number, events: number): Steps<ExactSum, Intervals> {
+export function* chooseIntervals(
+	pool: Guarded,
+	end: number,
+	events: number,
+	{ revealTimes, ties }: IntervalKeys,
+): Steps<ExactSum, Intervals> {
 	const { smallestCell, frameOf } = pool;
 	const strata = Math.max(1, pool.design.strata.length);
 	const wanted = Math.max(smallestCell, events / MAX_INTERVALS);
-	const bins = yield* eventBins(pool, end, events, 2 * wanted);
+	const bins = yield* eventBins(pool, end, events, revealTimes ? 1 : 2 * wanted);
 
 	const length = BIN_COUNTS * strata * bins.length;
 	const local = (table: StudyTable) => binCounts(frameOf(table), bins, length);
 	const counts = yield { name: "numbers at risk", length, span: "counts", local };
 	const steps = Array.from({ length: strata }, (_, stratum) =>
-		bins.map((bin, at) => stepOf(bin, counts.subarray(BIN_COUNTS * (stratum * bins.length + at)))),
+		bins.map((bin, at) => stepOf(bin, counts.subarray(BIN_COUNTS * (stratum * bins.length + at)), ties)),
 	);
 
 	for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
@@ -129,9 +137,14 @@ function binCounts(frame: Frame, bins: readonly Bin[], length: number): Float64A
 	return counts;
 }
 
-/** Spreads a bin's events evenly over a risk set that changes evenly. Tied events leave one by one, as in Efron's method. */
-function stepOf({ isTie }: Bin, [events = 0, before = 0, after = 0]: Float64Array): Step {
+/** Spreads a bin's events evenly over a risk set that changes evenly. In Efron's method, tied events leave one by one. */
+function stepOf(
+	{ isTie }: Bin,
+	[events = 0, before = 0, after = 0]: Float64Array,
+	ties: CoxSpec["ties"],
+): Step {
 	const atRisk = Math.max(before, events, 1);
+	if (isTie && ties === "breslow") return { events, atRisk, hazard: events / atRisk, tiedShare: 1 };
 	const left = isTie ? atRisk - events : after;
 	const drop = atRisk - left;
 	const hazard = events * (drop === 0 ? 1 / atRisk : log1p(drop / (left + 0.5)) / drop);

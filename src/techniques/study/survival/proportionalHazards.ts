@@ -28,6 +28,7 @@ import { quadraticTest } from "../terms/jointTests.ts";
 import type { LocalRisks } from "./baselines.ts";
 import type { CellTotals } from "./efron.ts";
 import { type Risks, riskSetTerms, rowTerms } from "./partialLikelihood.ts";
+import { estimateRiskBefore } from "./riskBefore.ts";
 
 type Transform = ProportionalHazards["transform"];
 
@@ -42,6 +43,8 @@ interface Fitted {
 	/** Its basis makes the information matrix the identity. */
 	readonly solution: Point;
 	readonly risks: LocalRisks;
+	/** The latest possible time. */
+	readonly end: number;
 }
 
 export interface HazardsTest {
@@ -68,7 +71,8 @@ export function* testHazards(fit: Fitted, transform: Transform): Steps<ExactSum,
 	}
 
 	// Standardizing g changes no test, and gives the sums a known size.
-	const apply = transform === "log" ? log : (time: number) => time;
+	const transforms = { log, identity: (time: number) => time };
+	const apply = transform === "km" ? yield* estimateRiskBefore(pool, fit.end) : transforms[transform];
 	const bounds = [transform === "log" ? -10 : 0, apply(pool.design.time!.bounds[1])] as const;
 	const values = (table: StudyTable) => eventTimes(table).map((time) => apply(time));
 	const [moments] = yield* momentsOf(

@@ -112,6 +112,18 @@ export const coxKeys = z
 			.describe(
 				"With `baseline: common`, rounds times up to multiples of this, instead of choosing the intervals from the events. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
 			),
+		revealTimes: z
+			.boolean()
+			.optional()
+			.describe(
+				"With `baseline: common`, reveals every event's time and the numbers at risk then, as a curve does. The fit is then usually closer to that of the pooled records. Only in an exact study.",
+			),
+		ties: z
+			.enum(["efron", "breslow"])
+			.optional()
+			.describe(
+				"The method for tied events. The default is `efron`, as in R. `breslow` is the default of SAS and Stata. Only in an exact study.",
+			),
 		horizon,
 		times: listTimes(MAX_RISK_TIMES).describe(
 			"The times at which `standardize` reports risks, and at which R and Python predict survival with intervals. Only in an exact study.",
@@ -134,14 +146,14 @@ export const coxKeys = z
 			.optional()
 			.describe("The terms of the formula whose hazard ratios change at `splitAt`. By default, all do."),
 		proportionalHazardsTest: z
-			.literal([true, false, "identity", "log"], {
-				error: "must be true, false, identity or log (R's km and rank would reveal every event's time)",
+			.literal([true, false, "identity", "log", "km"], {
+				error: "must be true, false, identity, log or km",
 			})
 			.optional()
 			.describe(
-				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. `true` means `identity`, a change in proportion to the time, and `log` one in proportion to its logarithm.",
+				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. `true` means `identity`, a change in proportion to the time, and `log` one in proportion to its logarithm. `km` is R's default, and reveals every event's time, as a curve does.",
 			),
 	})
-	.describe("Hazard ratios from Cox's model, with Efron's method for ties.");
+	.describe("Hazard ratios from Cox's model.");
 
 export type CoxSpec = z.infer<typeof coxKeys>;

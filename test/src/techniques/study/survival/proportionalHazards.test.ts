@@ -11,7 +11,9 @@ const TESTED = { proportionalHazardsTest: true };
 function expectAsCoxZph({ proportionalHazards }: CoxFit, name: string): void {
 	const { transform, terms, global } = proportionalHazards!;
 	const statistics = [...terms.map(({ test }) => test), global].map((test) => test!.statistic);
-	expect(statistics).toEqual(inR.fits[name]![transform].map((value) => expect.closeTo(value, 4)));
+	expect(statistics).toEqual(
+		inR.fits[name]![transform as "identity" | "log"].map((value) => expect.closeTo(value, 4)),
+	);
 }
 
 describe("the test of proportional hazards", () => {
@@ -64,7 +66,7 @@ describe("the test of proportional hazards", () => {
 
 	test("is refused where it is not exact, and is disclosed", () => {
 		const table = tableOf("lung");
-		expect(() => fitOf(table, LUNG, { proportionalHazardsTest: "km" })).toThrow("every event's time");
+		expect(() => fitOf(table, LUNG, { proportionalHazardsTest: "rank" })).toThrow("identity, log or km");
 		expect(() => fitOf(table, LUNG, { ...TESTED, ridge: 1 })).toThrow("no `ridge`");
 		expect(() => fitOf(table, LUNG, { ...TESTED, baseline: "common", step: 300 })).toThrow("own baseline");
 
