@@ -106,7 +106,7 @@ analyses <- list(
   },
   # Gamma model with log link for the murder rate in counties with a murder in 1996, with variance inflation factors
   a20 = function(d = readTable("countymurders")) {
-    f <- glm(murdrate ~ percblack + perc2029 + log(density) + log(rpcpersinc), Gamma("log"), subset(d, year == 1996 & murders > 0))
+    f <- glm(murdrate ~ percblack + perc2029 + log(density) + log(rpcpersinc), Gamma("log"), subset(d, year == 1996 & murders > 0), maxit = 200)
     list(f, car::vif(f))
   },
   # Table 1 by country: mean age with ANOVA, and counts with chi-squared tests
@@ -140,7 +140,12 @@ analyses <- list(
   },
   # Standardized risk difference of 'Too Little' by degree
   a27 = function(d = readTable("WVS")) {
-    marginaleffects::avg_comparisons(glm(y ~ gender + religion + degree + country + age, binomial, transform(d, y = as.integer(poverty == "Too Little"))), variables = "degree")
+    # This is marginaleffects::avg_comparisons(f, variables = "degree"), which Debian lacks: the delta method.
+    f <- glm(y ~ gender + religion + degree + country + age, binomial, transform(d, y = as.integer(poverty == "Too Little")))
+    at <- lapply(c("yes", "no"), function(level) model.matrix(formula(f)[-2], transform(d, degree = factor(level, levels(degree)))))
+    difference <- function(b) mean(plogis(at[[1]] %*% b) - plogis(at[[2]] %*% b))
+    slope <- numDeriv::grad(difference, coef(f))
+    transform(data.frame(estimate = difference(coef(f)), error = sqrt(c(slope %*% vcov(f) %*% slope))), p = 2 * pnorm(-abs(estimate / error)))
   },
   # Prevalence ratios of 'Too Much' by modified Poisson regression, with Norway and Sweden merged
   a28 = function(d = readTable("WVS")) {
