@@ -25,7 +25,7 @@ export function usesSite(formula: string): boolean {
 
 /** The sum of regression/dispersion.ts. */
 export function describeDispersionSum({ smallestCell }: StudySetting): string {
-	return `the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme count can dominate (it is not summed with fewer than ${smallestCell} residual degrees of freedom)`;
+	return `the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme count can dominate; with the deviance and the likelihood, it can give the largest count (it is not summed with fewer than ${smallestCell} residual degrees of freedom)`;
 }
 
 /** The further sums of a family that estimates its dispersion or theta: regression/estimation.ts and theta.ts. */
