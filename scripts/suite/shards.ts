@@ -251,7 +251,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "audits",
-		minutes: 9.5,
+		minutes: 10.5,
 		tests: ["{adversary,conformance,replay}/**", "daemon/replay{Audit,Generated}"],
 		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated,replay}"],
 		script: "mistakes",

@@ -1,5 +1,5 @@
 /**
- * A participant adds false values to one sum of a validation. That may spoil the result, as the disclosure statement says.
+ * A participant adds false values to one sum of a study or a validation. That may spoil the result, as the disclosure statement says.
  * The others must still reach a typed error or an answer that they can show, within the bounds of the job's plan.
  */
 import { afterAll, expect, test } from "vitest";
@@ -72,6 +72,32 @@ const studies = Object.entries({ exact: EXACT, private: NOISED }).flatMap(([form
 		] as const;
 	}),
 );
+const COUNTS = "days ~ smoker";
+const SURVIVAL = "Surv(days, died) ~ age + smoker";
+const ANALYSES: Readonly<Record<string, Mapping>> = {
+	"rank tests": { kind: "table_one", by: "arm", columns: ["age", "died"], skewed: ["age"], fisher: ["died"] },
+	"negative binomial model": { kind: "glm", family: "negative_binomial", formula: COUNTS },
+	"quasi-Poisson model": { kind: "glm", family: "quasipoisson", formula: COUNTS },
+	"gamma model": { kind: "glm", family: "gamma", formula: "I(days + 1) ~ age" },
+	"ordinal model": { kind: "ordinal", formula: "arm ~ age + smoker", order: ["control", "low", "high"] },
+	"multinomial model": { kind: "multinomial", formula: "arm ~ age + smoker" },
+	"standardized risks": { kind: "glm", formula: "died ~ age + smoker", standardize: "smoker" },
+	"standardized survival": { kind: "cox", formula: SURVIVAL, standardize: "smoker", times: [900, 1800] },
+	"Fine-Gray model": { kind: "cox", formula: "Surv(days, arm == 'high') ~ age", competing: ["low"] },
+	"split follow-up": { kind: "cox", formula: SURVIVAL, splitAt: [1800] },
+	subgroups: { kind: "glm", formula: "died ~ smoker + age", subgroups: { effect: "smoker", by: ["arm"] } },
+	"merged levels": { kind: "glm", formula: "age ~ cut(days, c(-1, 1800, 3600, 3650))", smallLevels: "merge" },
+	"Weibull model": { kind: "aft", formula: "Surv(days + 1, died) ~ age" },
+	"estimating equations of persons": { kind: "glm", formula: "died ~ age", correlation: "exchangeable" },
+	"random slopes of persons": { kind: "glm", formula: "age ~ change + (change | id)" },
+};
+const analyses = Object.entries(ANALYSES).map(([name, analysis]) => {
+	const shape = { hasPersons: name.endsWith("of persons") };
+	return [
+		`exact ${name}`,
+		buildJob({ technique: "study", privacy: EXACT, analyses: [analysis] }, shape),
+	] as const;
+});
 const trainings = Object.entries(LABELS).map(([name, [data, shape]]) => {
 	const keys = { data: { features: ["age"], ...data }, privacy: EXACT, leaveSitesOut: true };
 	return [
@@ -95,7 +121,7 @@ function chooseLies(turn: number): [string, Lie][] {
 	return IS_FULL ? all : [all[turn % all.length]!];
 }
 
-test.for([...studies, ...trainings].map(([name, job], index) => ({ name, job, index })))(
+test.for([...studies, ...trainings, ...analyses].map(([name, job], index) => ({ name, job, index })))(
 	"$name survives false totals",
 	{ tags: "slow", timeout: 900_000 },
 	async ({ job, index }) => {

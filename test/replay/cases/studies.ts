@@ -1,5 +1,6 @@
 /** Studies, per record and per person. A regression takes over 30 rounds, so the cases that have one are slow. */
 import { type Case, type CaseOptions, type JobFile, jobCase, merged } from "./case.ts";
+import { exactStudyCases } from "./exactStudies.ts";
 import { DIVIDING, job, personCase, TWO_SITES, twice, WHOLE_COHORT } from "./persons/common.ts";
 import { clinic } from "./tables.ts";
 
@@ -69,6 +70,7 @@ export const studyCases: readonly Case[] = [
 		"exact",
 		job("study", { privacy: { mechanism: "none" }, analyses: [SMALL_TABLE, FIXED_CURVES] }),
 	),
+	...exactStudyCases,
 	personCase("study, counts", perPerson(SMALL_TABLE, FIXED_CURVES)),
 	personCase(
 		"study, one row each",

@@ -1,9 +1,9 @@
 /** The analysis `model_performance`, for each task and each source of predictions, with and without noise. */
 import type { ParamsOf } from "../../../node/rpc/methods/index.ts";
-import { moveToNextNode } from "../harness/neighbours.ts";
 import { type Case, type CaseOptions, caseOf, type JobFile, jobCase, merged } from "./case.ts";
+import { exactCase } from "./exactStudies.ts";
 import { job, personCase, TWO_SITES, twice } from "./persons/common.ts";
-import { clinic, firstUnits, type Tables, withPersons } from "./tables.ts";
+import { clinic, type Tables, withPersons } from "./tables.ts";
 
 const [classes, numbers] = [clinic(), clinic("number")];
 
@@ -86,21 +86,6 @@ const storedModels = [
 		{ rowsPerPerson: 3 },
 	),
 ];
-
-const EXACT_UNITS = 100;
-
-/**
- * Any other record may change the number of an exact validation's sums, as its statement says. A record that moves to
- * another node changes no total, and so must change nothing that leaves.
- */
-function exactCase(name: string, given: Tables, file: JobFile): Case {
-	const tables: Tables = async (node) => ({
-		...firstUnits(await given(node), EXACT_UNITS),
-		registration: { capacity: 2 * EXACT_UNITS },
-	});
-	const pairs: Case["pairs"] = async (table) => [moveToNextNode(table, await tables(1))];
-	return jobCase(name, tables, { ...file, privacy: { mechanism: "none" } }, { pairs });
-}
 
 const exact = [
 	exactCase("validation/exact", classes, study(LOGISTIC, LINEAR, COX, POINTS)),
