@@ -1,6 +1,7 @@
 /** Builds the facts on a model card: provenance, privacy loss, and the limits of the guarantee. */
 
 import { correctionText } from "../../src/audit/disclosureCorrection.ts";
+import { distinctName } from "../../src/audit/memberNames.ts";
 import { stateDisclosure, withExactItem } from "../../src/catalog/disclosureText.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { derivationFacts } from "../../src/data/derivation/derivationText.ts";
@@ -67,7 +68,7 @@ export function cardFacts(
 		(disclosureCorrection && disclosure) ??
 		stateDisclosure(isSingleOrganization ? { ...spec, technique: localTechnique } : spec, {
 			corruption: assumedCorrupt,
-			nameOf: (peer) => peer,
+			nameOf: (peer) => (peer === spec.recipient ? distinctName(coverage?.members ?? [], peer) : peer),
 		});
 	const hasUncoveredFields = exactFields !== undefined && cost.status !== "not_private";
 	const card: ModelCardFacts = {

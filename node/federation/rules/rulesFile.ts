@@ -50,7 +50,7 @@ export const rulesFileSchema = rulesSchema.extend({
 		.boolean()
 		.default(false)
 		.describe(
-			"Lets a federation of two train, and run queries and studies. Each member learns the other's totals: with the whole noise, or exactly in a job without differential privacy. It needs `minimumCohort: 2`, and has no effect from three members on.",
+			"Lets a federation of two train, and run queries and studies. Each member learns the other's totals: with the whole noise, or exactly in a job without differential privacy. It needs `minimumCohort: 2`. From three members on, it applies only to the jobs of a third member without records, and a person must approve each of those.",
 		),
 	basedOnVersion: z
 		.int()

@@ -36,9 +36,9 @@ function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean
 	const { fixedSet, cohortSize, contributors } = traitsOf(spec);
 	if (fixedSet || cohortSize !== undefined || (spec.aggregation.minimumSurvivors ?? PAIR) > PAIR)
 		return false;
-	// The charter must allow two of three. A submitter who selects only two does not get around it.
-	const asked = contributors(listAskedMembers(spec, charter).length);
-	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, asked)) === PAIR;
+	// The charter must allow two of three. A submitter who selects only two does not get around it, and neither does one who
+	// claims to have no records.
+	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, contributors(charter.members.length))) === PAIR;
 }
 
 /** Writes into a new job what its sums withstand under a charter. */

@@ -143,6 +143,7 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		});
 	});
 
+	// Spec: AGR-13
 	it("holds nobody up while it is away, and gets the result from one hospital after the proposal's expiry", async () => {
 		const { all, jobsAt, submit, reach, approve } = await openFederation(3, { autoApproveJobs: false });
 		const job = await submit({ ...STUDY, expires: "1h" });
