@@ -165,7 +165,7 @@ async function readJobs(
 
 /** The rounds were rebuilt from the journal, and lack charges without a recorded execution. */
 async function completeRounds(
-	{ jobId, spec, self, isRecipient }: JobRuntime,
+	{ jobId, spec, self }: JobRuntime,
 	isCompleted: boolean,
 	{ store, data }: LocalParts,
 ): Promise<void> {
@@ -184,7 +184,7 @@ async function completeRounds(
 	const rounds = await history.of(jobId);
 
 	const last = rounds.at(-1);
-	if (isCompleted && promise !== undefined && last !== undefined && !isRecipient) {
+	if (isCompleted && promise !== undefined && last !== undefined) {
 		last.epsilonSpent = await data.budgets.spentBy(spec.data.set, jobId, promise);
 		await history.put(jobId, last);
 		// A vertical job records its first execution rounds after its charge. An epsilon of 0 would understate those.

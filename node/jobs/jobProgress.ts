@@ -37,7 +37,7 @@ import { type JobStates, MISSED } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
 import type { RoundHistory } from "./state/roundHistory.ts";
-import { roundViewOf } from "./status/jobViews.ts";
+import { roundViewOf, withKnownEpsilon } from "./status/jobViews.ts";
 import type { ResultSplits } from "./status/resultSplits.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
@@ -513,8 +513,7 @@ export class JobProgress {
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
 		const epsilonSpent = spending?.epsilon ?? 0;
-		// A recipient has no ledger that could say more than the job's bound, and 0 would read as a guarantee.
-		const view: RoundView = roundViewOf(finished, job.isRecipient ? (promise?.epsilon ?? 0) : epsilonSpent);
+		const view: RoundView = withKnownEpsilon(job, roundViewOf(finished, epsilonSpent));
 
 		// These records share their writes. The journal keeps the release first, and a restart completes the others.
 		await Promise.all([

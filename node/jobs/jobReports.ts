@@ -27,7 +27,14 @@ import {
 import { earlierCharterNotices } from "./status/charterNotices.ts";
 import { awaitedDecisions, jobNow } from "./status/jobNow.ts";
 import { JobPeople } from "./status/jobPeople.ts";
-import { detailOf, detailWithResult, noticesOf, splitRounds, summaryOf } from "./status/jobViews.ts";
+import {
+	detailOf,
+	detailWithResult,
+	noticesOf,
+	splitRounds,
+	summaryOf,
+	withKnownEpsilon,
+} from "./status/jobViews.ts";
 import { describeRefusals } from "./status/linkNotices.ts";
 import { lostFilesOf } from "./status/lostFiles.ts";
 import { describeOmittedRounds } from "./tasks/hardLimit.ts";
@@ -163,7 +170,7 @@ export class JobReports {
 	async #known(job: JobRuntime): Promise<Parameters<typeof detailOf>[1]> {
 		return {
 			hasEnded: this.#parts.states.hasEnded(job.jobId),
-			history: await this.#parts.history.of(job.jobId),
+			history: (await this.#parts.history.of(job.jobId)).map((round) => withKnownEpsilon(job, round)),
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),
 			earlier: this.#shownEarlier(job),
@@ -246,8 +253,13 @@ export class JobReports {
 		return outdatedMembers(spec, charter, this.#options.network).map(({ message }) => message);
 	}
 
-	async rounds({ jobId, spec }: JobRuntime, first: number): ReturnType<JobService["rounds"]> {
-		const rounds = splitRounds(spec, await this.#parts.history.from(jobId, first));
+	async rounds(job: JobRuntime, first: number): ReturnType<JobService["rounds"]> {
+		const { jobId, spec } = job;
+		const stored = await this.#parts.history.from(jobId, first);
+		const rounds = splitRounds(
+			spec,
+			stored.map((round) => withKnownEpsilon(job, round)),
+		);
 		return { ...rounds, ownFigures: traitsOf(spec).localMetrics === true };
 	}
 

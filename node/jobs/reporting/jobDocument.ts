@@ -119,10 +119,10 @@ function techniqueName({ technique, techniqueTitle }: JobDetail): string {
 }
 
 /** A job without coverage ran at one organization, or left no result here. */
-function contributorsOf({ coverage, participants }: JobDetail): string[] {
+function contributorsOf({ coverage, participants, spec }: JobDetail): string[] {
 	const members = coverage
 		? coveredMembers(coverage)
-		: participants.filter(({ decision }) => decision === "accepted");
+		: participants.filter(({ peer, decision }) => decision === "accepted" && peer !== spec.recipient);
 	return members.map(({ organization }) => organization).sort();
 }
 

@@ -304,3 +304,11 @@ export function roundViewOf(finished: FinishedRound, epsilonSpent: number): Roun
 		finishedAt: new Date().toISOString(),
 	};
 }
+
+/** A recipient is charged nothing, so it shows the job's bound in every round. An epsilon of 0 would read as a guarantee. */
+export function withKnownEpsilon(
+	{ spec, isRecipient }: Pick<JobRuntime, "spec" | "isRecipient">,
+	round: RoundView,
+): RoundView {
+	return isRecipient ? { ...round, epsilonSpent: traitsOf(spec).promise?.epsilon ?? 0 } : round;
+}

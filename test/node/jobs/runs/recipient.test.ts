@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
+import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
 import { historyOf } from "../../../../src/compliance/registers/history.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
@@ -133,6 +134,9 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		expect(await centre.store.blobs.has(toHex(hospital.models[0]!.stateHash))).toBe(false);
 		expect(centre.events.filter(({ type }) => type === "job.round")).toHaveLength(3);
 
+		// A round that is rebuilt from the journal, as after a restore, has no charge to take its epsilon from.
+		const history = new RoundHistory(centre.store, "federation");
+		await history.put(job, { ...(await history.at(job, 3))!, epsilonSpent: 0 });
 		all.isolate(0);
 		await all.restart(0, () => {});
 		const [here, there] = [await jobsAt(0).show({ job }), await jobsAt(1).show({ job })];
@@ -204,6 +208,19 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 
 		await jobsAt(0).abort({ job });
 		await reach("aborted", job, 0, 1, 2);
+	});
+
+	it("keeps following a training after another hospital has joined it", async () => {
+		const { all, jobsAt, submit, reach, approve } = await openFederation(4);
+		all.nodes[4]!.policy.autoApproveJobs = false;
+		const job = await submit({ ...TRAINING, training: { rounds: 2000 } });
+		await reach("running", job, 0);
+
+		await approve(job, 4);
+		await vi.waitUntil(
+			async () => (await jobsAt(0).show({ job })).history.at(-1)?.survivors.length === 4,
+			WAIT,
+		);
 	});
 
 	it("hears of a refusal, and of a hospital that gives up a running job", async () => {
