@@ -79,6 +79,19 @@ describe("a job", () => {
 	});
 });
 
+it.each([{ baseline: "common", revealTimes: true }, { proportionalHazardsTest: "km" }])(
+	"the statement's summary admits that %o reveals each event's time",
+	(keys) => {
+		const summarize = (own: object) => {
+			const job = jobWith(cox(own));
+			const [spec, kind] = [job.analyses[0]!, kindOf(job.analyses[0]!)];
+			return kind.disclosedAs.describe([{ spec, kind }], settingOf(job));
+		};
+		expect(summarize(keys)).toContain("the time of every single event");
+		expect(summarize({})).not.toContain("every single event");
+	},
+);
+
 describe("the local trial", () => {
 	const site = siteOf(TABLES.pbc!, (row) => row % 3 === 0);
 	const listFindings = async (...analyses: object[]) => (await tryOn(site, jobWith(...analyses))).findings;
