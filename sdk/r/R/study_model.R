@@ -27,7 +27,32 @@ formula.althing_fit <- function(x, ...) {
     columns <- lapply(fit_design(x)$columns, function(column) as.name(column$name))
     sides$right <- do.call(substitute, list(sides$right, list(. = call("(", sum_of_terms(columns)))))
   }
-  make_formula(sides$left, sides$right)
+  structure(make_formula(sides$left, sides$right), class = c("althing_formula", "formula"))
+}
+
+# In version 0.4.0, formula() returned the text, so paste() and grepl() must still see one string. A subscript selects
+# among the three parts, as it does for any other formula.
+#' @export
+as.character.althing_formula <- function(x, ...) {
+  structure(expression_text(as.call(as.list(unclass(x)))), parts = as.character(unclass(x)), class = c("althing_formula_text", "character"))
+}
+
+#' @export
+`[.althing_formula_text` <- function(x, i) attr(x, "parts")[i]
+
+#' @export
+`[[.althing_formula_text` <- function(x, i) attr(x, "parts")[[i]]
+
+#' @export
+print.althing_formula <- function(x, ...) print(structure(x, class = "formula"), ...)
+
+# The call is written from the signed job, because the caller's own could hold the node, and with it a token.
+#' @exportS3Method stats::getCall
+getCall.althing_fit <- function(x, ...) {
+  request <- as_plain_lists(x[["request"]])
+  text <- if (!is.null(request)) study_call_text(request[setdiff(names(request), c("revision", "aggregation", "recipient"))])
+  if (is.null(text)) return(NULL)
+  if (length(request$analyses) == 1) str2lang(text) else call("[[", str2lang(text), as.numeric(x$index))
 }
 
 #' @rdname study_model
