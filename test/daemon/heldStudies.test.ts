@@ -15,7 +15,7 @@ const PLAIN = { kind: "glm", formula: "y ~ x" };
 /** The clinic has one patient with each of these values, and nobody else has any. */
 const OUTLIERS = [101, 102, 103, 104, 106];
 const OUTLIERS_OF_HOSPITAL = [105];
-const HELD = { refused: { code: "study.held" } };
+const HELD = { refused: { code: "study.held", nextStep: { method: "job.status" } } };
 /** The registry keeps its records in a database. */
 const rowsOfRegistry: string[][] = [];
 let database: ScriptedPostgres;

@@ -141,7 +141,9 @@ it("althing fit chooses the family and prints the table", async () => {
 	]);
 	expect(misspelled).toMatchObject({
 		code: 2,
-		stderr: expect.stringMatching(/"arm"\?.*Nothing was proposed.*run: .* fit 'outcome ~ arm' --data/s),
+		stderr: expect.stringMatching(
+			/"arm"\?.*Nothing was proposed.*run: .* fit 'outcome ~ arm' --data \S+\n$/s,
+		),
 	});
 });
 

@@ -209,9 +209,13 @@ function withWarnings(check: JobCheck, out: Output): JobCheck {
 }
 
 function refusalOf({ problems, notices }: JobCheck): AlthingError {
-	const steps = problems.flatMap(({ nextStep }) => nextStep?.text ?? []);
-	const lines = [...problems.map(describeProblem), "Nothing was proposed or spent.", ...steps];
-	return new AlthingError(problems[0]!.code, lines.join("\n"), { problems, notices });
+	const { code, nextStep } = problems[0]!;
+	const lines = [
+		...problems.map(describeProblem),
+		"Nothing was proposed or spent.",
+		nextStep?.text ?? [],
+	].flat();
+	return new AlthingError(code, lines.join("\n"), { problems, notices, nextStep });
 }
 
 function familyOf({ spec }: JobDetail): string {

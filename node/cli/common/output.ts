@@ -72,11 +72,11 @@ export function createOutput(
 				const type = `urn:althing:problem:${code}`;
 				stdout.write(`${jsonText({ type, title: "Error", detail: message, code, facts }, "\t")}\n`);
 			} else {
-				print(
-					stderr,
-					`${errorColors.red("error:")} ${message.split("\n").map(printable).join("\n")} ${errorColors.dim(`(${printable(code)})`)}`,
-					true,
-				);
+				const lines = message.split("\n").map(printable);
+				// The last line of such a message is for pasting, so nothing may follow it.
+				const step = facts.nextStep === undefined ? [] : lines.splice(-1);
+				const problem = `${errorColors.red("error:")} ${lines.join("\n")} ${errorColors.dim(`(${printable(code)})`)}`;
+				print(stderr, [problem, ...step].join("\n"), true);
 			}
 		},
 	};

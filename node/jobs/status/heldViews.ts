@@ -103,6 +103,7 @@ export function withPartResults(detail: JobDetail, spec: ResolvedStudyJob, part:
 		otherAnalyses(spec, held.analyses),
 		ofPart,
 		fateText(held.analyses, state),
+		detail.id,
 	);
 	const { result } = presentJob(spec, {
 		answer,

@@ -7,6 +7,7 @@ import { findBehaviors } from "../contract/revisions.ts";
 import { kindOf } from "../job/analyses.ts";
 import { withLabeledWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
+import { suggestCommand, withNextStep } from "../remedies/nextStep.ts";
 import { isExactStudy } from "../trial/question.ts";
 
 const NAME_SUFFIX = "-part";
@@ -59,19 +60,21 @@ export function studyPart(
 /**
  * Puts a part's results in their places in the whole study.
  * @param reason why the other analyses have none
+ * @param job the ID of the whole study
  */
 export function partialAnswer(
 	whole: ResolvedStudyJob,
 	indices: readonly number[],
 	ofPart: StudyAnswer,
 	reason: string,
+	job: string,
 ): StudyAnswer {
 	const analyses = whole.analyses.map(
 		({ kind, name }, index): AnalysisAnswer =>
 			ofPart.analyses[indices.indexOf(index)] ?? {
 				...(name && { name }),
 				kind,
-				refused: { code: HELD, reason },
+				refused: withNextStep({ code: HELD, reason }, suggestCommand("job.status", job)),
 			},
 	);
 	return withLabeledWarnings({ ...ofPart, analyses });

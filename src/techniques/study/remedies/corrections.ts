@@ -10,7 +10,7 @@ import type { JobKeys, NextStep } from "../contract/finding.ts";
 import { MAX_ANALYSES } from "../job/limits.ts";
 import { listEdits, listKeys } from "./edits.ts";
 import { type Changes, changeKeys, describeChanges, suggestCommand, suggestStudy } from "./nextStep.ts";
-import { translateIdiom } from "./repairFormula.ts";
+import { splitFormula, translateIdiom } from "./repairFormula.ts";
 import { checkKeys, correctKey, respell } from "./spelling.ts";
 
 /** Returns why a job would be refused, or undefined. */
@@ -39,6 +39,7 @@ const MAX_CHECKS = 100;
 const OF_DATASETS = [
 	"job.unknown_data",
 	"job.schemas_differ",
+	"job.too_few_parties",
 	"policy.no_data",
 	"policy.data",
 	"policy.other_description",
@@ -60,7 +61,11 @@ export async function correctStudy(
 	let last: Attempt = { job: written, originals: written.analyses, changes: [], refusal };
 	const attempt: Try = async (job, changes = [], removed = undefined) => {
 		if (checks++ >= MAX_CHECKS) return undefined;
-		const originals = last.originals.filter((_, index) => index !== removed);
+		const { analyses } = job as WrittenStudy;
+		// Later changes are described against the first formula that can be read.
+		const originals = last.originals
+			.filter((_, index) => index !== removed)
+			.map((one, index) => (hasMalformedFormula(one) ? { ...one, formula: analyses[index]!.formula } : one));
 		return {
 			job: job as WrittenStudy,
 			originals,
@@ -77,6 +82,7 @@ export async function correctStudy(
 
 	const { job, originals } = last;
 	const changes = [
+		...(written.analyses.some(hasMalformedFormula) ? ["with the formula's syntax corrected"] : []),
 		...last.changes,
 		...job.analyses.flatMap((one, index) => describeChanges(originals[index]!, one)),
 	];
@@ -93,6 +99,10 @@ function isStudy(job: JobKeys): job is WrittenStudy {
 	const hasDataset = isMapping(data) && jobName.safeParse(data.set).success;
 	const hasAnalyses = Array.isArray(analyses) && analyses.length <= MAX_ANALYSES && analyses.every(isMapping);
 	return technique === "study" && hasDataset && hasAnalyses;
+}
+
+function hasMalformedFormula({ formula }: JobKeys): boolean {
+	return typeof formula === "string" && splitFormula(formula) === undefined;
 }
 
 function suggestHelp({ code }: AlthingError, dataset: string): NextStep {

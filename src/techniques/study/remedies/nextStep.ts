@@ -1,7 +1,7 @@
 /** Writes the step that ends a refusal. Its text is for a job file or a shell, and R and Python write their own from its fields. */
 import { listText } from "../../../jobs/results/methods.ts";
 import { quoteForShell } from "../../../shell.ts";
-import type { JobKeys, NextStep } from "../contract/finding.ts";
+import type { Cause, JobKeys, NextStep } from "../contract/finding.ts";
 import { compareFormulas } from "./repairFormula.ts";
 
 /** Each change is a phrase that follows "To continue", such as "without `ridge`". */
@@ -34,7 +34,11 @@ const COMMANDS = {
 		parameter: undefined,
 		purpose: "To see the federation's rules",
 	},
-	"job.status": { command: "job status", parameter: "job", purpose: "To see whose decision the study needs" },
+	"job.status": {
+		command: "job status",
+		parameter: "job",
+		purpose: "To see the study's state, and whom it waits for",
+	},
 } as const;
 
 /** @param subject the dataset's name, or the job's ID */
@@ -59,6 +63,12 @@ export function suggestStudy(job: JobKeys, changes: Changes, analysis?: JobKeys)
 			? `${purpose}, submit this job file instead: ${writeYaml(job)}`
 			: `${purpose}, run this analysis instead: ${writeYaml(analysis)}`;
 	return { purpose, text, job };
+}
+
+export function withNextStep(refused: Cause, nextStep: NextStep): Cause {
+	const { reason = "" } = refused;
+	const explanation = reason.endsWith(".") ? reason : `${reason}.`;
+	return { ...refused, explanation, reason: `${explanation} ${nextStep.text}`, nextStep };
 }
 
 /** Says how two analyses differ, so that nobody pastes a line without knowing that it asks another question. */

@@ -9,7 +9,7 @@ import { findWeightSource } from "../job/kinds.ts";
 import { translateMarked } from "../job/markedExpressions.ts";
 import { type ResolvedStudyJob, studyJobSchema } from "../job/studyJob.ts";
 import { type Change, followAdvice, widen } from "./changes.ts";
-import { changeKeys, describeChanges, suggestCommand, suggestStudy } from "./nextStep.ts";
+import { changeKeys, describeChanges, suggestCommand, suggestStudy, withNextStep } from "./nextStep.ts";
 import { REMEDIES } from "./table.ts";
 
 type Suggestion = Pick<Cause, "remedy"> & { readonly nextStep: NextStep };
@@ -28,12 +28,6 @@ export function addRemedy(job: ResolvedStudyJob, index: number, refused: Cause, 
 			? { nextStep: ofSource.nextStep, remedy: undefined }
 			: findSuggestion(job, index, code, facts);
 	return withNextStep({ ...refused, ...(remedy && { remedy }) }, nextStep);
-}
-
-export function withNextStep(refused: Cause, nextStep: NextStep): Cause {
-	const { reason = "" } = refused;
-	const explanation = reason.endsWith(".") ? reason : `${reason}.`;
-	return { ...refused, explanation, reason: `${explanation} ${nextStep.text}`, nextStep };
 }
 
 function findSuggestion(job: ResolvedStudyJob, index: number, code: string, facts: Facts): Suggestion {

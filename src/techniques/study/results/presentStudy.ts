@@ -102,10 +102,12 @@ function sectionOf(
 	sameFlowAt: number | undefined,
 ): ResultSection {
 	if ("refused" in answer) {
-		const { code } = answer.refused;
-		const reason = describeFinding(answer.refused);
+		const { code, explanation, nextStep } = answer.refused;
+		const reason = explanation ?? describeFinding(answer.refused);
 		const warnings = [{ code, message: code === HELD ? reason : `This analysis was refused: ${reason}` }];
-		return { title, warnings, summary: [`Requested: ${analysisText(context.spec)}.`], tables: [], notes: [] };
+		const summary = [`Requested: ${analysisText(context.spec)}.`];
+		// A warning is followed by its code, and nothing may follow a line that is for pasting.
+		return { title, warnings, summary, tables: [], notes: nextStep ? [nextStep.text] : [] };
 	}
 	const { presentation } = kindOf(answer);
 	const { summary, tables, notes } = presentation.section(answer, context);

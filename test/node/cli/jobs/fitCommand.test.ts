@@ -1,7 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { Command } from "commander";
 import { expect, it } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { registerFit } from "../../../../node/cli/commands/fit.ts";
+import { createOutput } from "../../../../node/cli/common/output.ts";
 import { type FitOptions, fitSpecOf } from "../../../../node/cli/jobs/fitArguments.ts";
 import { describeNextFit } from "../../../../node/cli/jobs/fitCommand.ts";
 
@@ -34,6 +36,7 @@ it.each([
 		analyses: [{ kind: "ordinal", formula: "y ~ x", order: ["-1", "b + c", "d"] }],
 		privacy: { mechanism: "none" },
 	},
+	{ analyses: [{ kind: "aft", distribution: "weibull", formula: "Surv(t, y) ~ x" }] },
 	{ data: { set: "d", where: "x <> 'a'" } },
 ])("the next step of a fit is a command that submits %j", (keys) => {
 	expect(runLine(describeJob(keys))).toEqual({ ...fitSpecOf("y ~ x", GIVEN, false), ...keys });
@@ -41,4 +44,12 @@ it.each([
 
 it("a key without an option is never left out", () => {
 	expect(describeJob({ analyses: [{ kind: "glm", formula: "y ~ x", impute: true }] })).toBe("Its own.");
+});
+
+it("an error's code comes before the line that is for pasting", () => {
+	const written: string[] = [];
+	const stream = { write: (text: string) => written.push(text) };
+	const error = new AlthingError("job.invalid", "No.\nRun: althing fit", { nextStep: {} });
+	createOutput(false, { stdout: stream, stderr: stream }).error(error);
+	expect(written).toEqual(["error: No. (job.invalid)\nRun: althing fit\n"]);
 });

@@ -1,8 +1,9 @@
-"""The line that ends a refusal, as a call in Python. `repr` quotes every text, and escapes what a terminal would obey."""
+"""The line that ends a refusal, as a call in Python. `repr` quotes text, and escapes control characters."""
 
 from __future__ import annotations
 
-from typing import Any, Mapping
+from collections.abc import Mapping
+from typing import Any
 
 from ..errors import printable
 
@@ -25,7 +26,7 @@ _PRIVACY_OPTIONS = {
 
 
 def describe_next_step(step: Mapping[str, Any]) -> str:
-    """Returns a sentence that ends with a line to run. `step` is the `nextStep` of a refusal or of a check's problem."""
+    """Returns a sentence that ends with a line to run. `step` is the `nextStep` of a refusal or a problem."""
     line = _write_study(step["job"]) if "job" in step else _write_call("node.call", step["method"], step["params"])
     return printable(step["text"]) if line is None else f"{printable(step['purpose'])}, run:\n  {line}"
 

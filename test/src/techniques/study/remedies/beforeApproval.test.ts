@@ -81,6 +81,7 @@ describe("the line that ends a refusal before approval passes the check", { tags
 			"with `where: \"age > 50 and ward = 'main'\"`",
 		],
 		[glm("died ~ age", { weights: "dyas" }), 'with `weights: "days"`'],
+		[glm("died ~ age**2"), "with the formula's syntax corrected and with I(age^2) in place of age^2"],
 		[glm("died ~ age", { reml: false }), "without `reml`"],
 		[glm("died ~ age", { impute: true, crude: true }), "without `crude`"],
 		[glm("days ~ age + (1 | site)", { ridge: 1, errors: "robust" }), "with strata(site())"],
