@@ -108,7 +108,7 @@ require_comparable <- function(fits) {
   facts <- lapply(fits, function(fit) fit[intersect(c("kind", "family", "method", "records", "events", "sample"), names(fit))])
   if (length(unique(facts)) > 1) stop("The fits must have the same outcome, records and strata.", call. = FALSE)
   if (any(vapply(fits, function(fit) identical(mixed_method(fit$answer), "reml"), NA))) {
-    stop("Restricted likelihoods do not compare. Fit with reml = FALSE.", call. = FALSE)
+    stop("Models fitted by REML cannot be compared by their likelihoods. Fit them with reml = FALSE.", call. = FALSE)
   }
 }
 

@@ -163,7 +163,7 @@ stand_in_rows <- function(fit, columns, request) {
   unknown <- columns[lengths(values) == 0]
   if (length(unknown) > 0) {
     stop(refusal(printable(paste0(
-      "The fit does not say where to hold ", toString(unknown), ", because the records stay at their organizations. ",
+      "emmeans needs a value for ", toString(unknown), ", and cannot compute one because the records stay at their organizations. ",
       "Choose with at = list(", paste(unknown, "= ...", collapse = ", "), ")."
     )), "study.no_records"))
   }

@@ -34,7 +34,7 @@ export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
 		if (spec.smallLevels === undefined) return kind.private!(spec, setting, bounds);
 		throw refuseJob(
-			"A differentially private study refuses no rare level, and cannot count one. Remove `smallLevels`.",
+			"A differentially private study cannot merge rare levels, because it has no exact counts. It does not refuse them either. Remove `smallLevels`.",
 		);
 	};
 	return {

@@ -103,7 +103,7 @@ class Fit(Analysis):
         if type not in ("response", "link"):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
         if "split" in self.answer:
-            raise AlthingError("With `split_at`, a row has another score in each period, so the fit does not predict.", code="study.unsupported")
+            raise AlthingError("With `split_at`, risk scores differ between the periods, so the fit cannot predict.", code="study.unsupported")
         self._field("predictor", "predictions, because it has strata(site()) or")
         require("notebook", "pandas")
         from .predictions import predictions

@@ -108,7 +108,7 @@ it.each([
 	["cut(z, 3)", "needs explicit breaks"],
 	["cut(z, c(1, 1, 2))", "each break once"],
 	["cut(z, c(1, x))", "depends on the records"],
-	["cut(z, quantile(z))", "from a Table 1"],
+	["cut(z, quantile(z))", "in a Table 1"],
 	["cut(z, 0:41)", "at most 41 breaks"],
 	["cut(z, seq(0, 1, 0))", "1 to 1000 values"],
 	["cut(z, 1:3, labels = 'one')", "2 labels"],

@@ -147,7 +147,7 @@ describe("before approval, a study refuses", () => {
 	it.each([
 		["y ~ x + h", {}, "stay at each organization"],
 		["y ~ x", { where: "h is null" }, "where"],
-		["y ~ x + (1 | h) + cluster(h)", {}, "Keep either"],
+		["y ~ x + (1 | h) + cluster(h)", {}, "Remove either"],
 		["y ~ x + cluster(h) + cluster(site())", {}, "in one way"],
 		["y ~ x:cluster(h)", {}, "interaction"],
 		["y ~ x + cluster(hh)", {}, 'no clusters "hh"'],
