@@ -43,7 +43,7 @@ warn_of_analysis <- function(result, prefix) {
   for (one in result$warnings) warning(coded_caution(one, prefix))
   if (!inherits(result, "althing_refused")) return()
 
-  refused <- coded_caution(result, prefix, "althing_refusal_warning")
+  refused <- coded_caution(list(message = result$explanation, code = result$code), prefix, "althing_refusal_warning")
   refused$message <- paste(c(refused$message, result[["next_step"]]), collapse = "\n")
   warning(refused)
 }
@@ -53,9 +53,10 @@ analysis_result <- function(answer, spec, section, about) {
   common <- c(list(kind = answer$kind), about)
   if (!is.null(answer$refused)) {
     reason <- answer$refused[["explanation"]] %||% answer$refused$reason
-    refused <- list(code = answer$refused$code, message = paste("The analysis was refused:", printable(reason)))
+    refused <- list(code = answer$refused$code, explanation = paste("The analysis was refused:", printable(reason)))
     refused$remedy <- as_plain_lists(answer$refused[["remedy"]])
     refused$next_step <- next_step_text(answer$refused[["nextStep"]])
+    refused$message <- paste(c(refused$explanation, refused[["next_step"]]), collapse = "\n")
     return(structure(c(common, refused), class = "althing_refused"))
   }
   shown <- shown_answer(answer, section, about$site_names)
@@ -214,13 +215,11 @@ tidy.althing_study <- function(x, ...) {
   stacked(Map(function(fit, label) cbind(analysis = label, tidy.althing_fit(fit, ...)), fits, names(fits)))
 }
 
-raise_refusal <- function(result) {
-  stop_in_full(refusal(paste(c(result$message, result[["next_step"]]), collapse = "\n"), result$code, list(job = result$job)))
-}
+raise_refusal <- function(result) stop_in_full(refusal(result$message, result$code, list(job = result$job)))
 
 #' @export
 print.althing_refused <- function(x, ...) {
-  writeLines(c(strwrap(paste0(x$message, " (", x$code, ")")), x[["next_step"]]))
+  writeLines(c(strwrap(paste0(x[["explanation"]] %||% x$message, " (", x$code, ")")), x[["next_step"]]))
   invisible(x)
 }
 

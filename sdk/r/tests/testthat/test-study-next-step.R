@@ -36,4 +36,5 @@ test_that("a refused analysis prints its line whole, and only in R", {
   printed <- utils::capture.output(suppressWarnings(study_of(job))[[1]])
   expect_identical(printed[-3], c("The analysis was refused: No. (study.disclosive)", "To continue, run:"))
   expect_true(is_call(str2lang(printed[3]), "althing_study"))
+  expect_identical(last_line(suppressWarnings(study_of(job))[[1]]$message), printed[3])
 })
