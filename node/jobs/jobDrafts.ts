@@ -23,6 +23,7 @@ import type { JobDecisions } from "./jobDecisions.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 import { plannedDraft, type Wishes } from "./plannedDraft.ts";
 import { proposedJob } from "./proposedJob.ts";
+import { withPublishedSchema } from "./publishedSchema.ts";
 import type { SharedParts } from "./sharedParts.ts";
 import { type Draft, judgeDraft } from "./status/jobCheck.ts";
 
@@ -75,9 +76,18 @@ export class JobDrafts {
 			throw new AlthingError("job.invalid", message, { key: "partOf" });
 		}
 
-		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
-		if (!isOpenTraining(job)) return this.#drafted(job, charter);
+		const { job, notes } = this.complete(given, charter);
+		const drafting = isOpenTraining(job) ? this.#planned(job, charter, wishes) : this.#drafted(job, charter);
+		return { ...(await drafting), notes };
+	}
 
+	/** Returns a job with its members' peer ids. See also {@link withPublishedSchema}. */
+	complete(given: JsonObject, charter: Charter): ReturnType<typeof withPublishedSchema> {
+		const job = withPeerIds(given, (text) => peerNamed(rosterOf(charter), text));
+		return withPublishedSchema(job, charter, this.#options);
+	}
+
+	#planned(job: JsonObject, charter: Charter, wishes: Wishes): Promise<Draft> {
 		const { work, decisions } = this.#parts;
 		return plannedDraft(job, wishes, {
 			options: this.#options,

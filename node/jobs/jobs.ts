@@ -7,7 +7,6 @@ import { jobIdOf, signProposal } from "../../protocols/agreement/index.ts";
 import { charterHash } from "../../protocols/federation/index.ts";
 import type { NamedMember } from "../../src/audit/memberNames.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
-import { withPeerIds } from "../../src/jobs/keys/memberKeys.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isOpenTraining } from "../../src/techniques/training/job/openTraining.ts";
 import type { CallContext, Caller } from "../api/call.ts";
@@ -17,7 +16,7 @@ import type { JobService } from "../api/jobs/jobService.ts";
 import type { JobCheck, JobStatus } from "../api/jobs/jobStatus.ts";
 import type { JobDetail, JobState, JobSummary, SubmittedJob } from "../api/jobs/jobs.ts";
 import type { CodeReview } from "../api/jobs/trainers.ts";
-import { peerNamed, rosterOf } from "../federation/roster.ts";
+import { rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { DEFAULT_ABORT_REASON } from "./abortReason.ts";
 import { mayHavePart } from "./admission/partRules.ts";
@@ -169,6 +168,7 @@ export class Jobs implements Omit<JobService, "check"> {
 			...(await reports.summary(job)),
 			disclosure: jobDisclosure(job, self.peer),
 			...refusal,
+			...(draft.notes?.length && { notes: draft.notes }),
 			...(draft.planned && { plan: draft.planned }),
 			...(notices.length === 0 ? {} : { notices }),
 		};
@@ -199,11 +199,11 @@ export class Jobs implements Omit<JobService, "check"> {
 		return this.#parts.protocols.training(await this.#completed(spec));
 	}
 
-	/** Returns a job with its members' peer ids, and with the planner's model if it names none. */
+	/** Returns a job with its members' peer ids and its schema, and with the planner's model if it names none. */
 	async #completed(spec: JsonObject): Promise<JsonObject> {
 		if (isOpenTraining(spec))
 			return (await this.#parts.drafts.draft(spec, this.#options.charter())).planned!.job;
-		return withPeerIds(spec, (text) => peerNamed(this.roster, text));
+		return this.#parts.drafts.complete(spec, this.#options.charter()).job;
 	}
 
 	/** Returns the jobs that need approval, or consent to continue. */

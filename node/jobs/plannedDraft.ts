@@ -26,7 +26,13 @@ import type { Draft } from "./status/jobCheck.ts";
 import type { LocalWork } from "./tasks/localWork.ts";
 
 /** What a caller may ask of the planner beyond the keys of a job file. */
-export type Wishes = Pick<TrainingRequest, "model" | "needsTrees" | "before" | "ledger" | "countedRows">;
+export type Wishes = Pick<
+	TrainingRequest,
+	"model" | "needsTrees" | "before" | "ledger" | "trainingRows" | "countedRows"
+>;
+
+const UNKNOWN_SIZE =
+	"The number of records is not known here, so the settings do not follow from it. For a better model, state it with `althing train --expected-records` (`expected_records` in R and Python).";
 
 interface Drafting {
 	readonly options: Pick<JobsOptions, "datasets" | "budgets" | "network">;
@@ -58,7 +64,8 @@ export async function plannedDraft(given: JsonObject, wishes: Wishes, drafting: 
 		});
 		if (drafted === undefined) continue;
 
-		const draft = { ...drafted, planned: planView(planned, job, drafted.spec) };
+		const reasons = [...planned.reasons, ...(request.trainingRows === undefined ? [UNKNOWN_SIZE] : [])];
+		const draft = { ...drafted, planned: planView({ ...planned, reasons }, job, drafted.spec) };
 		const code = await drafting.refusalOf(draft);
 		if (code === undefined) return draft;
 		if (code !== refused?.code) refused = { draft, code };

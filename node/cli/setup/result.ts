@@ -69,7 +69,12 @@ export function listNextSteps(
 	const last = needsNewKey ? [newKey] : [];
 	if (view.unconfirmed !== undefined)
 		return [step("To confirm the charter", "federation confirm HASH"), ...last];
-	return [step("To open the dashboard", "dashboard"), trainAlone, ...last];
+	return [
+		step("To open the dashboard", "dashboard"),
+		step("To list the datasets that members publish", "data ls --federation"),
+		trainAlone,
+		...last,
+	];
 }
 
 /** The test of the connections is printed first, and already explains an obstacle. */

@@ -47,7 +47,10 @@ export function resolveSchema(
 ): FoundSchema {
 	if (known.own !== undefined) return { source: "own", schema: known.own, publishers: [] };
 
-	const all = known.others.flatMap(({ peer, organization }): Publisher[] => {
+	const others = known.others.toSorted((one, other) =>
+		one.organization.localeCompare(other.organization, "en"),
+	);
+	const all = others.flatMap(({ peer, organization }): Publisher[] => {
 		const schema = known.offersOf(peer)?.get(name);
 		return schema === undefined ? [] : [{ peer, organization, schema: sharedSchema(schema) }];
 	});

@@ -35,6 +35,8 @@ export interface Draft {
 	readonly plan: JobPlan;
 	/** Replaced options and warnings, for the submitter. */
 	readonly notices: string[];
+	/** Remarks for the submitter that are not warnings. */
+	readonly notes?: string[];
 	/** For a training job without `model`, what the planner chose. */
 	readonly planned?: TrainingPlanView;
 }
@@ -57,6 +59,7 @@ const KEY_BY_CODE: Readonly<Record<string, string>> = {
 	"budget.frozen": "data.set",
 	"budget.expired": "data.set",
 	"job.unknown_data": "data.set",
+	"job.schemas_differ": "data.set",
 	"policy.data": "data.set",
 	"policy.no_data": "data.set",
 	"policy.few_records": "data.set",
@@ -127,7 +130,17 @@ export async function ownRefusal(
 
 /** Checks a draft against this organization's policy, data and budget. */
 export async function judgeDraft(
-	{ spec, charter, submitter, token, who: drafted, plan, notices: ofDraft, planned }: Draft,
+	{
+		spec,
+		charter,
+		submitter,
+		token,
+		who: drafted,
+		plan,
+		notices: ofDraft,
+		notes: remarks = [],
+		planned,
+	}: Draft,
 	decisions: Pick<JobDecisions, "judge" | "expected" | "costOf" | "ledgerEpsilonOf">,
 ): Promise<JobCheck> {
 	const job = judgedOf({ spec, charter, submitter, token });
@@ -138,7 +151,7 @@ export async function judgeDraft(
 	const { deliveries } = rangeField(verdict.dataset);
 	const who = deliveries ? decisions.expected(spec, charter, verdict.dataset) : drafted;
 	const notices = [...ofDraft, ...spentNotices(spec.data.set, deliveries)];
-	const notes = spec.waitFor === "quorum" ? beyondQuorumNotes(job) : [];
+	const notes = [...remarks, ...(spec.waitFor === "quorum" ? beyondQuorumNotes(job) : [])];
 	const usesOwnRecords = verdict.decision === "accept" && spec.recipient === undefined;
 	const isUnapproved = usesOwnRecords && exactDisclosureOf(spec) !== undefined;
 	const problems = verdict.decision === "refuse" ? [{ code: verdict.code, message: verdict.reason }] : [];

@@ -9,6 +9,7 @@ import { readYaml } from "../../../src/yaml/read.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { FileFit, MatchRequest } from "../../api/jobs/fileFit.ts";
+import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { TrainPlanRequest, TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { misuse } from "../requests.ts";
 import type { JointParts } from "../runs/parts.ts";
@@ -76,10 +77,13 @@ export async function prepareRetraining(
 	context: CallContext,
 ): Promise<Delivered | undefined> {
 	const { data, name } = choices;
+	if (file === undefined && parts.datasets.get(data) === undefined) {
+		await requireEnded(parts, choices);
+		return undefined;
+	}
+
 	// A repeated command must not pay for a second job, nor replace the files that the first one reads.
 	await requireUnused(parts, data);
-	if (file === undefined && parts.datasets.get(data) === undefined) return undefined;
-
 	const { description } = parts.datasets.require(data);
 	const targets = listTargets(description, choices);
 	if (file === undefined) return deliverNewFiles(parts, data, { acceptMapping, answers }, targets, context);
@@ -101,6 +105,19 @@ export async function prepareRetraining(
 		`Dataset ${data} has this file already. To train on the records that it has, run \`althing train --again ${name}\` without a file.`,
 		{ name: data },
 	);
+}
+
+/** A repeated command must not make the other members pay for a second job. @throws AlthingError `job.decided` */
+async function requireEnded({ jobs }: JointParts, { data, name }: TrainPlanRequest): Promise<void> {
+	for (const job of jobs.using(data)) {
+		const status = await jobs.status({ job });
+		if (status.name === name && !isEnd(status.state))
+			throw new AlthingError(
+				"job.decided",
+				`Training ${name} has not ended. Follow it with \`althing job watch ${job}\`, or stop it with \`althing job abort ${job}\`.`,
+				{ job },
+			);
+	}
 }
 
 function listTargets({ features }: DatasetSchema, { label, time, event }: TrainPlanRequest): string[] {

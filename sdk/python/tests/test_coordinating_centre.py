@@ -12,7 +12,7 @@ NOTE = "Its schema is the one published by North."
 
 
 class CentreNode(althing.Node):
-    """Keeps the parameters of each method's last call, and refuses every submission."""
+    """Keeps the parameters of each method's last call, and fails the first call after a submission."""
 
     def __init__(self, published: Any) -> None:
         super().__init__("unused", "token")
@@ -20,7 +20,8 @@ class CentreNode(althing.Node):
         self.answers = {
             "data.show": althing.AlthingError("There is no such dataset.", code="data.not_found"),
             "data.schema": published,
-            "job.check": {"problems": [], "notes": [NOTE]},
+            "job.check": {"problems": []},
+            "job.submit": {"id": "3f2a", "notes": [NOTE]},
         }
 
     def _fetch(self, method: str, path: str, body: Any = None, timeout: Any = None) -> bytes:

@@ -227,9 +227,7 @@ compute <- function(place, program, epsilon) {
 
 answer_to_job <- function(place, job) {
   job <- c(list(name = paste0("r-", place$set), data = list(set = place$set)), job)
-  submitted <- place$node$job$submit(spec = job)
-  for (note in submitted[["notes"]]) message(printable(note))
-  job <- until_ended(place$node, submitted$id)
+  job <- until_ended(place$node, submit_job(place$node, job))
   if (job$state == "completed") return(job$answer)
   stop(refusal(paste0("The query was not answered: ", job$reason %||% job$state), paste0("job.", job$state)))
 }

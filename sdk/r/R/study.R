@@ -79,10 +79,16 @@ run_study <- function(node, spec, check = FALSE, force = FALSE, wait = TRUE, par
   if (isDoubtful && !(interactive() && isTRUE(utils::askYesNo("Spend the budget anyway?", default = FALSE)))) {
     stop(refusal("Nothing was proposed or spent. To spend the budget anyway, pass `force = TRUE`.", "job.not_submitted"))
   }
-  for (note in checked[["notes"]]) message(printable(note))
-  id <- node$job$submit(spec = spec)$id
+  id <- submit_job(node, spec)
   message("Submitted study ", id, ". ", promise_text(checked$cost$promise))
   if (wait) study_result(node, id, partial) else id
+}
+
+# Returns the job's id, after showing the node's notes, such as where the schema comes from.
+submit_job <- function(node, spec) {
+  submitted <- node$job$submit(spec = spec)
+  for (note in submitted[["notes"]]) message(printable(note))
+  submitted$id
 }
 
 #' @rdname althing_study
@@ -104,7 +110,7 @@ study_result <- function(node, job, partial = FALSE) {
       message(printable(held), if (!isReady(detail) && hasPart(detail)) paste(" To get them now, run:", line))
     }
     if (detail$state %in% c(ENDED, shown)) return()
-    message(if (detail$state == "proposed") approval_text(detail$id) else state_text(detail))
+    message(if (detail$state == "proposed") approval_text(detail$id, hasRecords = is.null(detail$spec[["recipient"]])) else state_text(detail))
     shown <<- detail$state
   }
   # study_of() raises these warnings under the names that the analyses have in R.
@@ -224,10 +230,10 @@ checked_study <- function(node, spec) {
   ))
 }
 
-approval_text <- function(id) {
+approval_text <- function(id, hasRecords) {
   paste0(
     "Waiting for approvals. Where a policy needs a person, they run `althing job approve ", id, "`.\n",
-    "Your own organization may have to approve too. Its privacy officer finds the study with `althing inbox`.\n",
+    if (hasRecords) "Your own organization may have to approve too. Its privacy officer finds the study with `althing inbox`.\n",
     "You can interrupt, and return with study_result(node, \"", id, "\")."
   )
 }

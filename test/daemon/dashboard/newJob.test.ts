@@ -253,11 +253,11 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		});
 		await toggle(page, "age");
 		await field(page, "Cohort").fill(`"hormone therapy" = 'yes'`);
-		await page.getByText("only they receive its result").first().waitFor();
+		await page.getByText("Its schema is the one published by").first().waitFor();
 
 		const job = await submit(page);
 		await approveLast(job);
-		const { answer } = await fleet.node(1).untilCompleted(job);
+		const { answer } = await fleet.node(3).untilCompleted(job);
 		expect(answer).toMatchObject({
 			analyses: [{ records: 246, formula: "recurred ~ age + strata(site())" }],
 		});

@@ -31,7 +31,7 @@ const refusal = (code: string, text: string) =>
 it("takes the published schema, and names only its publishers", () => {
 	const found = resolveSchema("ward", knowing({ North: { ward: USUAL }, South: {}, East: { ward: USUAL } }));
 	expect(found.schema).toEqual(USUAL);
-	expect(describeSchemaSource("ward", found)).toContain("published by North, East.");
+	expect(describeSchemaSource("ward", found)).toContain("published by East, North.");
 });
 
 it("prefers this organization's own schema to any published one", () => {

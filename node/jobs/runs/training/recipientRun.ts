@@ -171,7 +171,7 @@ export class RecipientRun implements Run {
 
 	/** The phase is part of the state, which the recipient gets only at the end. */
 	progress(): ShownProgress | undefined {
-		return this.#job.plan.progressAt && { phase: "at the participants" };
+		return this.#job.plan.progressAt && { phase: "training at the participants" };
 	}
 
 	view(): RunView {

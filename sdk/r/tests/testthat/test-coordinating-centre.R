@@ -1,6 +1,8 @@
 # A node without records, at which `published` answers data.schema.
 centre_node <- function(published) {
-  node <- study_node(checked = list(notes = list("Its schema is the one published by North.")))
+  node <- study_node()
+  submit <- node$job$submit
+  node$job$submit <- function(spec) c(submit(spec), list(notes = list("Its schema is the one published by North.")))
   node$data$show <- function(name) stop(refusal("There is no such dataset.", "data.not_found"))
   node$call <- function(method, ...) {
     node$sent$call <- list(method, ...)

@@ -291,9 +291,10 @@ class StudyCalls(ABC):
             raise AlthingError("\n".join([*map(printable, notices), advice]), code="job.not_submitted", facts={"notices": notices})
         for notice in notices:
             warn(notice, "job.notice")
-        for note in check.get("notes", []):
+        submitted = self._request("job.submit", spec=spec)
+        for note in submitted.get("notes", []):
             print(printable(note), file=sys.stderr, flush=True)
-        return self._request("job.submit", spec=spec)["id"]
+        return submitted["id"]
 
     def _privacy(self, data: str, options: Mapping[str, Any]) -> dict[str, Any]:
         keys = _given(**{key: options.get(option) for option, key in PRIVACY_KEYS.items()})

@@ -1,0 +1,58 @@
+/** Gives a job the schema that the other members publish, if its submitter has no records of the dataset. */
+import { AlthingError, hasCode } from "../../crypto/error.ts";
+import type { Charter } from "../../protocols/federation/index.ts";
+import { isMapping } from "../../src/yaml/schemaForms.ts";
+import type { JsonObject } from "../api/common.ts";
+import { describeSchemaSource, resolveSchema } from "../data/offers/datasetSchema.ts";
+import type { JobsOptions } from "./jobsOptions.ts";
+
+/** The techniques whose jobs have one schema for all members. A job that names none trains in the federation. */
+const TECHNIQUES: readonly unknown[] = ["study", "query", "federated_learning", undefined];
+
+/**
+ * Returns the job with `data.description`, and notes for its submitter. Any other job is returned as it is.
+ * @param job not validated yet, but with peer ids in place of names
+ * @throws AlthingError `job.unknown_data`, `job.schemas_differ`
+ */
+export function withPublishedSchema(
+	job: JsonObject,
+	{ members }: Charter,
+	{ self, datasets, offersOf }: Pick<JobsOptions, "self" | "datasets" | "offersOf">,
+): { readonly job: JsonObject; readonly notes: string[] } {
+	const { technique, data, model, waitFor } = job;
+	const unchanged = { job, notes: [] };
+	if (offersOf === undefined || !TECHNIQUES.includes(technique) || !isMapping(data)) return unchanged;
+	// Every node that runs a custom trainer needs its own records, the submitter too.
+	if (isMapping(model) && model.kind === "trainer") return unchanged;
+	const { set, description } = data;
+	if (typeof set !== "string" || datasets.get(set) !== undefined) return unchanged;
+
+	const omitted = describeOmittedChecks(job);
+	if (description !== undefined) {
+		const source = `This organization has no records of dataset ${set}. Its schema is the one that the job states.`;
+		return { job, notes: [source, ...omitted] };
+	}
+
+	const known = { own: undefined, others: members.filter(({ peer }) => peer !== self.peer), offersOf };
+	try {
+		const found = resolveSchema(set, known, Array.isArray(waitFor) ? waitFor : []);
+		return {
+			job: { ...job, data: { ...data, description: found.schema } },
+			notes: [describeSchemaSource(set, found), ...omitted],
+		};
+	} catch (error) {
+		throw hasCode(error, "data.not_found")
+			? new AlthingError("job.unknown_data", error.message, { set })
+			: error;
+	}
+}
+
+/** Names the check of a study that needs the submitter's own records. */
+function describeOmittedChecks({ technique, privacy }: JsonObject): string[] {
+	if (technique !== "study") return [];
+	return [
+		isMapping(privacy) && privacy.mechanism === "none"
+			? "The study cannot be tried on local records. Each member tries it on its own, and may hold it for a privacy officer."
+			: "The members' sizes are not known here, so this node cannot warn if the noise will hide the study's intervals. A member with records can, with `althing job check`.",
+	];
+}
