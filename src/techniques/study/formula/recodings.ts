@@ -161,9 +161,23 @@ function fillWith(level: string): Factor {
 	return { name: level, levels: [level], values: ({ rows }) => new Float64Array(rows), code: 0 };
 }
 
+/** These come before the letters, in the order of Unicode's default collation, which R uses. So "<50" precedes "50-69". */
+const BEFORE_LETTERS = " _-–,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~≤≥$0123456789";
+
 /** Every node must find the same order, so it uses no locale. Case only breaks ties, with lower case first. */
 function compareAlphabetically(one: string, other: string): number {
-	const [a, b] = [one, other].map((text) => text.replace(/[A-Z]/g, (letter) => letter.toLowerCase()));
-	if (a !== b) return a! < b! ? -1 : 1;
-	return one > other ? -1 : 1;
+	const [a, b] = [listSortKeys(one), listSortKeys(other)];
+	const at = a.findIndex((key, place) => key !== b[place]);
+	if (at >= 0 && at < b.length) return a[at]! - b[at]!;
+	return a.length - b.length || (one > other ? -1 : 1);
+}
+
+function listSortKeys(text: string): number[] {
+	return Array.from(
+		text.replace(/[A-Z]/g, (letter) => letter.toLowerCase()),
+		(character) => {
+			const place = BEFORE_LETTERS.indexOf(character);
+			return place >= 0 ? place - BEFORE_LETTERS.length : character.codePointAt(0)!;
+		},
+	);
 }

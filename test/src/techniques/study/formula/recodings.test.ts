@@ -99,6 +99,14 @@ it.each([
 	expect(sourceRows.length).toBeLessThan(buildFrame("z").frame.sourceRows.length);
 });
 
+it("texts become levels in the order of R's sort()", () => {
+	const sorted = ["_x", "(0,5]", "<=5", "<50", ">70", "≥80", "5", "5 +", "5-9", "50-69", "a", "A", "ab", "B"];
+	for (const texts of [sorted, sorted.toReversed()]) {
+		const cases = texts.map((text, at) => `z < ${at} ~ "${text}"`);
+		expect(designOf(`y ~ case_when(${cases.join(", ")})`, setting).factors[0]!.levels).toEqual(sorted);
+	}
+});
+
 it("the key reference names a level of the factor that recodes a column", () => {
 	const { design } = buildFrame("cut(z, c(0, 2, 5, 8))", { reference: { z: "(5,8]" } });
 	expect(design.references).toEqual([{ column: "cut(z, c(0, 2, 5, 8))", level: "(5,8]" }]);
