@@ -96,3 +96,16 @@ tabulate_tests <- function(statistic, degrees, residual, title) {
   p <- stats::pf(statistic / degrees, degrees, residual, lower.tail = FALSE)
   data.frame(Df = degrees, `F value` = statistic / degrees, `Pr(>F)` = p, check.names = FALSE)
 }
+
+# These two would pair coef() with vcov(), which also has an ordinal model's thresholds and a parametric model's scale.
+
+#' @exportS3Method car::linearHypothesis
+linearHypothesis.althing_fit <- function(model, ..., coef. = plain_terms(model$coefficients)) NextMethod(coef. = coef.)
+
+# By default, lmtest would use Student's t for every fit that has residual degrees of freedom.
+#' @exportS3Method lmtest::coeftest
+coeftest.althing_fit <- function(x, vcov. = NULL, df = NULL, ...) {
+  df <- df %||% unique(x$df)
+  if (length(df) > 1) stop("Each coefficient of an imputed fit has its own degrees of freedom. Use summary().", call. = FALSE)
+  lmtest::coeftest.default(structure(x, class = "althing_fit"), vcov., df, ...)
+}

@@ -129,7 +129,7 @@ nobs.althing_fit <- function(object, ...) if (object$kind == "cox") object$event
 logLik.althing_fit <- function(object, ...) {
   if (!has_likelihood(object)) {
     stop(refusal(
-      "This fit has no log likelihood. Private fits, ridge fits, quasi-likelihood fits and GLMs with propensity weights have none.",
+      "This fit has no log likelihood. Private fits, ridge fits, quasi-likelihood fits, estimating equations and GLMs with propensity weights have none. For Wald tests of its terms, use anova(fit).",
       "study.no_likelihood"
     ))
   }

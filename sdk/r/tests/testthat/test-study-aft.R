@@ -69,6 +69,16 @@ test_that("estimating equations report their working correlation, and have no li
   fit <- study$gee
   expect_named(fit$working_correlation, c("structure", "estimate", "scale"), ignore.order = TRUE)
   expect_output(print(summary(fit)), "z value.*Generalized estimating equations")
-  expect_error(logLik(fit), class = "study.no_likelihood")
+  expect_error(logLik(fit), "estimating equations", class = "study.no_likelihood")
   expect_equal(anova(fit)$Df, 1)
+})
+
+test_that("car and lmtest test the coefficients as summary() does", {
+  skip_if_not_installed("car")
+  skip_if_not_installed("lmtest")
+  for (fit in list(study$weibull, study$gee)) {
+    rows <- tidy.althing_fit(fit)
+    expect_equal(unname(lmtest::coeftest(fit)[, 4]), rows$p.value)
+    expect_equal(car::linearHypothesis(fit, diag(nrow(rows))[2, ])$Chisq[2], rows$statistic[2]^2)
+  }
 })

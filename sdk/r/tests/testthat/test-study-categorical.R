@@ -73,3 +73,13 @@ test_that("plots leave out the thresholds, and show one level of a multinomial f
   expect_false(identical(plot(study$unordered, "age"), plot(study$unordered, "age", "III")))
   expect_error(plot(study$unordered, outcome = "II"), "must be one of I, III")
 })
+
+test_that("car and lmtest test the coefficients as summary() does", {
+  skip_if_not_installed("car")
+  skip_if_not_installed("lmtest")
+  for (fit in unclass(study)) {
+    rows <- tidy.althing_fit(fit)
+    expect_equal(unname(lmtest::coeftest(fit)[, 4]), rows$p.value)
+    expect_equal(car::linearHypothesis(fit, diag(nrow(rows))[2, ])$Chisq[2], rows$statistic[2]^2)
+  }
+})
