@@ -18,15 +18,19 @@ export function listGroupCounts(result: GroupedEvents<EventGroup>): PrintedCount
 	return { groups: by === undefined ? [] : counts, events: listModelEvents(result) };
 }
 
-/** Returns which counts of all groups would make a small cell with another analysis's. */
+/**
+ * Returns which counts would make a small cell with another analysis's. Beside other analyses, one hidden group hides the
+ * events of all, because a group that is shown could be subtracted from another analysis's wider group.
+ */
 export function findHiddenCounts(result: GroupedEvents<EventGroup>, context: Context) {
-	const { setting, size, hiddenColumns = [], hiddenMissing = [] } = context;
+	const { setting, size, hiddenColumns = [], hiddenMissing = [], hasOthers = false } = context;
 	const { response, group } = readCellFormula(result.formula, "");
 	const isHidden = (node: typeof group) =>
 		node !== undefined &&
 		columnsIn(node, setting).some((name) => hiddenColumns.includes(name) || hiddenMissing.includes(name));
 
 	const hidesRecords = size !== undefined || isHidden(group);
-	const hidesEvents = hidesRecords || shownEvents(result, context) === null || isHidden(response);
-	return { hidesRecords, hidesEvents };
+	const hidesTotal = hidesRecords || shownEvents(result, context) === null || isHidden(response);
+	const hidesEvents = hidesTotal || (hasOthers && result.groups.some(({ events }) => events === null));
+	return { hidesRecords, hidesTotal, hidesEvents };
 }

@@ -17,6 +17,7 @@ import type { StudySetting, StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
+import type { Partition } from "../regression/smallCounts.ts";
 import { placeOfDigit, roundedAt } from "../rounding.ts";
 import { compareRates, type Exposed, estimateRate, NO_ESTIMATE } from "./poisson.ts";
 
@@ -55,11 +56,13 @@ export function estimateEventRates(
 	design: Design,
 	setting: StudySetting,
 ): ExactAnalysis<EventRates> {
+	const groupCount = countGroups(design);
 	return {
 		maxSums: MAX_GUARD_SUMS + 1,
-		maxLength: Math.max(guardLength(design, FAULTS.length), 2 * VALUES_PER_GROUP * countGroups(design)),
+		maxLength: Math.max(guardLength(design, FAULTS.length + groupCount), 2 * VALUES_PER_GROUP * groupCount),
 		*steps() {
-			const guarded = yield* guard({ design, setting, extra: FAULTS });
+			const partitions = groupCount > 1 ? [partitionFollowed(design)] : [];
+			const guarded = yield* guard({ design, setting, partitions, extra: FAULTS });
 			const [notCounts, negativeTimes] = guarded.extra;
 			if (notCounts) throw cellFindings.refuse("study.outcome/not_counts", { outcome: design.response.name });
 			if (negativeTimes)
@@ -95,6 +98,18 @@ export function estimateEventRates(
 				groups,
 			};
 		},
+	};
+}
+
+/** A group's person-time is the total of those units only that have any. */
+function partitionFollowed(design: Design): Partition {
+	const personTime = design.offset!.name;
+	return {
+		subject: personTime,
+		parts: countGroups(design),
+		partOf: (frame, row) => (frame.offset[row] === 0 ? -1 : findGroup(frame, row)),
+		refuse: (smallestCell) =>
+			cellFindings.refuse("study.disclosive/few_followed", { personTime, smallestCell }),
 	};
 }
 

@@ -58,7 +58,7 @@ export const eventRatesKind: AnalysisKind<EventRatesSpec, EventRates> = {
 	disclosedAs: discloseAsModel("for rates, each group's events and person-time"),
 	reveals: (spec, setting) => [
 		...guardsReveal(spec, setting),
-		"the numbers of outcomes that are not counts, and of negative person-times",
+		"the numbers of outcomes that are not counts, and of negative person-times, and each group's records or persons whose person-time is not 0",
 		"for each group of a rate, its records, events and person-time, and its records or persons with and without an event, however few (the answer hides small numbers of events)",
 		...(usesSite(spec.formula)
 			? [

@@ -12,15 +12,18 @@ type ShownGroup = Omit<RateGroup, "records" | "personTime"> & Record<"records" |
 
 /** Returns the groups, and all of them together, without what another analysis would make a small cell of. */
 export function showRates(result: EventRates, context: Context): { groups: ShownGroup[]; all: ShownGroup } {
-	const { hidesRecords, hidesEvents } = findHiddenCounts(result, context);
-	const show = (one: RateGroup): ShownGroup => ({
+	const { hidesRecords, hidesTotal, hidesEvents } = findHiddenCounts(result, context);
+	const show = (one: RateGroup, isHidden: boolean): ShownGroup => ({
 		...one,
 		...(hidesRecords && { records: null, personTime: null }),
-		...(hidesEvents && { events: null, rate: NO_ESTIMATE }),
-		...(hidesEvents && one.ratio && { ratio: NO_ESTIMATE, pValue: null }),
+		...(isHidden && { events: null, rate: NO_ESTIMATE }),
+		...(isHidden && one.ratio && { ratio: NO_ESTIMATE, pValue: null }),
 	});
 	const { records, events, personTime, rate } = result;
-	return { groups: result.groups.map(show), all: show({ group: "all", records, events, personTime, rate }) };
+	return {
+		groups: result.groups.map((one) => show(one, hidesEvents)),
+		all: show({ group: "all", records, events, personTime, rate }, hidesTotal),
+	};
 }
 
 export const eventRatesCells: SmallCells<EventRates> = {

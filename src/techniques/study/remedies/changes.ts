@@ -90,6 +90,11 @@ export const excludeNegativePersonTime: Remedy = ({ personTime }, { where = [] }
 	where: [where, `I(${personTime} >= 0)`].flat(),
 });
 
+/** Gives the rate of all records together. */
+export const dropGroups: Remedy = (_, spec) => ({
+	formula: `${textOf(readCellFormula(spec.formula ?? "", "").response)} ~ 1`,
+});
+
 /** Adjusts for the strata of a two-by-two table in a logistic model, whose sums do not count each cell's outcomes. */
 export const adjustForStrata: Remedy = (_, spec, setting) => {
 	const parts = readCellFormula(spec.formula ?? "", "");

@@ -4,6 +4,7 @@ import {
 	changeTo,
 	dropAll,
 	dropClusters,
+	dropGroups,
 	dropLast,
 	dropRandom,
 	dropSubject,
@@ -72,6 +73,7 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	// Rates and two-by-two tables
 	"study.outcome/not_counts": NO_CHANGE,
 	"study.outcome/negative_person_time": [excludeNegativePersonTime],
+	"study.disclosive/few_followed": [dropGroups],
 	"study.disclosive/small_stratum": [adjustForStrata],
 
 	// Weights. A refusal for lack of them gets the remedy of the analysis that was to give them.

@@ -35,7 +35,7 @@ export function measureCrude([a, b, c, d]: Fourfold) {
 	};
 }
 
-export function hasBothOutcomes([a, b, c, d]: Fourfold): boolean {
+function hasBothOutcomes([a, b, c, d]: Fourfold): boolean {
 	return a + c > 0 && b + d > 0;
 }
 

@@ -84,9 +84,11 @@ function listMeasures({ crude, mantelHaenszel }: ShownGroup, all: readonly Shown
 	];
 	if (mantelHaenszel === undefined) return rows;
 	const { oddsRatio, strata, test, homogeneity } = mantelHaenszel;
+	const name = `Mantel-Haenszel odds ratio (strata: ${strata})`;
+	if (crude === undefined && test === undefined) return [...rows, [name, HIDDEN, HIDDEN]];
 	return [
 		...rows,
-		[`Mantel-Haenszel odds ratio (strata: ${strata})`, writeRatio(oddsRatio), pText(test?.pValue)],
+		[name, writeRatio(oddsRatio), pText(test?.pValue)],
 		["Homogeneity of the odds ratios", "", pText(homogeneity?.pValue)],
 	];
 }

@@ -16,7 +16,7 @@ import { isRefusal } from "../findings/table.ts";
 import type { Design } from "../formula/types.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "../regression/guards.ts";
 import { testOfCounts } from "../tableOne/exact/tests.ts";
-import { type Fourfold, hasBothOutcomes, measureCrude, poolStrata } from "./measures.ts";
+import { type Fourfold, measureCrude, poolStrata } from "./measures.ts";
 
 /** Each group but the first is compared with the first. An infinite or undefined value is null. */
 export interface ExposureGroup extends EventGroup {
@@ -24,7 +24,7 @@ export interface ExposureGroup extends EventGroup {
 	readonly crude?: Record<"riskDifference" | "riskRatio" | "oddsRatio", Estimate> & {
 		readonly test?: HypothesisTest;
 	};
-	/** Present with strata. */
+	/** Present with strata. It has no estimate and no tests if either group's events are hidden. */
 	readonly mantelHaenszel?: {
 		readonly oddsRatio: Estimate;
 		/** The number of strata that have both groups. */
@@ -62,8 +62,8 @@ export function tabulate(formula: string, design: Design, setting: StudySetting)
 				const strata = cells[g]!.map((cell, s): Fourfold => [...cell, ...cells[0]![s]!]).filter(
 					([a, b, c, d]) => a + b > 0 && c + d > 0,
 				);
-				// With one informative stratum, the estimate and its interval would give the hidden events.
-				const pooled = poolStrata(isShown || strata.filter(hasBothOutcomes).length > 1 ? strata : []);
+				// Unless the strata confound it, this is about the crude odds ratio, which would give the hidden events.
+				const pooled = poolStrata(isShown ? strata : []);
 				return {
 					group,
 					records: sumOf(totals[g]!),

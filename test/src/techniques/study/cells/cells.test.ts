@@ -207,6 +207,35 @@ describe("small cells", () => {
 		fc.assert(property, { seed: 1 });
 	});
 
+	it("do not follow from a wider group of another analysis", () => {
+		const rows = listRows(12, 20, 25, 5);
+		const wider = { kind: "two_by_two", formula: "ill ~ I(ward %in% c('c', 'd'))" };
+		expect(publish(rows, RATES).text).toContain("c | 40 | 25 |");
+		for (const analysis of [RATES, TABLE]) {
+			const { text, csv } = publish(rows, [analysis, wider]);
+			expect(text).toContain("TRUE | 80 | 30 |");
+			expect(text).toContain("c | 40 | * |");
+			expect(text + csv).not.toMatch(/[ ,]25[ ,]/);
+		}
+		expect(publish(rows, [RATES, wider]).text).toContain("All | 160 | 62 |");
+	});
+
+	it("do not follow from a Mantel-Haenszel estimate", () => {
+		const { result, text } = publish<TwoByTwo>(listRows(20, 4), TABLE);
+		expect(result.groups[1]!.mantelHaenszel).toEqual({
+			oddsRatio: { estimate: null, lower: null, upper: null },
+			strata: 2,
+		});
+		expect(text).toContain("(strata: 2) | * | *");
+	});
+
+	it("include the records of a group that have any person-time", () => {
+		const followed = (count: number) =>
+			listRows(20, 20).map((row, at) => (at < 40 - count ? { ...row, years: 0 } : row));
+		expect(() => publish(followed(9), RATES)).toThrow(refusal("few_followed"));
+		expect(publish(followed(10), RATES).text).toContain("a | 40 | 20 | 53.1 |");
+	});
+
 	it("are counted in persons, whose further records get a warning", () => {
 		const rows = listRows(20, 18, 24).map((row, at) => ({ ...row, id: Math.floor(at / 2) }));
 		const { result } = publish<EventRates>(rows, RATES);

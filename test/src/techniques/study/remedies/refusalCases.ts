@@ -295,6 +295,11 @@ const CAUSED: readonly Row[] = [
 		{ where: ["I(x - 1 >= 0)"] },
 	],
 	[
+		"disclosive/few_followed",
+		{ kind: "event_rates", formula: "died ~ arm", personTime: "days * (arm | row < 8)" },
+		{ formula: "died ~ 1" },
+	],
+	[
 		"disclosive/small_stratum",
 		{ kind: "two_by_two", formula: "died ~ arm + strata(I(x < 0.4))" },
 		{ kind: "glm", formula: "died ~ factor(arm) + I(x < 0.4)" },
