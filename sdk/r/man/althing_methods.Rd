@@ -234,6 +234,11 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{data.not_found}.}
+  \item{\code{node$data$schema(name, waitFor = NULL)}}{Show the schema that a job on a dataset gets: this organization's, or else the one that the members publish.
+    \code{name}: text.
+    \code{waitFor}: text or several: text.
+    Roles: admin, data_scientist, privacy_officer, auditor.
+    Errors: \code{data.not_found}, \code{job.schemas_differ}, \code{federation.ambiguous_member}.}
   \item{\code{node$data$match(path, job = NULL, again = NULL, model = NULL, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, answers = NULL, schema = NULL)}}{List all mismatches between a file and a job's, a dataset's, a model's or a given schema, and suggest a mapping; nothing is registered or sent.
     \code{path}: text.
     \code{job}: text.
@@ -638,7 +643,7 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
-  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, leaveSitesOut = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
     \code{data}: text.
     \code{epsilon}: number.
     \code{label}: text.
@@ -660,9 +665,10 @@ error of the class that is named here.
     \code{event}: text.
     \code{horizons}: several: number.
     \code{leaveSitesOut}: TRUE or FALSE.
+    \code{expectedRecords}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
-  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, leaveSitesOut = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
     \code{data}: text.
     \code{file}: named list.
     \code{epsilon}: number.
@@ -690,6 +696,7 @@ error of the class that is named here.
     \code{answers}: named list.
     \code{strict}: TRUE or FALSE.
     \code{leaveSitesOut}: TRUE or FALSE.
+    \code{expectedRecords}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.busy}.}
   \item{\code{node$train$choices(name)}}{Show the choices with which train.start repeats an earlier training.

@@ -834,6 +834,20 @@ class DataOffersResult(TypedDict):
     datasets: List[DataOffersResultDatasets]
 
 
+class DataSchemaResultPublishers(TypedDict):
+    peer: str
+    organization: str
+
+
+class DataSchemaResult(TypedDict):
+    name: str
+    source: Literal["own", "published", "built_in"]
+    publishers: List[DataSchemaResultPublishers]
+    note: NotRequired[str]
+    records: dict[str, Any]
+    columns: List[DatasetDetailColumns]
+
+
 DataMatchResultMismatchesTranslations = TypedDict("DataMatchResultMismatchesTranslations", {
     "from": "str",
     "to": "str",
@@ -972,6 +986,7 @@ class SubmittedJob(TypedDict):
     reason: NotRequired[str]
     disclosure: NotRequired[SubmittedJobDisclosure]
     notices: NotRequired[List[str]]
+    notes: NotRequired[List[str]]
     cannotRun: NotRequired[SubmittedJobCannotRun]
     plan: NotRequired[SubmittedJobPlan]
 
@@ -981,12 +996,21 @@ class JobCheckResultProblemsAnalysis(TypedDict):
     message: str
 
 
+class JobCheckResultProblemsNextStep(TypedDict):
+    purpose: str
+    text: str
+    job: NotRequired[dict[str, Any]]
+    method: NotRequired[str]
+    params: NotRequired[dict[str, Any]]
+
+
 class JobCheckResultProblems(TypedDict):
     code: str
     message: str
     key: NotRequired[str]
     line: NotRequired[int]
     analysis: NotRequired[JobCheckResultProblemsAnalysis]
+    nextStep: NotRequired[JobCheckResultProblemsNextStep]
 
 
 class JobCheckResultSchemasMembers(TypedDict):
@@ -2425,11 +2449,6 @@ class OpeningRequestResultFiles(TypedDict):
     sizeBytes: int
 
 
-class OpeningRequestResultAgreed(TypedDict):
-    peer: str
-    organization: str
-
-
 class OpeningRequestResultRefused(TypedDict):
     peer: str
     organization: str
@@ -2444,8 +2463,8 @@ class OpeningRequestResult(TypedDict):
     state: Literal["waiting", "open", "refused"]
     reason: NotRequired[str]
     needed: int
-    agreed: List[OpeningRequestResultAgreed]
-    waiting: List[OpeningRequestResultAgreed]
+    agreed: List[DataSchemaResultPublishers]
+    waiting: List[DataSchemaResultPublishers]
     refused: List[OpeningRequestResultRefused]
     key: NotRequired[str]
 
@@ -2593,7 +2612,7 @@ class ApprovalGrantResult(TypedDict):
     id: str
     purpose: str
     state: Literal["active", "expired", "revoked", "dataset_removed", "node_restored"]
-    members: List[OpeningRequestResultAgreed]
+    members: List[DataSchemaResultPublishers]
     dataset: str
     columns: Literal["all"] | List[str]
     techniques: List[str]
@@ -2613,7 +2632,7 @@ class ApprovalListResultApprovals(TypedDict):
     id: str
     purpose: str
     state: Literal["active", "expired", "revoked", "dataset_removed", "node_restored"]
-    members: List[OpeningRequestResultAgreed]
+    members: List[DataSchemaResultPublishers]
     dataset: str
     columns: Literal["all"] | List[str]
     techniques: List[str]
@@ -2646,7 +2665,7 @@ class ApprovalChoicesResultDraft(TypedDict):
 
 
 class ApprovalChoicesResult(TypedDict):
-    members: List[OpeningRequestResultAgreed]
+    members: List[DataSchemaResultPublishers]
     datasets: List[ApprovalChoicesResultDatasets]
     techniques: List[str]
     draft: NotRequired[ApprovalChoicesResultDraft]
@@ -2856,6 +2875,7 @@ class TrainChoicesResultChoices(TypedDict):
     event: NotRequired[str]
     horizons: NotRequired[List[float]]
     leaveSitesOut: NotRequired[bool]
+    expectedRecords: NotRequired[int]
 
 
 class TrainChoicesResult(TypedDict):
@@ -4237,6 +4257,14 @@ class DataMethods(Group):
         """
         return self._call("data.offers", {"name": name})
 
+    def schema(self, *, name: str, waitFor: str | List[str] | None = None) -> DataSchemaResult:
+        """Show the schema that a job on a dataset gets: this organization's, or else the one that the members publish.
+
+        Roles: admin, data_scientist, privacy_officer, auditor.
+        Errors: data.not_found, job.schemas_differ, federation.ambiguous_member.
+        """
+        return self._call("data.schema", {"name": name, "waitFor": waitFor})
+
     def match(self, *, path: str, job: str | None = None, again: str | None = None, model: str | None = None, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, answers: dict[str, str] | None = None, schema: dict[str, Any] | None = None) -> DataMatchResult:
         """List all mismatches between a file and a job's, a dataset's, a model's or a given schema, and suggest a mapping; nothing is registered or sent.
 
@@ -4722,21 +4750,21 @@ class QueryMethods(Group):
 
 
 class TrainMethods(Group):
-    def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, leaveSitesOut: bool | None = None) -> TrainPlanResult:
+    def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, leaveSitesOut: bool | None = None, expectedRecords: int | None = None) -> TrainPlanResult:
         """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
         """
-        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons, "leaveSitesOut": leaveSitesOut})
+        return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons, "leaveSitesOut": leaveSitesOut, "expectedRecords": expectedRecords})
 
-    def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None, leaveSitesOut: bool | None = None) -> TrainStartResult:
+    def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None, leaveSitesOut: bool | None = None, expectedRecords: int | None = None) -> TrainStartResult:
         """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.busy.
         """
-        return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict, "leaveSitesOut": leaveSitesOut})
+        return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict, "leaveSitesOut": leaveSitesOut, "expectedRecords": expectedRecords})
 
     def choices(self, *, name: str) -> TrainChoicesResult:
         """Show the choices with which train.start repeats an earlier training.
