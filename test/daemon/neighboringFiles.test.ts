@@ -56,7 +56,7 @@ async function observe(name: string, proposersTable: string, membersTable: strin
 	// The proposer's own measurement, the joint one and the training share the one epsilon.
 	expect(trained.cost.parts).toHaveLength(3);
 	expect(trained.cost.epsilon).toBeLessThanOrEqual(EPSILON);
-	if (name === "ward-a") expect(trained.budget.spent).toBeLessThanOrEqual(EPSILON);
+	if (name === "ward-a") expect(trained.budget?.spent).toBeLessThanOrEqual(EPSILON);
 
 	const { spec, disclosure, participants } = await member.untilCompleted(trained.job);
 	const { card } = await member.call("model.show", { job: trained.job });

@@ -54,4 +54,5 @@ class TestCentre(unittest.TestCase):
         node = CentreNode({})
         with self.assertRaisesRegex(althing.AlthingError, "Submitted"):
             althing.train_model(node, "ward", epsilon=2, federation=True, expected_records=9000)
-        self.assertEqual(node.sent["train.start"], {"data": "ward", "epsilon": 2, "federation": True, "expectedRecords": 9000})
+        expected = {"data": "ward", "epsilon": 2, "federation": True, "expectedRecords": 9000}
+        self.assertEqual(node.sent["train.start"], expected)
