@@ -10,6 +10,7 @@ import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import { capabilitiesOf, techniqueOf } from "../../../src/catalog/techniques.ts";
 import { JOB_CAPABILITIES, type JobCapability } from "../../../src/jobs/capabilities.ts";
+import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
 import { buildText } from "../../network/upgrades.ts";
@@ -98,14 +99,20 @@ export function requireEnoughUpgraded(spec: Specification, charter: Charter, net
 	if (able >= needed) return messages.map((message) => `${message} The job can start without it.`);
 	const count = `The job needs ${needed} members, and only ${able} can run it.`;
 	const linkable = outdated.filter(({ lacks }) => lacks.length > 0);
-	const ways = able + linkable.length >= needed ? avoidance(linkable) : [];
+	const ways = able + linkable.length >= needed ? avoidance(spec, linkable) : [];
 	throw new AlthingError("job.upgrade_needed", [count, ...messages, ...ways].join(" "), {
 		peers: outdated.map(({ peer }) => peer),
 	});
 }
 
-function avoidance(outdated: readonly OutdatedMember[]): string[] {
-	const features = [...new Set(outdated.flatMap(({ lacks }) => lacks))].map((name) => JOB_CAPABILITIES[name]);
+function avoidance({ recipient, ...unnamed }: Specification, outdated: readonly OutdatedMember[]): string[] {
+	const lacked = [...new Set(outdated.flatMap(({ lacks }) => lacks))];
+	if (recipient !== undefined && !capabilitiesOf(unnamed).some((name) => lacked.includes(name)))
+		return [
+			`This organization has no dataset named ${unnamed.data.set}, and they cannot send it the result. To run the job for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
+		];
+
+	const features = lacked.map((name) => JOB_CAPABILITIES[name]);
 	const ways = features.flatMap((feature) => ("avoid" in feature ? [feature.avoid] : []));
 	return ways.length === features.length ? [`To run it before then, ${ways.join(" and ")}.`] : [];
 }

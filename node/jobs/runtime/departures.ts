@@ -189,11 +189,12 @@ export class Departures {
 	}
 
 	#memberGone(job: JobRuntime, lacked: readonly PeerId[]): AlthingError {
-		return new AlthingError(
-			"job.member_gone",
-			this.#explain(job, lacked, "The job cannot continue with the remaining members. Propose it again."),
-			{ job: job.jobId },
-		);
+		const isRemoved =
+			job.isRecipient && lacked.some((peer) => this.#absences.of(job).get(peer) === "removed");
+		const advice = isRemoved
+			? "No participant can send the result any more. If the job completed there, they still have its report, so ask for that before you propose it again."
+			: "The job cannot continue with the remaining members. Propose it again.";
+		return new AlthingError("job.member_gone", this.#explain(job, lacked, advice), { job: job.jobId });
 	}
 
 	/** Whether a participant is a former member, or has reported an absence. */
@@ -228,10 +229,13 @@ export class Departures {
 		if (absent.length === 0 || !(job.isInvolved || agreement.isOpen)) return [];
 		// Even a generation that adds members begins with a decision of the one before it.
 		const start = run === undefined ? agreement.started : agreement.starts[run.generation ?? 0];
-		if (start === undefined) return lackedToStart(job);
+		// The job may have started, and even ended, while its recipient was away. Only the others can tell.
+		if (start === undefined) return job.isRecipient && job.isCutOff ? [] : lackedToStart(job);
 		const participants = start.start.participants.map(({ response }) => response.peer);
 		const gone = participants.filter((peer) => absent.includes(peer));
 		if (gone.length === 0) return [];
+		// Any participant may have the result, and only a run can ask for it.
+		if (job.isRecipient && run === undefined && gone.length < participants.length) return [];
 		return run?.lacks?.(gone) ?? this.#runs.of(spec).lacks?.(gone, { spec, charter, participants }) ?? gone;
 	}
 }

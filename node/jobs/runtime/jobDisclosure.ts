@@ -19,8 +19,10 @@ export function jobDisclosure(
 	self: PeerId,
 	submitterName?: string,
 ): StatedDisclosure {
+	// The audit log's name lacks the suffix that tells a recipient from a member of the same name.
+	const isRenamed = (peer: PeerId) => peer === proposal.submitter && peer !== spec.recipient;
 	const nameOf = (peer: PeerId) =>
-		(peer === proposal.submitter ? submitterName : undefined) ?? organizationOf(charter, peer);
+		(isRenamed(peer) ? submitterName : undefined) ?? organizationOf(charter, peer);
 	const corruption = assumedCorruptIn({ spec, charter });
 	return stateDisclosure(spec, { self, submitter: proposal.submitter, corruption, nameOf });
 }

@@ -234,6 +234,13 @@ export class JobRuntime {
 		return this.#departed.peers;
 	}
 
+	/** Whether some of the other asked members remain in the federation, and this node is connected to none of them. */
+	get isCutOff(): boolean {
+		const others = this.askedMembers.filter((peer) => peer !== this.self && !this.departed.includes(peer));
+		const linked = this.#around.network.peers().filter(({ connected }) => connected);
+		return others.length > 0 && !linked.some(({ peer }) => others.includes(peer));
+	}
+
 	/** The certified participants, including later joiners. Undefined before the start. */
 	get participants(): readonly PeerId[] | undefined {
 		return this.#starts.at(-1)?.participants.map(({ response }) => response.peer);

@@ -53,6 +53,7 @@ it("names a member of version 0.4.0 that the job cannot do without", () => {
 	expect(() => requireEnoughUpgraded(job, charterOf(keys.slice(0, 4)), network)).toThrow(
 		expect.objectContaining({ code: "job.upgrade_needed", facts: { peers: [hospital] } }),
 	);
+	expect(() => requireEnoughUpgraded(job, charterOf(keys.slice(0, 4)), network)).toThrow("`recipient: none`");
 	expect(requireEnoughUpgraded(job, charterOf(keys), network)).toEqual([
 		expect.stringContaining("must upgrade"),
 	]);

@@ -4,6 +4,7 @@ import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { readExecuted } from "../../../../node/budget/executed.ts";
 import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
+import { removedJobs } from "../../../../node/models/removedJobs.ts";
 import { historyOf } from "../../../../src/compliance/registers/history.ts";
 import { ComputingNodes } from "./computingNodes.ts";
 
@@ -85,7 +86,23 @@ async function openFederation(hospitals = 3, policy: Partial<JobPolicy> = {}, ru
 			await jobsAt(place).approve({ job });
 		}
 	}
-	return { all, centre: all.keys[0]!.peer, jobsAt, submit, reach, approve };
+	/** Needs hospitals that do not approve automatically. The centre stays cut off. */
+	async function completeWithoutCentre(spec: object): Promise<string> {
+		const job = await submit(spec);
+		await approve(job, 1, 2);
+		all.isolate(0);
+		await approve(job, 3);
+		await reach("completed", job, 1, 2, 3);
+		return job;
+	}
+	async function passGracePeriod(): Promise<void> {
+		for (let check = 0; check < 3; check++) {
+			all.skippedMs += 30_000;
+			await jobsAt(0).watch.checkStalled();
+		}
+	}
+	const centre = all.keys[0]!.peer;
+	return { all, centre, jobsAt, submit, reach, approve, completeWithoutCentre, passGracePeriod };
 }
 
 describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => {
@@ -141,6 +158,8 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		await all.restart(0, () => {});
 		const [here, there] = [await jobsAt(0).show({ job }), await jobsAt(1).show({ job })];
 		expect(here).toMatchObject({ state: "completed", model: job, round: 3 });
+		// All members have the same name here.
+		expect(here.disclosureCorrection).toBeUndefined();
 		expect(here.finalEvaluation).toMatchObject({
 			accuracy: there.finalEvaluation!.accuracy,
 			epsilonSpent: NOISE.epsilon,
@@ -177,6 +196,42 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		all.isolate(2, 3);
 		await reach("completed", job, 0);
 		expect((await jobsAt(0).show({ job })).answer).toEqual((await jobsAt(2).show({ job })).answer);
+	});
+
+	it("gets the result of a job that ended while it was away, although a hospital has since left", async () => {
+		const { all, jobsAt, reach, completeWithoutCentre, passGracePeriod } = await openFederation(3, {
+			autoApproveJobs: false,
+		});
+		const job = await completeWithoutCentre(QUERY);
+		all.expel(3);
+		all.isolate(0, 3);
+		await passGracePeriod();
+		expect((await jobsAt(0).status({ job })).state).toBe("proposed");
+
+		all.isolate(3);
+		await reach("completed", job, 0);
+		expect((await jobsAt(0).show({ job })).answer).toEqual((await jobsAt(1).show({ job })).answer);
+	});
+
+	it("is told to ask for the report once every hospital has freed the job", async () => {
+		const { all, centre, jobsAt, completeWithoutCentre, passGracePeriod } = await openFederation(3, {
+			autoApproveJobs: false,
+		});
+		const job = await completeWithoutCentre(QUERY);
+		const removal = { removedAt: new Date().toISOString(), models: [], run: { round: 1, view: "{}" } };
+		for (const place of [1, 2, 3]) {
+			await removedJobs(all.nodes[place]!.store).put(job, { ...removal, participants: [centre] });
+			await all.restart(place, () => {});
+		}
+
+		all.isolate();
+		await vi.waitFor(async () => {
+			await passGracePeriod();
+			expect(await jobsAt(0).status({ job })).toMatchObject({
+				state: "failed",
+				reason: expect.stringContaining("they still have its report"),
+			});
+		}, WAIT);
 	});
 
 	it("learns from the hospitals that its proposal has expired", async () => {
