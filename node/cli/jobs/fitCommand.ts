@@ -8,8 +8,8 @@ import { type FitOptions, fitSpecOf } from "./fitArguments.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** These describe the job or the wait for it, and not its analysis. */
-const JOB_OPTIONS = ["data", "derive", "purpose", "waitFor", "timeout"];
+/** These describe the job or what to do with it, and not its analysis. Without `check`, the line would spend budget. */
+const JOB_OPTIONS = ["data", "derive", "purpose", "waitFor", "timeout", "check"];
 const PRIVACY_OPTIONS = ["epsilon", "delta", "rowsPerPerson", "sitesPerPerson"];
 /** These take their numbers in one value. */
 const NUMBER_LISTS = ["times", "splitAt"];

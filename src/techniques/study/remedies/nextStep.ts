@@ -7,7 +7,6 @@ import { compareFormulas } from "./repairFormula.ts";
 /** Each change is a phrase that follows "To continue", such as "without `ridge`". */
 export type Changes = readonly string[];
 
-const MAX_LISTED_CHANGES = 4;
 const MAX_VALUE_CHARACTERS = 60;
 /** A terminal obeys these, and JSON.stringify leaves most of them as they are. */
 const HIDDEN = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu;
@@ -54,10 +53,8 @@ export function suggestCommand(method: keyof typeof COMMANDS, subject: string): 
  * @param analysis given if nothing else has changed, so that it is enough to paste this analysis
  */
 export function suggestStudy(job: JobKeys, changes: Changes, analysis?: JobKeys): NextStep {
-	const all = [...new Set(changes)];
-	const listed =
-		all.length > MAX_LISTED_CHANGES ? [...all.slice(0, MAX_LISTED_CHANGES), "with other changes"] : all;
-	const purpose = escapeHidden(`To continue ${listText(listed)}`.trim());
+	// The list is never shortened, because its last item may be the one that gives up privacy or changes the cohort.
+	const purpose = escapeHidden(`To continue ${listText([...new Set(changes)])}`.trim());
 	const text =
 		analysis === undefined
 			? `${purpose}, submit this job file instead: ${writeYaml(job)}`

@@ -2,6 +2,7 @@
  * Gives a refusal after approval its next step: the nearest analysis that avoids its cause, or else the command that shows
  * the dataset. It reads only the job and the refusal's facts, and is not certified.
  */
+import { PAIR } from "../../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { Cause, Facts, JobKeys, NextStep } from "../contract/finding.ts";
 import { kindOf, settingOf, studyOf } from "../job/analyses.ts";
@@ -58,6 +59,8 @@ function writeStudy(job: ResolvedStudyJob, index: number, changed: JobKeys): Job
 	});
 
 	const { name, description, technique, privacy, levels, smallestCell, predictions, waitFor } = job;
+	// The new study must not start with fewer organizations. A minimum of two is the node's, which writes it again.
+	const { minimumSurvivors = PAIR } = job.aggregation;
 	// A label may name an expression that only another analysis has.
 	const { columns } = settingOf(job);
 	const labels = Object.entries(job.labels ?? {}).filter(([key]) => columns.some((one) => one.name === key));
@@ -76,6 +79,7 @@ function writeStudy(job: ResolvedStudyJob, index: number, changed: JobKeys): Job
 			smallestCell,
 			predictions,
 			waitFor,
+			aggregation: minimumSurvivors > PAIR ? { minimumSurvivors } : undefined,
 		},
 	);
 }

@@ -46,6 +46,11 @@ it("a key without an option is never left out", () => {
 	expect(describeJob({ analyses: [{ kind: "glm", formula: "y ~ x", impute: true }] })).toBe("Its own.");
 });
 
+it("the next step of a check is a check, which spends nothing", () => {
+	const step = { purpose: "To continue", text: "Its own.", job: fitSpecOf("y ~ x", GIVEN, false) };
+	expect(describeNextFit(step, { ...GIVEN, check: true } as FitOptions, false)).toContain(" --check");
+});
+
 it("an error's code comes before the line that is for pasting", () => {
 	const written: string[] = [];
 	const stream = { write: (text: string) => written.push(text) };

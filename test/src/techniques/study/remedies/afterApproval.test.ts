@@ -93,6 +93,16 @@ describe("the line that ends a refusal after approval runs", { tags: "slow" }, (
 		expect(runNextStep(refusal)).toMatchObject([{ formula: "died ~ old" }]);
 	});
 
+	it("with the study's minimum of organizations", () => {
+		const aggregation = { minimumSurvivors: 5 };
+		const job = resolveStudy([{ kind: "glm", formula: "died ~ age" }], {
+			data: { where: "ward = 'side'" },
+			aggregation,
+		});
+		const refused = { code: "study.disclosive", facts: { variant: "few_units" }, reason: "It is refused." };
+		expect(addRemedy(job, 0, refused).nextStep?.job).toMatchObject({ aggregation });
+	});
+
 	it("without the study's condition, if that leaves too few records", () => {
 		const job = resolveStudy([{ kind: "glm", formula: "died ~ age" }], { data: { where: "ward = 'side'" } });
 		const refusal = answerStudy(job).analyses[0] as Refusal;

@@ -123,6 +123,12 @@ describe("the line that ends a refusal before approval passes the check", { tags
 		expect(job).toEqual(writeJob([glm("died ~ age")], PRIVATE));
 	});
 
+	it("and names a change to the cohort after any number of other changes", async () => {
+		const misspelled = ["aeg", "dyas", "ruote", "wrad"].map((term) => glm(`died ~ ${term}`));
+		const { purpose } = await follow(writeJob([...misspelled, glm("died ~ age", { subset: "age > 50" })]));
+		expect(purpose).toMatch(/in place of wrad.* without `subset`$/);
+	});
+
 	it("for several analyses and the keys beside them", async () => {
 		const keys = (age: string) => ({
 			data: { set: "t", where: `${age} > 40`, derive: { old: { expression: `I(${age} > 70)` } } },
