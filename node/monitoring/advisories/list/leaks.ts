@@ -683,4 +683,19 @@ export const LEAKS: readonly Advisory[] = [
 		requires: [["study", "exact", "regression"]],
 		unchecked: "The node does not repeat the trials of earlier studies.",
 	},
+	{
+		id: "ALT-144",
+		severity: "medium",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["7c9bd200"],
+		subject:
+			"an exact model with a factor of three or more levels, whose reference level differs from another term in only a few records",
+		fault:
+			"the sums of those few records, because the local trial compared only the other levels and did not flag it",
+		remedy:
+			"Look for such pairs among the factors, calculations and derived columns of the exact studies that your node accepted. If you find one, treat the sums of those records as disclosed to the participants.",
+		requires: [["study", "exact", "regression"]],
+		unchecked: "The node does not repeat the trials of earlier studies.",
+	},
 ];
