@@ -71,6 +71,7 @@ export function describeDesignedKind<Spec>(
 		budgetWeight: 1,
 		columns: (spec: Spec, setting: StudySetting) => build(spec, setting).columns,
 		needs: (spec: Spec, setting: StudySetting) => needsOf(build(spec, setting), setting, readOffset(spec)),
+		countTerms: (spec: Spec, setting: StudySetting) => build(spec, setting).terms.length,
 		summed: (spec: Spec, setting: StudySetting) => [summedModel(build(spec, setting), {})],
 	};
 }

@@ -111,6 +111,8 @@ export interface AnalysisKind<
 	readonly excludesSites?: true;
 	/** Whether its formula may have `Surv(start, stop, event)`. */
 	readonly takesStart?: true;
+	/** Returns the number of its design's columns, if its formula is not that of a regression. The plan reserves memory for them. */
+	countTerms?(spec: Spec, setting: StudySetting): number;
 	/** Returns how many further fits keep their matrices until it ends, if it refits its model. The plan reserves memory for them. */
 	countRefits?(spec: Spec, setting: StudySetting): number | undefined;
 }

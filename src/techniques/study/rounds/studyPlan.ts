@@ -93,7 +93,10 @@ function elementsOf({ mode, analysis }: BuiltAnalysis): number {
 /** Every imputed copy and every fit of a validation keeps its own matrices until the analysis ends. */
 function valuesPerRowOf(built: BuiltAnalysis, setting: StudySetting): number {
 	const spec: AnalysisSpec & Imputing = built.spec;
-	const width = Math.max(indicatorsOf(built), termCountOf(spec, setting));
+	const width = Math.max(
+		indicatorsOf(built),
+		kindOf(spec).countTerms?.(spec, setting) ?? termCountOf(spec, setting),
+	);
 	const ofFit = VECTORS_PER_ANALYSIS + 2 * width;
 
 	const copies = imputingOf(spec)?.copies;
