@@ -61,8 +61,10 @@ export function survivalPlots(chart: SurvivalChart): string[] {
 		170,
 		Math.max(...chart.curves.map(({ label }) => textWidthPx(label, LABEL.sizePx))),
 	);
-	const top = chart.isIncidence ? topOf(chart.curves) : 1;
-	return pagesOf(chart.curves, COLORS.length).map((curves) => pageOf({ ...chart, curves }, labelPx, top));
+	const range = chart.isIncidence
+		? ([0, topOf(chart.curves)] as const)
+		: ([findAxisFloor(chart.curves), 1] as const);
+	return pagesOf(chart.curves, COLORS.length).map((curves) => pageOf({ ...chart, curves }, labelPx, range));
 }
 
 /** Returns a round proportion above all bands. */
@@ -73,16 +75,24 @@ function topOf(curves: readonly Curve[]): number {
 	return [0.01, 0.025, 0.05, 0.1, 0.25, 0.5].find((top) => top >= highest) ?? 1;
 }
 
+/** Returns the survival at which the vertical axis begins. It is above 0 only if all bands stay within the top quarter. */
+export function findAxisFloor(curves: readonly Pick<Curve, "points">[]): number {
+	const lowest = curves
+		.flatMap(({ points }) => points)
+		.reduce((least, { lower, estimate }) => Math.min(least, lower ?? estimate ?? 1), 1);
+	return [0.99, 0.975, 0.95, 0.9, 0.75].find((floor) => floor <= lowest) ?? 0;
+}
+
 function pageOf(
 	{ timeTitle, lastTime, ticks, curves, hasSteps, isIncidence, note }: SurvivalChart,
 	labelPx: number,
-	top: number,
+	[floor, top]: readonly [number, number],
 ): string {
 	const left = Math.max(80, labelPx + 50);
 	const plot = { x: left, y: 12, width: FIGURE_WIDTH_PX - left - 24, height: PLOT_HEIGHT_PX };
 	const bottom = plot.y + plot.height;
 	const x = linearScale([0, lastTime || 1], [plot.x, plot.x + plot.width]);
-	const y = linearScale([0, top], [bottom, plot.y]);
+	const y = linearScale([floor, top], [bottom, plot.y]);
 	const shapes = curves.map((curve) => shapesOf(curve, x, y, hasSteps, isIncidence ? 0 : 1));
 	const tableTop = bottom + AXIS_PX + 8;
 	const layout = layOutRows(
@@ -117,7 +127,12 @@ function pageOf(
 			line(estimate, COLORS[at]!, 1.7),
 			...censorMarks(censored, COLORS[at]!),
 		]),
-		...verticalAxis(plot, (percent) => y(percent / 100), numberTicks([0, 100 * top], 5), `${quantity} (%)`),
+		...verticalAxis(
+			plot,
+			(percent) => y(percent / 100),
+			numberTicks([100 * floor, 100 * top], 5),
+			`${quantity} (%)`,
+		),
 		...horizontalAxis(plot, x, ticks, timeTitle),
 		...(note === undefined ? [] : [noted(note)]),
 		text(2, tableTop, "Number at risk", { ...LABEL, isBold: true }),

@@ -72,5 +72,7 @@ plot_subgroups <- function(fit, term, chosen) {
   for (arms in table[endsWith(names(table), "by arm")]) counts <- ifelse(arms == "*", counts, arms)
   labels <- ifelse(startsWith(table$Subgroup, "  "), paste0(trimws(table$Subgroup), " (", counts, ")"), table$Subgroup)
   chosen <- utils::modifyList(list(main = sub("^[^:]*: ", "", names(tables)[index])), chosen)
-  invisible(cbind(subgroup = table$Subgroup, plot_forest(rows, labels, fit[["ratio"]], chosen, table[[ncol(table)]], "Interaction p")))
+  notes <- stats::setNames(table[ncol(table) - 1:0], c(names(table)[ncol(table) - 1], "Interaction p"))
+  heading <- paste0("Subgroup (", if ("Events" %in% names(table)) "events/", "records", if (any(endsWith(names(table), "by arm"))) " by arm", ")")
+  invisible(cbind(subgroup = table$Subgroup, plot_forest(rows, labels, fit[["ratio"]], chosen, notes, heading)))
 }

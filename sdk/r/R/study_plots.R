@@ -8,6 +8,7 @@
 #' @param term For a fit, the variable of a spline, such as `"age"`. A forest plot leaves splines out, so a fit with no other
 #'   terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.
 #' @param subgroups Whether to draw the fit's [subgroups][study_comparisons]. `term` may then name a coefficient of the effect.
+#' @param at_risk Whether to print the numbers at risk below the curves.
 #' @param ... Graphical parameters, such as `main` or `xlab`.
 #' @return The plotted values as a data frame, invisibly.
 #' @name study_plots
@@ -41,13 +42,15 @@ plot.althing_fit <- function(x, term = NULL, ..., subgroups = FALSE) {
 
 #' @rdname study_plots
 #' @export
-plot.althing_kaplan_meier <- function(x, ...) plot_times(x, level_labels(x, x$answer[["by"]], x$points$strata), 1, "Survival", ...)
+plot.althing_kaplan_meier <- function(x, ..., at_risk = FALSE) {
+  plot_times(x, level_labels(x, x$answer[["by"]], x$points$strata), 1, "Survival", list(...), if (at_risk) x$tables[["Numbers at risk"]])
+}
 
 #' @rdname study_plots
 #' @export
 plot.althing_cumulative_incidence <- function(x, ...) {
   causes <- level_labels(x, x$answer[["event"]], x$rows$cause)
-  plot_times(x, paste(causes, level_labels(x, x$answer[["by"]], x$rows$strata), sep = ", "), 0, "Cumulative incidence", ...)
+  plot_times(x, paste(causes, level_labels(x, x$answer[["by"]], x$rows$strata), sep = ", "), 0, "Cumulative incidence", list(...))
 }
 
 #' @rdname study_plots
@@ -130,16 +133,25 @@ wrap_labels <- function(labels, widthInches) {
   })
 }
 
-# notes: a text for the right side of each row, and `heading` their title.
+# notes: named columns of text for the right side of the rows. heading: the title of the labels.
 plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NULL) {
   rows <- on_ratio_scale(rows, ratio)
   at <- rev(seq_len(nrow(rows)))
   none <- as.numeric(!is.null(ratio))
-  labels <- wrap_labels(labels, 0.45 * graphics::par("fin")[1] - 0.4)
-  margins <- replace(graphics::par("mai"), 2, max(graphics::strwidth(labels, "inches")) + 0.4)
-  if (!is.null(notes)) margins[4] <- max(graphics::strwidth(c(notes, heading), "inches")) + 0.4
-  before <- graphics::par(mai = margins)
+  notes <- Map(c, names(notes), notes)
+  measure_widths <- function() vapply(notes, function(texts) max(graphics::strwidth(texts, "inches")), 0)
+  # On a small device, all text shrinks until the notes leave room for the axes.
+  before <- graphics::par(c("cex", "mai"))
   on.exit(graphics::par(before))
+  graphics::par(cex = before$cex * min(1, 0.3 * graphics::par("fin")[1] / sum(measure_widths())))
+  widths <- measure_widths() + 0.15
+  labels <- wrap_labels(labels, (if (length(notes) > 0) 0.35 else 0.45) * graphics::par("fin")[1] - 0.4)
+  margins <- replace(graphics::par("mai"), 2, max(graphics::strwidth(c(labels, heading), "inches")) + 0.4)
+  if (length(notes) > 0) margins[4] <- sum(widths) + 0.15
+  graphics::par(mai = margins)
+  # A title is centered on the axes, so the nearer edge of the figure limits its width.
+  room <- graphics::par("pin")[1] + 2 * min(margins[c(2, 4)]) - 0.2
+  if (is_text(chosen[["main"]])) chosen$cex.main <- chosen[["cex.main"]] %||% min(1.2, room / graphics::strwidth(chosen$main, "inches", font = 2))
 
   open_plot(
     c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), chosen, log = if (none) "x" else "", yaxt = "n",
@@ -147,17 +159,34 @@ plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NUL
   )
   # axis() would leave out labels that overlap.
   graphics::mtext(labels, 2, 1, at = at, las = 1, cex = graphics::par("cex"))
-  if (!is.null(notes)) graphics::mtext(c(heading, notes), 4, 1, at = c(nrow(rows) + 1, at), las = 1, cex = graphics::par("cex"))
+  top <- graphics::grconvertY(1, "npc") + graphics::strheight("M")
+  if (!is.null(heading)) graphics::mtext(heading, 2, 1, at = top, las = 1, cex = graphics::par("cex"))
+  starts <- graphics::grconvertX(1, "npc", "inches") + 0.15 + cumsum(widths) - widths
+  for (index in seq_along(notes)) graphics::text(graphics::grconvertX(starts[index], "inches"), c(top, at), notes[[index]], adj = 0, xpd = NA)
   graphics::abline(v = none, lty = 2)
   graphics::segments(rows$conf.low, at, rows$conf.high)
   graphics::points(rows$estimate, at, pch = 15)
   invisible(rows)
 }
 
-# groups: the curve of each row. start: every curve's value at time 0.
-plot_times <- function(result, groups, start, title, ...) {
+# groups: the curve of each row. start: every curve's value at time 0. at_risk: the node's table of those numbers, or NULL.
+plot_times <- function(result, groups, start, title, chosen, at_risk = NULL) {
   rows <- as.data.frame(result)
-  open_plot(c(0, rows$time), 0:1, list(...), xlab = column_label(result, result$answer[["time"]]), ylab = title)
+  if (!is.null(at_risk)) {
+    names(at_risk)[-1] <- wrap_labels(names(at_risk)[-1], 0.3 * graphics::par("fin")[1])
+    lines <- 4 + cumsum(c(1, lengths(strsplit(names(at_risk)[-1], "\n", fixed = TRUE))))
+    margins <- graphics::par("mai")
+    margins[1] <- (max(lines) + 1) * graphics::par("csi")
+    margins[2] <- max(margins[2], graphics::strwidth(c("Number at risk", names(at_risk)[-1]), "inches", font = 2) + 0.3)
+    before <- graphics::par(mai = margins)
+    on.exit(graphics::par(before))
+  }
+
+  # As in the report, the curves of a rare event get a part of the axis.
+  farthest <- max(0, abs(unlist(rows[names(ESTIMATE_FIELDS)]) - start), na.rm = TRUE)
+  reach <- Find(function(one) one >= farthest, c(0.01, 0.025, 0.05, 0.1, 0.25)) %||% 1
+  open_plot(c(0, rows$time), abs(start - c(0, reach)), chosen, xlab = column_label(result, result$answer[["time"]]), ylab = title)
+  if (!is.null(at_risk)) draw_at_risk(at_risk, lines)
   for (index in seq_along(unique(groups))) {
     curve <- rows[groups == unique(groups)[index], ]
     levels <- rbind(start, curve[names(ESTIMATE_FIELDS)])
@@ -170,6 +199,17 @@ plot_times <- function(result, groups, start, title, ...) {
   spacing <- max(lengths(strsplit(labels, "\n", fixed = TRUE)))
   graphics::legend(if (start == 1) "bottomleft" else "topleft", labels, col = seq_along(labels), lwd = 2, bty = "n", y.intersp = spacing)
   invisible(rows)
+}
+
+# lines: the lines of the bottom margin at which the heading and each group end.
+draw_at_risk <- function(table, lines) {
+  write <- function(texts, line, ...) graphics::mtext(texts, 1, line - 1, cex = graphics::par("cex"), ...)
+  edge <- graphics::grconvertX(0.01, "nfc")
+  write("Number at risk", lines[1], at = edge, adj = 0, font = 2)
+  for (index in seq_along(table)[-1]) {
+    write(names(table)[index], lines[index], at = edge, adj = 0, col = index - 1)
+    write(table[[index]], lines[index], at = as.numeric(gsub(",", "", table[[1]], fixed = TRUE)))
+  }
 }
 
 draw_band <- function(x, rows, color) {

@@ -11,7 +11,7 @@
 \usage{
 \method{plot}{althing_fit}(x, term = NULL, ..., subgroups = FALSE)
 
-\method{plot}{althing_kaplan_meier}(x, ...)
+\method{plot}{althing_kaplan_meier}(x, ..., at_risk = FALSE)
 
 \method{plot}{althing_cumulative_incidence}(x, ...)
 
@@ -26,6 +26,8 @@
 terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.}
 
 \item{subgroups}{Whether to draw the fit's \link[=study_comparisons]{subgroups}. \code{term} may then name a coefficient of the effect.}
+
+\item{at_risk}{Whether to print the numbers at risk below the curves.}
 
 \item{...}{Graphical parameters, such as \code{main} or \code{xlab}.}
 }

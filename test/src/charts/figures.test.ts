@@ -82,3 +82,16 @@ test("survival plots stay small with many points, and show each of 40 groups", (
 	expect(pages.join("").match(/>group \d+<\/text>/g)).toHaveLength(40);
 	expect(pages.join("")).not.toContain("NaN");
 });
+
+test.each([
+	[0.96, ["95", "96", "100"]],
+	[0.75, ["75", "100"]],
+	[0.74, ["0", "20", "100"]],
+])("the axis of a survival curve whose band ends at %d has the ticks %j", (lower, ticks) => {
+	const points = [{ time: 1, estimate: 0.98, lower, upper: 0.99, censored: 0 }];
+	const curves = [{ label: "all", points, atRisk: [] }];
+	const [page] = survivalPlots({ timeTitle: "days", lastTime: 1, ticks: [], curves, hasSteps: true });
+	const labels = [...page!.matchAll(/>([\d.]+)<\/text>/g)].map(([, label]) => label);
+	expect(labels).toEqual(expect.arrayContaining(ticks));
+	expect(labels[0]).toBe(ticks[0]);
+});

@@ -118,10 +118,10 @@ test_that("every result plots", {
 })
 
 test_that("plots show labels, and a meta-analysis names its term", {
-  texts_of <- function(result) {
+  texts_of <- function(result, ...) {
     path <- tempfile(fileext = ".pdf")
     grDevices::pdf(path, compress = FALSE, useKerning = FALSE)
-    plot(result)
+    plot(result, ...)
     grDevices::dev.off()
     sub(".*Tm \\((.*)\\) Tj", "\\1", grep("Tj$", readLines(path, warn = FALSE), value = TRUE, useBytes = TRUE))
   }
@@ -130,6 +130,8 @@ test_that("plots show labels, and a meta-analysis names its term", {
     list("Days", list(levels = stats::setNames(list("Treated"), curves$groups$strata[1]))), c(curves$answer$time, curves$answer$by)
   )
   expect_equal(setdiff(c("Days", "Treated"), texts_of(curves)), character())
+  numbers <- unlist(curves$tables[["Numbers at risk"]][-1])
+  expect_equal(setdiff(c("Number at risk", numbers), texts_of(curves, at_risk = TRUE)), character())
   expect_true("tgrade: III" %in% texts_of(study$hazards))
   expect_true("horTh: yes" %in% texts_of(study$odds))
   expect_true(setdiff(study$pooled$rows$term, "(Intercept)")[1] %in% texts_of(study$pooled))

@@ -1,7 +1,7 @@
 /** The figures and tidy rows of Kaplan-Meier curves. */
 
 import { type Figure, pagedFigures } from "../../../charts/figure.ts";
-import { survivalPlots } from "../../../charts/survivalPlot.ts";
+import { findAxisFloor, survivalPlots } from "../../../charts/survivalPlot.ts";
 import type { KaplanMeier } from "../contract/answer.ts";
 import type { KindReport, TidyRow } from "../contract/presentation.ts";
 import { COUNTS, eventRows, fieldRows, pointRows, testRows } from "../presentation/commonRows.ts";
@@ -48,9 +48,10 @@ export function curveFigures(
 	const caption = context.isPrivate
 		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
 		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
+	const axis = isIncidence || findAxisFloor(curves) === 0 ? [] : ["The vertical axis does not start at 0."];
 	return pagedFigures(
 		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
-		[caption, ...weightNotes(context)].join(" "),
+		[caption, ...axis, ...weightNotes(context)].join(" "),
 		pages,
 	);
 }

@@ -1,7 +1,9 @@
 /** The tables, the note and the methods sentence of standardized estimates. */
 import type { Fit } from "../contract/answer.ts";
 import type { Standardized } from "../contract/contrasts.ts";
-import { type Context, groupText, type SectionBody } from "../presentation/context.ts";
+import { parseFormula } from "../formula/parse.ts";
+import { argumentsOf, isCall } from "../formula/syntax.ts";
+import { type Context, groupText, type SectionBody, withUnit } from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 
 const APPROXIMATE =
@@ -17,7 +19,7 @@ export function withStandardizedTables(section: SectionBody, fit: Fit, context: 
 	const { quantity, estimates, contrasts } = standardized;
 	const layout = {
 		isPercent: quantity === "risk",
-		timeTitle: estimates[0]?.time === undefined ? undefined : "Time",
+		timeTitle: estimates[0]?.time === undefined ? undefined : nameTime(fit, context),
 		label: (group: string) => labelScenario(group, standardized, context),
 	};
 	const mean = context.spec.weights === undefined ? "mean" : "weighted mean";
@@ -34,6 +36,17 @@ export function withStandardizedTables(section: SectionBody, fit: Fit, context: 
 			...(isApproximate(fit) ? [APPROXIMATE] : []),
 		],
 	};
+}
+
+/** Returns the label and the unit of the time column, if it has either. */
+function nameTime({ formula }: Fit, context: Context): string {
+	const { response } = parseFormula(formula);
+	const [time] = isCall(response, "Surv")
+		? argumentsOf(response, ["time", "event"], "Write Surv(time, event).")
+		: [];
+	if (time?.kind !== "name") return "Time";
+	const label = withUnit(time.name, context);
+	return label === time.name ? "Time" : label;
 }
 
 function labelScenario(group: string, { scenarios }: Standardized, context: Context): string {
