@@ -26,6 +26,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
 	study: async () => (await import("./studies/study.ts")).study as unknown as AnyBench,
 	exploring: async () => (await import("./studies/exploring/exploring.ts")).exploring as unknown as AnyBench,
+	forty: async () => (await import("./studies/forty/forty.ts")).forty as unknown as AnyBench,
 	coverage: async () => (await import("./studies/coverage.ts")).coverage as unknown as AnyBench,
 	metrics: async () => (await import("./metrics/metrics.ts")).metrics as unknown as AnyBench,
 	"noised-validation": async () =>
