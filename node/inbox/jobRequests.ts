@@ -6,7 +6,7 @@ import type { PeerId } from "../../crypto/primitives/identity.ts";
 import type { Statement } from "../../src/audit/declarations/statement.ts";
 import { distinctName } from "../../src/audit/memberNames.ts";
 import { EXACT_TEXT, exactStated, type StatedDisclosure } from "../../src/audit/statedDisclosure.ts";
-import { stateDisclosure } from "../../src/catalog/disclosureText.ts";
+import { describeParticipants, stateDisclosure } from "../../src/catalog/disclosureText.ts";
 import { shownSchema } from "../../src/catalog/ownSchema.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
@@ -183,6 +183,7 @@ function jobFacts(
 	const schema = schemaHere(job, around);
 	// In PSI, only the parties whose keys are compared receive the result.
 	const recipients = to ?? (comparesKeys && alignment === undefined ? data.from : undefined);
+	const participants = describeParticipants(spec.recipient, nameOf);
 	return factsOf({
 		Purpose: spec.description || "not stated",
 		Dataset: isLent ? spec.data.set : "none: this organization only computes",
@@ -205,7 +206,7 @@ function jobFacts(
 				?.filter((peer) => peer !== data.publishedBy)
 				.map(nameOf)
 				.join(", ") ??
-			(data.publishedBy === undefined ? "all participants" : "the organization that queries the list"),
+			(data.publishedBy === undefined ? participants : "the organization that queries the list"),
 	});
 }
 

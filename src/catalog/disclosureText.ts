@@ -124,10 +124,15 @@ function protectionText(protection: Protection, size: string): string {
 	return `differential privacy: epsilon ${epsilon}, delta ${delta.toExponential()} ${UNITS[unit]}`;
 }
 
+/** Names those who get a job's result. @param recipient the peer id in the job's key `recipient` */
+export function describeParticipants(recipient: string | undefined, nameOf: Reader["nameOf"]): string {
+	if (recipient === undefined) return AUDIENCES.participants;
+	return `${AUDIENCES.participants}, and ${nameOf(recipient)} (a recipient without records)`;
+}
+
 function audienceText(to: Audience, { submitter, nameOf }: Reader): string {
 	if (to.kind === "role") return to.role;
-	if (to.kind === "participants" && to.recipient !== undefined)
-		return `${AUDIENCES.participants}, and ${nameOf(to.recipient)} (a recipient without records)`;
+	if (to.kind === "participants") return describeParticipants(to.recipient, nameOf);
 	if (to.kind === "submitter" && submitter !== undefined) return `${nameOf(submitter)} (the submitter)`;
 	if (to.kind !== "peers") return AUDIENCES[to.kind];
 	const names = to.peers.slice(0, MAX_NAMES).map(nameOf).join(", ");

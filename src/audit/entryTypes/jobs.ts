@@ -95,7 +95,7 @@ export const jobEntries = {
 			software: z.record(z.string(), label).optional(),
 		})
 		.describe(
-			"A job started with these participants, who receive its results. Logged again when others join.",
+			"A job started with these participants. They receive its results, and so does the `recipient`, if it has one. Logged again when others join.",
 		),
 	"job.restarted": z
 		.object({
@@ -116,7 +116,7 @@ export const jobEntries = {
 		.describe("An operator removed an ended job's models and round data from this node's disk."),
 	"release.made": z
 		.object({
-			/** A round's result goes to the job's participants. Other results go to the actor. */
+			/** A round's result goes to the job's participants, and the last one also to its recipient. Other results go to the actor. */
 			kind: z.enum(["round", "query", "tuning"]),
 			round: count.optional(),
 			/** The number of organizations that contributed to the result. */

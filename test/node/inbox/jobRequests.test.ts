@@ -170,6 +170,14 @@ describe("a job as a request", () => {
 		expect(facts.Columns).toBeUndefined();
 	});
 
+	it("names a recipient without records among those who get the result", () => {
+		const spec = example("query-example.yaml");
+		expect(requestFor(spec).facts["Result goes to"]).toBe("all participants");
+		expect(requestFor({ ...spec, recipient: "b" }).facts["Result goes to"]).toBe(
+			"all participants, and Clinic b (a recipient without records)",
+		);
+	});
+
 	it("does not name the publisher of a list as a recipient", () => {
 		const spec = example("psi.yaml");
 		const recipients = (data: object) =>

@@ -28,7 +28,8 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"approval.raised": ({ id, share }) => `The job now takes ${shareText(share)} of standing approval ${id}`,
 	"approval.settled": ({ id, share }) => `The job took ${shareText(share)} of standing approval ${id}`,
 	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
-	"job.started": ({ participants }) => `With ${counted(participants.length, "organization")}`,
+	"job.started": ({ participants, recipient }) =>
+		`With ${counted(participants.length, "organization")}${recipient ? ", and a recipient without records" : ""}`,
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
 	"job.data_removed": ({ sizeBytes }) => `Models and round data, ${formatBytes(sizeBytes)}`,
@@ -105,7 +106,7 @@ export function departureOf(entry: Entry, nameOf: NameOf): { to: string | undefi
 		case "key.used":
 			return { to: named(entry.facts.asker, nameOf) };
 		case "release.made":
-			return { to: entry.facts.kind === "round" ? "The job's participants" : caller };
+			return { to: entry.facts.kind === "round" ? "The job's participants and any recipient" : caller };
 		default:
 			return { to: caller };
 	}
