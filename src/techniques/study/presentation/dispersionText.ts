@@ -10,7 +10,7 @@ import { countText, decimalsOf, fixed } from "./numbers.ts";
 
 /** One fit, or the fits of several `sites` together. */
 interface CountModel
-	extends Pick<GlmFit, "errors" | "eventLevel" | "pearson" | "randomIntercepts" | "imputation"> {
+	extends Pick<GlmFit, "formula" | "errors" | "eventLevel" | "pearson" | "randomIntercepts" | "imputation"> {
 	readonly family: ModelType | GlmFit["family"];
 	readonly sites?: MetaAnalysis["sites"];
 }
@@ -28,27 +28,30 @@ const UNCHECKED = "study.dispersion_unchecked";
 /** Returns a warning if the counts are overdispersed, or if that could not be checked. */
 export function diagnoseDispersion(
 	result: CountModel,
-	{ weights }: AnalysisSpec,
+	spec: AnalysisSpec & { readonly offset?: string | undefined },
 	behaviors: Behaviors,
 ): AnswerWarning[] {
 	const assumesOne = result.errors === "model" && !hasScale(result.family);
-	const warning = assumesOne && checkDispersion(result, behaviors, weights !== undefined);
+	const hasOffset = spec.offset !== undefined || /\boffset\s*\(/.test(result.formula);
+	const keys = { hasWeights: spec.weights !== undefined, hasOffset };
+	const warning = assumesOne && checkDispersion(result, behaviors, keys);
 	return warning ? [warning] : [];
 }
 
 function checkDispersion(
 	result: CountModel,
 	behaviors: Behaviors,
-	hasWeights: boolean,
+	{ hasWeights, hasOffset }: Record<"hasWeights" | "hasOffset", boolean>,
 ): AnswerWarning | undefined {
 	const { family } = result;
+	const isBinary = result.eventLevel !== undefined;
 	const unchecked = (reason: string) => ({
 		code: UNCHECKED,
 		message: `The dispersion was not checked, because ${reason}. The intervals and p-values assume that the counts vary no more than the ${family === "poisson" ? "Poisson" : "binomial"} distribution allows, and are too small otherwise. ${describeRemedy(result)}`,
 	});
 
 	if (!behaviors.measuresDispersion) {
-		const mayBeGrouped = family === "binomial" && hasWeights && result.eventLevel === undefined;
+		const mayBeGrouped = family === "binomial" && hasWeights && !isBinary;
 		if (family !== "poisson" && !mayBeGrouped) return undefined;
 		return unchecked(
 			"the study ran with the sums of a version before 0.5.0, as it does until every member has upgraded",
@@ -60,14 +63,25 @@ function checkDispersion(
 	const found = result.pearson && isOverdispersed(result.pearson) ? result.pearson : worst;
 	if (found) {
 		const where = found === result.pearson ? "" : " at one site";
-		const dispersion = found.dispersion!;
+		const estimate = `Pearson's dispersion is ${formatDispersion(found.dispersion!)}${where}, and the model assumes 1.`;
+		// An event after little person-time has a huge Pearson residual, but no more influence than any other event.
+		if (isBinary)
+			return {
+				code: OVERDISPERSED,
+				message: `${estimate} With an outcome of 0 or 1, this does not measure how wrong the standard errors are, so do not scale them by it, as the quasipoisson family would. It is large if some events had very small expected counts, as they do after a short follow-up, and may mean that the rate changes over time. ${describeRemedy(result, "For intervals that do not rely on the Poisson variance,")}`,
+			};
+
+		const scaling =
+			hasOffset && family === "poisson"
+				? " Events in records with little exposure can inflate the dispersion far more than the standard errors, so the quasipoisson family may correct too much."
+				: suggestFamilies(result);
 		const copies =
 			hasWeights && family === "poisson"
 				? " If each weight counts identical records, the weights inflate this estimate; divide it by their mean."
 				: "";
 		return {
 			code: OVERDISPERSED,
-			message: `The counts are overdispersed: Pearson's dispersion is ${formatDispersion(dispersion)}${where}, and the model assumes 1. The intervals are too narrow and the p-values too small, because the standard errors${where && " there"} should be about ${fixed(Math.sqrt(dispersion), 1)} times as large. ${describeRemedy(result)}${suggestFamilies(result)}${copies}`,
+			message: `The counts are overdispersed: ${estimate} The intervals may be too narrow and the p-values too small. ${describeRemedy(result)}${scaling}${copies}`,
 		};
 	}
 
@@ -83,11 +97,10 @@ function isOverdispersed({ dispersion, standardError }: Pearson): boolean {
 }
 
 /** Random intercepts have no robust errors, so their remedy is another model. */
-function describeRemedy(result: CountModel): string {
+function describeRemedy(result: CountModel, goal = "For intervals that allow for overdispersion,"): string {
 	const random = result.randomIntercepts;
 	const robust =
 		'set `errors: robust` (with `althing fit`, `--errors robust`; in R and Python, errors = "robust")';
-	const goal = "For intervals that allow for overdispersion,";
 	if (random === undefined) return `${goal} ${robust}.`;
 	if (random.cluster === "person")
 		return `${goal} remove the random term and ${robust}. The errors are then clustered by person.`;

@@ -1,6 +1,6 @@
 /**
  * Pearson's estimate of the dispersion of counts (McCullagh and Nelder, 1989, section 4.5). The Poisson and binomial
- * families assume that it is 1. If it is φ, model-based standard errors are too small by the factor √φ.
+ * families assume that it is 1. If every variance is φ times as large, model-based standard errors are too small by √φ.
  */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Pearson } from "../contract/answer.ts";

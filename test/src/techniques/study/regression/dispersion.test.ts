@@ -129,6 +129,26 @@ describe("an overdispersed model", () => {
 	});
 });
 
+describe("a person-time model of an outcome of 0 or 1", () => {
+	const rows = Array.from({ length: 200 }, (_, at) => ({
+		arm: at % 2,
+		died: Number(at % 5 < 2),
+		years: at % 5 === 0 ? 0.1 : 5 + (at % 7),
+	}));
+
+	it.each([
+		["died ~ arm + offset(log(years))", {}, "do not scale them by it"],
+		["died ~ arm", { offset: "log(years)" }, "do not scale them by it"],
+		["I(died * 1) ~ arm + offset(log(years))", {}, "may correct too much"],
+	])("gets no advice to scale its errors: %s", (formula, keys, advice) => {
+		const { result, text } = publish<GlmFit>(rows, poisson(formula, keys));
+		expect(result.pearson!.dispersion).toBeGreaterThan(16);
+		expect(text).toContain(advice);
+		expect(text).toContain("errors: robust");
+		expect(text).not.toMatch(/times as large|set the family/);
+	});
+});
+
 describe("a model that is not overdispersed", () => {
 	it("reports its dispersion without a warning", () => {
 		const { result, text } = publish<GlmFit>(ROWS, poisson("calm ~ arm + age"));
