@@ -98,6 +98,22 @@ class TestFits(unittest.TestCase):
         found = fit.predict({"age": [48, 68], "tgrade": "I"}, "link", reference={"age": 48, "tgrade": "I"})
         assert_allclose(found, [0, fit.answer["splines"][0]["curve"]["points"][-1]["estimate"]], atol=1e-12)
 
+    def test_reads_yes_and_no_as_the_node_does(self) -> None:
+        def predict(values: list[object], **words: list[str]) -> list[float]:
+            job = copy.deepcopy(JOB)
+            columns = [{"name": "ill", "kind": "yes-no", **words}]
+            job["spec"]["data"] = {"description": {"features": {"columns": columns}}}
+            fit = quietly(job)["size"]
+            zeros = [0] * len(fit.answer["coefficients"])
+            fit.answer["predictor"] = {"offset": {"column": "ill", "levels": ["no", "yes"]}, "columns": zeros}
+            return list(fit.predict({"ill": values}))
+
+        assert_allclose(predict(["Y", "N", " True", "1", None]), [1, 0, 1, 1, float("nan")])
+        self.assertEqual(predict([True, False]), [1, 0])
+        self.assertEqual(predict(["Ja", "T", "yes"], yes=["ja"], no=["t"]), [1, 0, 1])
+        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, ["ja"])
+        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, ["1", "2"], yes=["2"], no=["1"])
+
     def test_refuses_what_it_cannot_predict(self) -> None:
         predict = STUDY["size"].predict
         self.assertRaisesRegex(ValueError, "no column 'tgrade'", predict, {"age": [50]})

@@ -68,7 +68,7 @@ class CategoricalFit(Fit, ABC):
 
         from .predictions import _model_rows, _with_names
 
-        data = _with_names(pandas.DataFrame(newdata), self.job._sites)
+        data = _with_names(pandas.DataFrame(newdata), self.job._sites, self.job._columns)
         columns = _model_rows(self.answer["predictor"], data)[:, 1:]
         link = self._compute_link(pandas.DataFrame(columns, index=data.index))
         if type == "link":

@@ -108,7 +108,7 @@ class Fit(Analysis):
         require("notebook", "pandas")
         from .predictions import predictions
 
-        predicted = predictions(self.answer, newdata, reference, type == "link", self.job._sites)
+        predicted = predictions(self.answer, newdata, reference, type == "link", self.job._sites, self.job._columns)
         return predicted if se_fit else predicted["fit"]
 
     def anova(self) -> pandas.DataFrame:
@@ -371,7 +371,7 @@ class CoxFit(Fit):
         require("notebook", "pandas")
         from .survival import predict_survival
 
-        return predict_survival(self.answer, newdata, chosen, alpha, self.job._sites)
+        return predict_survival(self.answer, newdata, chosen, alpha, self.job._sites, self.job._columns)
 
 
 @register_kind("propensity")

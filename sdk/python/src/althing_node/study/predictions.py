@@ -8,6 +8,7 @@ from typing import Any
 import numpy
 import pandas
 
+from ..cells import USUAL_WORDS, words_of
 from ..durations import holds_durations
 from ..errors import printable
 from .rows import with_site_names
@@ -24,13 +25,19 @@ DECIDING = {"&": False, "|": True}
 
 
 def predictions(
-    answer: Mapping[str, Any], newdata: Any, reference: Any, is_link: bool, sites: Mapping[str, str]
+    answer: Mapping[str, Any],
+    newdata: Any,
+    reference: Any,
+    is_link: bool,
+    sites: Mapping[str, str],
+    schema_columns: Sequence[Mapping[str, Any]] = (),
 ) -> pandas.DataFrame:
     """Returns the columns `fit` and `se_fit`, as `Fit.predict` describes them."""
-    data = _with_names(pandas.DataFrame(newdata), sites)
+    data = _with_names(pandas.DataFrame(newdata), sites, schema_columns)
     rows = _model_rows(answer["predictor"], data)
     if reference is not None:
-        rows = rows - _model_rows(answer["predictor"], _with_names(pandas.DataFrame([reference]), sites))
+        base = _with_names(pandas.DataFrame([reference]), sites, schema_columns)
+        rows = rows - _model_rows(answer["predictor"], base)
 
     estimates = numpy.array([one["estimate"] for one in answer["coefficients"]], dtype=float)
     x = rows[:, 1:]
@@ -53,10 +60,28 @@ def predictions(
     return pandas.DataFrame({"fit": fit, "se_fit": errors}, index=data.index)
 
 
-def _with_names(data: pandas.DataFrame, sites: Mapping[str, str]) -> pandas.DataFrame:
-    """Replaces the peer IDs in the column of sites, as in the fit's levels."""
+def _with_names(
+    data: pandas.DataFrame, sites: Mapping[str, str], schema_columns: Sequence[Mapping[str, Any]]
+) -> pandas.DataFrame:
+    """Spells sites and yes-no values as the fit's levels do."""
+    words = {one["name"]: words_of(dict(one)) for one in schema_columns if one.get("kind") == "yes-no"}
+    data = data.assign(**{name: _replace_yes_no_words(data[name], own) for name, own in words.items() if name in data})
+
     names = [name for name in ("site", "site()") if name in data]
     return data.assign(**{name: with_site_names(list(data[name]), sites) for name in names})
+
+
+def _replace_yes_no_words(values: Any, words: Mapping[str, Sequence[str]]) -> Any:
+    """Replaces the words for `no` and `yes`, in any case. Numerals stay, because in a fit 1 is always yes."""
+    if holds_durations(values):
+        return values
+    levels = {
+        word.lower(): level
+        for level, own in words.items()
+        for word in own
+        if pandas.isna(pandas.to_numeric(word, errors="coerce"))
+    }
+    return values.astype(object).map(lambda one: levels.get(one.strip().lower(), one) if isinstance(one, str) else one)
 
 
 def _model_rows(predictor: Mapping[str, Any], data: pandas.DataFrame) -> Any:
@@ -116,7 +141,8 @@ def _column(data: pandas.DataFrame, name: str, levels: Sequence[str] | None) -> 
 
     positions: dict[Any, int] = {level: at for at, level in enumerate(levels)}
     if list(levels) == ["no", "yes"]:
-        positions.update({0: 0, 1: 1})
+        values = _replace_yes_no_words(values, USUAL_WORDS)
+        positions.update({0: 0, 1: 1, "0": 0, "1": 1})
     numbers = pandas.to_numeric(pandas.Series(levels), errors="coerce").dropna()
     positions.update({number: at for at, number in numbers.items()})
     found = values.astype(object).map(positions).astype(float)

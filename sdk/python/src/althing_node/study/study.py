@@ -58,6 +58,8 @@ class Study:
         self._labels: Answer = job.get("spec", {}).get("labels", {})
         names = {one["peer"]: one["organization"] for one in job.get("participants", ())}
         self._sites = names
+        schema = job.get("spec", {}).get("data", {}).get("description", {})
+        self._columns: Sequence[Answer] = schema.get("features", {}).get("columns", [])
         self._analyses = with_site_names(self.answer["analyses"], names)
         # The node says which counts its tables hide.
         hidden = [with_site_names(one.get("shown", {}), names) for one in self._view["sections"]]

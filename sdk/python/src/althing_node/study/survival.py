@@ -17,10 +17,15 @@ NO_BASELINE = "Some predictions are NaN: their time is beyond the follow-up, or 
 
 
 def predict_survival(
-    answer: Mapping[str, Any], newdata: Any, times: Sequence[float], alpha: float, sites: Mapping[str, str]
+    answer: Mapping[str, Any],
+    newdata: Any,
+    times: Sequence[float],
+    alpha: float,
+    sites: Mapping[str, str],
+    schema_columns: Sequence[Mapping[str, Any]],
 ) -> pandas.DataFrame:
     """Returns the frame that `CoxFit.predict_survival` describes."""
-    data = _with_names(pandas.DataFrame(newdata), sites)
+    data = _with_names(pandas.DataFrame(newdata), sites, schema_columns)
     rows = _model_rows(answer["predictor"], data)
     estimates = numpy.array([one["estimate"] for one in answer["coefficients"]], dtype=float)
     risk = numpy.exp(rows[:, :1] + rows[:, 1:] @ estimates[:, None] - answer["baselineHazard"]["center"])
