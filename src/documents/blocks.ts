@@ -125,3 +125,8 @@ export function toneOf(text: Text): Tone | undefined {
 export function alternativeText({ title, bars }: BarChart): string {
 	return `${title}. ${bars.map(({ label, text }) => `${label}: ${text}`).join("; ")}.`;
 }
+
+/** Whether a block is a note on the table before it. */
+export function isNote(block: Block | undefined): block is Extract<Block, { kind: "paragraph" }> {
+	return block?.kind === "paragraph" && toneOf(block.text) === "muted";
+}

@@ -9,6 +9,7 @@ import {
 	type Block,
 	type Document,
 	type FigureBlock,
+	isNote,
 	type ResultsTable,
 	sectionHeading,
 	type Table,
@@ -98,18 +99,18 @@ class Pages {
 			setter.yPt += 12;
 			// A heading and its opening paragraphs stay with the figure that follows them.
 			const first = section.blocks.find(({ kind }) => kind !== "paragraph");
-			const figurePt = first?.kind === "figure" ? layoutOf(first).heightPt + CAPTION_PT : 0;
+			const figurePt = first?.kind === "figure" ? this.#measureFigurePt(first) : 0;
 			setter.makeRoom(Math.max(1.6 * HEADED_PT, figurePt + 0.7 * HEADED_PT));
 			this.#pdf.outline.addItem(numbered);
 			this.#text("H2", numbered, STYLES.section);
 			setter.rule(SERIES[0], 1.2);
 			setter.yPt += 6;
-			for (const block of section.blocks) this.#block(block);
+			for (const [at, block] of section.blocks.entries()) this.#block(block, section.blocks[at + 1]);
 		}
 		this.#footers(`${title} · ${subtitle}`);
 	}
 
-	#block(block: Block): void {
+	#block(block: Block, next: Block | undefined): void {
 		if (block.kind === "heading") {
 			this.#setter.yPt += 6;
 			this.#setter.makeRoom(HEADED_PT);
@@ -119,7 +120,8 @@ class Pages {
 			this.#text("P", block.text, isMarked ? STYLES.marked : STYLES.body);
 		} else if (block.kind === "bars") this.#chart(block);
 		else if (block.kind === "figure") this.#figure(block);
-		else if (block.kind === "results") this.#results(block);
+		else if (block.kind === "results")
+			this.#results(block, isNote(next) ? this.#measurePt(next.text, STYLES.body) : 0);
 		else if (block.kind === "fields") this.#table([27, 73], block.fields);
 		else
 			this.#table(
@@ -132,6 +134,17 @@ class Pages {
 	#text(tag: string, text: Text, style: Style): void {
 		this.#setter.row([{ text, style, widthPt: AREA.widthPt, element: this.#child(this.#root, tag) }]);
 		this.#setter.yPt += 4;
+	}
+
+	#measurePt(text: Text, style: Style): number {
+		return this.#setter.roomPt([{ text, style, widthPt: AREA.widthPt }]);
+	}
+
+	/** Returns the height of a figure with its title and caption. */
+	#measureFigurePt(figure: FigureBlock): number {
+		const captionPt =
+			this.#measurePt(figure.title, STYLES.caption) + this.#measurePt(figure.caption, STYLES.figureNote);
+		return layoutOf(figure).heightPt + Math.max(CAPTION_PT, captionPt + 8);
 	}
 
 	#table(widths: readonly number[], rows: Table["rows"], titles?: readonly string[]): void {
@@ -154,7 +167,8 @@ class Pages {
 		setter.yPt += 8;
 	}
 
-	#results(table: ResultsTable): void {
+	/** @param notePt the height of the note that follows the table, or 0 */
+	#results(table: ResultsTable, notePt: number): void {
 		const setter = this.#setter;
 		const widths = columnWidths(table);
 		const unitPt = AREA.widthPt / widths.reduce((sum, width) => sum + width, 0);
@@ -167,8 +181,8 @@ class Pages {
 			setter.rule(INK);
 		};
 		setter.yPt += 4;
-		// A short table stays on one page.
-		setter.makeRoom(Math.min(2.5 * HEADED_PT, 50 + 15 * table.rows.length));
+		// A short table stays on one page, with its note.
+		setter.makeRoom(Math.min(2.5 * HEADED_PT, 50 + 15 * table.rows.length + notePt));
 		this.#text("P", table.title, STYLES.caption);
 		const element = this.#child(this.#root, "Table");
 		const titles = this.#child(element, "TR");
@@ -181,6 +195,8 @@ class Pages {
 			// A heading stays with the first row under it.
 			const isHeading = !indented.has(at) && indented.has(at + 1);
 			if (isHeading && setter.makeRoom(setter.roomPt(cells) + setter.roomPt(body[at + 1]!))) drawHead(head);
+			const isAboveNote = notePt > 0 && at === body.length - 1;
+			if (isAboveNote && setter.makeRoom(setter.roomPt(cells) + 8 + notePt)) drawHead(head);
 			setter.row(this.#taggedRow(element, cells), () => drawHead(head));
 		}
 		setter.rule(INK, 0.9);
@@ -199,7 +215,7 @@ class Pages {
 		const [pdf, setter] = [this.#pdf, this.#setter];
 		const { tree, scale, heightPt } = layoutOf(figure);
 		setter.yPt += 4;
-		setter.makeRoom(heightPt + CAPTION_PT);
+		setter.makeRoom(this.#measureFigurePt(figure));
 		const bbox = [AREA.leftPt, setter.yPt, AREA.leftPt + AREA.widthPt, setter.yPt + heightPt];
 		this.#child(this.#root, "Figure", { alt: `${figure.title} ${figure.caption}`, bbox }).add(() => {
 			pdf.save().translate(AREA.leftPt, setter.yPt).scale(scale);

@@ -17,6 +17,7 @@ import {
 	type Block,
 	type Document,
 	type FigureBlock,
+	isNote,
 	sectionHeading,
 	type Text,
 	TONES,
@@ -110,7 +111,7 @@ function partsOf(block: Block, next: Block | undefined, glyphs: Glyphs): (Paragr
 			return [styled("TableCaption", block.title), wordTable({ widths: [1, 1], rows })];
 		}
 		case "results":
-			return [styled("TableCaption", block.title), resultsTable(block)];
+			return [styled("TableCaption", block.title), resultsTable(block, isNote(next))];
 		case "figure":
 			return figureParts(block, glyphs);
 	}

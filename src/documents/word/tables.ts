@@ -6,6 +6,8 @@ import { columnWidths } from "../columnWidths.ts";
 import { TABLE_HALF_POINTS, TEXT_WIDTH_TWIPS, textRuns } from "./styles.ts";
 
 interface Content {
+	/** Whether a note follows, which stays on the page of the last row. */
+	readonly hasNote?: boolean;
 	/** Relative. */
 	readonly widths: readonly number[];
 	/** Without titles, the first cell of each row is a label. */
@@ -24,10 +26,10 @@ const MAX_UNBROKEN_CHARACTERS = 600;
 const DIGIT_WIDTH = 0.9;
 
 /** A wide table gets smaller type, so that no number breaks. */
-export function resultsTable(table: ResultsTable): Table {
+export function resultsTable(table: ResultsTable, hasNote: boolean): Table {
 	const widths = columnWidths(table);
 	const halfPoints = Math.floor(TEXT_WIDTH_TWIPS / 10 / (DIGIT_WIDTH * sumOf(widths)));
-	return wordTable({ ...table, widths, titles: table.columns, halfPoints });
+	return wordTable({ ...table, widths, titles: table.columns, halfPoints, hasNote });
 }
 
 export function wordTable({
@@ -36,6 +38,7 @@ export function wordTable({
 	rows,
 	indented,
 	halfPoints = TABLE_HALF_POINTS,
+	hasNote = false,
 }: Content): Table {
 	const twips = widths.map((width) => Math.floor((TEXT_WIDTH_TWIPS * width) / sumOf(widths)));
 	const type = halfPoints < TABLE_HALF_POINTS ? { size: halfPoints } : {};
@@ -58,7 +61,8 @@ export function wordTable({
 	const body = rows.map((row, at) => {
 		const first = titles === undefined ? "TableHeading" : levels.has(at) ? "TableLevel" : "TableText";
 		// A short table stays on one page, and a variable with its first level.
-		const keepNext = isUnbroken ? at < rows.length - 1 : !levels.has(at) && levels.has(at + 1);
+		const staysWithRow = isUnbroken || (!levels.has(at) && levels.has(at + 1));
+		const keepNext = at < rows.length - 1 ? staysWithRow : hasNote;
 		const cells = twips.map((_, column) =>
 			cell(row[column] ?? "", column, column === 0 ? first : "TableText", keepNext),
 		);

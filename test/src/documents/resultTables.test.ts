@@ -57,3 +57,27 @@ it.each([0, 1])("keeps a heading on the page of its first row, after %i other ro
 		"Heading",
 	]);
 });
+
+it("keeps a note on the page of its table's last row", async () => {
+	const tops = new Map<string, number>();
+	const { row } = Typesetter.prototype;
+	using _ = vi.spyOn(Typesetter.prototype, "row").mockImplementation(function (
+		this: Typesetter,
+		cells,
+		onNewPage,
+	) {
+		row.call(this, cells, onNewPage);
+		tops.set(JSON.stringify(cells[0]!.text).slice(0, 5), this.yPt);
+	});
+	// With 40 rows, the table fits on the first page and the note does not.
+	const rows = Array.from({ length: 40 }, (_, at) => [at === 39 ? "Last" : "Row"]);
+	const blocks = [
+		{ kind: "results", title: "T", columns: ["Title"], rows, indented: [] },
+		{ kind: "paragraph", text: { text: "Note. ".repeat(300), tone: "muted" } },
+	] as const;
+	const sections = [{ title: "A", blocks }];
+	await pdfOf({ title: "T", subtitle: "S", at: "2026-01-01", identifier: "i", sections }, await readFonts());
+
+	expect(tops.get('"Last')).toBeLessThan(tops.get('"Row"')!);
+	expect(tops.get('{"tex')).toBeGreaterThan(tops.get('"Last')!);
+});
