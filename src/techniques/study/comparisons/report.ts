@@ -8,17 +8,20 @@ import { effectName } from "../presentation/fitSection.ts";
 import { cellText, hiddenNotes } from "../presentation/smallCells.ts";
 import type { ComparedFit, CountedLevels } from "./result.ts";
 import { showCounts } from "./shownCounts.ts";
-import { listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
+import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
 
 export function extendReport<Result extends ComparedFit>(own: KindReport<Result>): KindReport<Result> {
 	const show = (fit: ComparedFit, context: Context) => ({ ...fit, ...showCounts(fit, context) });
 	return {
 		...own,
 		rows: (fit, context) => [...own.rows(fit, context), ...listRows(show(fit, context))],
-		figures: (fit, context) => [
-			...(own.figures?.(fit, context) ?? []),
-			...listSubgroupViews(show(fit, context), context).flatMap((view) => drawSubgroups(view, fit, context)),
-		],
+		figures(fit, context) {
+			const shown = show(fit, context);
+			return [
+				...(own.figures?.(fit, context) ?? []),
+				...listSubgroupViews(shown, context).flatMap((view) => drawSubgroups(view, shown, context)),
+			];
+		},
 	};
 }
 
@@ -55,7 +58,8 @@ function drawSubgroups(
 	const caption =
 		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line is no effect. A small p suggests that the effect differs between a variable's levels.";
 	const arms = armsTitle ? ['Counts with "vs" are by arm, with the reference last.'] : [];
-	return pagedFigures(title, [caption, ...arms, ...hiddenNotes(cells, context)].join(" "), pages);
+	const notes = [caption, ...describeSubgroups(fit, context), ...arms, ...hiddenNotes(cells, context)];
+	return pagedFigures(title, notes.join(" "), pages);
 }
 
 /** A subgroup's rows have the variable in `group`, and its level in `level`. */

@@ -12,7 +12,7 @@ import { type TermRow, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, FurtherFit, LevelCount } from "./result.ts";
 import { showCounts } from "./shownCounts.ts";
-import { listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
+import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
 
 export function extendPresentation<Spec, Result extends ComparedFit>(
 	own: KindPresentation<Spec, Result>,
@@ -21,9 +21,11 @@ export function extendPresentation<Spec, Result extends ComparedFit>(
 		...own,
 		section(fit, context) {
 			const section = own.section(fit, context);
-			const tables = listTables({ ...fit, ...showCounts(fit, context) }, context);
+			const shown = { ...fit, ...showCounts(fit, context) };
+			const tables = listTables(shown, context);
 			const notes = [
 				...describeComparisons(fit, context),
+				...describeSubgroups(shown, context),
 				...hiddenNotes(
 					tables.flatMap(({ rows }) => rows),
 					context,
@@ -36,7 +38,7 @@ export function extendPresentation<Spec, Result extends ComparedFit>(
 				notes: [...section.notes, ...notes],
 			};
 		},
-		method: (fit, context) => [own.method(fit, context), ...describeMethods(fit)].join(". "),
+		method: (fit, context) => [own.method(fit, context), ...describeMethods(fit, context)].join(". "),
 		diagnose: (fit, spec, behaviors) => [
 			...(own.diagnose?.(fit, spec, behaviors) ?? []),
 			...listWarnings(fit),
@@ -139,7 +141,7 @@ function tabulateSubgroups({ title, armsTitle, rows }: SubgroupView, fit: Compar
 			row.effectText,
 			row.pText,
 		]),
-		indented: rows.flatMap(({ counts }, at) => (counts ? [at] : [])),
+		indented: rows.flatMap(({ counts }, at) => (counts && at > 0 ? [at] : [])),
 	};
 }
 
@@ -155,13 +157,13 @@ function describeComparisons({ crude, levelCounts, subgroups }: ComparedFit, { s
 	].filter((note) => typeof note === "string");
 }
 
-function describeMethods({ crude, subgroups }: ComparedFit): string[] {
-	const terms = listText(subgroups?.by.map(({ term }) => term) ?? []);
+function describeMethods({ crude, subgroups }: ComparedFit, context: Context): string[] {
+	const terms = listText(subgroups?.by.map(({ term }) => termLabel(term, [], context)) ?? []);
 	return [
 		crude &&
 			"We estimated each term's crude effect from a model without the other terms, on the same records",
 		subgroups &&
-			`We estimated the effect of ${subgroups.effect} in subgroups by ${terms}, each from a model that added the variable and its interaction, and tested each interaction by a Wald test`,
+			`We estimated the effect of ${termLabel(subgroups.effect, [], context)} in subgroups by ${terms}, each from a model that added the variable and its interaction, and tested each interaction by a Wald test`,
 	].filter((sentence) => typeof sentence === "string");
 }
 

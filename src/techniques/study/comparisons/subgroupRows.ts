@@ -1,16 +1,18 @@
 /** Arranges the subgroups' effects for their table and their forest plot. */
+import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Coefficient } from "../contract/answer.ts";
 import { type Context, labelOf, levelLabel } from "../presentation/context.ts";
 import { createEffectFormat, effectName } from "../presentation/fitSection.ts";
 import { pText } from "../presentation/numbers.ts";
-import { cellText } from "../presentation/smallCells.ts";
+import { cellText, shownEvents } from "../presentation/smallCells.ts";
 import { termLabeler, termRows } from "../presentation/termRows.ts";
+import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, LevelCount } from "./result.ts";
 
 interface SubgroupRow {
 	readonly label: string;
-	/** Present for a subgroup. The first row is for all records, and any other is a heading. */
-	readonly counts?: LevelCount;
+	/** Absent for a heading. The first row is for all records. */
+	readonly counts?: LevelCount | undefined;
 	/** Such as `5/20 vs 13/61`: the counts at the effect's level and at its reference. Absent if one is hidden. */
 	readonly armsText?: string | undefined;
 	readonly coefficient?: Coefficient | undefined;
@@ -34,6 +36,7 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 		(kind) => own.find((row) => row.kind === kind)?.label,
 	);
 	const labelTerm = termLabeler(fit, context);
+	const { arms: allArms, ...total } = countAllRecords(fit, context);
 
 	return own.flatMap((row) => {
 		if (!("coefficient" in row)) return [];
@@ -69,9 +72,79 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 			armsTitle: rows.some(({ armsText }) => armsText)
 				? `${rows.some(({ counts }) => counts && "events" in counts) ? "Events/records" : "Records"} by arm`
 				: undefined,
-			rows: [{ label: "All records", coefficient: overall, effectText: format(overall), pText: "" }, ...rows],
+			rows: [
+				{
+					label: "All records",
+					counts: total,
+					armsText: describeArms(allArms, row.level),
+					coefficient: overall,
+					effectText: format(overall),
+					pText: "",
+				},
+				...rows,
+			],
 		};
 	});
+}
+
+/** Returns only counts that are printed elsewhere, or that are the sums of printed ones. */
+function countAllRecords(fit: ComparedFit, context: Context): LevelCount & { arms?: LevelCount[] } {
+	const variables = fit.subgroups!.by.map(({ levels }) => levels);
+	// A variable with missing values covers fewer records than the model.
+	const complete = variables.filter((levels) => addCounts("all", levels).records === fit.records);
+	const total = { level: "all", records: context.size ? null : fit.records };
+	const events = context.statesEvents && "events" in fit ? fit.events : undefined;
+	const stated = typeof events === "number" ? shownEvents({ records: fit.records, events }, context) : null;
+	const summed = complete
+		.map((levels) => addCounts("all", levels).events)
+		.find((one) => typeof one === "number");
+
+	const arms = complete
+		.map((levels) =>
+			Map.groupBy(
+				levels.flatMap((one) => one.arms ?? []),
+				({ level }) => level,
+			),
+		)
+		.map((byArm) => [...byArm].map(([level, parts]) => addCounts(level, parts)))
+		.find((all) => all.length > 0 && all.every(({ records, events }) => records !== null && events !== null));
+	const hasEvents = variables.flat().some((one) => "events" in one);
+	return { ...total, ...(hasEvents && { events: summed ?? stated }), ...(arms && { arms }) };
+}
+
+/** A sum is hidden if one of its parts is. */
+function addCounts(level: string, parts: readonly LevelCount[]): LevelCount {
+	const add = (counts: readonly (number | null | undefined)[]) =>
+		counts.every((one) => typeof one === "number") ? sumOf(counts) : null;
+	return {
+		level,
+		records: add(parts.map(({ records }) => records)),
+		...(parts.some((one) => "events" in one) && { events: add(parts.map(({ events }) => events)) }),
+	};
+}
+
+/** Says what the effects are adjusted for, and why any counts by arm are absent. @param fit without its hidden counts */
+export function describeSubgroups(fit: ComparedFit, context: Context): string[] {
+	if (fit.subgroups === undefined) return [];
+	const { effect, by } = fit.subgroups;
+	const others = (fit.terms ?? [])
+		.filter(({ term }) => term !== effect)
+		.map(({ term }) => termLabel(term, fit.splines ?? [], context));
+	const effects = `The ${effectName(fit).toLowerCase()}s by subgroup`;
+	// Labels often have commas.
+	const adjustment =
+		others.length === 0
+			? `${effects} are not adjusted, because the model has no other terms.`
+			: `${effects} are adjusted for the model's other terms: ${others.join("; ")}.`;
+
+	const arms = by.flatMap(({ levels }) => levels.flatMap((one) => one.arms ?? []));
+	if (arms.every(({ records, events }) => records !== null && events !== null)) return [adjustment];
+	return [
+		adjustment,
+		context.hasOthers
+			? "Counts by arm are left out, because subtracting them from the study's other analyses could reveal a small count."
+			: "Counts by arm are left out where they could reveal a small count.",
+	];
 }
 
 function describeArms(arms: readonly LevelCount[] = [], level: string | undefined): string | undefined {

@@ -93,7 +93,7 @@ export const eventRatesPresentation: KindPresentation<AnalysisSpec, EventRates> 
 			],
 		};
 	},
-	method: ({ by }) =>
-		`estimated rates of events with exact Poisson intervals${by === undefined ? "" : `, and compared the groups of ${by} by rate ratios with exact conditional intervals and tests`}`,
+	method: ({ by }, context) =>
+		`estimated rates of events with exact Poisson intervals${by === undefined ? "" : `, and compared the groups of ${labelOf(by, context)} by rate ratios with exact conditional intervals and tests`}`,
 	statesEvents: true,
 };

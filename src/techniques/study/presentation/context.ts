@@ -1,6 +1,7 @@
 /** The labels and counts that every analysis prints. */
 
-import { normalText } from "../../../data/features/text.ts";
+import { wordsOf } from "../../../data/features/featureColumns.ts";
+import { caseless, normalText } from "../../../data/features/text.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
 import type { Context, SectionBody } from "../contract/presentation.ts";
 import { findColumn, SITE, SITE_SEPARATOR } from "../formula/columns.ts";
@@ -39,10 +40,12 @@ export function groupText(by: string, group: string, context: Context): string {
 	return by === SITE ? level : `${labelOf(by, context)}: ${level}`;
 }
 
-/** Names a group beside the others of its column. A level that has a label needs no more. */
+/** Names a group beside the others of its column. A label such as "Treated" needs no more, but "Yes" or "<65" does. */
 export function groupTitle(by: string, group: string, context: Context): string {
 	const level = levelLabel(by, group, context);
-	return level === group ? groupText(by, group, context) : level;
+	const { no, yes } = wordsOf({});
+	const isClear = /\p{L}/u.test(level) && ![caseless(group), ...no, ...yes].includes(caseless(level));
+	return isClear ? level : groupText(by, group, context);
 }
 
 /** Returns a column's label with its unit, unless the label has it. */

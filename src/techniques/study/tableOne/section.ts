@@ -215,8 +215,14 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 	const tests = testsUsed(table, context);
 	const averaged = table.groups.length > 2 ? ", averaged over all pairs of groups" : "";
 	const difference = table.groups.length > 1 ? ` SMD: absolute standardized mean difference${averaged}.` : "";
+	const kinds = table.rows.flatMap(({ kind }) => (kind === "withheld" ? [] : [kind]));
+	const percentages = kinds.includes("category")
+		? `Percentages are of the values that are not missing${hasJoined ? ` and of the missing ones that a cell marked ${JOINED} includes` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}.`
+		: "";
+	const quartiles = kinds.some((kind) => kind !== "category") ? " IQR: lower and upper quartile." : "";
+	const definitions = `${percentages}${quartiles}${difference}`.trim();
 	return [
-		`Percentages are of the values that are not missing${hasJoined ? ` and of the missing ones that a cell marked ${JOINED} includes` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}. IQR: lower and upper quartile.${difference}`,
+		...(definitions === "" ? [] : [definitions]),
 		...(isPrivate ? [`${NO_VALUE}: the noise dominates the value.`] : []),
 		...hiddenNotes(printed, context).map((note) =>
 			table.groups.length > 1 ? `${note} Its row has no SMD or test, which would too.` : note,
@@ -249,7 +255,9 @@ function tableText(table: TableOne, context: Context): string {
 	const binned = table.rows.some(findBounds)
 		? `, with rare values ranked in bins of at least ${context.setting.smallestCell} records or persons`
 		: "";
-	const summarized = `summarized numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles${skewed}, and categories by counts and percentages`;
+	const numbers = `numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles${skewed}, and `;
+	const hasNumbers = table.rows.some(({ kind }) => kind !== "category");
+	const summarized = `summarized ${hasNumbers ? numbers : ""}categories by counts and percentages`;
 	if (table.groups.length < 2) return summarized;
-	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${table.by}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (/^(Welch|Fisher)/.test(test) ? test : `the ${test}`))])}${binned}`;
+	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${labelOf(table.by!, context)}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (/^(Welch|Fisher)/.test(test) ? test : `the ${test}`))])}${binned}`;
 }

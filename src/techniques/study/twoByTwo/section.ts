@@ -55,8 +55,8 @@ export const twoByTwoPresentation: KindPresentation<AnalysisSpec, TwoByTwo> = {
 			notes: hiddenNotes([...counts, ...measures], context),
 		};
 	},
-	method: ({ by, groups }) =>
-		`compared the groups of ${by} by crude risk differences, risk ratios and odds ratios, with Wald intervals and the chi-squared test with continuity correction${
+	method: ({ by, groups }, context) =>
+		`compared the groups of ${labelOf(by, context)} by crude risk differences, risk ratios and odds ratios, with Wald intervals and the chi-squared test with continuity correction${
 			groups.some(({ mantelHaenszel }) => mantelHaenszel)
 				? ". We pooled the strata by the Mantel-Haenszel odds ratio, with the Robins-Breslow-Greenland interval and the Cochran-Mantel-Haenszel test with continuity correction, and tested homogeneity by the Breslow-Day test with Tarone's correction"
 				: ""

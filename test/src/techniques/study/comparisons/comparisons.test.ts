@@ -154,8 +154,17 @@ describe("the counts of levels", () => {
 			publish(makeRows(21), [bySubgroup("group"), table]),
 		]) {
 			expect(hidden.text + hidden.figures()).not.toContain(" vs ");
+			for (const shown of [hidden.text, hidden.figures()])
+				expect(shown).toContain("Counts by arm are left out");
 			expect(hidden.csv).not.toMatch(/armRecords,.*,(9|10|11),/);
 		}
+	});
+
+	it("have a total above the subgroups, but none that their hidden counts would need", () => {
+		expect(publish(makeRows(21), bySubgroup("group")).text).toContain(
+			"All records | 160 | 61 | 30/80 vs 31/80 |",
+		);
+		expect(publish(makeRows(9), bySubgroup("group")).text).toContain("All records | 160 | * |");
 	});
 
 	it("have no events for a linear model", () => {
@@ -179,6 +188,7 @@ describe("the tables", () => {
 		);
 		expect(text).toContain("b | 80 | 20 | 0.33 (0.17 to 0.65) | 0.001 |");
 		expect(figures()).toMatch(/by subgroup: treated, yes versus no.*Interaction.*10\/40 vs 10\/40/);
+		expect(figures()).toContain("are adjusted for the model's other terms: group; x.");
 	});
 
 	it("keep the fit if a further model is refused, and do not count its levels", () => {

@@ -17,7 +17,13 @@ export function publish<Result extends AnalysisResult>(
 		blockUnits,
 		earlier,
 		...keys
-	}: { earlier?: number[]; partOf?: object; blockUnits?: number | undefined; revision?: number } = {},
+	}: {
+		earlier?: number[];
+		partOf?: object;
+		labels?: object;
+		blockUnits?: number | undefined;
+		revision?: number;
+	} = {},
 ) {
 	const { site, ...table } = Object.fromEntries(
 		Object.keys(rows[0]!).map((name) => [name, rows.map((row) => row[name] ?? null)]),
@@ -42,7 +48,7 @@ export function publish<Result extends AnalysisResult>(
 
 	const answer = { analyses, organizations: tables.length, rounds: totals.length };
 	const outcome = { answer, contributors: tables.length, nameOf: String, earlier };
-	const sections = presentStudy(job, outcome).result!.sections!;
+	const { sections = [], methods } = presentStudy(job, outcome).result!;
 	const text = sections
 		.flatMap((section) => [
 			...(section.warnings ?? []).map(({ message }) => message),
@@ -56,6 +62,7 @@ export function publish<Result extends AnalysisResult>(
 		titles: sections.map(({ title }) => title),
 		totals,
 		text,
+		methods,
 		csv: tidyRows(job, outcome).join("\n"),
 		figures: () => JSON.stringify(studyFigures(job, outcome)),
 	};
