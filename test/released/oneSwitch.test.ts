@@ -64,6 +64,8 @@ const METHOD_KEYS = [
 	"analyses.fisher",
 	"analyses.standardize",
 	"analyses.restrictedMean",
+	"analyses.strata",
+	"analyses.intervalScale",
 	"analyses.competing",
 	"analyses.correlation",
 	"analyses.distribution",

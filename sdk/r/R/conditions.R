@@ -14,9 +14,30 @@ warn_about <- function(result) {
   if (is.list(result) && !is.null(result[["excluded"]]) && !is.null(result[["task"]])) answer <- result
   if (is.null(answer) && is.list(result) && identical(result[["state"]], "completed")) answer <- result[["coverage"]]
   for (one in if (is.list(answer)) answer[["warnings"]]) warning(coded_caution(one))
+  if (is.list(answer) && !is.null(answer[["analyses"]]) && is_text(result[["id"]])) {
+    assign(result$id, vapply(unclass(answer[["warnings"]]), `[[`, "", "code"), envir = RAISED_CODES)
+  }
   warn_about_model(result)
   if (is.list(result)) warn_about_model(result[["against"]], "against: ")
   result
+}
+
+# By study, the codes of the warnings that node$job$show() has raised. The next study_result() does not repeat them.
+RAISED_CODES <- new.env(parent = emptyenv())
+
+# Returns those codes, and forgets them. job: an id, or its beginning.
+take_raised_codes <- function(job) {
+  ids <- Filter(function(id) is_text(job) && startsWith(id, job), ls(RAISED_CODES))
+  codes <- as.character(unlist(mget(ids, envir = RAISED_CODES)))
+  rm(list = ids, envir = RAISED_CODES)
+  codes
+}
+
+# A refusal is no repetition, even if a warning has had its code.
+without_raised <- function(value, codes) {
+  withCallingHandlers(value, althing_warning = function(one) {
+    if (one$code %in% codes && !inherits(one, "althing_refusal_warning")) invokeRestart("muffleWarning")
+  })
 }
 
 warn_about_model <- function(model, prefix = NULL) {

@@ -113,11 +113,13 @@ study_result <- function(node, job, partial = FALSE) {
     message(if (detail$state == "proposed") approval_text(detail$id, hasRecords = is.null(detail$spec[["recipient"]])) else state_text(detail))
     shown <<- detail$state
   }
+  raised <- take_raised_codes(job)
   # study_of() raises these warnings under the names that the analyses have in R.
   detail <- suppressWarnings(until_ended(node, job, show, isReady), classes = "althing_warning")
+  take_raised_codes(job)
   remember_node(detail$id, node)
   if (inherits(node, "althing_testnet")) show_notices(attr(node, "process"))
-  if (detail$state == "completed") return(study_of(detail))
+  if (detail$state == "completed") return(without_raised(study_of(detail), raised))
   if (hasPart(detail)) {
     detail$answer <- detail$partialAnswer
     return(study_of(detail))
@@ -238,7 +240,8 @@ approval_text <- function(id, hasRecords) {
   )
 }
 
-promise_text <- function(promise) {
+promise_text <- function(promise, isApproximate = FALSE) {
+  if (is.null(promise) && isApproximate) return("The results have no added noise, and no differential privacy.")
   if (is.null(promise)) return("The results are exact, without differential privacy.")
   paste0(
     "The results are differentially private, with epsilon ", format(promise$epsilon), " and delta ", format(promise$delta),

@@ -8,7 +8,8 @@
 #'   * `glm_analysis`: as for [stats::glm()], such as `died ~ age + sex * stage + site()`.
 #'   * `cox_analysis`: `Surv(months, died) ~ arm + ns(age, 3) + strata(stage)`, or with `Surv(start, stop, died)`.
 #'   * `kaplan_meier_analysis`: `Surv(months, died) ~ arm`, or `~ 1` on the right for one curve.
-#'   * `cumulative_incidence_analysis`: the same, with an event whose levels are censoring and the causes.
+#'     `~ arm + strata(stage)` stratifies the log-rank test. `conf.type = "log"` gives the default intervals of `survfit`.
+#'   * `cumulative_incidence_analysis`: the same without strata, with an event whose levels are censoring and the causes.
 #'   * `meta_analysis` and `validation_analysis`: as for a GLM or, with `Surv()`, a Cox model.
 #'   * `table_one_analysis`: `~ age + sex`, or by group `~ age + sex | arm` or `arm ~ age + sex`.
 #'   * `propensity_analysis`: the treatment and its confounders, such as `treated ~ age + stage`.
@@ -62,14 +63,20 @@ cox_analysis <- function(formula, weights = NULL, errors = NULL, ridge = NULL, r
 #' @rdname study_analyses
 #' @export
 kaplan_meier_analysis <- function(formula, step = NULL, horizon = NULL, weights = NULL, ...) {
-  advice <- "Write the formula with one group or none, as in Surv(months, died) ~ arm or Surv(months, died) ~ 1."
+  advice <- "Write the formula with one group or none, as in Surv(months, died) ~ arm, ~ arm + strata(stage) or ~ 1."
   sides <- sides_of(formula)
   if (!is_call(sides$left, "Surv")) stop(invalid(advice))
   response <- tryCatch(match.call(function(time, event) NULL, sides$left), error = function(error) stop(invalid(advice)))
+  summands <- function(sum) if (is_call(sum, "+")) do.call(c, lapply(as.list(sum)[-1], summands)) else list(sum)
+  terms <- summands(sides$right)
+  isStrata <- vapply(terms, is_call, NA, "strata")
+  strata <- do.call(c, lapply(terms[isStrata], function(term) as.list(term)[-1]))
+  if (sum(!isStrata) != 1 || any(nzchar(names(strata))) || (any(isStrata) && length(strata) == 0)) stop(invalid(advice))
+  group <- terms[!isStrata][[1]]
   analysis_keys(
     kind = "kaplan_meier", time = column_text(response$time, advice), event = column_text(response$event, advice),
-    by = if (!identical(sides$right, 1)) term_text(sides$right, advice), step = step, horizon = horizon,
-    weights = weights_name(weights), ...
+    by = if (!identical(group, 1)) term_text(group, advice), strata = if (any(isStrata)) lapply(strata, term_text, advice),
+    step = step, horizon = horizon, weights = weights_name(weights), ...
   )
 }
 
@@ -108,7 +115,7 @@ validation_analysis <- function(formula, family = NULL, ...) replace(glm_analysi
 analysis_keys <- function(...) {
   keys <- given(...)
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
-  names(keys) <- camel_case(names(keys))
+  names(keys) <- camel_case(sub("^conf[._]type$", "interval_scale", names(keys)))
   for (key in intersect(c("skewed", "fisher"), names(keys))) {
     keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) unclass(table_one_analysis(keys[[key]])$columns) else unname(keys[[key]]))
   }

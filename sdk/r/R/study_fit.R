@@ -221,6 +221,7 @@ model_notes <- function(fit) {
   working <- fit[["working_correlation"]]
   knots <- function(one) toString(sort(c(unlist(one$knots), one$boundaryKnots)))
   c(
+    describe_baseline(fit),
     vapply(fit$answer[["splines"]], function(one) paste0("Knots of ", one$term, ", with the boundary knots: ", knots(one), "."), ""),
     sprintf(
       "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random[["column"]] %||% random[["cluster"]],
@@ -235,6 +236,25 @@ model_notes <- function(fit) {
       "A private study does not measure the dispersion. The intervals assume that it is 1, and may be too narrow if the counts vary more. With noise, robust standard errors correct for that only in part."
     }
   )
+}
+
+has_common_baseline <- function(result) identical(result[["method"]], "common_baseline")
+
+# How a Cox model differs from coxph() on the pooled records.
+describe_baseline <- function(fit) {
+  if (fit$kind != "cox") return(NULL)
+  if (has_common_baseline(fit)) {
+    spec <- if (!is.null(fit[["index"]])) unclass(fit$request$analyses)[[fit$index]]
+    intervals <- fit$answer[["intervals"]]
+    grid <- if (is.null(intervals)) "rounds the times up to multiples of `step`" else paste("groups the times into", intervals, "intervals")
+    closer <- if (!is.null(intervals) && !isTRUE(spec[["revealTimes"]])) " reveal_times = TRUE is usually closer, but reveals every event's time."
+    return(paste0("This fit is an approximation: it ", grid, ", so its estimates and tests differ from those of coxph() on the pooled records.", closer))
+  }
+  if (!identical(fit[["method"]], "stratified") || !is.null(fit$answer[["clusterStrata"]])) return(NULL)
+  pooled <- if (is.null(fit$answer[["competing"]])) {
+    " To approximate the pooled model, pass baseline = \"common\". Adding reveal_times = TRUE is usually closer, but reveals every event's time."
+  }
+  paste0("The fit is stratified by organization: each has its own baseline hazard, so it differs from a pooled fit without strata(organization).", pooled)
 }
 
 # pearson: as the node's tables show it, so without its degrees of freedom if those would restate a hidden count.

@@ -149,7 +149,7 @@ print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
   isAlone <- !isTRUE(result[["isPart"]])
   coverage <- if (isAlone) result[["coverage"]]
   warnings <- vapply(c(unclass(coverage$warnings), unclass(result$warnings)), function(one) paste("Warning:", one$message), "")
-  promise <- if (isAlone) promise_text(result$promise)
+  promise <- if (isAlone) promise_text(result$promise, has_common_baseline(result))
   writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise, warnings)), exdent = 2)))
 }
 
@@ -188,7 +188,8 @@ print.althing_study <- function(x, ...) {
 
   first <- x[[1]][["fit"]] %||% x[[1]]
   warnings <- vapply(first$coverage$warnings, function(one) paste("Warning:", one$message), "")
-  writeLines(strwrap(printable(c(first$coverage$summary, promise_text(first$promise), warnings)), exdent = 2))
+  isApproximate <- any(vapply(x, function(one) has_common_baseline(one[["fit"]] %||% one), NA))
+  writeLines(strwrap(printable(c(first$coverage$summary, promise_text(first$promise, isApproximate), warnings)), exdent = 2))
   invisible(x)
 }
 

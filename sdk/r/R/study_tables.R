@@ -57,7 +57,10 @@ kaplan_meier_of <- function(answer) {
     frame_of(lapply(answer$curves, `[[`, "median"), numbers = c(median = "estimate", INTERVAL_FIELDS))
   )
   list(
-    formula = paste0("Surv(", answer[["time"]], ", ", answer[["event"]], ") ~ ", answer[["by"]] %||% 1),
+    formula = paste0(
+      "Surv(", answer[["time"]], ", ", answer[["event"]], ") ~ ", answer[["by"]] %||% 1,
+      if (!is.null(answer[["strata"]])) paste0(" + strata(", toString(unlist(answer$strata)), ")")
+    ),
     step = answer$step, points = curve_rows(answer$curves, "points"), at_times = curve_rows(answer$curves, "atTimes"),
     groups = groups, test = answer[["logRank"]]
   )
@@ -112,8 +115,18 @@ print.althing_kaplan_meier <- function(x, digits = max(3L, getOption("digits") -
     print(absolute_effects(x), digits = digits, row.names = FALSE)
   }
   grid <- if (is.null(x$promise)) "Times are rounded up to multiples of " else "The counts are for intervals of "
-  print_footer(x, c(paste0(grid, x$step, "."), if (!is.null(x$test)) test_text(x$test, digits)))
+  test <- if (!is.null(x$test)) test_text(x$test, digits)
+  if (!is.null(test) && !is.null(x$answer[["strata"]])) test <- c(paste("Stratified", test), "The curves pool the strata.")
+  # The note about the grid says the same as this warning.
+  shown <- replace(x, "warnings", list(Filter(function(one) one$code != "study.rounded_times", unclass(x$warnings))))
+  print_footer(shown, c(paste0(grid, x$step, "."), describe_intervals(x), test))
   invisible(x)
+}
+
+describe_intervals <- function(curves) {
+  if (!is.null(curves$promise)) return("The 95% intervals include the noise.")
+  if (identical(curves$answer[["intervalScale"]], "log")) return("The curves' 95% intervals are on the log scale.")
+  "The curves' 95% intervals are on the log-log scale. For the default of survfit(), pass conf.type = \"log\"."
 }
 
 pooled_rows <- function(term) {

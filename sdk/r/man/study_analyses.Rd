@@ -65,7 +65,8 @@ validation_analysis(formula, family = NULL, ...)
 \item \code{glm_analysis}: as for \code{\link[stats:glm]{stats::glm()}}, such as \code{died ~ age + sex * stage + site()}.
 \item \code{cox_analysis}: \code{Surv(months, died) ~ arm + ns(age, 3) + strata(stage)}, or with \code{Surv(start, stop, died)}.
 \item \code{kaplan_meier_analysis}: \code{Surv(months, died) ~ arm}, or \code{~ 1} on the right for one curve.
-\item \code{cumulative_incidence_analysis}: the same, with an event whose levels are censoring and the causes.
+\code{~ arm + strata(stage)} stratifies the log-rank test. \code{conf.type = "log"} gives the default intervals of \code{survfit}.
+\item \code{cumulative_incidence_analysis}: the same without strata, with an event whose levels are censoring and the causes.
 \item \code{meta_analysis} and \code{validation_analysis}: as for a GLM or, with \code{Surv()}, a Cox model.
 \item \code{table_one_analysis}: \code{~ age + sex}, or by group \code{~ age + sex | arm} or \code{arm ~ age + sex}.
 \item \code{propensity_analysis}: the treatment and its confounders, such as \code{treated ~ age + stage}.

@@ -149,17 +149,21 @@ function describeSums(numbered: readonly Numbered[], setting: StudySetting): str
 
 function showsOwnTotals(spec: AnalysisSpec, setting: StudySetting): boolean {
 	const kind = kindOf(spec);
-	return isBySite(spec) || kind.disclosedAs.showsOwnTotals?.({ spec, kind }, setting) === true;
+	return (
+		findSiteKey(spec) !== undefined || kind.disclosedAs.showsOwnTotals?.({ spec, kind }, setting) === true
+	);
 }
 
-function isBySite(spec: AnalysisSpec): boolean {
-	return "by" in spec && spec.by === SITE;
+/** Returns the key that divides an analysis's sums by organization. */
+function findSiteKey(spec: AnalysisSpec): string | undefined {
+	if ("by" in spec && spec.by === SITE) return "by";
+	return "strata" in spec && [spec.strata].flat().includes(SITE) ? "strata" : undefined;
 }
 
 function bySite(members: readonly Numbered[]): string {
-	return members.some(([, spec]) => isBySite(spec))
-		? "; with `by: site()`, all of this for each organization alone"
-		: "";
+	const keys = [...new Set(members.flatMap(([, spec]) => findSiteKey(spec) ?? []))];
+	if (keys.length === 0) return "";
+	return `; with ${keys.map((key) => `\`${key}: site()\``).join(" or ")}, all of this for each organization alone`;
 }
 
 /** States each fact once, and names its analyses unless it holds for all of these. */

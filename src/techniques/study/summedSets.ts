@@ -84,7 +84,7 @@ export function listCurveSets<Spec extends CurveKeys>(
 	setting: StudySetting,
 	recordsOf: (spec: Spec, setting: StudySetting) => SurvivalRecords,
 ): Summed[] {
-	const { columns, causes, read } = recordsOf({ ...spec, horizon: undefined }, setting);
+	const { columns, causes, strata, read } = recordsOf({ ...spec, horizon: undefined }, setting);
 	const quantity = (name: string, field: "time" | "event" | "weight", groups: number[] = []): Quantity => ({
 		name,
 		column: findColumn(setting, name)?.name,
@@ -101,9 +101,9 @@ export function listCurveSets<Spec extends CurveKeys>(
 		{ ...quantity(spec.time, "time"), listed: { step: spec.step } },
 		quantity(spec.event, "event", [...causes.keys(), causes.length]),
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
-		...groupsOf(by),
+		...[by, ...strata].flatMap(groupsOf),
 	];
-	return [{ columns, quantities, inputs: listGroupInputs(by), isCurve: true }];
+	return [{ columns, quantities, inputs: [by, ...strata].flatMap(listGroupInputs), isCurve: true }];
 }
 
 interface ModelKeys extends Imputing {

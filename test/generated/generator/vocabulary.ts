@@ -267,6 +267,7 @@ export const VOCABULARY: readonly (readonly [RegExp, (place: Place) => unknown])
 	[/^analyses\.subgroups$/, drawSubgroups],
 	[/^analyses\.competing$/, oneOf(["no"], [2])],
 	[/^analyses\.splitTerms$/, oneOf(["age"], ["arm", "smoker"])],
+	[/^analyses\.strata$/, oneOf("smoker", ["site()"], ["arm", "smoker"])],
 	[/^analyses\.censored$/, oneOf("no", "yes")],
 	[/^analyses\.by$/, (place) => (place.dice.chance(0.2) ? "site()" : column("category", "yes-no")(place))],
 	[/^analyses\.impute\.auxiliary$/, (place) => [column()(place)]],

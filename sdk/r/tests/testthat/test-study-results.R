@@ -97,3 +97,35 @@ test_that("tidy() and glance() are registered when generics is loaded", {
   expect_error(tidy(study$kaplan_meier, conf.level = 0.9), "0.95 only")
   expect_error(tidy(study$rare), class = "study.disclosive")
 })
+
+test_that("curves take strata and conf.type, and name them", {
+  keys <- kaplan_meier_analysis(Surv(t, e) ~ strata(a, site()) + arm + strata(b), conf.type = "log")
+  expect_identical(keys[c("by", "strata", "intervalScale")], list(by = "arm", strata = list("a", "site()", "b"), intervalScale = "log"))
+  expect_error(kaplan_meier_analysis(Surv(t, e) ~ arm + sex + strata(b)), class = "job.invalid")
+  curves <- study$kaplan_meier
+  expect_output(print(curves), "on the log-log scale")
+  curves$answer[c("strata", "intervalScale")] <- list(list("a"), "log")
+  expect_output(print(curves), "on the log scale.*Stratified log-rank test")
+})
+
+test_that("a Cox model says how it differs from the pooled fit", {
+  printed <- function(fit) gsub("\\s+", " ", capture_output(print(summary(fit))))
+  expect_match(printed(study$cox), "stratified by organization: each.*baseline = \"common\".*reveal_times")
+  common <- replace(study$cox, "method", "common_baseline")
+  common$answer$intervals <- 60
+  expect_match(printed(common), "an approximation: it groups the times into 60 intervals")
+  expect_no_match(printed(common), "are exact")
+})
+
+test_that("a warning about rounded times is raised once", {
+  job <- stored_job("exact")
+  at <- match("kaplan_meier", names(study))
+  rounded <- list(list(code = "study.rounded_times", message = "Some were rounded."))
+  job$answer$warnings <- job$presentation$result$sections[[at]]$shown$warnings <- rounded
+  node <- study_node(job)
+  count <- function(code) sum(grepl("Some were rounded", capture_warnings(code)))
+  expect_identical(count(study_result(node, job$id)), 1L)
+  expect_identical(count(list(node$job$show(job = job$id), study_result(node, job$id))), 1L)
+  expect_identical(count(again <- study_result(node, job$id)), 1L)
+  expect_no_match(capture_output(print(again$kaplan_meier)), "Some were rounded")
+})

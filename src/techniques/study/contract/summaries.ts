@@ -35,6 +35,8 @@ export interface CurveAnalysis extends Counted {
 	readonly by?: string;
 	/** The width of the grid's intervals, in the unit of `time`. */
 	readonly step: number;
+	/** Present if the job chose it. Otherwise the intervals of an exact study are on the log-log scale. */
+	readonly intervalScale?: "log-log" | "log";
 }
 
 export interface KaplanMeier extends CurveAnalysis {
@@ -43,6 +45,8 @@ export interface KaplanMeier extends CurveAnalysis {
 	readonly eventLevel?: string;
 	readonly curves: readonly SurvivalCurve[];
 	readonly logRank?: HypothesisTest;
+	/** Present if the log-rank test is stratified, by these columns. The curves are not. */
+	readonly strata?: readonly string[];
 	/** Compares one minus the survival at each of `times`. Present with several groups, in an exact study from revision 5. */
 	readonly riskContrasts?: readonly GroupContrast[];
 	/** Present with `restrictedMean`. A group whose follow-up ends earlier has null. */

@@ -3,8 +3,8 @@ import type { Quantity, Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { nameLevel } from "../released/trialNames.ts";
 import { summedModel } from "../summedSets.ts";
+import { type CompetingEvents, findCompetingEvents } from "../survival/competingEvents.ts";
 import { coxDesignOf } from "../survival/coxModel.ts";
-import { type CompetingEvents, findCompetingEvents } from "../survival/fineGray.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
@@ -60,14 +60,14 @@ function withListedTimes(set: Summed): Summed {
 	};
 }
 
-function addCauses(set: Summed, { column, levels, values }: CompetingEvents): Summed {
-	const name = nameLevel(column.name, levels.join(" or "));
+function addCauses(set: Summed, { name: cause, columns, column, levels, values }: CompetingEvents): Summed {
+	const name = nameLevel(cause, levels.join(" or "));
 	// The guard counts the levels together, so only a single one is as safe as a registered column's level.
-	const quantity = { name, column: levels.length === 1 ? column.name : undefined, groups: [1], values };
+	const quantity = { name, column: levels.length === 1 ? column?.name : undefined, groups: [1], values };
 	return {
 		...set,
 		quantities: [...set.quantities, quantity],
-		inputs: [...(set.inputs ?? []), { name, columns: [column.name], values }],
+		inputs: [...(set.inputs ?? []), { name, columns, values }],
 	};
 }
 

@@ -65,7 +65,9 @@ function diagnoseBaseline(fit: CoxFit): AnswerWarning[] {
 	return [{ code: "study.baseline_bias", message }];
 }
 
-function baselineText({ method, clusterStrata }: CoxFit): string {
+function baselineText({ method, clusterStrata, intervals }: CoxFit): string {
+	if (method === "common_baseline" && intervals !== undefined)
+		return `${BASELINES[method]} The fit approximates that of the pooled records, on ${intervals} intervals of time.`;
 	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
 }
 

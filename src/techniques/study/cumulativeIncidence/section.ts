@@ -2,7 +2,14 @@
 
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
-import { type Curves, gridText, groupLabel, timeTables, weightNotes } from "../kaplanMeier/section.ts";
+import {
+	type Curves,
+	describeIntervals,
+	gridText,
+	groupLabel,
+	timeTables,
+	weightNotes,
+} from "../kaplanMeier/section.ts";
 import { type Context, groupText, type SectionBody, withUnit } from "../presentation/context.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import { NO_VALUE, testText } from "../presentation/numbers.ts";
@@ -67,6 +74,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 		tables: [events, timeTables(all, context).atRisk, ...incidences].filter(({ rows }) => rows.length > 0),
 		notes: [
 			`${NO_VALUE}: follow-up has ended.`,
+			describeIntervals(result, context),
 			...hiddenNotes(events.rows, context),
 			...weightNotes(context),
 			...(context.spec.weights && result.by ? ["Gray's test does not allow for weights."] : []),
@@ -75,9 +83,9 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 }
 
 function incidenceMethod(result: CumulativeIncidence, context: Context): string {
-	const { event, by, causes } = result;
+	const { event, by, causes, intervalScale = "log-log" } = result;
 	const compared = causes.some(({ test }) => test) ? ", and compared the groups by Gray's test" : "";
-	return `estimated the cumulative incidence of each cause in ${event}${by === undefined ? "" : ` by ${by}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise log-log bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
+	return `estimated the cumulative incidence of each cause in ${event}${by === undefined ? "" : ` by ${by}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise ${intervalScale} bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
 }
 
 /** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */

@@ -88,12 +88,29 @@ export function factorOf(node: Syntax, setting: StudySetting): Factor {
 	);
 }
 
-/** Whether a call only chooses among columns and integers, as `pmin(children, 2)` does, and so creates no fractions. */
+/**
+ * As {@link factorOf}, and also for arithmetic that creates no fractions, such as `relapsed + 2 * died`.
+ * @throws AlthingError `job.invalid`
+ */
+export function compileCodes(node: Syntax, setting: StudySetting): Factor {
+	if (node.kind !== "binary" || !createsNoFractions(node)) return factorOf(node, setting);
+	return groupIntegers(node, compileNumber(node, setting));
+}
+
+/** Whether a call only chooses among values that have no new fractions, as `pmin(children, 2)` does. */
 function isChoice(node: Syntax): boolean {
-	const isPlain = (part: Syntax) =>
-		part.kind === "name" || (part.kind === "number" && !(Math.abs(part.value % 1) > 0)) || isChoice(part);
-	if (isCall(node, "pmin", "pmax")) return node.args.every(({ value }) => isPlain(value));
-	return isCall(node, ...BRANCH_FUNCTIONS) && readBranches(node).results.every(isPlain);
+	if (isCall(node, "pmin", "pmax")) return node.args.every(({ value }) => createsNoFractions(value));
+	return isCall(node, ...BRANCH_FUNCTIONS) && readBranches(node).results.every(createsNoFractions);
+}
+
+/** Whether a calculation gives an integer if its columns hold integers. */
+function createsNoFractions(node: Syntax): boolean {
+	if (node.kind === "name") return true;
+	if (node.kind === "number") return !(Math.abs(node.value % 1) > 0);
+	if (node.kind === "group" || node.kind === "unary") return createsNoFractions(node.operand);
+	if (node.kind !== "binary") return isChoice(node);
+	if (["+", "-", "*"].includes(node.operator)) return [node.left, node.right].every(createsNoFractions);
+	return !["/", "^"].includes(node.operator);
 }
 
 /** As for a column, the levels are the integers within the bounds, and any other value is missing. */

@@ -33,6 +33,8 @@ const NEWER_KEYS = [
 	"fisher",
 	"standardize",
 	"restrictedMean",
+	"strata",
+	"intervalScale",
 	"competing",
 	"splitAt",
 	"splitTerms",

@@ -19,6 +19,8 @@ declare module "../contract/answer.ts" {
 	}
 }
 
+const EXACT_KEYS = ["restrictedMean", "strata", "intervalScale"] as const;
+
 export const CURVE_SUMS: SumsItem = {
 	id: "kaplan_meier_sums",
 	describe: (members) =>
@@ -32,8 +34,9 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	needs: (spec, setting) => curveNeeds(survivalRecordsOf(spec, setting)),
 	exact: exactKaplanMeier,
 	private(spec, setting, bounds) {
-		if (spec.restrictedMean === undefined) return privateKaplanMeier(spec, setting, bounds);
-		throw refuseExactKey("restrictedMean");
+		const key = EXACT_KEYS.find((one) => spec[one] !== undefined);
+		if (key === undefined) return privateKaplanMeier(spec, setting, bounds);
+		throw refuseExactKey(key);
 	},
 	findings: curveFindings,
 	foresee: foreseeKaplanMeier,
@@ -46,12 +49,19 @@ export const kaplanMeierKind: AnalysisKind<KaplanMeierSpec, KaplanMeier> = {
 	loadReport: async () => (await import("./report.ts")).kaplanMeierReport,
 };
 
-export function curveNeeds({ columns: [time], faults, status, by, weights }: SurvivalRecords): Need[] {
+export function curveNeeds({
+	columns: [time],
+	faults,
+	status,
+	by,
+	strata,
+	weights,
+}: SurvivalRecords): Need[] {
 	return [
 		...faults.needs,
 		valueIn(time!),
 		{ ...levelIn(status), isGrouping: false },
-		...(by ? [levelIn(by)] : []),
+		...(by ? [by, ...strata] : []).map((one) => levelIn(one)),
 		...(weights ? [weightIn(weights.name, weights.values)] : []),
 	];
 }
@@ -61,10 +71,11 @@ export function curveNeeds({ columns: [time], faults, status, by, weights }: Sur
  * @param status what they reveal about how a record ended
  */
 export function curvesReveal(
-	{ time, by, step, horizon, weights }: CurveKeys,
+	{ time, by: column, strata = [], step, horizon, weights }: CurveKeys,
 	{ behaviors }: StudySetting,
 	status: string,
 ): string[] {
+	const by = column && [column, strata].flat().join(" by ");
 	const group = by === undefined ? "" : ` and its group of ${by}`;
 	const until = horizon === undefined ? "" : ` up to ${horizon}`;
 	const resolution =

@@ -1,10 +1,12 @@
 /** The tables and the method of Kaplan-Meier curves, and what cumulative incidences share with them. */
 
 import { numberTicks } from "../../../charts/scales.ts";
+import { listText } from "../../../jobs/results/methods.ts";
 import { capitalized, type PrintedTable } from "../../../jobs/results/presentation.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
+import { SITE } from "../formula/columns.ts";
 import { type Context, groupTitle, type SectionBody, withUnit } from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
@@ -125,6 +127,20 @@ export function weightNotes({ spec: { weights } }: Context): string[] {
 		: [`Estimates are weighted by ${weights}. The numbers of records, of events and at risk are not.`];
 }
 
+export function describeIntervals(
+	{ intervalScale = "log-log" }: CurveAnalysis,
+	{ isPrivate }: Context,
+): string {
+	return isPrivate
+		? "The curves' intervals include the noise."
+		: `The curves' intervals are computed on the ${intervalScale} scale.`;
+}
+
+function describeStrata({ strata }: KaplanMeier): string {
+	if (strata === undefined) return "";
+	return `, stratified by ${listText(strata.map((name) => (name === SITE ? "organization" : name)))}`;
+}
+
 function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 	const { curves, logRank, eventLevel, event } = result;
 	const time = withUnit(result.time, context);
@@ -143,7 +159,9 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 		summary: [
 			`Time: ${time}. Event: ${event}${eventLevel === undefined || eventLevel === "TRUE" ? "" : ` is "${eventLevel}"`}.`,
 			...(logRank
-				? [`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}: ${testText(logRank)}.`]
+				? [
+						`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}${describeStrata(result)}: ${testText(logRank)}.`,
+					]
 				: []),
 		],
 		tables: [
@@ -154,6 +172,7 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 		].filter(({ rows }) => rows.length > 0),
 		notes: [
 			`${NOT_REACHED}: not reached. ${NO_VALUE}: ${context.isPrivate ? "the noise hides the number at risk, or the grid has ended" : "follow-up has ended"}.`,
+			describeIntervals(result, context),
 			...hiddenNotes(medians.rows, context),
 			...totalNotes(result, context),
 			...weightNotes(context),
@@ -202,12 +221,12 @@ function percentWithInterval({ estimate, lower, upper }: Estimate): string {
 }
 
 function survivalMethod(result: KaplanMeier, context: Context): string {
-	const { time, by, logRank } = result;
+	const { time, by, logRank, intervalScale = "log-log" } = result;
 	const isWeighted = context.spec.weights !== undefined;
 	const variance = isWeighted ? "a robust variance (the infinitesimal jackknife)" : "Greenwood's variance";
-	const bands = context.isPrivate ? "pointwise bands" : `pointwise log-log bands from ${variance}`;
+	const bands = context.isPrivate ? "pointwise bands" : `pointwise ${intervalScale} bands from ${variance}`;
 	const test = isWeighted ? "weighted log-rank test with a robust variance" : "log-rank test";
-	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}` : ""}${describeContrasts(result)}`;
+	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}${describeStrata(result)}` : ""}${describeContrasts(result)}`;
 }
 
 function describeContrasts({ riskContrasts, restrictedMeans }: KaplanMeier): string {

@@ -25,13 +25,14 @@ type Keys = AnalysisSpec & {
 	readonly time?: string;
 	readonly event?: string;
 	readonly by?: string;
+	readonly strata?: string | readonly string[];
 	readonly columns?: readonly string[];
 };
 
 /** Returns the texts with which a curve or a table names columns. Other kinds have none. */
-export function listColumnTexts({ time, event, by, columns }: Keys): string[] {
+export function listColumnTexts({ time, event, by, strata = [], columns }: Keys): string[] {
 	if (time === undefined && columns === undefined) return [];
-	return [...new Set([time, event, by, ...(columns ?? [])])].filter(
+	return [...new Set([time, event, by, ...[strata].flat(), ...(columns ?? [])])].filter(
 		(text) => text !== undefined && text !== SITE,
 	) as string[];
 }
@@ -41,7 +42,7 @@ export function listComputedColumns(spec: Keys, setting: StudySetting): Computed
 	return listColumnTexts(spec).flatMap((text) => {
 		const column = findColumn(setting, text);
 		const name = column?.name ?? text;
-		const groups = text === spec.by ? setting.merges?.get(name) : undefined;
+		const groups = [spec.by, spec.strata].flat().includes(text) ? setting.merges?.get(name) : undefined;
 		const variable = column
 			? groups && { ...groupingOf(column), base: name, columns: [name] }
 			: compile(text, setting);

@@ -30,7 +30,7 @@ export const set =
 	() =>
 		change;
 export const merge: Remedy = ({ canMerge }) => (canMerge === true ? { smallLevels: "merge" } : undefined);
-export const ungroup = set({ by: undefined, fisher: undefined });
+export const ungroup = set({ by: undefined, fisher: undefined, strata: undefined });
 export const stratify = set({ baseline: undefined, step: undefined });
 export const overlap = set({ estimand: "overlap", stabilized: undefined });
 export const shrink: Remedy = (_, spec) => ({

@@ -9,6 +9,7 @@ import { isMapping } from "../../../yaml/schemaForms.ts";
 import type { JobKeys, NextStep } from "../contract/finding.ts";
 import { MAX_ANALYSES } from "../job/limits.ts";
 import { listEdits, listKeys } from "./edits.ts";
+import { describeEffects } from "./effects.ts";
 import { type Changes, changeKeys, describeChanges, suggestCommand, suggestStudy } from "./nextStep.ts";
 import { splitFormula, translateIdiom } from "./repairFormula.ts";
 import { checkKeys, correctKey, respell } from "./spelling.ts";
@@ -118,14 +119,21 @@ async function correctOnce(
 	refusal: AlthingError,
 	attempt: Try,
 ): Promise<Attempt | undefined> {
+	const withAnalysis = (index: number, analysis: JobKeys) => ({
+		...job,
+		analyses: job.analyses.with(index, analysis),
+	});
+	const respellTo = (index: number, analysis: JobKeys) => attempt(withAnalysis(index, analysis));
 	const replace = (index: number, analysis: JobKeys) =>
-		attempt({ ...job, analyses: job.analyses.with(index, analysis) });
+		attempt(withAnalysis(index, analysis), describeEffects(job.analyses[index]!, analysis));
 
 	for (const [index, analysis] of job.analyses.entries()) {
 		const issue = checkKeys(analysis);
 		if (issue === undefined) continue;
 		const corrected = correctKey(analysis, issue, listKeys(analysis.kind));
-		return corrected && replace(index, corrected);
+		if (corrected === undefined) return undefined;
+		const dropsKey = Object.keys(corrected).length < Object.keys(analysis).length;
+		return dropsKey ? replace(index, corrected) : respellTo(index, corrected);
 	}
 
 	const index = findAnalysis(refusal);
@@ -135,7 +143,7 @@ async function correctOnce(
 	// Without a similar name, only the user knows which one was meant.
 	if (misspelling !== undefined) {
 		const corrected = correctSpelling(analysis, misspelling) as JobKeys | undefined;
-		return corrected && replace(index, corrected);
+		return corrected && respellTo(index, corrected);
 	}
 
 	const formula =

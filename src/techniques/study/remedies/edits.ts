@@ -16,7 +16,7 @@ export interface Edit {
 /** Without one of these, the analysis would be of other records or another outcome, or the node would guess a family. */
 const KEPT_KEYS = ["kind", "formula", "where", "family", "order"];
 /** These decide what the estimates mean, so a term is left out sooner. */
-const LATE_KEYS = ["weights", "offset", "name"];
+const LATE_KEYS = ["competing", "weights", "offset", "onePerPerson", "name"];
 /** The families with the same mean that have random effects and a differentially private form. */
 const PLAIN_FAMILIES = new Map([
 	["quasibinomial", "binomial"],

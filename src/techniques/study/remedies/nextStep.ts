@@ -2,10 +2,11 @@
 import { listText } from "../../../jobs/results/methods.ts";
 import { quoteForShell } from "../../../shell.ts";
 import type { Cause, JobKeys, NextStep } from "../contract/finding.ts";
+import type { Effect } from "./effects.ts";
 import { compareFormulas } from "./repairFormula.ts";
 
-/** Each change is a phrase that follows "To continue", such as "without `ridge`". */
-export type Changes = readonly string[];
+/** Each change is a phrase that follows "To continue", such as "without `ridge`", or its effect on the results. */
+export type Changes = readonly (string | Effect)[];
 
 const MAX_VALUE_CHARACTERS = 60;
 /** A terminal obeys these, and JSON.stringify leaves most of them as they are. */
@@ -54,7 +55,10 @@ export function suggestCommand(method: keyof typeof COMMANDS, subject: string): 
  */
 export function suggestStudy(job: JobKeys, changes: Changes, analysis?: JobKeys): NextStep {
 	// The list is never shortened, because its last item may be the one that gives up privacy or changes the cohort.
-	const purpose = escapeHidden(`To continue ${listText([...new Set(changes)])}`.trim());
+	const phrases = new Set(changes.filter((one) => typeof one === "string"));
+	const effects = new Set(changes.flatMap((one) => (typeof one === "string" ? [] : one.effect)));
+	const caution = effects.size > 0 ? `This line changes the analysis: ${[...effects].join("; ")}. ` : "";
+	const purpose = escapeHidden(`${caution}To continue ${listText([...phrases])}`.trim());
 	const text =
 		analysis === undefined
 			? `${purpose}, submit this job file instead: ${writeYaml(job)}`
@@ -68,7 +72,7 @@ export function withNextStep(refused: Cause, nextStep: NextStep): Cause {
 	return { ...refused, explanation, reason: `${explanation} ${nextStep.text}`, nextStep };
 }
 
-/** Says how two analyses differ, so that nobody pastes a line without knowing that it asks another question. */
+/** Says how two analyses differ. */
 export function describeChanges(before: JobKeys, after: JobKeys): Changes {
 	const keys = [...new Set([...Object.keys(after), ...Object.keys(before)])];
 	return keys.flatMap((key) => {

@@ -10,6 +10,7 @@ import { findWeightSource } from "../job/kinds.ts";
 import { translateMarked } from "../job/markedExpressions.ts";
 import { type ResolvedStudyJob, studyJobSchema } from "../job/studyJob.ts";
 import { type Change, followAdvice, widen } from "./changes.ts";
+import { describeEffects, OTHER_COHORT } from "./effects.ts";
 import { changeKeys, describeChanges, suggestCommand, suggestStudy, withNextStep } from "./nextStep.ts";
 import { REMEDIES } from "./table.ts";
 
@@ -38,7 +39,7 @@ function findSuggestion(job: ResolvedStudyJob, index: number, code: string, fact
 	for (const remedy of [followAdvice, ...remedies]) {
 		const changed = tryRemedy(job, index, () => remedy(facts, spec, settingOf(job)));
 		if (changed === undefined) continue;
-		const changes = describeChanges({ ...spec }, changed);
+		const changes = [...describeChanges({ ...spec }, changed), ...describeEffects({ ...spec }, changed)];
 		return { remedy: changed, nextStep: suggestStudy(writeStudy(job, index, changed), changes, changed) };
 	}
 
@@ -46,7 +47,7 @@ function findSuggestion(job: ResolvedStudyJob, index: number, code: string, fact
 		return { nextStep: suggestCommand("data.schema", job.data.set) };
 	const study = writeStudy(job, index, { ...spec });
 	const data = changeKeys(study.data as JobKeys, { where: undefined });
-	return { nextStep: suggestStudy({ ...study, data }, ["without the condition `where`"]) };
+	return { nextStep: suggestStudy({ ...study, data }, ["without the condition `where`", OTHER_COHORT]) };
 }
 
 /** Returns a job file with one analysis, and with those that give it weights or take its own. */

@@ -51,6 +51,7 @@ export const REMEDIES: Readonly<Record<string, readonly Remedy[]>> = {
 	"study.disclosive/curve_groups": [merge, ungroup],
 	"study.disclosive/table_group": [merge, ungroup],
 	"study.disclosive/curve_sites": [ungroup],
+	"study.disclosive/curve_strata": [set({ strata: undefined })],
 	"study.disclosive/table_site": [ungroup],
 	"study.disclosive/rare_combination": [dropSubject],
 	"study.disclosive/rare_value": [dropSubject],

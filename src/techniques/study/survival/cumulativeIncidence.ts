@@ -57,7 +57,9 @@ export function exactIncidence(
 		...summary,
 		censoredLevel,
 		causes: records.causes.map((cause, at) => {
-			const curves = groups.map((one) => withTimes(incidenceCurve(one, at, grid.timeOf), spec, 0));
+			const curves = groups.map((one) =>
+				withTimes(incidenceCurve(one, at, grid.timeOf, spec.intervalScale), spec, 0),
+			);
 			const test = spec.weights === undefined ? grayTest(groups, at) : undefined;
 			return { cause, curves, ...(test && { test }) };
 		}),

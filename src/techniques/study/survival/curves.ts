@@ -5,13 +5,22 @@ import { symmetricEigen } from "../../../statistics/eigen.ts";
 import { exp, log, pow } from "../../../statistics/elementary.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { normalQuantile } from "../../../statistics/normal.ts";
-import type { Estimate, HypothesisTest, SurvivalCurve, SurvivalPoint } from "../contract/answer.ts";
+import type {
+	CurveAnalysis,
+	Estimate,
+	HypothesisTest,
+	SurvivalCurve,
+	SurvivalPoint,
+} from "../contract/answer.ts";
 import { TEST_NAMES } from "../released/testNames.ts";
 
 /** A product of fractions that equals one half may come out slightly above it. */
 const HALF = 0.5 + 1e-10;
 /** Eigenvalues below this share of the largest are rounding errors. */
 const RANK_TOLERANCE = 1e-11;
+
+/** Undefined is the log-log scale. */
+export type IntervalScale = CurveAnalysis["intervalScale"];
 
 /** One group's counts in each cell of the grid. */
 export interface GroupCounts {
@@ -31,13 +40,16 @@ export function numbersAtRisk({ events, censored }: GroupCounts): Float64Array {
 }
 
 /**
- * Returns the pointwise 95% interval on the log-log scale. A curve at 0 has none.
+ * Returns the pointwise 95% interval on the log-log or the log scale. A curve at 0 has none.
  * @param logVariance the variance of the logarithm of `survival`
  */
-export function logLogInterval(survival: number, logVariance: number): Estimate {
+export function computeInterval(survival: number, logVariance: number, scale: IntervalScale): Estimate {
 	if (survival <= 0) return { estimate: 0, lower: null, upper: null };
 	if (survival >= 1) return { estimate: 1, lower: 1, upper: 1 };
-	const power = exp((normalQuantile(0.975) * Math.sqrt(logVariance)) / -log(survival));
+	const reach = normalQuantile(0.975) * Math.sqrt(logVariance);
+	if (scale === "log")
+		return { estimate: survival, lower: survival * exp(-reach), upper: Math.min(1, survival * exp(reach)) };
+	const power = exp(reach / -log(survival));
 	return { estimate: survival, lower: pow(survival, power), upper: pow(survival, 1 / power) };
 }
 
@@ -48,7 +60,11 @@ export function medianOf(points: readonly SurvivalPoint[]): Estimate {
 }
 
 /** Returns the product-limit estimate with Greenwood's variance, at each time with an event or a censoring. */
-export function curveOf(counts: GroupCounts, timeOf: (cell: number) => number): SurvivalCurve {
+export function curveOf(
+	counts: GroupCounts,
+	timeOf: (cell: number) => number,
+	scale: IntervalScale,
+): SurvivalCurve {
 	const risks = numbersAtRisk(counts);
 	const points: SurvivalPoint[] = [];
 	let [survival, greenwood, allEvents] = [1, 0, 0];
@@ -58,16 +74,25 @@ export function curveOf(counts: GroupCounts, timeOf: (cell: number) => number): 
 		survival *= 1 - events / atRisk;
 		greenwood += events / (atRisk * (atRisk - events));
 		allEvents += events;
-		points.push({ time: timeOf(cell), atRisk, events, censored, ...logLogInterval(survival, greenwood) });
+		points.push({
+			time: timeOf(cell),
+			atRisk,
+			events,
+			censored,
+			...computeInterval(survival, greenwood, scale),
+		});
 	}
 	return { group: counts.group, records: risks[0]!, events: allEvents, points, median: medianOf(points) };
 }
 
-/** Returns each group's observed minus expected events, and their hypergeometric covariance. */
-function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; covariance: Float64Array } {
+/** Adds each group's observed minus expected events, and their hypergeometric covariance. */
+function addExcessEvents(
+	groups: readonly GroupCounts[],
+	excess: Float64Array,
+	covariance: Float64Array,
+): void {
 	const k = groups.length;
 	const risks = groups.map(numbersAtRisk);
-	const [excess, covariance] = [new Float64Array(k), new Float64Array(k * k)];
 	for (const cell of risks[0]!.keys()) {
 		const events = groups.reduce((sum, group) => sum + group.events[cell]!, 0);
 		if (events === 0) continue;
@@ -82,16 +107,18 @@ function excessEvents(groups: readonly GroupCounts[]): { excess: Float64Array; c
 				covariance[g * k + h]! += spread * share * (g === h ? others : -risks[h]![cell]! / atRisk);
 		}
 	}
-	return { excess, covariance };
 }
 
 /**
  * Returns the log-rank test of equal hazards, or undefined if no event compares two groups. A group that is not at risk
  * at any event adds no degree of freedom.
+ * @param strata the same groups in each
  */
-export function logRankTest(groups: readonly GroupCounts[]): HypothesisTest | undefined {
-	if (groups.length < 2) return undefined;
-	const { excess, covariance } = excessEvents(groups);
+export function logRankTest(...strata: (readonly GroupCounts[])[]): HypothesisTest | undefined {
+	const k = strata[0]!.length;
+	if (k < 2) return undefined;
+	const [excess, covariance] = [new Float64Array(k), new Float64Array(k * k)];
+	for (const groups of strata) addExcessEvents(groups, excess, covariance);
 	return scoreTest(TEST_NAMES.logRank, excess, covariance);
 }
 

@@ -9,6 +9,7 @@ import { outsideWarnings } from "../regression/guards.ts";
 import { momentsOf } from "../regression/moments.ts";
 import { canMergeLevels, isSmall, unitsByPart } from "../regression/smallCounts.ts";
 import { checkTimes } from "./chosenTimes.ts";
+import { curveFindings } from "./findings.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import type { SurvivalRecords } from "./survivalRecords.ts";
 import { finestStep, roundedTimes, type TimeGrid, timeGridOf } from "./timeGrid.ts";
@@ -38,6 +39,8 @@ export interface GroupExits {
 interface Exits {
 	/** Without the empty ones. */
 	readonly groups: readonly GroupExits[];
+	/** The same groups within each stratum, where they can be empty. Without the key `strata`, there is one. */
+	readonly strata: readonly (readonly GroupExits[])[];
 	readonly grid: TimeGrid;
 	readonly summary: CurveAnalysis;
 }
@@ -59,10 +62,10 @@ export function exitsAnalysis<Result>(
 	setting: StudySetting,
 	resultOf: (exits: Exits) => Result,
 ): ExactAnalysis<Result> {
-	const { bounds, groups, causes } = records;
+	const { bounds, causes } = records;
 	const { horizon } = spec;
 	const isWeighted = spec.weights !== undefined;
-	const parts = groups.length * (causes.length + 1);
+	const parts = records.parts * (causes.length + 1);
 	const valuesPerCell = parts * (isWeighted ? 2 : 1);
 	const step =
 		spec.step ?? finestStep(bounds, horizon, Math.min(DEFAULT_INTERVALS, DEFAULT_VALUES / valuesPerCell));
@@ -86,11 +89,12 @@ function* exitsOf(plan: Plan): Steps<ExactSum, Exits> {
 	const { spec, records, grid, slots } = plan;
 	const sizes = yield {
 		name: "group sizes",
-		length: records.groups.length,
+		length: records.parts,
 		span: "counts",
 		local: (table) => unitsByGroup(plan, table),
 	};
-	guardGroups(plan, sizes);
+	guardGroups(plan, addStrata(sizes, records));
+	guardStrata(plan, sizes);
 	const scales = spec.weights === undefined ? undefined : yield* guardWeights(plan, sizes);
 
 	const counts = yield {
@@ -107,18 +111,41 @@ function* exitsOf(plan: Plan): Steps<ExactSum, Exits> {
 		Array.from({ length: exits }, (_, exit) =>
 			values.subarray((group * exits + exit) * grid.cells).subarray(0, grid.cells),
 		);
-	const groups = records.groups
-		.map((group, g) => ({
-			group,
-			counts: byExit(counts, g),
-			weights: byExit(weights, g),
-			squaredWeights: byExit(squares, g),
-		}))
-		.filter((_, g) => sizes[g]! > 0);
+	const occupied = [...addStrata(sizes, records).entries()].filter(([, size]) => size > 0).map(([g]) => g);
+	const strata: GroupExits[][] = Array.from({ length: records.parts / records.groups.length }, (_, stratum) =>
+		occupied.map((g) => {
+			const part = stratum * records.groups.length + g;
+			return {
+				group: records.groups[g]!,
+				counts: byExit(counts, part),
+				weights: byExit(weights, part),
+				squaredWeights: byExit(squares, part),
+			};
+		}),
+	);
+	const groups = strata.reduce((all, own) => all.map((one, g) => addExits(one, own[g]!)));
 	const rows = groups
 		.flatMap((one) => one.counts)
 		.reduce((all, part) => part.reduce((sum, count) => sum + count, all), 0);
-	return { groups, grid, summary: summaryOf(plan, rows, counts.subarray(slots)) };
+	return { groups, strata, grid, summary: summaryOf(plan, rows, counts.subarray(slots)) };
+}
+
+function addExits(one: GroupExits, other: GroupExits): GroupExits {
+	const add = (key: Exclude<keyof GroupExits, "group">) =>
+		one[key].map((cells, exit) => cells.map((value, cell) => value + other[key][exit]![cell]!));
+	return {
+		group: one.group,
+		counts: add("counts"),
+		weights: add("weights"),
+		squaredWeights: add("squaredWeights"),
+	};
+}
+
+/** Returns the sizes of the groups, from those of the groups in each stratum. */
+function addStrata(sizes: Float64Array, { groups }: SurvivalRecords): Float64Array {
+	const totals = new Float64Array(groups.length);
+	for (const [part, size] of sizes.entries()) totals[part % groups.length]! += size;
+	return totals;
 }
 
 function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: Float64Array): CurveAnalysis {
@@ -129,6 +156,7 @@ function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: F
 		event: spec.event,
 		...(spec.by === undefined ? {} : { by: spec.by }),
 		step: grid.step,
+		...(spec.intervalScale && { intervalScale: spec.intervalScale }),
 		records: rows,
 		dropped,
 		...(setting.hasPersons ? { persons: units } : {}),
@@ -144,11 +172,11 @@ function summaryOf({ spec, records, grid, setting }: Plan, rows: number, tail: F
 	};
 }
 
-/** Counts the persons, or else the records, that have a complete row in each group. */
+/** Counts the persons, or else the records, that have a complete row in each group of each stratum. */
 function unitsByGroup({ records, read }: Plan, table: StudyTable): Float64Array {
 	const { group } = read(table);
 	const partOf = (_: StudyTable, row: number) => (Number.isNaN(group[row]) ? -1 : group[row]!);
-	return unitsByPart(table, { parts: records.groups.length, partOf });
+	return unitsByPart(table, { parts: records.parts, partOf });
 }
 
 function guardGroups(
@@ -168,6 +196,12 @@ function guardGroups(
 			...few,
 			canMerge: canMergeLevels(sizes, smallestCell),
 		});
+}
+
+/** The sums list each stratum's records as they do a group's. The refusal names none, because it may be an organization. */
+function guardStrata({ setting: { smallestCell } }: Plan, sizes: Float64Array): void {
+	if (sizes.some((size) => isSmall(size, smallestCell)))
+		throw curveFindings.refuse("study.disclosive/curve_strata", { smallestCell });
 }
 
 /**
@@ -191,7 +225,7 @@ function* guardWeights(plan: Plan, sizes: Float64Array): Steps<ExactSum, [number
 		if (!isFinal || !(mean > 0)) throw createRefusal("study.underflow/weights");
 		if (total * total * (1 + 1e-9) < setting.smallestCell * squares)
 			throw createRefusal("study.disclosive/curve_weights", {
-				group: records.groups[group]!,
+				group: records.groups[group % records.groups.length]!,
 				smallestCell: setting.smallestCell,
 			});
 		scales[group] = [total, squares];

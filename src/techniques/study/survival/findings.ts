@@ -5,10 +5,15 @@ import { defineFindings } from "../findings/table.ts";
 const smallestCell = z.number();
 
 export const curveFindings = defineFindings(
-	{ "study.short_follow_up/restricted_mean": { time: z.number() } },
+	{
+		"study.short_follow_up/restricted_mean": { time: z.number() },
+		"study.disclosive/curve_strata": { smallestCell },
+	},
 	{
 		"study.short_follow_up/restricted_mean": ({ time }) =>
 			`The follow-up of a group ends before ${time}, so that group has no restricted mean. Set \`restrictedMean\` to a time that every curve reaches.`,
+		"study.disclosive/curve_strata": ({ smallestCell }) =>
+			`In one of the strata, a group has fewer than ${smallestCell} records or persons. Merge strata, or use the score test of a Cox model with strata().`,
 	},
 );
 

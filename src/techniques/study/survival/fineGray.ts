@@ -3,67 +3,14 @@
  * with a competing event stays in the later risk sets, weighted by the chance that it would not have been censored since.
  * Each participant estimates that chance from its own records, so the model takes the same sums as a Cox model.
  */
-import { AlthingError } from "../../../../crypto/error.ts";
 import { type Scans, scanTable } from "../contract/scan.ts";
-import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
-import { columnOf, groupingOf, refuseUnknown } from "../formula/columns.ts";
-import { levelIndex } from "../formula/numbers.ts";
-import { parseFormula } from "../formula/parse.ts";
-import { outcomeOf } from "../formula/response.ts";
-import { argumentsOf, type SyntaxOf } from "../formula/syntax.ts";
-import { columnsIn } from "../formula/variables.ts";
+import type { StudyTable } from "../contract/table.ts";
 import type { Guarded } from "../regression/guards.ts";
 import type { Point } from "../regression/newton.ts";
 import { type Baselines, cached } from "./baselines.ts";
+import type { CompetingEvents } from "./competingEvents.ts";
 import { findOwnCells, type OwnCells, readRisks, sumGroups } from "./ownCells.ts";
 import type { StreamedRisks } from "./partialLikelihood.ts";
-
-export interface CompetingEvents {
-	readonly column: StudyColumn;
-	readonly levels: readonly string[];
-	/** By row of the table: 1 if it ended in a competing event, and otherwise 0. */
-	values(table: StudyTable): Float64Array;
-}
-
-/**
- * Reads the key `competing`.
- * @param formula a valid one, with `Surv(time, event)`
- * @throws AlthingError `job.invalid`
- */
-export function findCompetingEvents(
-	formula: string,
-	stated: readonly (string | number)[],
-	setting: StudySetting,
-): CompetingEvents {
-	const invalid = (message: string) => new AlthingError("job.invalid", message);
-	const response = parseFormula(formula).response as SyntaxOf<"call">;
-	const names = columnsIn(argumentsOf(response, ["time", "event"], "Write Surv(time, event).")[1]!, setting);
-	if (names.length !== 1)
-		throw invalid(
-			'`competing` lists levels of the event\'s column, so the event must be defined by a single column, as in Surv(days, status == "dead"). Combine the causes in a derived column.',
-		);
-
-	const column = columnOf(setting, names[0]!);
-	const { levels, values } = groupingOf(column);
-	const isEvent = outcomeOf(response, setting, { survival: true }).response.values;
-	const indices = stated.map((level) => {
-		const index = levelIndex(column, levels, String(level));
-		if (index < 0) throw refuseUnknown(`"${column.name}" has no level "${level}".`, String(level), levels);
-
-		const code = "bounds" in column ? Number(levels[index]) : index;
-		const read = (name: string) => Float64Array.of(name === column.name ? code : 0);
-		const row = { rows: 1, values: read, codes: read, outside: () => 0, organization: 0 };
-		if (isEvent({ ...row, unitStarts: Uint32Array.of(0, 1) })[0] === 0) return index;
-		throw invalid(
-			`The formula counts "${level}" as its event, or drops such rows, so it cannot be a competing event. Compare the column with the cause of interest, as in Surv(days, status == "dead"), and list only the other causes.`,
-		);
-	});
-	return {
-		column,
-		levels: levels.filter((_, index) => indices.includes(index)),
-		values: (table) => values(table).map((level) => Number(indices.includes(level))),
-	};
-}
 
 export function subdistributionBaselines(pool: Guarded, competing: CompetingEvents): Baselines {
 	const cellsOf = cached((table) => scanTable(findOwnCells(pool, false), table));

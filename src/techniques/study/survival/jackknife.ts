@@ -5,7 +5,7 @@
 import { addOuterProduct, packedLength, unpackUpper } from "../../../statistics/matrices.ts";
 import type { Curve, Estimate, HypothesisTest, SurvivalCurve } from "../contract/answer.ts";
 import { TEST_NAMES } from "../released/testNames.ts";
-import { logLogInterval, medianOf, scoreTest } from "./curves.ts";
+import { computeInterval, type IntervalScale, medianOf, scoreTest } from "./curves.ts";
 import type { ByExit, GroupExits } from "./exits.ts";
 
 type TimeOf = (cell: number) => number;
@@ -19,19 +19,24 @@ export function totalsAtRisk(exits: ByExit): Float64Array {
 	return atRisk;
 }
 
-export function weightedCurve(exits: GroupExits, timeOf: TimeOf): SurvivalCurve {
+export function weightedCurve(exits: GroupExits, timeOf: TimeOf, scale: IntervalScale): SurvivalCurve {
 	const curve = jackknifed(exits, 0, timeOf, (survival, _, variance) =>
-		logLogInterval(survival, variance / (survival * survival)),
+		computeInterval(survival, variance / (survival * survival), scale),
 	);
 	return { ...curve, median: medianOf(curve.points) };
 }
 
 /** Returns the probability of an event of one cause by each time. Like survival at 0, certainty has no interval. */
-export function incidenceCurve(exits: GroupExits, cause: number, timeOf: TimeOf): Curve {
+export function incidenceCurve(
+	exits: GroupExits,
+	cause: number,
+	timeOf: TimeOf,
+	scale: IntervalScale,
+): Curve {
 	return jackknifed(exits, cause, timeOf, (survival, incidence, variance) => {
 		if (incidence === 0) return { estimate: 0, lower: 0, upper: 0 };
 		if (survival === 0 && incidence > 1 - 1e-10) return { estimate: 1, lower: null, upper: null };
-		return logLogInterval(incidence, variance / (incidence * incidence));
+		return computeInterval(incidence, variance / (incidence * incidence), scale);
 	});
 }
 
@@ -86,11 +91,18 @@ function jackknifed(exits: GroupExits, cause: number, timeOf: TimeOf, estimateOf
 /**
  * Returns the log-rank test of weighted records with a robust variance. It is the robust score test of a Cox model of the
  * groups, with Breslow's ties (Lin and Wei, 1989).
+ * @param strata the same groups in each
  */
-export function weightedLogRank(groups: readonly GroupExits[]): HypothesisTest | undefined {
+export function weightedLogRank(...strata: (readonly GroupExits[])[]): HypothesisTest | undefined {
+	const k = strata[0]!.length;
+	const [excess, scatter] = [new Float64Array(k), new Float64Array(packedLength(k))];
+	for (const groups of strata) addWeightedScores(groups, excess, scatter);
+	return scoreTest(TEST_NAMES.weightedLogRank, excess, unpackUpper(scatter));
+}
+
+function addWeightedScores(groups: readonly GroupExits[], excess: Float64Array, scatter: Float64Array): void {
 	const k = groups.length;
 	const risks = groups.map(({ weights }) => totalsAtRisk(weights));
-	const [excess, scatter] = [new Float64Array(k), new Float64Array(packedLength(k))];
 	// By group: the part of a member's score residual that is due to the time at risk.
 	const expected = groups.map(() => new Float64Array(k));
 	for (const cell of groups[0]!.counts[0]!.keys()) {
@@ -114,5 +126,4 @@ export function weightedLogRank(groups: readonly GroupExits[]): HypothesisTest |
 				);
 		}
 	}
-	return scoreTest(TEST_NAMES.weightedLogRank, excess, unpackUpper(scatter));
 }

@@ -15,15 +15,19 @@ import { survivalRecordsOf } from "./survivalRecords.ts";
 export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): ExactAnalysis<KaplanMeier> {
 	const records = survivalRecordsOf(spec, setting);
 	const isWeighted = spec.weights !== undefined;
-	const { times, restrictedMean } = spec;
+	const { times, restrictedMean, intervalScale } = spec;
 	if (restrictedMean !== undefined)
 		checkRestriction(restrictedMean, Math.min(records.bounds[1], spec.horizon ?? Number.POSITIVE_INFINITY));
-	return exitsAnalysis(spec, records, setting, ({ groups, grid, summary }) => {
+	return exitsAnalysis(spec, records, setting, ({ groups, strata, grid, summary }) => {
 		const { time, event, warnings, ...counts } = summary;
 		const curves = groups.map((one) =>
-			isWeighted ? weightedCurve(one, grid.timeOf) : curveOf(countsOf(one), grid.timeOf),
+			isWeighted
+				? weightedCurve(one, grid.timeOf, intervalScale)
+				: curveOf(countsOf(one), grid.timeOf, intervalScale),
 		);
-		const logRank = isWeighted ? weightedLogRank(groups) : logRankTest(groups.map(countsOf));
+		const logRank = isWeighted
+			? weightedLogRank(...strata)
+			: logRankTest(...strata.map((own) => own.map(countsOf)));
 		const comparesRisks = times && groups.length > 1 && setting.behaviors.comparesCurves;
 		const means =
 			restrictedMean === undefined ? undefined : compareRestrictedMeans(groups, grid, restrictedMean);
@@ -39,6 +43,7 @@ export function exactKaplanMeier(spec: KaplanMeierSpec, setting: StudySetting): 
 			...counts,
 			curves: curves.map((curve) => withTimes(curve, spec, 1)),
 			...(logRank && { logRank }),
+			...(spec.strata !== undefined && { strata: [spec.strata].flat() }),
 			...(comparesRisks && { riskContrasts: compareRisks(groups, grid, times) }),
 			...(means && { restrictedMeans: means }),
 			warnings: [...warnings, ...short],

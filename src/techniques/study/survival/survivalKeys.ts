@@ -11,6 +11,7 @@ const horizon = duration
 	.optional()
 	.describe("The end of follow-up, in the unit of the time. Records that last longer are censored there.");
 const MAX_RISK_TIMES = 10;
+const MAX_STRATIFYING = 4;
 const MAX_SPLITS = 5;
 const MAX_LISTED = 40;
 
@@ -30,6 +31,18 @@ export const kaplanMeierKeys = z
 		time: column.describe("The numeric column with the time to the event or to censoring."),
 		event: column.describe("The column with two values that says whether the event occurred."),
 		by: column.optional().describe("The column whose levels each get a curve."),
+		strata: z
+			.union([column, z.array(column).min(1).max(MAX_STRATIFYING)])
+			.optional()
+			.describe(
+				"Stratifies the log-rank test by these columns, or by `site()`, as `strata()` does in R's `survdiff`. The curves remain those of `by`. Only in an exact study.",
+			),
+		intervalScale: z
+			.enum(["log-log", "log"])
+			.optional()
+			.describe(
+				"The scale on which the curves' intervals are computed. The default is `log-log`, as in SAS and Stata. `log` is the default of R's `survfit`. Only in an exact study.",
+			),
 		step: duration
 			.optional()
 			.describe(
@@ -57,7 +70,7 @@ export type KaplanMeierSpec = z.infer<typeof kaplanMeierKeys>;
 export type CurveKeys = Omit<KaplanMeierSpec, "kind" | "restrictedMean">;
 
 export const cumulativeIncidenceKeys = kaplanMeierKeys
-	.omit({ restrictedMean: true })
+	.omit({ restrictedMean: true, strata: true })
 	.extend({
 		kind: z
 			.literal("cumulative_incidence")
@@ -134,7 +147,7 @@ export const coxKeys = z
 			.max(MAX_LISTED)
 			.optional()
 			.describe(
-				'Fits a Fine-Gray model. It lists the levels of the event\'s column that prevent the event, such as `[transplant]` for `Surv(days, status == "dead")`. Only in an exact study.',
+				'Fits a Fine-Gray model. It lists the values of the event\'s column or calculation that prevent the event, such as `[transplant]` for `Surv(days, status == "dead")`. Only in an exact study.',
 			),
 		splitAt: listTimes(MAX_SPLITS).describe(
 			"Splits the follow-up at these times, and estimates hazard ratios for each period, as with R's `survSplit`. Only in an exact study.",

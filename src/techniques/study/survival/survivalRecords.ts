@@ -1,5 +1,6 @@
 /** The columns of an analysis of survival curves, and each row's place in it. */
 import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { RowWeights } from "../contract/analysis.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { binaryOf, columnOf, findColumn, type Grouping, groupsBy } from "../formula/columns.ts";
@@ -8,12 +9,16 @@ import { weightsOf } from "../formula/model.ts";
 import type { CurveKeys } from "./survivalKeys.ts";
 import { isBeyond } from "./timeGrid.ts";
 
+/** With more, the grid of times would be too coarse. */
+const MAX_STRATIFIED_GROUPS = 160;
+
 export interface SurvivalRecords {
-	/** The names of the columns in the schema: the time, the event and, if there are any, the group and the weights. */
+	/** The names of the columns in the schema: the time, the event and, if there are any, the group, the strata and the weights. */
 	readonly columns: readonly string[];
 	/** The event column with the level of censoring first, the column of `by`, and that of `weights`. */
 	readonly status: Grouping;
 	readonly by: Grouping | undefined;
+	readonly strata: readonly ReturnType<typeof groupsBy>[];
 	readonly weights: ReturnType<typeof weightsOf> | undefined;
 	/** The public bounds of the time. */
 	readonly bounds: readonly [number, number];
@@ -21,10 +26,13 @@ export interface SurvivalRecords {
 	readonly causes: readonly string[];
 	/** The levels of `by`, or `all`. */
 	readonly groups: readonly string[];
+	/** The number of groups times that of strata. */
+	readonly parts: number;
 	readonly faults: TimeFaults;
 	/**
-	 * Returns values by row. `group` is NaN if the row lacks any value, or a positive weight. `event` counts the causes
-	 * from 1, and is 0 for a censored row, as beyond the horizon.
+	 * Returns values by row. `group` is below `parts`, and lists the groups of each stratum in turn. It is NaN if the row
+	 * lacks any value, or a positive weight. `event` counts the causes from 1,
+	 * and is 0 for a censored row, as beyond the horizon.
 	 * @param weights those of a propensity analysis
 	 */
 	read(table: StudyTable, weights?: RowWeights): Record<"time" | "event" | "group" | "weight", Float64Array>;
@@ -47,22 +55,32 @@ export function survivalRecordsOf(
 		);
 	const outcome = status ?? binaryOf(columnOf(setting, spec.event));
 	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
+	const strata = readStrata(spec, setting);
+	const factors = by ? [by, ...strata] : [];
 	const own =
 		spec.weights && findColumn(setting, spec.weights) ? weightsOf(spec.weights, setting) : undefined;
 	const { name, bounds } = duration;
 	const time = { name, bounds, columns: [name], values: (table: StudyTable) => table.values(name) };
 	const followUp = followUpOf(time, outcome.values, setting, true);
 	return {
-		columns: [...new Set([name, outcome.name, ...(by?.columns ?? []), ...(own ? [own.name] : [])])],
+		columns: [
+			...new Set([name, outcome.name, ...factors.flatMap((one) => one.columns), ...(own ? [own.name] : [])]),
+		],
 		status: outcome,
 		by,
+		strata,
 		weights: own,
 		bounds,
 		causes: outcome.levels.slice(1),
 		groups: by?.levels ?? ["all"],
+		parts: countCombinations(factors),
 		faults: followUp.faults,
 		read(table, weights) {
-			const [time, happened, levels] = [followUp.time(table), followUp.event(table), by?.values(table)];
+			const [time, happened, levels] = [
+				followUp.time(table),
+				followUp.event(table),
+				combineLevels(factors, table),
+			];
 			const weight = (own?.values ?? weights)?.(table) ?? new Float64Array(table.rows).fill(1);
 			return {
 				time,
@@ -70,10 +88,37 @@ export function survivalRecordsOf(
 				event: happened.map((value, row) => (isBeyond(time[row]!, spec.horizon) ? 0 : value)),
 				group: time.map((value, row) =>
 					Number.isFinite(value + happened[row]! + weight[row]!) && weight[row]! > 0
-						? (levels?.[row] ?? 0)
+						? levels[row]!
 						: Number.NaN,
 				),
 			};
 		},
 	};
+}
+
+function readStrata({ by, strata: stated }: CurveKeys, setting: StudySetting): SurvivalRecords["strata"] {
+	if (stated === undefined) return [];
+	if (by === undefined)
+		throw refuseJob("`strata` stratifies the log-rank test between groups. Name the groups with `by`.");
+
+	const factors = [by, stated].flat().map((name) => groupsBy(setting, name));
+	if (new Set(factors.map(({ name }) => name)).size < factors.length)
+		throw refuseJob("Name each column only once in `by` and `strata`.");
+	if (countCombinations(factors) > MAX_STRATIFIED_GROUPS)
+		throw refuseJob(
+			`\`by\` and \`strata\` have ${countCombinations(factors)} combinations of levels, and the limit is ${MAX_STRATIFIED_GROUPS}. Use fewer strata, or a Cox model with strata().`,
+		);
+	return factors.slice(1);
+}
+
+function countCombinations(factors: readonly Grouping[]): number {
+	return factors.reduce((count, { levels }) => count * levels.length, 1);
+}
+
+/** Returns each row's combination of levels, or NaN. The first factor's level changes fastest. */
+function combineLevels(factors: readonly Grouping[], table: StudyTable): Float64Array {
+	return factors.reduceRight<Float64Array>(
+		(later, { levels, values }) => values(table).map((level, row) => level + levels.length * later[row]!),
+		new Float64Array(table.rows),
+	);
 }

@@ -87,7 +87,8 @@ describe("the line that ends a refusal after approval runs", { tags: "slow" }, (
 
 		expect(showStudyAnswer(job, answer)).toEqual(answer);
 		expect(refusal.refused.nextStep).toMatchObject({
-			purpose: "To continue without ward",
+			purpose:
+				"This line changes the analysis: its estimates no longer allow for ward. To continue without ward",
 			job: { data: { where: job.data.where }, labels: { old: "Old" } },
 		});
 		expect(runNextStep(refusal)).toMatchObject([{ formula: "died ~ old" }]);

@@ -113,6 +113,27 @@ describe("the line that ends a refusal before approval passes the check", { tags
 		expect((await follow(writeJob([analysis], PRIVATE))).job).toEqual(writeJob([expected], PRIVATE));
 	});
 
+	it.each([
+		[
+			cox("age", { competing: ["yes"] }),
+			"cause-specific hazard ratios instead of those of a Fine-Gray model",
+		],
+		[glm("died ~ age", { subset: "age > 50" }), "does not apply `subset`"],
+		[glm("died ~ factor(age)"), "another model"],
+		[glm("died ~ bs(age)"), "another model"],
+		[glm("route ~ age"), "another kind of model"],
+		[{ kind: "multinomial", formula: "route ~ age + offset(days)" }, "no longer allow for offset(days)"],
+	])("for %j, and first says how that changes the estimates", async (analysis, effect) => {
+		const [caution] = (await follow(writeJob([analysis]))).purpose.split(" To continue");
+		expect(caution).toMatch(/^This line changes the analysis: /);
+		expect(caution).toContain(effect);
+	});
+
+	it.each([glm("died ~ age**2"), glm("died ~ age + site"), glm("died ~ age", { wieghts: "dyas" })])(
+		"for %j, without a caution if only the spelling changes",
+		async (analysis) => expect((await follow(writeJob([analysis]))).purpose).toMatch(/^To continue/),
+	);
+
 	it("and gives up privacy only if nothing else remains, and says so", async () => {
 		const exactOnly = { kind: "multinomial", formula: "route ~ age" };
 		expect(await follow(writeJob([exactOnly], PRIVATE))).toEqual({

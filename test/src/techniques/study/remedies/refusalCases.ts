@@ -118,6 +118,7 @@ const CAUSED: readonly Row[] = [
 	["disclosive/rare_levels", ordinal("grade ~ route", GRADES), MERGE],
 	["disclosive/curve_groups", curves({ by: "route" }), MERGE],
 	["disclosive/curve_groups", curves({ by: "ward" }), CHANGED],
+	["disclosive/curve_strata", curves({ by: "grade", strata: "route" }), CHANGED],
 	["disclosive/table_group", tableOne({ by: "route" }), MERGE],
 	["disclosive/curve_sites", curves({ by: "site()" }), CHANGED, SMALL_SITE],
 	["disclosive/rare_combination", glm("y ~ grade * I(x > 9.5)"), to("y ~ grade + I(x > 9.5)")],

@@ -1,0 +1,92 @@
+/** Says how a suggested analysis changes what is estimated, so that nobody takes its results for those that they asked for. */
+import type { JobKeys } from "../contract/finding.ts";
+import { compareFormulas } from "./repairFormula.ts";
+
+/** A clause that follows "This line changes the analysis:". */
+export interface Effect {
+	readonly effect: string;
+}
+
+export const OTHER_COHORT: Effect = { effect: "it covers other records" };
+const OTHER_MODEL = "it fits another kind of model, whose coefficients have another meaning";
+
+/** These only choose which results there are, or how they are shown. Any other key has an effect. */
+const OUTPUT_KEYS = [
+	"name",
+	"columns",
+	"times",
+	"horizons",
+	"thresholds",
+	"sites",
+	"crude",
+	"levelCounts",
+	"subgroups",
+	"standardize",
+	"restrictedMean",
+	"clusterEffects",
+	"proportionalHazardsTest",
+	"proportionalOddsTest",
+];
+
+/** By key, the effect of leaving it out. */
+const OF_REMOVAL = new Map([
+	[
+		"competing",
+		"it censors the competing events, and so gives cause-specific hazard ratios instead of those of a Fine-Gray model",
+	],
+	["weights", "it is not weighted, and loses any adjustment that the weights made"],
+	["offset", "it no longer allows for the offset, such as the time at risk"],
+	["horizon", "it uses all of the follow-up"],
+	["impute", "it drops incomplete records instead of imputing"],
+	["ridge", "its coefficients are not penalized"],
+	["baseline", "it is stratified by organization, and so compares records only within each"],
+	["splitAt", "it has one hazard ratio for the whole follow-up"],
+	["correlation", "it estimates the coefficients as if a cluster's records were independent"],
+	["by", "it pools the groups and does not compare them"],
+	["strata", "its test is not adjusted for the strata"],
+]);
+
+/** By key, the effect of any other change. */
+const OF_CHANGE = new Map([
+	["kind", OTHER_MODEL],
+	["family", "it assumes another distribution of the outcome"],
+	["link", "its coefficients are on another scale"],
+	["where", OTHER_COHORT.effect],
+	["onePerPerson", OTHER_COHORT.effect],
+	["competing", "it censors the causes that are no longer listed as competing"],
+	["estimand", "it estimates the effect in another population"],
+	["ridge", "a penalty shrinks its coefficients toward 0"],
+	["baseline", "it approximates one baseline hazard for all organizations"],
+	["splitAt", "its hazard ratios are for other periods"],
+	["step", "it rounds the times differently"],
+	["errors", "it has another kind of standard errors"],
+	["reference", "it compares with another reference level"],
+	["smallLevels", "it changes which levels are merged"],
+]);
+
+/** @param after the analysis that replaces `before`, other than by a corrected spelling */
+export function describeEffects(before: JobKeys, after: JobKeys): Effect[] {
+	const changed = [...new Set([...Object.keys(after), ...Object.keys(before)])].filter(
+		(key) => !OUTPUT_KEYS.includes(key) && JSON.stringify(before[key]) !== JSON.stringify(after[key]),
+	);
+	const effects = changed.flatMap((key) => {
+		if (key === "formula") return describeTerms(String(before.formula), String(after.formula));
+		const known = (after[key] === undefined ? OF_REMOVAL.get(key) : undefined) ?? OF_CHANGE.get(key);
+		if (key === "family" && changed.includes("kind")) return [];
+		if (known !== undefined) return known;
+		return after[key] === undefined
+			? `it does not apply \`${key}\`, so its results can differ`
+			: `it has another \`${key}\`, so its results can differ`;
+	});
+	return effects.map((effect) => ({ effect }));
+}
+
+function describeTerms(before: string, after: string): string[] {
+	const { removed = [], added = [] } = compareFormulas(before, after) ?? {};
+	const [old, fresh] = [removed.join(" + "), added.join(" + ")];
+	// These only mark a calculation, or quote a name.
+	const strip = (text: string) => text.replace(/\b[IQ]\(|[()"`\s]/g, "");
+	if (strip(old) === strip(fresh)) return [];
+	if (fresh === "") return [`its estimates no longer allow for ${old}`];
+	return ["its formula describes another model, with other estimates"];
+}
