@@ -6,7 +6,7 @@ test("the plan of a stratified table reserves memory for its cells", { tags: ["a
 	const [crude, stratified] = ["cens ~ horTh", "cens ~ horTh + strata(I(age > 50), I(pnodes > 3))"].map(
 		(formula) => {
 			const { job } = finishedStudy([{ kind: "two_by_two", formula }], undefined, { revision: 5 });
-			return planStudy(job, { participants: 3 }).valuesPerRow;
+			return planStudy(job, { participants: 3, corruption: 1, minimumSurvivors: 3 }).valuesPerRow;
 		},
 	);
 	expect(stratified).toBeGreaterThan(crude!);
