@@ -8,7 +8,8 @@
 #' @param term For a fit, the variable of a spline, such as `"age"`. A forest plot leaves splines out, so a fit with no other
 #'   terms shows its first spline. For a meta-analysis, a coefficient's name; the default is the first after the intercept.
 #' @param subgroups Whether to draw the fit's [subgroups][study_comparisons]. `term` may then name a coefficient of the effect.
-#' @param at_risk Whether to print the numbers at risk below the curves.
+#' @param at_risk Whether to print the numbers at risk below the curves. By default they are printed if there is room.
+#'   To draw on the plot afterwards, pass `FALSE`.
 #' @param ... Graphical parameters, such as `main` or `xlab`.
 #' @return The plotted values as a data frame, invisibly.
 #' @name study_plots
@@ -42,15 +43,24 @@ plot.althing_fit <- function(x, term = NULL, ..., subgroups = FALSE) {
 
 #' @rdname study_plots
 #' @export
-plot.althing_kaplan_meier <- function(x, ..., at_risk = FALSE) {
-  plot_times(x, level_labels(x, x$answer[["by"]], x$points$strata), 1, "Survival", list(...), if (at_risk) x$tables[["Numbers at risk"]])
+plot.althing_kaplan_meier <- function(x, ..., at_risk = NULL) {
+  plot_times(x, level_labels(x, x$answer[["by"]], x$points$strata), 1, "Survival", list(...), choose_at_risk(x, at_risk))
 }
 
 #' @rdname study_plots
 #' @export
-plot.althing_cumulative_incidence <- function(x, ...) {
+plot.althing_cumulative_incidence <- function(x, ..., at_risk = NULL) {
   causes <- level_labels(x, x$answer[["event"]], x$rows$cause)
-  plot_times(x, paste(causes, level_labels(x, x$answer[["by"]], x$rows$strata), sep = ", "), 0, "Cumulative incidence", list(...))
+  curves <- paste(causes, level_labels(x, x$answer[["by"]], x$rows$strata), sep = ", ")
+  plot_times(x, curves, 0, "Cumulative incidence", list(...), choose_at_risk(x, at_risk))
+}
+
+# Returns the node's table of the numbers at risk, or NULL. By default, it may take up to half of the figure.
+choose_at_risk <- function(result, isWanted) {
+  table <- result$tables[["Numbers at risk"]]
+  if (is.null(table)) return(NULL)
+  lines <- 6 + sum(lengths(strsplit(wrap_labels(names(table)[-1], 0.3 * graphics::par("fin")[1]), "\n", fixed = TRUE)))
+  if (isWanted %||% (lines * graphics::par("csi") <= 0.5 * graphics::par("fin")[2])) table
 }
 
 #' @rdname study_plots
@@ -133,11 +143,18 @@ wrap_labels <- function(labels, widthInches) {
   })
 }
 
-# notes: named columns of text for the right side of the rows. heading: the title of the labels.
+format_estimates <- function(rows) {
+  text <- function(values) sub("\\.$", "", formatC(signif(values, 3), digits = 3, format = "fg", flag = "#"))
+  intervals <- ifelse(is.na(rows$conf.low + rows$conf.high), "", paste0(" (", text(rows$conf.low), " to ", text(rows$conf.high), ")"))
+  ifelse(is.na(rows$estimate), "", paste0(text(rows$estimate), intervals))
+}
+
+# notes: named columns of text for the right side of the rows, by default their estimates. heading: the title of the labels.
 plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NULL) {
   rows <- on_ratio_scale(rows, ratio)
   at <- rev(seq_len(nrow(rows)))
   none <- as.numeric(!is.null(ratio))
+  notes <- notes %||% stats::setNames(list(format_estimates(rows)), paste(effect_name(ratio, "Coefficient"), "(95% CI)"))
   notes <- Map(c, names(notes), notes)
   measure_widths <- function() vapply(notes, function(texts) max(graphics::strwidth(texts, "inches")), 0)
   # On a small device, all text shrinks until the notes leave room for the axes.
@@ -145,9 +162,9 @@ plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NUL
   on.exit(graphics::par(before))
   graphics::par(cex = before$cex * min(1, 0.3 * graphics::par("fin")[1] / sum(measure_widths())))
   widths <- measure_widths() + 0.15
-  labels <- wrap_labels(labels, (if (length(notes) > 0) 0.35 else 0.45) * graphics::par("fin")[1] - 0.4)
+  labels <- wrap_labels(labels, 0.35 * graphics::par("fin")[1] - 0.4)
   margins <- replace(graphics::par("mai"), 2, max(graphics::strwidth(c(labels, heading), "inches")) + 0.4)
-  if (length(notes) > 0) margins[4] <- sum(widths) + 0.15
+  margins[4] <- sum(widths) + 0.15
   graphics::par(mai = margins)
   # A title is centered on the axes, so the nearer edge of the figure limits its width.
   room <- graphics::par("pin")[1] + 2 * min(margins[c(2, 4)]) - 0.2
@@ -177,7 +194,7 @@ plot_times <- function(result, groups, start, title, chosen, at_risk = NULL) {
     lines <- 4 + cumsum(c(1, lengths(strsplit(names(at_risk)[-1], "\n", fixed = TRUE))))
     margins <- graphics::par("mai")
     margins[1] <- (max(lines) + 1) * graphics::par("csi")
-    margins[2] <- max(margins[2], graphics::strwidth(c("Number at risk", names(at_risk)[-1]), "inches", font = 2) + 0.3)
+    margins[2] <- max(margins[2], graphics::strwidth(c("Number at risk", names(at_risk)[-1]), "inches", font = 2) + 0.4)
     before <- graphics::par(mai = margins)
     on.exit(graphics::par(before))
   }
@@ -186,7 +203,7 @@ plot_times <- function(result, groups, start, title, chosen, at_risk = NULL) {
   farthest <- max(0, abs(unlist(rows[names(ESTIMATE_FIELDS)]) - start), na.rm = TRUE)
   reach <- Find(function(one) one >= farthest, c(0.01, 0.025, 0.05, 0.1, 0.25)) %||% 1
   open_plot(c(0, rows$time), abs(start - c(0, reach)), chosen, xlab = column_label(result, result$answer[["time"]]), ylab = title)
-  if (!is.null(at_risk)) draw_at_risk(at_risk, lines)
+  if (!is.null(at_risk)) draw_at_risk(at_risk, lines, isColored = start == 1)
   for (index in seq_along(unique(groups))) {
     curve <- rows[groups == unique(groups)[index], ]
     levels <- rbind(start, curve[names(ESTIMATE_FIELDS)])
@@ -201,14 +218,22 @@ plot_times <- function(result, groups, start, title, chosen, at_risk = NULL) {
   invisible(rows)
 }
 
-# lines: the lines of the bottom margin at which the heading and each group end.
-draw_at_risk <- function(table, lines) {
+# lines: the lines of the bottom margin at which the heading and each group end. isColored: whether a group has one curve.
+draw_at_risk <- function(table, lines, isColored) {
   write <- function(texts, line, ...) graphics::mtext(texts, 1, line - 1, cex = graphics::par("cex"), ...)
   edge <- graphics::grconvertX(0.01, "nfc")
+  times <- as.numeric(gsub(",", "", table[[1]], fixed = TRUE))
+  # As axis() does with its labels, this leaves out a time whose numbers would overlap those before it.
+  room <- max(graphics::strwidth(unlist(table))) + graphics::strwidth(" ")
+  visible <- which(times >= graphics::par("usr")[1] & times <= graphics::par("usr")[2])
+  kept <- Reduce(function(kept, row) c(kept, if (all(times[row] - times[kept] >= room)) row), visible, integer())
+  if (length(kept) == 0) return()
+
   write("Number at risk", lines[1], at = edge, adj = 0, font = 2)
+  write(table[[1]][kept], lines[1], at = times[kept], font = 2)
   for (index in seq_along(table)[-1]) {
-    write(names(table)[index], lines[index], at = edge, adj = 0, col = index - 1)
-    write(table[[index]], lines[index], at = as.numeric(gsub(",", "", table[[1]], fixed = TRUE)))
+    write(names(table)[index], lines[index], at = edge, adj = 0, col = if (isColored) index - 1 else 1)
+    write(table[[index]][kept], lines[index], at = times[kept])
   }
 }
 

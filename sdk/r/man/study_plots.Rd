@@ -11,9 +11,9 @@
 \usage{
 \method{plot}{althing_fit}(x, term = NULL, ..., subgroups = FALSE)
 
-\method{plot}{althing_kaplan_meier}(x, ..., at_risk = FALSE)
+\method{plot}{althing_kaplan_meier}(x, ..., at_risk = NULL)
 
-\method{plot}{althing_cumulative_incidence}(x, ...)
+\method{plot}{althing_cumulative_incidence}(x, ..., at_risk = NULL)
 
 \method{plot}{althing_meta_analysis}(x, term = NULL, ...)
 
@@ -27,7 +27,7 @@ terms shows its first spline. For a meta-analysis, a coefficient's name; the def
 
 \item{subgroups}{Whether to draw the fit's \link[=study_comparisons]{subgroups}. \code{term} may then name a coefficient of the effect.}
 
-\item{at_risk}{Whether to print the numbers at risk below the curves.}
+\item{at_risk}{Whether to print the numbers at risk below the curves. By default they are printed if there is room. To draw on the plot afterwards, pass \code{FALSE}.}
 
 \item{...}{Graphical parameters, such as \code{main} or \code{xlab}.}
 }

@@ -22,7 +22,8 @@ function survivalFigures(result: KaplanMeier, context: Context): Figure[] {
 		context.spec.weights === undefined
 			? ["Kaplan-Meier estimates", "Log-rank"]
 			: ["Weighted Kaplan-Meier estimates", "Weighted log-rank"];
-	return curveFigures(result, context, { title, test: logRank && `${test} ${pStatement(logRank.pValue)}` });
+	const name = result.strata ? `Stratified ${test.toLowerCase()}` : test;
+	return curveFigures(result, context, { title, test: logRank && `${name} ${pStatement(logRank.pValue)}` });
 }
 
 export function curveFigures(
@@ -47,7 +48,7 @@ export function curveFigures(
 	});
 	const caption = context.isPrivate
 		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
-		: "Bands are pointwise 95% intervals. Ticks on a curve mark censoring.";
+		: `Bands are pointwise 95% intervals on the ${result.intervalScale ?? "log-log"} scale. Ticks on a curve mark censoring.`;
 	const axis = isIncidence || findAxisFloor(curves) === 0 ? [] : ["The vertical axis does not start at 0."];
 	return pagedFigures(
 		`${title}${by === undefined ? "" : ` by ${labelOf(by, context)}`}`,
