@@ -170,7 +170,7 @@ predict.althing_multinomial_fit <- function(object, newdata, type = c("class", "
 
 categorical_rows <- function(fit, newdata) {
   if (missing(newdata)) stop("`newdata` is required: the study's records stay at their organizations.", call. = FALSE)
-  model_rows(fit$answer$predictor, with_named_sites(newdata, fit$site_names))[, -1, drop = FALSE]
+  model_rows(fit$answer$predictor, with_fit_levels(newdata, fit))[, -1, drop = FALSE]
 }
 
 as_prediction <- function(shares, x, fit, type) {

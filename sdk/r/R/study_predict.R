@@ -51,7 +51,34 @@ predictor_rows <- function(fit, data, hasOffset = TRUE) {
   predictor <- fit$answer[["predictor"]]
   if (is.null(predictor)) stop(unsupported_by_fit("predictions, because it has strata(site()) or"))
   if (!hasOffset) predictor$offset <- NULL
-  model_rows(predictor, with_named_sites(data, fit$site_names))
+  model_rows(predictor, with_fit_levels(data, fit))
+}
+
+USUAL_WORDS <- list(no = c("no", "n", "false", "f"), yes = c("yes", "y", "true", "t"))
+
+# The words of each yes-no column for which the schema lists its own, or NULL if it has no such column.
+list_yes_no_words <- function(schema) {
+  columns <- as_plain_lists(schema[["features"]][["columns"]])
+  columns <- Filter(function(one) identical(one[["kind"]], "yes-no") && any(c("no", "yes") %in% names(one)), columns)
+  words <- lapply(columns, function(one) list(no = as.character(unlist(one[["no"]])), yes = as.character(unlist(one[["yes"]]))))
+  if (length(columns) > 0) stats::setNames(words, vapply(columns, function(one) one$name, ""))
+}
+
+# Replaces text that is among the `words` of "no" or "yes", in any case. Numerals stay, because in a fit 1 is always yes.
+replace_yes_no_words <- function(values, words) {
+  if (!is.character(values) && !is.factor(values)) return(values)
+  text <- as.character(values)
+  found <- replace(tolower(trimws(text)), !is.na(suppressWarnings(as.numeric(text))), NA)
+  for (level in c("no", "yes")) text[found %in% tolower(words[[level]])] <- level
+  text
+}
+
+# Spells sites and yes-no values as the fit's levels do.
+with_fit_levels <- function(data, fit) {
+  data <- with_named_sites(data, fit$site_names)
+  words <- fit[["yes_no_words"]]
+  for (name in intersect(names(words), names(data))) data[[name]] <- replace_yes_no_words(data[[name]], words[[name]])
+  data
 }
 
 # Replaces the peer ids in the column of sites, as in the fit's levels.
@@ -110,8 +137,10 @@ column_values <- function(data, name, levels) {
     stop("\"", printable(name), "\" must hold numbers or dates.", call. = FALSE)
   }
 
+  isYesNo <- identical(as.character(levels), c("no", "yes"))
+  if (isYesNo) values <- replace_yes_no_words(values, USUAL_WORDS)
   positions <- match(as.character(values), levels) - 1
-  if (identical(as.character(levels), c("no", "yes"))) positions[values %in% 0:1] <- (values %in% 1)[values %in% 0:1]
+  if (isYesNo) positions[values %in% 0:1] <- (values %in% 1)[values %in% 0:1]
   if (!anyNA(positions[!is.na(values)])) return(positions)
   stop("\"", printable(name), "\" has a level that the fit lacks. It has ", printable(toString(levels)), ".", call. = FALSE)
 }

@@ -5,6 +5,7 @@ study_of <- function(detail) {
   answer <- with_site_names(detail$answer, detail[["participants"]])
   about <- list(job = detail$id, organizations = answer$organizations, promise = detail[["promise"]], labels = detail$spec[["labels"]])
   about$site_names <- site_names(detail[["participants"]])
+  about$yes_no_words <- list_yes_no_words(detail$spec[["data"]][["description"]])
   about$coverage <- detail[["coverage"]]
   about$request <- request_of(detail$spec)
   sections <- unclass(detail$presentation$result$sections) %||% list(NULL)
