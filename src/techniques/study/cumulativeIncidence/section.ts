@@ -10,7 +10,14 @@ import {
 	timeTables,
 	weightNotes,
 } from "../kaplanMeier/section.ts";
-import { type Context, groupText, type SectionBody, withUnit } from "../presentation/context.ts";
+import {
+	type Context,
+	groupText,
+	labelOf,
+	levelLabel,
+	type SectionBody,
+	withUnit,
+} from "../presentation/context.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import { NO_VALUE, testText } from "../presentation/numbers.ts";
 import { sortGroups } from "../presentation/siteOrder.ts";
@@ -66,7 +73,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 	);
 	return {
 		summary: [
-			`Time: ${withUnit(result.time, context)}. Censored: ${event} is "${censoredLevel}".`,
+			`Time: ${withUnit(result.time, context)}. Censored: ${labelOf(event, context)} is "${levelLabel(event, censoredLevel, context)}".`,
 			...observed(result, context).flatMap(({ label, test }) =>
 				test ? `Gray's test for ${label}: ${testText(test)}.` : [],
 			),
@@ -85,7 +92,7 @@ function incidenceSection(result: CumulativeIncidence, context: Context): Sectio
 function incidenceMethod(result: CumulativeIncidence, context: Context): string {
 	const { event, by, causes, intervalScale = "log-log" } = result;
 	const compared = causes.some(({ test }) => test) ? ", and compared the groups by Gray's test" : "";
-	return `estimated the cumulative incidence of each cause in ${event}${by === undefined ? "" : ` by ${by}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise ${intervalScale} bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
+	return `estimated the cumulative incidence of each cause in ${labelOf(event, context)}${by === undefined ? "" : ` by ${labelOf(by, context)}`} with the Aalen-Johansen estimator, treating the other causes as competing risks, with pointwise ${intervalScale} bands from the infinitesimal jackknife, ${gridText(result, context)}${compared}`;
 }
 
 /** Returns one group's events by cause. Beside other analyses, a cause is hidden in all groups or in none. */

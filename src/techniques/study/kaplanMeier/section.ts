@@ -7,7 +7,14 @@ import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Curve, CurveAnalysis, Estimate, KaplanMeier } from "../contract/answer.ts";
 import type { KindPresentation, SmallCells } from "../contract/presentation.ts";
 import { SITE } from "../formula/columns.ts";
-import { type Context, groupTitle, type SectionBody, withUnit } from "../presentation/context.ts";
+import {
+	type Context,
+	describeLevel,
+	groupTitle,
+	labelOf,
+	type SectionBody,
+	withUnit,
+} from "../presentation/context.ts";
 import { tabulateContrasts, tabulateEstimates } from "../presentation/contrastTables.ts";
 import { listCurveCounts } from "../presentation/groupCounts.ts";
 import { listLateEventWarnings } from "../presentation/lateEvents.ts";
@@ -157,7 +164,7 @@ function survivalSection(result: KaplanMeier, context: Context): SectionBody {
 	};
 	return {
 		summary: [
-			`Time: ${time}. Event: ${event}${eventLevel === undefined || eventLevel === "TRUE" ? "" : ` is "${eventLevel}"`}.`,
+			`Time: ${time}. Event: ${describeLevel(event, eventLevel, context)}.`,
 			...(logRank
 				? [
 						`${capitalized(logRank.name.replace(/log-rank$/, "$& test"))}${describeStrata(result)}: ${testText(logRank)}.`,
@@ -226,7 +233,7 @@ function survivalMethod(result: KaplanMeier, context: Context): string {
 	const variance = isWeighted ? "a robust variance (the infinitesimal jackknife)" : "Greenwood's variance";
 	const bands = context.isPrivate ? "pointwise bands" : `pointwise ${intervalScale} bands from ${variance}`;
 	const test = isWeighted ? "weighted log-rank test with a robust variance" : "log-rank test";
-	return `estimated Kaplan-Meier curves of ${time}${by === undefined ? "" : ` by ${by}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}${describeStrata(result)}` : ""}${describeContrasts(result)}`;
+	return `estimated Kaplan-Meier curves of ${labelOf(time, context)}${by === undefined ? "" : ` by ${labelOf(by, context)}`} with ${bands}, ${gridText(result, context)}${logRank ? `, and compared them by the ${test}${describeStrata(result)}` : ""}${describeContrasts(result)}`;
 }
 
 function describeContrasts({ riskContrasts, restrictedMeans }: KaplanMeier): string {

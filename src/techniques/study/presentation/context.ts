@@ -48,6 +48,14 @@ export function groupTitle(by: string, group: string, context: Context): string 
 	return isClear ? level : groupText(by, group, context);
 }
 
+/** Such as `Death is "Yes"`. A condition, whose level is TRUE, stands by itself. */
+export function describeLevel(column: string, level: string | undefined, context: Context): string {
+	const label = labelOf(column, context);
+	return level === undefined || level === "TRUE"
+		? label
+		: `${label} is "${levelLabel(column, level, context)}"`;
+}
+
 /** Returns a column's label with its unit, unless the label has it. */
 export function withUnit(name: string, context: Context): string {
 	const label = labelOf(name, context);

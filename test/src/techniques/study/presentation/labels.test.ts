@@ -14,9 +14,11 @@ const createLabels = (no: string, yes: string) => ({
 	days: "Follow-up",
 });
 
-it("names the groups' variable by its label in the methods", () => {
-	const { methods } = publish(ROWS, TABLE, { labels: createLabels("No", "Yes") });
-	expect(String(methods)).toContain("the groups of Prophylaxis");
+it("names the event, the time and the groups by their labels", () => {
+	const curves = { kind: "kaplan_meier", time: "days", event: "died", by: "arm" };
+	const { text, methods } = publish(ROWS, [TABLE, curves], { labels: createLabels("No", "Yes") });
+	expect(text).toContain('Event: Outcome is "Dead".');
+	expect(String(methods)).toMatch(/the groups of Prophylaxis.*curves of Follow-up by Prophylaxis/);
 });
 
 it.each([
