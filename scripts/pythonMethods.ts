@@ -48,6 +48,7 @@ const FORMER_NAMES = {
 	ModelEvaluateResultComparisonMeasures: "ModelEvaluateResultPerformanceGroupsComparisonMeasures",
 	ModelEvaluateResultComparisonMeasuresAuc:
 		"ModelEvaluateResultPerformanceGroupsComparisonMeasuresConcordance",
+	OpeningRequestResultAgreed: "DataSchemaResultPublishers",
 	Predictions: "ModelPredictResult",
 	ProcessingStateStatement: "DataAddStatement",
 	ScheduleAddResultYearlyLimit: "JobDetailLimit",

@@ -12,7 +12,9 @@ const NOT_IN_STATES = [
 	"*/{kind,section,clusterSection,componentSection,wideBounds}.ts",
 	"!(privateRegression)/report.ts",
 	"{cox,glm}/model.ts",
-	"{categorical,risks,survival}/findings.ts",
+	"{aft,categorical,cells,gee,risks,survival}/findings.ts",
+	"comparisons/subgroupRows.ts",
+	"gee/withCorrelation.ts",
 	"categorical/sharedKind.ts",
 	"cox/{addedSums,standardization}.ts",
 	"tableOne/rankText.ts",
@@ -29,7 +31,7 @@ const NOT_IN_STATES = [
 ];
 /** The functions and constants with such text in other files. */
 const DECLARATIONS_NOT_IN_STATES =
-	/reveal|^foresee|^(contradictionOf|findRandomConflict|EXCLUDED_RECORDS|OBSTACLES|SURV_USAGE)$/i;
+	/reveal|^foresee|^(contradictionOf|find(Random)?Conflict|EXCLUDED_RECORDS|OBSTACLES|SURV_USAGE)$/i;
 const MIN_WORDS = 4;
 
 interface SyntaxNode {
@@ -63,5 +65,5 @@ function isOutsideStates({ id, callee, arguments: given }: SyntaxNode): boolean 
 	if (DECLARATIONS_NOT_IN_STATES.test(id?.name ?? "")) return true;
 	const name = callee?.property?.name ?? callee?.name ?? "";
 	if (name === "AlthingError") return /^(?!study\.)\w+\./.test(String(given?.[0]?.value));
-	return /^(describe|refine|invalid\w*|\w*Error)$/.test(name);
+	return /^(describe|refine|refuse(Job|ExactKey|Unknown)|invalid\w*|\w*Error)$/.test(name);
 }

@@ -69,8 +69,11 @@ function* findIn({ part, parts, estimates }: Spread, census: Census): Passes<Fin
 		const [{ isIn }, predictors] = [slice.read(part), predict(slice)];
 		for (const [unit, tag] of slice.unitTags.entries()) {
 			vector.fill(0);
-			for (let row = slice.unitStarts[unit]!; row < slice.unitStarts[unit + 1]!; row++)
-				if (isIn[row] === 1) for (let k = 0; k < vector.length; k++) vector[k]! += predictors(row) ** k;
+			for (let row = slice.unitStarts[unit]!; row < slice.unitStarts[unit + 1]!; row++) {
+				if (isIn[row] !== 1) continue;
+				const predictor = predictors(row);
+				for (let k = 0, power = 1; k < vector.length; k++, power *= predictor) vector[k]! += power;
+			}
 			if (vector[0]! > 0) visit(tag);
 		}
 	};

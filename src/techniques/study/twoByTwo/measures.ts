@@ -10,7 +10,7 @@ export type Fourfold = readonly [a: number, b: number, c: number, d: number];
 
 /** These names are certified. */
 const COCHRAN_MANTEL_HAENSZEL = "Cochran-Mantel-Haenszel test";
-const BRESLOW_DAY = "Breslow-Day test with Tarone's correction";
+const BRESLOW_DAY = "Breslow-Day-Tarone test";
 
 const NONE: Estimate = { estimate: null, lower: null, upper: null };
 
