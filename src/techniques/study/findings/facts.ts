@@ -219,7 +219,7 @@ const SITE_FACTS = {
 const TABLE_ONE_FACTS = {
 	"study.disclosive/table_cohort": { smallestCell },
 	"study.disclosive/table_site": { subject, smallestCell },
-	"study.disclosive/table_group": { subject, smallestCell, canMerge },
+	"study.disclosive/table_group": { subject, groups: names, smallestCell, canMerge },
 	"study.withheld/few_values": { smallestCell, guardsMissing: flag },
 	"study.withheld/rare_value": { smallestCell },
 	"study.withheld/small_level": { smallestCell },

@@ -8,8 +8,8 @@ export const TABLE_ONE_SENTENCES = {
 		`The table has fewer than ${smallestCell} records or persons. Widen the cohort.`,
 	"study.disclosive/table_site": ({ smallestCell }) =>
 		`An organization has ${describeFew(smallestCell)}. Widen the cohort, or leave out \`by\`.`,
-	"study.disclosive/table_group": ({ subject, smallestCell }) =>
-		`A group of "${subject}" has ${describeFew(smallestCell)}. Merge groups in a derived column, or exclude the small ones with \`where\`.`,
+	"study.disclosive/table_group": ({ subject, groups, smallestCell }) =>
+		`These groups of "${subject}" have ${describeFew(smallestCell)}: ${groups.join(", ")}. Merge them with others in a derived column, or exclude them with \`where\`.`,
 	"study.withheld/few_values": ({ smallestCell, guardsMissing }) =>
 		`In a group, only ${describeFew(smallestCell)} have a value${guardsMissing ? ", or lack one" : ""}. Use fewer groups, or widen the cohort.`,
 	"study.withheld/rare_value": ({ smallestCell }) =>

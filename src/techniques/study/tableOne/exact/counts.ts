@@ -210,6 +210,7 @@ function* countValues(layout: Layout, { behaviors, hasPersons }: StudySetting) {
 	if (hasSmallGroup)
 		throw createRefusal("study.disclosive/table_group", {
 			subject: by!,
+			groups: layout.groups.filter((_, group) => tallies[0]!.hasSmall[group]),
 			smallestCell,
 			canMerge: canMergeLevels(tallies[0]!.units.flat(), smallestCell),
 		});

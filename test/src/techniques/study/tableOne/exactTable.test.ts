@@ -187,7 +187,7 @@ describe("exact Table 1", () => {
 				),
 				sequence(40, (row) => Number(row < size)),
 			);
-		expect(() => withGroupOf(9)).toThrow(/A group of "arm" has 1 to 9/);
+		expect(() => withGroupOf(9)).toThrow(/groups of "arm" have 1 to 9 records or persons: yes\./);
 		expect(withGroupOf(10).groups[1]).toEqual({ group: "yes", records: 10 });
 		expect(() => tableOf(numeric("x", 50, []))).toThrow(/fewer than 10/);
 	});
