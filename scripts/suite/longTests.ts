@@ -160,6 +160,7 @@ export const SHARDED_TESTS = [
 	"src/techniques/mpc/programs/training/{logisticNewton,logisticRegression,perceptron}",
 	"src/techniques/psi/{lists,matchKeys,modifiedNode,normalization,padding}",
 	"src/techniques/study/{aft/aft,gee/gee}",
+	"src/techniques/study/trial/groups",
 	"src/techniques/study/survival/coxOptions",
 	"src/techniques/study/imputation/{convergence,imputation,revision,streamed}",
 	"src/techniques/training/evaluation/coverage",

@@ -97,9 +97,9 @@ export function listCurveSets<Spec extends CurveKeys>(
 
 	const weights = findColumn(setting, spec.weights ?? "");
 	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);
-	const quantities = [
-		{ ...quantity(spec.time, "time"), listed: { step: spec.step } },
-		quantity(spec.event, "event", [...causes.keys(), causes.length]),
+	const quantities: Quantity[] = [
+		{ ...quantity(spec.time, "time"), listed: { step: spec.step }, role: "exposure" },
+		{ ...quantity(spec.event, "event", [...causes.keys(), causes.length]), role: "outcome" },
 		...(weights ? [{ ...quantity(weights.name, "weight"), listed: { step: undefined } }] : []),
 		...[by, ...strata].flatMap(groupsOf),
 	];
@@ -174,28 +174,54 @@ export function summedModel(design: Design, { horizon, baseline, step }: ModelKe
 		horizon === undefined || !time
 			? whole
 			: { ...quantity(nameCutEvent(whole.name, horizon), cutAt, whole.groups), cut: { horizon, whole } };
+	const withRole = (role: Quantity["role"], one: Quantity) => ({ ...one, role });
+	const stratumAt = ({ stratum }: Frame, row: number) => stratum[row]!;
 	const quantities: Quantity[] = [
-		...(time ? [{ ...quantity(time.name, (frame, row) => frame.time[row]!), listed }] : []),
-		outcome,
-		...(start ? [quantity(start.name, (frame, row) => frame.start![row]!)] : []),
-		...(offset ? [quantity(offset.name, (frame, row) => frame.offset[row]!)] : []),
+		...(time ? [withRole("time", { ...quantity(time.name, (frame, row) => frame.time[row]!), listed })] : []),
+		withRole("outcome", outcome),
+		...(start
+			? [
+					withRole(
+						"time",
+						quantity(start.name, (frame, row) => frame.start![row]!),
+					),
+				]
+			: []),
+		...(offset
+			? [
+					withRole(
+						"exposure",
+						quantity(offset.name, (frame, row) => frame.offset[row]!),
+					),
+				]
+			: []),
 		...(weights ? [quantity(weights.name, (frame, row) => frame.weight[row]!)] : []),
-		...(strata.length > 0 ? [quantity(nameStrata(strata), (frame, row) => frame.stratum[row]!)] : []),
+		...(strata.length > 0
+			? [withRole("strata", { ...quantity(nameStrata(strata), stratumAt), columns: design.strataColumns })]
+			: []),
 		...terms.flatMap(({ name, levels, isIndicator, columns: own }, j) => {
 			if (own.length === 0) return [];
 			const factor = levels.length === 1 ? design.factors[levels[0]!.factor]! : undefined;
 			const isLevel = factor && name === factor.name + factor.levels[levels[0]!.level];
 			const groups = factor && factor.levels.length > 2 ? [1] : BOTH;
 			const term = quantity(name, ({ x }, row) => x[row * terms.length + j]!, isIndicator ? groups : []);
-			if (isLevel) return { ...term, column: factor.column?.name, input: factor.name };
+			if (isLevel) return { ...term, columns: own, column: factor.column?.name, input: factor.name };
 			const column = own.find((one) => name === quotedName(one));
-			return { ...term, column, input: isIndicator ? name : undefined };
+			const crossed =
+				isIndicator && levels.length > 1 ? levels.map((one) => design.factors[one.factor]!.name) : undefined;
+			return { ...term, columns: own, column, crossed, input: isIndicator ? name : undefined };
 		}),
 		...design.factors.flatMap(({ name, levels, column }, f): Quantity | [] => {
 			const coded = terms.filter((term) => levels.some((level) => term.name === name + level));
 			if (levels.length < 3 || coded.length !== levels.length - 1) return [];
 			const reference = quantity(name + levels[0], (frame, row) => Number(frame.levels[f]![row] === 0), [1]);
-			return { ...reference, column: column?.name, input: name, isReference: true };
+			return {
+				...reference,
+				columns: coded[0]!.columns,
+				column: column?.name,
+				input: name,
+				isReference: true,
+			};
 		}),
 	];
 	return { columns, quantities, inputs };

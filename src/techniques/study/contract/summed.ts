@@ -10,6 +10,12 @@ export interface Quantity {
 	readonly column?: string | undefined;
 	/** The name of the set's input, if it is the indicator of one of that input's levels. */
 	readonly input?: string | undefined;
+	/** The columns that it reads, if it is known to read only some of the set's. */
+	readonly columns?: readonly string[] | undefined;
+	/** Present for an indicator of an interaction: the names of the inputs whose levels it crosses. */
+	readonly crossed?: readonly string[] | undefined;
+	/** A model's `time` only orders the rows, but an `exposure` is summed or listed, like an offset or a curve's time. */
+	readonly role?: "outcome" | "time" | "exposure" | "strata" | undefined;
 	/** The values that mark a group of rows: none for a number, 1 for one of several levels, and otherwise 0 and 1. */
 	readonly groups: readonly number[];
 	/** Present if the sums list it, rounded up to `step`, with each row's event. That is the set's second quantity. */

@@ -91,6 +91,7 @@ function traceSet(set: Summed, { view, find, trace }: Extension): Summed {
 	const traceQuantity = (quantity: Quantity): Quantity => ({
 		...quantity,
 		column: find(quantity.column) ? undefined : quantity.column,
+		columns: quantity.columns && trace(quantity.columns),
 		cut: quantity.cut && { ...quantity.cut, whole: traceQuantity(quantity.cut.whole) },
 		values: (table) => quantity.values(view(table)),
 	});

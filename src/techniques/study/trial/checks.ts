@@ -2,6 +2,7 @@
 import type { RegisteredSchema } from "../../../data/schema.ts";
 import { Census } from "./census.ts";
 import { type Exposure, type Finding, isAccepted } from "./findings.ts";
+import { findGroupCopies } from "./groupCopies.ts";
 import { findIdentifying } from "./identifying.ts";
 import { findLeverages } from "./leverage.ts";
 import type { Measured } from "./memory.ts";
@@ -43,7 +44,7 @@ export async function checkStudy(
 	await records.run(reader, measure(parts, sizes, requireTime));
 	const census = new Census(parts, { ...study.setting, ...records.survey!, sizes, requireTime });
 
-	const [identifying, small, near, allCopies, allLeverages, merges, spreads] = await records.run(
+	const [identifying, small, near, allCopies, allLeverages, merges, spreads, groupCopies] = await records.run(
 		reader,
 		findIdentifying(study, schema, census),
 		findSmallSets(census),
@@ -52,6 +53,7 @@ export async function checkStudy(
 		findLeverages(census),
 		findSplitMerges(census),
 		findSpreadScenarios(census),
+		findGroupCopies(census),
 	);
 
 	const unaccepted = async <One extends Finding>(findings: One[]) => {
@@ -70,12 +72,15 @@ export async function checkStudy(
 		allLeverages.filter(({ values }) => !values.some(({ key }) => named.has(key))),
 	);
 
-	const findings = [
+	const plain = [
 		...sets,
 		...overlaps,
 		...copies,
-		...leverages,
+		...leverages.filter(({ group }) => group === undefined),
 		...(await unaccepted([...merges, ...spreads])),
 	];
+	// What singles out units among all rows usually does so in their groups too, and one approval covers both.
+	const grouped = [...(await unaccepted(groupCopies)), ...leverages.filter(({ group }) => group)];
+	const findings = [...plain, ...grouped.filter((one) => !isAccepted(one, plain))];
 	return { census, identifying, findings, hasOrdinaryDifferences: near.hasOrdinaryDifferences };
 }

@@ -56,6 +56,8 @@ interface FactsByCode {
 		/** All units of the analysis, if they are so few that all count as singled out. */
 		crowded: UnitCount | undefined;
 	};
+	/** `finding` holds among the rows of one group. `group` names the indicators or the strata that define it. */
+	within_group: { group: readonly string[]; finding: FindingFacts };
 }
 
 /** `units` counts those that the finding singles out. */

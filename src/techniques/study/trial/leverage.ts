@@ -3,6 +3,17 @@ import { distinctBy } from "../contract/lists.ts";
 import type { Census } from "./census.ts";
 import { isAlreadyRevealed } from "./differences.ts";
 import type { Finding } from "./findings.ts";
+import {
+	dropRareCells,
+	type Group,
+	isNumber,
+	isSummedIn,
+	listGroups,
+	listPartsWith,
+	readGroup,
+	readsGroup,
+	shareSource,
+} from "./groups.ts";
 import { MAX_MATRIX_BYTES, requireRoom, unfinished } from "./limits.ts";
 import type { Part, Value } from "./parts.ts";
 import type { Passes } from "./records.ts";
@@ -12,16 +23,24 @@ import { Span } from "./span.ts";
 import { areLevelsOfOneMerge, isRegistered, nameValue } from "./values.ts";
 
 export const HIGH_LEVERAGE = 0.98;
+/** A study has many groups, some of them small, so ordinary outliers reach the lower threshold in one of them. */
+const HIGH_GROUP_LEVERAGE = 0.999;
+/** A group needs this many more units than it has values, or else high leverages are chance. */
+const MIN_SPARE_UNITS = 6;
 /** A unit does not count if the leading values alone give it this leverage. */
 const EXPOSED_LEVERAGE = 0.9;
 /** A registered number with so narrow a range is a code or a score, whose values are levels. */
 const MAX_CODE_RANGE = 10;
 /** Among so few units, ordinary models single out now one and now another. */
 const MAX_CROWDED_UNITS = 40;
+/** What a narrow matrix takes beside its numbers. */
+const MATRIX_OVERHEAD_BYTES = 1024;
 
 /** Values over the rows of one part, after an intercept. */
 interface Matrix {
 	readonly part: Part;
+	/** Present if it has only the rows of this group. */
+	readonly group?: Group;
 	/** First those that cannot be a finding: registered levels, which the guards count, and other jobs' values. */
 	readonly values: readonly Value[];
 	readonly leading: number;
@@ -29,7 +48,7 @@ interface Matrix {
 	readonly sizeBytes: number;
 }
 
-type LeverageFinding = Finding & { readonly values: readonly Value[] };
+type LeverageFinding = Finding & { readonly values: readonly Value[]; readonly group?: Group };
 
 /** @throws AlthingError `study.trial_unfinished`, also if values overflow */
 export function* findLeverages(census: Census): Passes<LeverageFinding[]> {
@@ -41,28 +60,41 @@ export function* findLeverages(census: Census): Passes<LeverageFinding[]> {
 			room -= rest[count]!.sizeBytes;
 		findings.push(yield* findIn(rest.splice(0, count), census));
 	}
-	return findings.flat();
+	const all = findings.flat();
+	const grouped = all.flatMap(({ group, ...finding }) => (group ? { ...finding, group } : []));
+	return [...all.filter(({ group }) => !group), ...(yield* dropRareCells(grouped, census))];
 }
 
 function* findIn(matrices: readonly Matrix[], census: Census): Passes<LeverageFinding[]> {
 	const spans = matrices.map(({ values }) => new Span(1 + values.length, census.requireTime));
+	const units = matrices.map(() => 0);
 	yield (slice) => {
 		for (const [at, matrix] of matrices.entries())
-			visitUnits(matrix, slice, (vector) => spans[at]!.add(vector));
+			visitUnits(matrix, slice, (vector) => {
+				units[at]!++;
+				spans[at]!.add(vector);
+			});
 	};
 
 	const measures = matrices.map(({ leading }, at) => spans[at]!.leverages(1 + leading));
 	const findings: LeverageFinding[] = [];
 	yield (slice) => {
-		for (const [at, matrix] of matrices.entries())
+		for (const [at, matrix] of matrices.entries()) {
+			const { part, group } = matrix;
+			if (group && units[at]! < matrix.values.length + MIN_SPARE_UNITS) continue;
+			const threshold = group ? HIGH_GROUP_LEVERAGE : HIGH_LEVERAGE;
 			visitUnits(matrix, slice, (vector, tag) => {
 				const { leverage, leading, involved } = measures[at]!(vector);
 				if (Number.isNaN(leverage))
-					throw unfinished(`the values of ${describePart(matrix.part.name)} are too large`);
-				if (leverage <= HIGH_LEVERAGE || leading >= EXPOSED_LEVERAGE) return;
+					throw unfinished(`the values of ${describePart(part.name)} are too large`);
+				if (leverage <= threshold || leading >= EXPOSED_LEVERAGE) return;
 				const values = involved().map((column) => matrix.values[column - 1]!);
-				if (!areLevelsOfOneMerge(values)) findings.push(findingOf(census, matrix.part, values, tag));
+				if (areLevelsOfOneMerge(values)) return;
+				if (group === undefined) findings.push(findingOf(census, part, values, tag));
+				else if (values.some((value) => isChosenNumber(value, census)))
+					findings.push(describeInGroup(census, group, values, tag));
 			});
+		}
 	};
 	return findings.filter((one) => !isAlreadyRevealed(one, [one]));
 }
@@ -76,20 +108,73 @@ function matricesOf(census: Census): Matrix[] {
 	let ownBytes = 0;
 	for (const { part, parts } of scopes) {
 		census.requireTime();
-		const { values, leading } = columnsOf(
-			part,
-			parts.filter((other) => census.isCoveredBy(part, other)),
-			census,
-		);
+		const covering = parts.filter((other) => census.isCoveredBy(part, other));
+		for (const matrix of listGroupMatrices(part, covering, census)) {
+			const { values, leading, group } = matrix;
+			const key = [census.sizeOf(part).rowsPrint, keyOf(values), leading, group.key].join();
+			if (!matrices.has(key)) matrices.set(key, matrix);
+			requireRoom(Math.max(matrix.sizeBytes, matrices.size * MATRIX_OVERHEAD_BYTES));
+		}
+
+		const { values, leading } = columnsOf(part, covering, census);
 		const key = census.sizeOf(part).rowsPrint + keyOf(values);
 		if (values.length === leading || matrices.has(key)) continue;
 
-		const sizeBytes = 2 * Float64Array.BYTES_PER_ELEMENT * (1 + values.length) ** 2;
+		const sizeBytes = countMatrixBytes(values);
 		if (parts === own) ownBytes += sizeBytes;
 		requireRoom(Math.max(sizeBytes, ownBytes));
 		matrices.set(key, { part, values, leading, sizeBytes });
 	}
 	return [...matrices.values()];
+}
+
+function countMatrixBytes({ length }: readonly Value[]): number {
+	return 2 * Float64Array.BYTES_PER_ELEMENT * (1 + length) ** 2;
+}
+
+/**
+ * Returns a matrix for each group and each numeric expression. It has only the values that share a column with the
+ * expression, so it is narrow, and only those of the parts that may have the group too.
+ */
+function listGroupMatrices(part: Part, covering: readonly Part[], census: Census): Required<Matrix>[] {
+	if (!covering.some(({ values }) => values.some((value) => isChosenNumber(value, census)))) return [];
+
+	return listGroups(part, census).flatMap((group) => {
+		census.requireTime();
+		const summed = distinctBy(
+			[part, ...covering.filter((other) => readsGroup(other, group))].flatMap(({ values }) => values),
+			({ key }) => key,
+		).filter(
+			(value) =>
+				isSummedIn(group, value) &&
+				!value.isReference &&
+				(isNumber(value, census) || (value.groups.length > 0 && value.role !== "outcome")),
+		);
+		return summed
+			.filter((value) => isChosenNumber(value, census))
+			.flatMap((chosen) => {
+				const related = summed.filter((value) => value === chosen || shareSource(value, chosen));
+				// An earlier job's expression is a finding only together with a number that this study adds.
+				const own = related.filter((value) =>
+					chosen.part.isNew
+						? value.part.isNew && isChosenNumber(value, census)
+						: value.part === part && isNumber(value, census),
+				);
+				if (!own.some((value) => value.part === part)) return [];
+				const values = [...related.filter((value) => !own.includes(value)), ...own];
+				return {
+					part,
+					group,
+					values,
+					leading: values.length - own.length,
+					sizeBytes: countMatrixBytes(values),
+				};
+			});
+	});
+}
+
+function isChosenNumber(value: Value, census: Census): boolean {
+	return !isRegistered(value) && isNumber(value, census);
 }
 
 /** Joins a part's values with the expressions of the parts that cover its rows, and with the columns that those read. */
@@ -135,6 +220,37 @@ function findingOf(census: Census, part: Part, values: readonly Value[], tag: nu
 	};
 }
 
+function describeInGroup(
+	census: Census,
+	group: Group,
+	values: readonly Value[],
+	tag: number,
+): LeverageFinding {
+	const units = census.countUnits(1);
+	const sides = values.map((value) => census.partsWith(value).filter((part) => readsGroup(part, group)));
+	return {
+		group,
+		values,
+		sides: [listPartsWith(group, census), ...sides],
+		units: 1,
+		chosen: [tag],
+		facts: {
+			code: "within_group",
+			units,
+			group: group.levels.map(({ value }) => value.name),
+			finding: {
+				code: "high_leverage",
+				units,
+				values: values.map(nameValue),
+				threshold: HIGH_GROUP_LEVERAGE,
+				crowded: undefined,
+			},
+		},
+		topic: keyOf(values),
+		origin: `one of ${census.sizeOf(group.part).eligibleUnitsPrint}`,
+	};
+}
+
 function keyOf(values: readonly Value[]): string {
 	return values
 		.map(({ key }) => key)
@@ -151,23 +267,24 @@ function isRegisteredLevel({ registered, mergeKey, groups, part, index }: Value,
 
 /** Visits each unit's sums over its rows in the part, in one array that the next unit overwrites. */
 function visitUnits(
-	{ part, values }: Matrix,
+	{ part, group, values }: Matrix,
 	slice: Slice,
 	visit: (vector: Float64Array, tag: number) => void,
 ): void {
 	const { unitStarts, unitTags } = slice;
-	const { isIn } = slice.read(part);
+	const isIn = readGroup(group ?? { part, levels: [] }, slice);
 	const columns = values.map(({ part, index }) => slice.read(part).values[index]!);
 	const sets = values.map(({ part }) => slice.read(part).isIn);
 	const vector = new Float64Array(1 + columns.length);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
-		vector.fill(0);
 		for (let row = unitStarts[unit]!; row < unitStarts[unit + 1]!; row++) {
-			if (isIn[row] === 0) continue;
+			if (!isIn(row)) continue;
 			vector[0]!++;
 			// A row that another part drops adds nothing to that part's sums.
 			for (let j = 0; j < columns.length; j++) if (sets[j]![row] === 1) vector[1 + j]! += columns[j]![row]!;
 		}
-		if (vector[0]! > 0) visit(vector, unitTags[unit]!);
+		if (vector[0] === 0) continue;
+		visit(vector, unitTags[unit]!);
+		vector.fill(0);
 	}
 }

@@ -71,12 +71,18 @@ interface Scenarios {
 	readonly fixed: readonly Value[];
 }
 
-export interface Value extends Pick<Quantity, "name" | "groups" | "listed" | "cut" | "isReference"> {
+export interface Value
+	extends Pick<
+		Quantity,
+		"name" | "groups" | "listed" | "cut" | "isReference" | "input" | "crossed" | "role"
+	> {
 	readonly part: Part;
 	/** Its place in the part. */
 	readonly index: number;
 	/** The same in all parts that compute it in the same way. */
 	readonly key: string;
+	/** The registered columns that it may be computed from. */
+	readonly sources: ReadonlySet<string>;
 	/** The registered column that it is, or of whose levels it is a union. Without one, the submitter's expression chose it. */
 	readonly registered: StudyColumn | undefined;
 	/** Present if it is a level of a factor that merges some levels of that column. It is equal for equal merges. */
@@ -267,10 +273,8 @@ function partOf(
 		hidesMergedLevels,
 		scenarios: undefined as Part["scenarios"],
 	};
-	for (const [
-		index,
-		{ name, definition, column, input, groups, listed, cut, isReference },
-	] of quantities.entries()) {
+	for (const [index, quantity] of quantities.entries()) {
+		const { name, definition, column, input, groups, listed, cut, isReference, crossed, role } = quantity;
 		const plain = column === undefined || isDerived(column) ? undefined : findColumn(setting, column);
 		const union = plain ? undefined : own.find((one) => one.name === input && isUnionOfLevels(one));
 		const registered = plain ?? union?.column;
@@ -279,7 +283,10 @@ function partOf(
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
 		const further = definition === undefined ? [] : [definition];
 		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
-		values.push({ name, groups, listed, cut, isReference, part, index, key, registered, mergeKey });
+		const reads = column === undefined ? quantity.columns : read;
+		const sources = reads ? sourcesOf(reads) : part.sources;
+		const stated = { name, groups, listed, cut, isReference, input, crossed, role };
+		values.push({ ...stated, part, index, key, sources, registered, mergeKey });
 	}
 	part.scenarios = scenarios && traceScenarios(scenarios, values, origins);
 	return part;

@@ -69,6 +69,10 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			if (crowded === undefined) return sentence;
 			return `${sentence} The analysis has only ${describeUnits(crowded)}, and other terms can do the same to any of them, so all count as singled out.`;
 		}
+		case "within_group": {
+			const sentence = writeSentence(facts.finding, describe);
+			return `Within a group of ${listText(facts.group.map(quote))}, ${sentence[0]!.toLowerCase()}${sentence.slice(1)}`;
+		}
 	}
 }
 

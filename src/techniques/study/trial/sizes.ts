@@ -5,6 +5,9 @@ import type { Passes } from "./records.ts";
 import { addPrints, type Slice } from "./slice.ts";
 import { isSame } from "./values.ts";
 
+/** Each stratum costs a pass over the rows for each expression. */
+const MAX_STRATA = 200;
+
 export interface Size {
 	units: number;
 	/** Numbers that are equal for equal sets: of the part's rows, and of the selected ones. */
@@ -22,16 +25,21 @@ export interface Size {
 	readonly values: readonly ValueSize[];
 }
 
-interface ValueSize {
+/** Boyer and Moore's vote, which finds the value of most rows if there is one. */
+export interface Vote {
+	usual: number;
+	lead: number;
+}
+
+interface ValueSize extends Vote {
 	/** The units in each of its groups. */
 	readonly groupUnits: number[];
 	/** If the study lists its column's levels, the units with another value. */
 	unlisted: number;
 	/** Whether some row has a registered number that is outside its bounds by more than their width. */
 	isFarOutside: boolean;
-	/** Boyer and Moore's vote, which finds the value of most rows if there is one. */
-	usual: number;
-	lead: number;
+	/** Its distinct values, if it has no groups and is either a number with at most two, or a model's strata. */
+	levels: Set<number> | undefined;
 }
 
 /** Adds the parts that `sizes` lacks, by their keys. */
@@ -79,6 +87,7 @@ function emptySize({ values }: Part, required: ReadonlySet<string>): Size {
 			groupUnits: groups.map(() => 0),
 			unlisted: 0,
 			isFarOutside: false,
+			levels: groups.length === 0 ? new Set() : undefined,
 			usual: Number.NaN,
 			lead: 0,
 		})),
@@ -104,10 +113,13 @@ function addRows(size: Size, part: Part, slice: Slice): void {
 	size.eligiblePrint = addPrints(size.eligiblePrint, slice.printOf(isEligible));
 }
 
-function addValue(size: ValueSize, { part, index, groups, registered }: Value, slice: Slice): void {
+function addValue(size: ValueSize, { part, index, groups, registered, role }: Value, slice: Slice): void {
 	const { isIn, values } = slice.read(part);
 	const own = values[index]!;
 	for (const [at, level] of groups.entries()) size.groupUnits[at]! += slice.tally(isIn, own, level).units;
+	for (let row = 0; row < own.length && size.levels !== undefined; row++)
+		if (isIn[row] === 1 && size.levels.add(own[row]!).size > (role === "strata" ? MAX_STRATA : 2))
+			size.levels = undefined;
 
 	if (registered !== undefined) {
 		if ("isUnclamped" in registered)
@@ -120,9 +132,10 @@ function addValue(size: ValueSize, { part, index, groups, registered }: Value, s
 		size.unlisted += slice.countUnits((row) => !Number.isNaN(codes[row]) && !listed.has(codes[row]!));
 	}
 
-	for (let row = 0; row < own.length; row++) {
-		if (isIn[row] === 0) continue;
-		if (size.lead === 0) size.usual = own[row]!;
-		size.lead += isSame(own[row]!, size.usual) ? 1 : -1;
-	}
+	for (let row = 0; row < own.length; row++) if (isIn[row] === 1) addVote(size, own[row]!);
+}
+
+export function addVote(vote: Vote, value: number): void {
+	if (vote.lead === 0) vote.usual = value;
+	vote.lead += isSame(value, vote.usual) ? 1 : -1;
 }
