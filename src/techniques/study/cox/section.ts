@@ -21,6 +21,7 @@ import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import { testCells } from "../presentation/termSection.ts";
 import { namePeriods } from "../survival/splitFollowUp.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
+import { presentBaseline } from "./baselineTable.ts";
 
 const BASELINES: Record<CoxFit["method"], string> = {
 	stratified: "It is stratified by organization.",
@@ -31,13 +32,16 @@ const BASELINES: Record<CoxFit["method"], string> = {
 export const coxPresentation: KindPresentation<CoxSpec, CoxFit> = {
 	title: (fit) => (fit?.competing ? "Fine-Gray regression" : "Proportional hazards regression"),
 	plainName: () => "survival regression",
-	section: (fit, context) =>
-		fitSection(fit, context, {
+	section(fit, context) {
+		const baseline = presentBaseline(fit.baselineHazard);
+		return fitSection(fit, context, {
 			outcomeClause: levelClause(fit.eventLevel),
 			summary: [baselineText(fit), ...describeAdditions(fit)],
-			tables: tabulateChanges(fit),
+			tables: [...tabulateChanges(fit), ...baseline.tables],
 			measures: describeFit(fit),
-		}),
+			notes: baseline.notes,
+		});
+	},
 	method: (fit, context) => `fitted ${coxText(fit, context)}${describePeriods(fit)}${fitText(fit, context)}`,
 	statesEvents: true,
 	sectionWarnings: (_, context) => listLateEventWarnings(context),
