@@ -112,7 +112,9 @@ class TestFits(unittest.TestCase):
         self.assertEqual(predict([True, False]), [1, 0])
         self.assertEqual(predict(["Ja", "T", "yes"], yes=["ja"], no=["t"]), [1, 0, 1])
         self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, ["ja"])
-        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, ["1", "2"], yes=["2"], no=["1"])
+        self.assertRaisesRegex(ValueError, "codes no as 1", predict, ["1", "2"], yes=["2"], no=["1"])
+        self.assertRaisesRegex(ValueError, "codes no as 1", predict, [1, 1], yes=["2"], no=["1"])
+        self.assertEqual(predict([True, False], yes=["2"], no=["1"]), [1, 0])
 
     def test_refuses_what_it_cannot_predict(self) -> None:
         predict = STUDY["size"].predict

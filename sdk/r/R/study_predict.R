@@ -73,11 +73,24 @@ replace_yes_no_words <- function(values, words) {
   text
 }
 
+# Refuses a 0 or 1 that means one thing in the schema, and the opposite in a fit.
+refuse_ambiguous_numerals <- function(name, values, words) {
+  numerals <- c(no = "1", yes = "0")
+  for (level in names(numerals)) {
+    if (numerals[[level]] %in% words[[level]] && numerals[[level]] %in% trimws(as.character(values))) {
+      stop("The schema of \"", printable(name), "\" codes ", level, " as ", numerals[[level]], ", but in a fit 1 is yes. Write \"no\" and \"yes\".", call. = FALSE)
+    }
+  }
+}
+
 # Spells sites and yes-no values as the fit's levels do.
 with_fit_levels <- function(data, fit) {
   data <- with_named_sites(data, fit$site_names)
   words <- fit[["yes_no_words"]]
-  for (name in intersect(names(words), names(data))) data[[name]] <- replace_yes_no_words(data[[name]], words[[name]])
+  for (name in intersect(names(words), names(data))) {
+    refuse_ambiguous_numerals(name, data[[name]], words[[name]])
+    data[[name]] <- replace_yes_no_words(data[[name]], words[[name]])
+  }
   data
 }
 

@@ -65,10 +65,21 @@ def _with_names(
 ) -> pandas.DataFrame:
     """Spells sites and yes-no values as the fit's levels do."""
     words = {one["name"]: words_of(dict(one)) for one in schema_columns if one.get("kind") == "yes-no"}
+    for name in words.keys() & set(data):
+        _refuse_ambiguous_numerals(name, data[name], words[name])
     data = data.assign(**{name: _replace_yes_no_words(data[name], own) for name, own in words.items() if name in data})
 
     names = [name for name in ("site", "site()") if name in data]
     return data.assign(**{name: with_site_names(list(data[name]), sites) for name in names})
+
+
+def _refuse_ambiguous_numerals(name: str, values: Any, words: Mapping[str, Sequence[str]]) -> None:
+    """Raises ValueError for a 0 or 1 that means one thing in the schema, and the opposite in a fit."""
+    for numeral, level in (("1", "no"), ("0", "yes")):
+        if numeral in words[level] and values.astype(str).str.strip().isin([numeral, f"{numeral}.0"]).any():
+            raise ValueError(
+                f"The schema of {name!r} codes {level} as {numeral}, but in a fit 1 is yes. Write 'no' and 'yes'."
+            )
 
 
 def _replace_yes_no_words(values: Any, words: Mapping[str, Sequence[str]]) -> Any:
