@@ -698,4 +698,19 @@ export const LEAKS: readonly Advisory[] = [
 		requires: [["study", "exact", "regression"]],
 		unchecked: "The node does not repeat the trials of earlier studies.",
 	},
+	{
+		id: "ALT-145",
+		severity: "high",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["1982804f"],
+		subject:
+			"an exact study with a calculated number that is constant, or follows from other values, for all but a few records of one level or group",
+		fault:
+			"the values of those few records, which the group's sum gives, because the local trial checked the number only over all rows and did not flag it",
+		remedy:
+			"Look for such calculations among the formulas and derived columns of the exact studies that your node accepted. If one singles out records, treat their values as disclosed to the participants.",
+		requires: [["study", "exact"]],
+		unchecked: "The node does not repeat the trials of earlier studies.",
+	},
 ];
