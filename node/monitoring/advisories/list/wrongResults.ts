@@ -952,4 +952,15 @@ export const WRONG_RESULTS: readonly Advisory[] = [
 		remedy: "Upgrade the R package, and compute them again. The study need not run again.",
 		unchecked: "The node does not record the version of the Python or R package.",
 	},
+	{
+		id: "ALT-146",
+		severity: "low",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["d091a223"],
+		subject: "a prediction from a study's fit in R or Python, if the schema codes a yes-no column's no as 1",
+		fault: "a 1 in the new data was read as yes. Data that also had the code for yes were usually refused",
+		remedy: 'Predict again with the words "no" and "yes". The study need not run again.',
+		unchecked: "The node does not record the version of the Python or R package.",
+	},
 ];
