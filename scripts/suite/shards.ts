@@ -251,10 +251,16 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "audits",
-		minutes: 10.5,
-		tests: ["{adversary,conformance,replay}/**", "daemon/replay{Audit,Generated}"],
-		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated,replay}"],
+		minutes: 6.3,
+		tests: ["{adversary,conformance}/**"],
+		sources: ["protocols", "src/{privacy,techniques}", "test/{adversary,conformance,generated}"],
 		script: "mistakes",
+	},
+	{
+		name: "replay",
+		minutes: 4.5,
+		tests: ["replay/**", "daemon/replay{Audit,Generated}"],
+		sources: ["protocols", "src/{privacy,techniques}", "test/{generated,replay}"],
 	},
 	{
 		name: "model",
