@@ -164,7 +164,7 @@ export class JobSimulation {
 			if (beginners.includes(peer)) this.simulation.add(peer, this.#machine(index, []));
 		}
 		this.simulation.onOutput((peer, output) => {
-			if (output.kind === "generation_wanted") this.#inform(peer);
+			if (output.kind === "generation_wanted" && this.jobs.has(peer)) this.#inform(peer);
 			if (output.kind === "state_wanted") {
 				const { to, content, state } = output;
 				const blob = this.#read(peer, state);

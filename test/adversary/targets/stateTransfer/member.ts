@@ -1,24 +1,16 @@
 /** A participant that runs recovery alone. It answers `state_wanted` in parts, as the daemon does for a large state. */
-import { sha256 } from "../../../../crypto/primitives/hash.ts";
 import type { Effects, Machine, PeerId } from "../../../../protocols/contract.ts";
 import { type Electorate, quorumOfAll } from "../../../../protocols/decision/index.ts";
 import { EffectCollector } from "../../../../protocols/effects.ts";
 import type { Checkpoint } from "../../../../protocols/training/checkpoint.ts";
 import type { Collector } from "../../../../protocols/training/contract.ts";
-import {
-	resultHash,
-	type TrainingMessage,
-	type TrainingOutput,
-} from "../../../../protocols/training/index.ts";
+import type { TrainingMessage } from "../../../../protocols/training/index.ts";
 import { Membership } from "../../../../protocols/training/membership.ts";
 import { ASK_MS, CatchUp } from "../../../../protocols/training/recovery/catchUp.ts";
 import { Recovery } from "../../../../protocols/training/recovery/recovery.ts";
-import { partCount, partOf } from "../../../../protocols/training/stateParts.ts";
+import { answerInParts } from "../shared/stateInParts.ts";
 
 type Step = Effects<TrainingMessage, never, never>;
-
-/** All runs share a few states, whose parts are hashed once. */
-const partHashes = new WeakMap<Uint8Array, Uint8Array[]>();
 
 export class Member implements Machine<TrainingMessage, never, never, never> {
 	readonly chain: { head: Checkpoint; readonly certified: Checkpoint; readonly proof: undefined };
@@ -70,18 +62,8 @@ export class Member implements Machine<TrainingMessage, never, never, never> {
 function step(run: (out: Collector) => void): Step {
 	const out: Collector = new EffectCollector();
 	run(out);
-	for (const output of out.effects().output ?? []) if (output.kind === "state_wanted") give(out, output);
+	for (const output of out.effects().output ?? [])
+		if (output.kind === "state_wanted") answerInParts(out, output, output.state as Uint8Array);
 	const { send, setTimer, faults } = out.effects();
 	return { send, setTimer, faults };
-}
-
-function give(out: Collector, wanted: Extract<TrainingOutput, { kind: "state_wanted" }>): void {
-	const { to, content, part } = wanted;
-	const state = wanted.state as Uint8Array;
-	const length = partCount(state.length);
-	const parts = partHashes.get(state) ?? Array.from({ length }, (_, index) => sha256(partOf(state, index)));
-	partHashes.set(state, parts);
-	if (part === undefined) out.send(to, { kind: "state_offer", content, sizeBytes: state.length, parts });
-	else if (part < length)
-		out.send(to, { kind: "state_part", hash: resultHash(content), index: part }, partOf(state, part));
 }
