@@ -72,13 +72,14 @@ function* findFollowUpEnd({ frameOf, smallestCell }: Pool, maxTime: number): Ste
 			{ length: SEARCH_PARTS - 1 },
 			(_, at) => low + ((high - low) * (at + 1)) / SEARCH_PARTS,
 		);
-		const countBeyond = (frame: Frame, cut: number) =>
-			countUnitsWhere(frame, (row) => frame.time[row]! > cut);
 		const followed = yield {
 			name: `follow-up ${pass}`,
 			length: cuts.length,
 			span: "counts",
-			local: (table) => Float64Array.from(cuts, (cut) => countBeyond(frameOf(table), cut)),
+			local(table) {
+				const frame = frameOf(table);
+				return Float64Array.from(cuts, (cut) => countUnitsWhere(frame, (row) => frame.time[row]! > cut));
+			},
 		};
 
 		const last = followed.findLastIndex((units) => units >= smallestCell);

@@ -139,12 +139,20 @@ function* stepsOf(
 			? setting.hasPersons || !hasCaseWeights || pool.errorClusters !== undefined
 			: spec.errors === "robust";
 	const fit: Fitting = { model, pool, baselines, events };
-	// The intervals do not depend on the coefficients, so their sums share the rounds of Newton's method.
-	const [{ solution, initial }, intervals] = plan
-		? yield* alongside(pastGuards(maximize(fit)), tryIntervals(pool, plan, events), pool.organizations)
-		: [yield* maximize(fit), []];
-	const final = yield* pastGuards(risksAt(fit, solution, true));
-	const summary = yield* pastGuards(summarize(fit, solution, { initial, final }, isRobust));
+	function* estimate(maximizing: ReturnType<typeof maximize>) {
+		const { solution, initial } = yield* maximizing;
+		const final = yield* pastGuards(risksAt(fit, solution, true));
+		const summary = yield* pastGuards(summarize(fit, solution, { initial, final }, isRobust));
+		return { solution, final, summary };
+	}
+	// The intervals do not depend on the coefficients, so their sums share the rounds of the fit and its summary.
+	const [{ solution, final, summary }, intervals] = plan
+		? yield* alongside(
+				estimate(pastGuards(maximize(fit))),
+				tryIntervals(pool, plan, events),
+				pool.organizations,
+			)
+		: [yield* estimate(maximize(fit)), []];
 
 	const ofGrid = readsGrid ? baselines.readHazards?.(final) : undefined;
 	const summed = plan && (yield* sumHazards(pool, plan, intervals, solution.beta));

@@ -1,8 +1,11 @@
 import { describe, expect, it } from "vitest";
 import type { ExactSum, Steps } from "../../../../../src/techniques/study/contract/analysis.ts";
 import { alongside, pastGuards } from "../../../../../src/techniques/study/contract/composition.ts";
+import { coxKind } from "../../../../../src/techniques/study/cox/kind.ts";
 import { runExact, splitStudy } from "../harness.ts";
 import { fitOn, makeHospitals, model } from "../mixed/hospitals.ts";
+import { sequence } from "../survival/tables.ts";
+import { studyOf } from "../survival/timeToEvent.ts";
 
 const TABLE = makeHospitals([100, 100, 100]);
 
@@ -30,6 +33,23 @@ describe("the rounds of an analysis", () => {
 		[{ kind: "kaplan_meier", time: "days", event: "died" }, 2],
 	])("of %j are at most %i", (spec, rounds) => {
 		expect(listSums(spec).length).toBeLessThanOrEqual(rounds);
+	});
+
+	it("choose the intervals of a Cox model's baseline after the guards, beside the fit and its summary", () => {
+		const table = {
+			time: sequence(300, (row) => row + 1),
+			event: sequence(300, (row) => Number(row % 4 > 0)),
+			x: sequence(300, Math.sin),
+		};
+		const { setting, tables } = studyOf(table, { revision: 5 });
+		const names: string[] = [];
+		runExact(coxKind.exact({ kind: "cox", formula: "Surv(time, event) ~ x" }, setting), tables, {
+			onSum: (name) => names.push(name),
+		});
+
+		expect(names.indexOf("partial likelihood start 1 + follow-up 1")).toBe(names.indexOf("sides") + 1);
+		expect(names).toContainEqual(expect.stringMatching(/^summary \+ /));
+		expect(names.slice(-2)).toEqual(["first events", "baseline hazard"]);
 	});
 
 	it.each(["near ~ x", "died ~ x + near"])("repeat a linear fit whose rounding matters: %s", (formula) => {
