@@ -44,13 +44,17 @@ export const follow: Script = (delivered, cheaters) => {
 export const restartRecipient: Script = (delivered, cheaters) => {
 	const { simulation } = delivered.job;
 	follow(delivered, cheaters);
-	let isDown = false;
+	let mayCrash = true;
 	simulation.onOutput((peer, output) => {
-		if (peer !== RECIPIENT || output.kind !== "round" || isDown) return;
-		isDown = true;
+		if (peer !== RECIPIENT || output.kind !== "round" || !mayCrash) return;
+		mayCrash = false;
 		simulation.at(simulation.nowMs, () => simulation.crash(RECIPIENT));
 	});
-	afterJob(delivered, HEAD_START_MS / 2, () => delivered.startRecipient());
+	afterJob(delivered, HEAD_START_MS / 2, () => {
+		// Nothing would restart it after a later crash.
+		mayCrash = false;
+		delivered.startRecipient();
+	});
 };
 
 /** The last member joins the job. The recipient learns of it only when it asks. */
