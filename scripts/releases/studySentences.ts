@@ -16,7 +16,7 @@ const NOT_IN_STATES = [
 	"comparisons/subgroupRows.ts",
 	"gee/withCorrelation.ts",
 	"categorical/sharedKind.ts",
-	"cox/{addedSums,standardization}.ts",
+	"cox/{addedSums,baselineTable,standardization}.ts",
 	"tableOne/rankText.ts",
 	"{disclosure,technique,workerTasks}.ts",
 	"**/*Disclosures.ts",
