@@ -1,6 +1,7 @@
 /** The key `standardize`: the scenarios under which a fit's predictions are averaged, and a table's rows under each. */
+
 import { z } from "zod";
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { Standardized } from "../contract/contrasts.ts";
 import type { Expression } from "../contract/modelTerms.ts";
 import type { StudyColumn, StudySetting, StudyTable } from "../contract/table.ts";
@@ -35,10 +36,6 @@ export type Scenario = Standardized["scenarios"][number] & {
 	readonly codes: ReadonlyMap<string, number>;
 };
 
-function invalid(message: string): AlthingError {
-	return new AlthingError("job.invalid", message);
-}
-
 /**
  * @param design decides which levels of a named column have a scenario, and which one comes first
  * @throws AlthingError `job.invalid`
@@ -52,13 +49,13 @@ export function listScenarios(
 	const scenarios = written.map((values) => readScenario(values, design, setting));
 	const repeated = scenarios.find(({ group }, at) => scenarios.findIndex((one) => one.group === group) < at);
 	if (repeated === undefined) return scenarios;
-	throw invalid(`\`standardize\` lists the scenario ${repeated.group} twice. Remove one.`);
+	throw refuseJob(`\`standardize\` lists the scenario ${repeated.group} twice. Remove one.`);
 }
 
 function listLevels(column: StudyColumn, { factors }: Design): Record<string, string>[] {
 	const all = formsGroups(column) ? groupingOf(column).levels : [];
 	if (all.length === 0 || all.length > MAX_SCENARIOS)
-		throw invalid(
+		throw refuseJob(
 			`To compare all levels of "${column.name}", it may have at most ${MAX_SCENARIOS}. List the values to compare instead, as in \`standardize: [{ ${column.name}: A }, { ${column.name}: B }]\`.`,
 		);
 	const levels = factors.find((factor) => factor.column?.name === column.name)?.levels ?? all;
@@ -75,7 +72,7 @@ function readScenario(
 		.map(([column, value]) => readValue(columnOf(setting, column), value))
 		.sort((one, other) => design.columns.indexOf(one.column) - design.columns.indexOf(other.column));
 	const codes = new Map(set.map(({ column, code }) => [column, code]));
-	if (codes.size < set.length) throw invalid("A scenario of `standardize` names a column twice. Keep one.");
+	if (codes.size < set.length) throw refuseJob("A scenario of `standardize` names a column twice. Keep one.");
 	checkColumns([...codes.keys()], design, setting);
 	return {
 		group: set.map(({ column, value }) => `${column}=${value}`).join(", ") || "observed",
@@ -87,14 +84,14 @@ function readScenario(
 function readValue(column: StudyColumn, written: string | number | boolean) {
 	const { name } = column;
 	if (column.kind === "date")
-		throw invalid(
+		throw refuseJob(
 			`\`standardize\` cannot set the date "${name}". Derive a number from it, and use that as the term.`,
 		);
 	if ("bounds" in column) {
 		const [least, largest] = column.bounds;
 		const value = String(written).trim() === "" ? Number.NaN : Number(written);
 		if (value >= least && value <= largest) return { column: name, value, code: value };
-		throw invalid(
+		throw refuseJob(
 			`\`standardize\` must set "${name}" to a number within its bounds, ${least} to ${largest}.`,
 		);
 	}
@@ -118,13 +115,13 @@ function checkColumns(set: readonly string[], design: Design, setting: StudySett
 	for (const column of set) {
 		const reading = calculations.filter(({ columns }) => columns.includes(column));
 		if (reading.length === 0 || fixed.includes(column) || column === design.weights?.name)
-			throw invalid(
+			throw refuseJob(
 				`\`standardize\` can set only the columns of the formula's terms and offset, and none of its outcome, strata or weights. Make "${column}" a term, or leave it out.`,
 			);
 
 		const mixed = reading.find(({ columns }) => columns.some((one) => !set.includes(one)));
 		if (mixed !== undefined)
-			throw invalid(
+			throw refuseJob(
 				`${mixed.name} combines "${column}" with another column, so a scenario of \`standardize\` must set all of ${[...new Set(mixed.columns)].join(", ")}, or none.`,
 			);
 	}

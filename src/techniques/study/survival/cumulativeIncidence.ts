@@ -1,5 +1,5 @@
 /** Exact cumulative incidence under competing risks (Aalen and Johansen, 1978). */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactAnalysis } from "../contract/analysis.ts";
 import type { CumulativeIncidence } from "../contract/answer.ts";
 import type { StudySetting } from "../contract/table.ts";
@@ -21,17 +21,16 @@ const CENSORED = /^(0|no|none|alive|censor|censored)$/i;
  * @throws AlthingError `job.invalid`
  */
 export function statusOf({ event, censored }: CumulativeIncidenceSpec, setting: StudySetting): Grouping {
-	const invalid = (message: string) => new AlthingError("job.invalid", message);
 	const column = columnOf(setting, event);
 	const { name, levels, values } = groupingOf(column);
 	if (levels.length < 2 || levels.length > MAX_CAUSES + 1)
-		throw invalid(
+		throw refuseJob(
 			`"${name}" must have one level for censoring and 1 to ${MAX_CAUSES} for the causes, but has ${levels.length} in all. Merge causes in a derived column.`,
 		);
 
 	const named = censored === undefined ? levels.filter((level) => CENSORED.test(level)) : [String(censored)];
 	if (named.length !== 1)
-		throw invalid(`Set \`censored\` to the level of "${name}" that means no event: ${levels.join(", ")}.`);
+		throw refuseJob(`Set \`censored\` to the level of "${name}" that means no event: ${levels.join(", ")}.`);
 	const first = levelIndex(column, levels, named[0]!);
 	if (first < 0) throw refuseUnknown(`"${name}" has no level "${censored}".`, named[0]!, levels);
 	return {
