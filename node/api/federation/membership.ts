@@ -48,7 +48,7 @@ export const amendmentDraft = z.strictObject({
 export const amendmentPreview = amendmentReview.extend({
 	/** The version that the differences refer to. */
 	charterVersion: count,
-	/** The quorum under the rules in force, including the proposer. */
+	/** Includes the proposer. It is the quorum, or all members if one gains or loses the mark of holding no records. */
 	approvalsNeeded: count,
 });
 
@@ -75,7 +75,7 @@ export const pendingRequest = z.object({
 	expiresAt: time.optional(),
 	approvals: z.array(peerId),
 	rejections: z.array(peerId),
-	/** Approvals needed for the next charter version: the quorum. */
+	/** Approvals needed for the next charter version: usually the quorum. */
 	approvalsNeeded: count,
 	/** Set if the request is in force, but this node reshares the key only once it approves. The counts are its own. */
 	awaitedByKey: z.literal(true).optional(),
@@ -93,7 +93,14 @@ export const federationView = z.object({
 	/** This node's membership status. A candidate is waiting for approval. */
 	standing: z.enum(["member", "candidate", "former"]),
 	members: z.array(
-		z.object({ peer: peerId, organization: z.string(), connected: z.boolean(), self: z.boolean() }),
+		z.object({
+			peer: peerId,
+			organization: z.string(),
+			connected: z.boolean(),
+			self: z.boolean(),
+			/** Set if the rule `membersWithoutRecords` lists the member. Jobs then neither ask for its records nor count it. */
+			withoutRecords: z.literal(true).optional(),
+		}),
 	),
 	/** Assumed number f of corrupt members. */
 	corruption: count,
@@ -101,7 +108,7 @@ export const federationView = z.object({
 	quorum: count,
 	/** The number of members that can be offline while the rest still form a quorum: n - q. */
 	mayBeDown: count,
-	/** The number of members that a round needs in a job of all members with default settings. It can exceed the quorum. */
+	/** The number of members with records that a round needs in a job with default settings. It can exceed the quorum. */
 	neededForRounds: count.optional(),
 	/** One sentence on the faults that the federation tolerates, and how to tolerate more. */
 	protection: z.string(),
@@ -137,6 +144,27 @@ export interface JoinParams {
 	readonly holdJobs?: boolean | undefined;
 }
 
+export interface CreateParams {
+	readonly name: string;
+	readonly rules: JsonObject;
+	/** Whether the rules mark this organization as holding no records. */
+	readonly withoutRecords?: boolean | undefined;
+}
+
+export interface InviteParams {
+	readonly organization: string;
+	readonly expiresInHours: number;
+	/** Whether to propose the amendment that marks the organization as holding no records, unless it is marked. */
+	readonly withoutRecords?: boolean | undefined;
+}
+
+export interface IssuedInvitation {
+	readonly ticket: string;
+	readonly expiresAt: string;
+	/** The id of the request that marks the organization, if it is not marked yet. */
+	readonly amendment?: string | undefined;
+}
+
 export type JoinOutcome = z.infer<typeof joinOutcome>;
 export type RuleChange = z.infer<typeof ruleChange>;
 export type AmendmentReview = z.infer<typeof amendmentReview>;
@@ -156,12 +184,9 @@ export type FederationSignature = z.infer<typeof federationSignature>;
 /** Founds or joins a federation, and changes its members and rules. */
 export interface FederationService {
 	/** The federation protocol validates `rules` and fills in defaults. */
-	create(params: { name: string; rules: JsonObject }, context: CallContext): Promise<FederationView>;
+	create(params: CreateParams, context: CallContext): Promise<FederationView>;
 	/** Returns a single-use ticket that is valid until `expiresAt`. */
-	invite(
-		params: { organization: string; expiresInHours: number },
-		context: CallContext,
-	): Promise<{ ticket: string; expiresAt: string }>;
+	invite(params: InviteParams, context: CallContext): Promise<IssuedInvitation>;
 	/**
 	 * Requests admission. Membership begins with the first charter version that lists this node. A request replaces
 	 * one that was refused or that no member received.

@@ -173,7 +173,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 	"peer.list": `peers{ ${MEMBER} member connected via rttMs lastSeenAt addresses bytesIn bytesOut software build
 		protocolVersion capabilities lacks lackedHere ${UPGRADE} failure{ step address reason advice
 		obstacle{ code host port proxy status issuer validFrom validTo skewSeconds } } }`,
-	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self } corruption
+	"federation.show": `id name charterVersion charterHash standing members{ ${MEMBER} connected self withoutRecords } corruption
 		quorum mayBeDown neededForRounds protection unconfirmed pending{ ${PENDING} } *rules ${SIGNATURE}`,
 	"federation.charter": `version charter ${SIGNATURE}`,
 	"federation.rules": "charterVersion file",
