@@ -56,7 +56,7 @@ function testFigures(request: Request, answer: Facts): SiteFigures | undefined {
 function readUncappedMeans({ spec, requested, facts }: Request, answer: Facts): Means | undefined {
 	const { description } = spec.data;
 	const named = facts.metrics === undefined ? [] : namedMetricsOf(spec.training);
-	const isRegression = description.label.kind !== "class";
+	const isRegression = description.label.kind === "number";
 	try {
 		const sums = readUncappedAnswer(answer, { examples: requested, named, isRegression });
 		return uncappedMetrics(sums, named, isRegression ? errorOf(description, 0) : undefined);
@@ -81,7 +81,7 @@ function readCappedMeans({ spec, requested }: Request, answer: Facts): Means | u
 	const { description } = spec.data;
 	return {
 		loss,
-		...(description.label.kind === "class" ? { accuracy: score } : { error: errorOf(description, score) }),
+		...(description.label.kind === "number" ? { error: errorOf(description, score) } : { accuracy: score }),
 		...Object.fromEntries(named),
 	};
 }

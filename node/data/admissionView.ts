@@ -15,6 +15,8 @@ export interface AdmissionView
 		Pick<OwnRecords, "publicRows" | "keepsCopiesTogether"> {
 	/** Present unless the dataset is held in memory. */
 	readonly stream?: StreamNeeds;
+	/** Present if a trainer holds the records. The count is exact, so it may only be compared with the charter's minimum. */
+	readonly countAppRecords?: () => number | undefined;
 }
 
 /** @param attachedJobs called only for a dataset that a trainer holds */
@@ -35,7 +37,8 @@ export function admissionView(
 					"data.cannot_stream",
 					`dataset ${dataset.name} is held by trainer ${trainer}, which supports only training`,
 				);
-	return { ...dataset, stream: { bytes: 0, refusal } };
+	const countAppRecords = () => attachedJobs().countAppRecords(trainer, registered);
+	return { ...dataset, stream: { bytes: 0, refusal }, countAppRecords };
 }
 
 /** It follows from the kind of split and the public size, and not from whether any rows are identical. */

@@ -16,6 +16,7 @@ import { fileSchema } from "../../src/data/mapping/fileSchema.ts";
 import type { Mapping } from "../../src/data/mapping/keys.ts";
 import { type DatasetSchema, registeredSchemaShape } from "../../src/data/schema.ts";
 import { explainIssues, issueText } from "../../src/yaml/issues.ts";
+import { countedByNode } from "../trainers/appRecords.ts";
 import type { BudgetOverride } from "./accounts/budgetChoice.ts";
 import type { UnreadDataset } from "./firstReading.ts";
 import { requireCompleteSources } from "./schemaHistory.ts";
@@ -34,6 +35,8 @@ export interface NewDataset extends BudgetOverride, StatedFormats {
 	readonly sheet?: string | undefined;
 	/** A public upper bound on the number of records, or of persons if the schema names them. */
 	readonly capacity?: number | undefined;
+	/** The number of training records of a Flower app or a FLARE script. */
+	readonly records?: number | undefined;
 	/** The dataset is de-identified under HIPAA Safe Harbor. Jobs that need more than that report it. */
 	readonly safeHarbor?: boolean | undefined;
 	/** Register the dataset even if its values look inconsistent with the schema. */
@@ -51,6 +54,7 @@ export type DeclaredDataset = UnreadDataset & { readonly mapping: Mapping | unde
 export function declaredDataset(params: NewDataset, splitKey: Uint8Array): DeclaredDataset {
 	const { name, path, description, capacity, safeHarbor } = params;
 	const schema = schemaFrom(description);
+	if (params.records !== undefined && !("heldBy" in schema.features)) throw countedByNode();
 	if (params.sources !== undefined) requireCompleteSources(schema, params.sources);
 	const mapping = mappingFrom(params.mapping, schema);
 	const stated = overriding(formatsIn(fileSchema(schema, mapping)), withFileNames(params, mapping));
@@ -66,6 +70,7 @@ export function declaredDataset(params: NewDataset, splitKey: Uint8Array): Decla
 		splitKey,
 		addedAt: new Date().toISOString(),
 		...(capacity === undefined ? {} : { capacity }),
+		...(params.records === undefined ? {} : { statedRecords: params.records }),
 		...(safeHarbor === true ? { safeHarbor } : {}),
 	};
 }

@@ -8,6 +8,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
 import type { SplitKind } from "../../src/data/split/split.ts";
 import { type DataSummary, withWarnings } from "../../src/data/survey/recordSurvey.ts";
+import { countedByNode } from "../trainers/appRecords.ts";
 import type { HeldSurvey } from "../trainers/attachedJobs.ts";
 import { type HeldSplit, type HeldUnit, heldSplitName, heldSplitOf } from "../trainers/heldRecords.ts";
 import { personSketchOfDigests } from "./overlap/personSketch.ts";
@@ -37,6 +38,7 @@ export type UnreadDataset = Pick<
 	| "columnDescriptions"
 	| "splitKey"
 	| "addedAt"
+	| "statedRecords"
 	| "capacity"
 	| "safeHarbor"
 	| "stated"
@@ -185,7 +187,10 @@ export async function readHeld(
 	const first = await splitLike(before);
 	const twin = registered().find(({ name, content }) => name !== unread.name && content === first.content);
 	const { digests = new Uint32Array(), ...surveyed } = twin === undefined ? first : await splitLike(twin);
-	const dataset = revised({ ...unread, ...surveyed, columns: [] }, twin ?? before);
+	const { statedRecords } = unread;
+	if (statedRecords !== undefined && digests.length > 0) throw countedByNode();
+	const stated = statedRecords !== undefined && { statedRecords };
+	const dataset = revised({ ...unread, ...surveyed, ...stated, columns: [] }, twin ?? before);
 	const persons = unit === "person" && { persons: await personSketchOfDigests(sketchKey, digests) };
 	return { dataset, sketch: { ...(await sketchOfDigests(sketchKey, digests)), ...persons }, twin };
 }

@@ -60,6 +60,8 @@ export const registeredSchema = z.strictObject({
 	budgetChosen: z.literal(true).optional(),
 	/** The operator's public upper bound on the number of records. */
 	capacity: z.int().optional(),
+	/** The operator's count of an app's training records, which the node cannot count. */
+	statedRecords: z.int().optional(),
 	/** Declared as de-identified by HIPAA's safe harbor. */
 	safeHarbor: z.literal(true).optional(),
 	trainingRows: z.int(),

@@ -38,7 +38,7 @@ import { holdOf, type Occasion } from "./admission/holdStates.ts";
 import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
-import { minimumRecordsNotices } from "./admission/minimumRecords.ts";
+import { minimumRecordsNotices, missingCountNotices } from "./admission/minimumRecords.ts";
 import { declinedAnalyses, mayHavePart } from "./admission/partRules.ts";
 import { answersExactly, refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByDisk, refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
@@ -336,14 +336,19 @@ export class JobDecisions {
 			const who = this.expected(spec, charter, verdict.dataset);
 			const plan = await this.#parts.work.plan(spec, who, proposal.submitter);
 			const budget = this.costOf(spec, plan, verdict.dataset);
+			const own = this.#options.datasets.forAdmission(verdict.dataset ?? spec.data.set);
 			const notices = foreseen(spec, plan, {
-				own: this.#options.datasets.forAdmission(verdict.dataset ?? spec.data.set),
+				own,
 				participants: who.participants - agreement.responses.filter(({ accept }) => !accept).length,
 				declared: agreement.responses.flatMap(({ accept, publicSize }) => (accept ? (publicSize ?? []) : [])),
 			});
 			return {
 				here: { ...refusal, ...(budget && { budget }) },
-				notices: [...notices, ...minimumRecordsNotices(spec, charter)],
+				notices: [
+					...notices,
+					...minimumRecordsNotices(spec, charter),
+					...missingCountNotices(spec, charter, own),
+				],
 				...rangeField(verdict.dataset),
 			};
 		} catch (error) {

@@ -6,6 +6,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
+import { keepOnlyAccuracy } from "../../src/techniques/training/evaluation/scoreKind.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
 import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
@@ -42,6 +43,8 @@ export interface HeldSurvey {
 	readonly content: string;
 	/** SHA-256 of each record, 8 words each. */
 	readonly digests: Uint32Array;
+	/** The number of records that an app's process was started with. */
+	readonly statedRecords?: number;
 }
 
 /** A dataset whose records a trainer holds. */
@@ -52,6 +55,8 @@ export interface HeldDataset {
 	readonly split?: string | undefined;
 	/** The hash of its records at registration. */
 	readonly content?: string | undefined;
+	/** The operator's count of an app's training records. */
+	readonly statedRecords?: number | undefined;
 }
 
 interface JobWithCode {
@@ -153,7 +158,7 @@ export class AttachedJobs {
 		// A bundle's model may depend on its records.
 		this.models.forget(name);
 		const version = this.bundles.latest(name);
-		const { records } =
+		const { records, statedRecords } =
 			version === undefined
 				? await this.#attachments.require(name, ARRIVAL_MS)
 				: (await this.models.bundled(version)).attached;
@@ -165,7 +170,13 @@ export class AttachedJobs {
 			heldOutRows: heldOut.rows,
 			content: records.content,
 			digests: records.digests,
+			...(statedRecords !== undefined && { statedRecords }),
 		};
+	}
+
+	/** Returns the number of records that the operator has stated for an app: to its running process, or else at registration. */
+	countAppRecords(name: string, dataset: Pick<HeldDataset, "statedRecords">): number | undefined {
+		return this.#attachments.of(name).attached?.statedRecords ?? dataset.statedRecords;
 	}
 
 	/**
@@ -209,10 +220,27 @@ export class AttachedJobs {
 		if (model.bundle) return undefined;
 		if (this.#approvals.get(name)?.code === model.code) {
 			const attached = this.#attachments.of(name).attached;
-			return attached && otherKindError(spec, attached);
+			return attached && (otherKindError(spec, attached) ?? this.#findOtherModel(name, spec, attached));
 		}
 		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });
+	}
+
+	/** Every member reads a refusal, and a shape may depend on records, so only the log names the difference. */
+	#findOtherModel(name: string, spec: ResolvedJobSpec, attached: Attached): AlthingError | undefined {
+		// A job with noise must not show what a process has made of its records.
+		if (spec.privacy.mechanism !== "none") return undefined;
+		const quote = (difference: string) => {
+			this.#options.log.warn({ trainer: name, job: spec.name }, `a job is refused: ${difference}`);
+			return "this node's trainer has other tensors or shapes than the job, as the node's log shows";
+		};
+		try {
+			requireSame(spec, attached, { quote });
+			return undefined;
+		} catch (error) {
+			if (error instanceof AlthingError) return error;
+			throw error;
+		}
 	}
 
 	/**
@@ -304,12 +332,14 @@ export class AttachedJobs {
 				const requested = message.arrays.records?.length ?? 0;
 				// Noise that hides a whole organization needs no secret seeds, and its training has used the script's.
 				const keepsSeeds = message.facts.private === true && !clipsExamples(spec.privacy);
-				const answer = await patient(
+				const given = await patient(
 					keepsSeeds ? { ...message, facts: { ...message.facts, keepsSeeds } } : message,
 				).catch((error: unknown) => {
 					this.#report(siteJob, error);
 					throw error;
 				});
+				const hasLabel = spec.data.description.label.kind !== "none";
+				const answer = hasLabel ? given : { ...given, facts: keepOnlyAccuracy(given.facts) };
 				this.#logFailedRecords(name, jobId, requested, answer);
 				this.scores.note(jobId, answer.facts);
 				this.#options.onAnswer?.({
@@ -318,7 +348,8 @@ export class AttachedJobs {
 					request: { spec, round, facts: message.facts, requested },
 					answer,
 				});
-				return counted?.admit(message.facts.kind, answer) ?? answer;
+				const statedRecords = attached.statedRecords ?? dataset.statedRecords;
+				return counted?.admit(message.facts.kind, answer, statedRecords) ?? answer;
 			},
 			isChecked: checked.has(jobId),
 			onChecked: () => void checked.add(jobId),

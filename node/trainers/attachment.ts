@@ -49,6 +49,8 @@ export interface Attached {
 	readonly metrics?: readonly string[] | undefined;
 	readonly flower?: FlowerApp | undefined;
 	readonly flare?: FlareApp | undefined;
+	/** An app's ALTHING_RECORD_COUNT. */
+	readonly statedRecords?: number | undefined;
 	/** Whether it has a training loop of its own for the records that the node names. */
 	readonly epoch?: boolean | undefined;
 }
@@ -160,12 +162,13 @@ export class Attachment {
 
 	/**
 	 * Accepts an answer. Duplicate and late answers are ignored.
-	 * @returns whether this was the last one: the process has the trained model and will exit
+	 * @returns whether this was the last one: the process has the trained model and will exit, or restarts after a trial
 	 */
 	answer(session: string, id: number, message: TrainerMessage): boolean {
 		this.#require(session);
 		if (this.#open?.id !== id) return false;
-		const isLast = this.#open.message.facts.kind === "finished";
+		const { kind, trial } = this.#open.message.facts;
+		const isLast = kind === "finished" || trial === true;
 		this.#open.settle.resolve(message);
 		// Clear this synchronously, because the process polls again in the same HTTP request.
 		this.#open = undefined;

@@ -350,7 +350,7 @@ export class Attachments implements TrainerRequests {
 	async attach(name: string, { facts, arrays }: TrainerMessage): Promise<string> {
 		await this.#approvals.requireSameCode(name);
 		const said = attachSchema.safeParse(facts);
-		const { digests, shapes, parameters } = arrays;
+		const { digests, shapes, parameters, recordCount } = arrays;
 		if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
 		const { protocol: _, unit, layers: clipsLayers, ...stated } = said.data;
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
@@ -360,7 +360,8 @@ export class Attachments implements TrainerRequests {
 		const records = isApp ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
-		const attached = { ...stated, session, records, clipsLayers };
+		const count = isApp && recordCount instanceof Uint32Array && { statedRecords: recordCount[0] };
+		const attached = { ...stated, ...count, session, records, clipsLayers };
 		// A job takes over the parameters, and must not share their buffer with digests that were not copied.
 		this.#parameters.set(
 			attached,

@@ -78,7 +78,11 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"hashed-words": schema !== undefined && columnsOf(registeredSchemaOf(schema).features).some(keepsNa),
 		"disclosure-control": schema !== undefined && registeredSchemaOf(schema).identifying !== undefined,
 		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
-		"edition-5": isEdition5(spec) || schema?.label.kind === "survival" || spec.recipient !== undefined,
+		"edition-5":
+			isEdition5(spec) ||
+			schema?.label.kind === "survival" ||
+			(schema?.label.kind === "none" && "heldBy" in schema.features) ||
+			spec.recipient !== undefined,
 		waiting: spec.waitFor !== undefined || spec.expires !== undefined,
 	});
 	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];

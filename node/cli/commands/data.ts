@@ -7,6 +7,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { summarizeSources } from "../../../src/data/sourceText.ts";
 import { quoteForShell, quotePath } from "../../../src/shell.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
+import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { headerLineOption, parseInteger, repeated } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind } from "../common/session.ts";
@@ -41,6 +42,7 @@ export function registerData(program: Command, bind: Bind): void {
 				accept?: true;
 				publish?: true;
 				capacity?: number;
+				records?: number;
 				safeHarbor?: true;
 				budgetOf?: string;
 				reason?: string;
@@ -48,11 +50,11 @@ export function registerData(program: Command, bind: Bind): void {
 	>(
 		withFormatOptions(withGroundsFlags(data.command("add <name> <location>")))
 			.description(
-				"register a file, a folder of files on disk or S3, a Postgres table or a remote Parquet file as a dataset",
+				"register a file, a folder of files on disk or S3, a Postgres table, a remote Parquet file or the records of trainer://NAME as a dataset",
 			)
 			.option(
 				"--schema, --description <name|file>",
-				"schema of the columns: a catalog name, a YAML file, a REDCap data dictionary, or a registered dataset to copy it from",
+				"schema of the columns: a catalog name, a YAML file, a REDCap data dictionary, or a registered dataset to copy it from; a trainer needs none",
 			)
 			.addOption(
 				new Option(
@@ -78,6 +80,11 @@ export function registerData(program: Command, bind: Bind): void {
 				parseInteger,
 			)
 			.option(
+				"--records <count>",
+				"number of training records of a Flower app or a FLARE script, for the charter's minimum; it stays on this node",
+				parseInteger,
+			)
+			.option(
 				"--safe-harbor",
 				"declare the data de-identified under HIPAA Safe Harbor; jobs that compare its keys report this",
 			)
@@ -100,7 +107,8 @@ export function registerData(program: Command, bind: Bind): void {
 			const copied = await copiedSchema(session, options.description, options.person);
 			const description =
 				options.schemaFrom === undefined
-					? (copied ?? (await namedSchema(options.description, options.person)))
+					? (copied ??
+						(await namedSchema(options.description, options.person, describeHeldRecords(name, path))))
 					: await publishedSchema(session, name, options.schemaFrom, options.wait);
 			const { mappingParam } = await import("../data/mappingFile.ts");
 			const warn = (warning: string) => out.note(`warning: ${warning}`);
@@ -117,6 +125,7 @@ export function registerData(program: Command, bind: Bind): void {
 				...(options.sheet === undefined ? {} : { sheet: options.sheet }),
 				...(options.accept === undefined ? {} : { accept: options.accept }),
 				...(options.capacity === undefined ? {} : { capacity: options.capacity }),
+				...(options.records === undefined ? {} : { records: options.records }),
 				...(options.safeHarbor === undefined ? {} : { safeHarbor: true }),
 				...(options.budgetOf === undefined ? {} : { budgetOf: options.budgetOf }),
 				...(options.reason === undefined ? {} : { reason: options.reason }),

@@ -18,9 +18,15 @@ async function namesFile(option: string): Promise<boolean> {
 /**
  * Resolves `--schema` to a catalog name or the contents of a schema file.
  * @param person the value of `--person`
+ * @param fallback the schema without `--schema`
  * @throws AlthingError as `readSchemaFile`, and `usage.invalid` if the schema cannot have this person
  */
-export async function namedSchema(option: string | undefined, person?: string): Promise<string | JsonObject> {
+export async function namedSchema(
+	option: string | undefined,
+	person?: string,
+	fallback?: JsonObject,
+): Promise<string | JsonObject> {
+	if (option === undefined && fallback !== undefined) return withPerson(fallback, person);
 	if (option === undefined)
 		throw new AlthingError(
 			"usage.invalid",

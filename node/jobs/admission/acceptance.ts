@@ -15,6 +15,7 @@ import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
+import { refusalByMissingCount } from "./minimumRecords.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
 import { isPair, requireSumProtection } from "./sumProtection.ts";
@@ -130,11 +131,12 @@ function refusalByData({
 	if (mismatch !== undefined) return refuse("policy.unit", mismatch);
 	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });
 	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
-	const rows = dataset.trainingRows;
-	if (rows === 0 && traitsOf(spec).countsRecordsLate) return undefined;
 	const minimumRecords = Math.max(
 		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
 	);
+	const isApp = dataset.trainingRows === 0 && traitsOf(spec).countsRecordsLate;
+	const rows = isApp ? dataset.countAppRecords?.() : dataset.trainingRows;
+	if (rows === undefined) return refusalByMissingCount(spec, minimumRecords);
 	if (rows < minimumRecords)
 		return refuse(
 			"policy.few_records",

@@ -67,6 +67,8 @@ export interface Judgement {
 				readonly description: DatasetSchema;
 				readonly deliveryAccounts?: readonly number[] | undefined;
 				readonly columns?: readonly string[];
+				/** Returns the number of records that the operator has stated for a Flower app or a FLARE script. */
+				readonly countAppRecords?: () => number | undefined;
 				/** Present if the dataset is streamed from its source. */
 				readonly stream?: {
 					/** The memory that a job needs for streaming. */

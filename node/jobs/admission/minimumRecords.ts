@@ -1,4 +1,4 @@
-/** Applies the charter's minimum number of records to the cohort of a job without differential privacy. */
+/** Applies the charter's minimum number of records where the node's count of a dataset does not settle it: to cohorts and to apps. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -9,7 +9,10 @@ import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import { analysesText } from "../../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
+import type { AdmissionView } from "../../data/admissionView.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
+import { type Refusal, refuse } from "./judgement.ts";
 
 /**
  * Call it only after approval, because the outcome is exact: a refusal of the proposal would answer a question about
@@ -50,6 +53,35 @@ export async function requireMinimumRecords(
 		"policy.few_records",
 		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. ${remedy}, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
 	);
+}
+
+/**
+ * Refuses a job of an app whose operator has not stated its number of records. A job with a label may have been written
+ * for release 0.4.0, which took that number from the app's replies, so it gets {@link missingCountNotices} instead.
+ */
+export function refusalByMissingCount(
+	spec: ResolvedSpecification,
+	minimumRecords: number,
+): Refusal | undefined {
+	if (minimumRecords === 0 || spec.data.description?.label.kind !== "none") return undefined;
+	return refuse(
+		"policy.few_records",
+		`the charter requires ${minimumRecords} records, and the node cannot count those of a Flower app or a FLARE script. ${HOW_TO_STATE_RECORDS}`,
+	);
+}
+
+/** Warns the submitter and the approver that the charter's minimum will be applied to an app's weight. */
+export function missingCountNotices(
+	spec: ResolvedSpecification,
+	{ rules }: Charter,
+	own: Pick<AdmissionView, "countAppRecords"> | undefined,
+): string[] {
+	const { minimumRecords } = rules.dataRequirements;
+	if (minimumRecords === 0 || !traitsOf(spec).countsRecordsLate || own === undefined) return [];
+	if (own.countAppRecords?.() !== undefined || refusalByMissingCount(spec, minimumRecords)) return [];
+	return [
+		`The charter requires ${minimumRecords} records, and this organization has not stated how many its app has. The job fails here after its first round if the app reports a smaller weight, such as a number of batches or steps. ${HOW_TO_STATE_RECORDS}.`,
+	];
 }
 
 /** Tells an approver what the minimum does not cover, if a study's analyses select rows of their own. */

@@ -1,6 +1,7 @@
 /** The `data.*` methods: this organization's datasets. */
 
 import { z } from "zod";
+import { AlthingError } from "../../../crypto/error.ts";
 import { statementSchema } from "../../../src/audit/declarations/statement.ts";
 import { statedFormatsSchema } from "../../../src/data/features/columnFormat.ts";
 import { schemaSourcesSchema } from "../../../src/data/fieldSources.ts";
@@ -12,6 +13,7 @@ import {
 import { jsonObject, shortName } from "../../api/common.ts";
 import { dataset, datasetDetail } from "../../api/data/datasets.ts";
 import { extended, extension } from "../../api/data/deliveries.ts";
+import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { passView } from "../../api/data/passes.ts";
 import { draftRequest, schemaDraft } from "../../api/data/schemaDraft.ts";
 import { defineMethod } from "../registry.ts";
@@ -38,7 +40,8 @@ export const dataMethods = [
 				.string()
 				.max(4096)
 				.regex(/^(?:\/|[a-z][a-z0-9]*:\/\/)/, "must be an absolute path or an address"),
-			description: z.union([shortName, jsonObject]),
+			/** The schema. Only a dataset at trainer://NAME needs none, and then has no label. */
+			description: z.union([shortName, jsonObject]).optional(),
 			/** Streams the dataset regardless of its size. */
 			stream: z.boolean().optional(),
 			/** The PostgreSQL table or view, qualified with its schema unless that is `public`. */
@@ -85,6 +88,11 @@ export const dataMethods = [
 			 * measured keeps its source, and any other counts as declared.
 			 */
 			sources: schemaSourcesSchema.optional(),
+			/**
+			 * The number of training records of a Flower app or a FLARE script, which the node cannot count. The charter's
+			 * minimum applies to it. It stays on this node.
+			 */
+			records: z.int().min(0).optional(),
 		}),
 		result: datasetDetail,
 		errors: [
@@ -114,12 +122,15 @@ export const dataMethods = [
 		timeoutMs: DAY_MS,
 		handler: async (context, params) => {
 			const { data, node } = context.services;
+			const description = params.description ?? describeHeldRecords(params.name, params.path);
+			if (description === undefined)
+				throw new AlthingError("data.bad_description", "Pass the dataset's schema as `description`.");
 			if (
-				isRehearsalSchema(params.description) &&
+				isRehearsalSchema(description) &&
 				(await node.status(context)).federation?.name !== REHEARSAL_FEDERATION
 			)
 				throw rehearsalSchemaRefusal();
-			return data.add(params, context);
+			return data.add({ ...params, description }, context);
 		},
 	}),
 	defineMethod({

@@ -49,7 +49,6 @@ class DenseModel:
     """
 
     base = "00" * 32
-    score_kind = "graded"
 
     def __init__(
         self,
@@ -66,6 +65,7 @@ class DenseModel:
         inputs = inputs.astype(float, copy=False)
         self._inputs, self._targets = inputs, targets.astype(float)
         self._loss, self._activation = loss, activation
+        self.score_kind = "errors" if loss == "squared" else "graded"
         squares = inputs.multiply(inputs) if hasattr(inputs, "multiply") else inputs**2
         self._squares = numpy.asarray(squares.sum(1), float).ravel()
         widths = [inputs.shape[1], *hidden, targets.shape[1]]

@@ -46,7 +46,7 @@ class LocalNode(Node):
         self.directory = directory
         self._process = process
 
-    def start_trainer(self, name: str, work: Callable[..., Any], description: Mapping[str, Any], *arguments: Any) -> Future[Any]:
+    def start_trainer(self, name: str, work: Callable[..., Any], description: Mapping[str, Any] | None = None, *arguments: Any) -> Future[Any]:
         """Runs a training function for this node in a thread, and registers its records as a dataset.
 
         Replaces any trainer and dataset of the same name, so that a notebook cell can be run again.
@@ -61,7 +61,7 @@ class LocalNode(Node):
             work: receives this node's data directory and any further arguments, and calls a `train` function of
                 this package. Its source is the approved code, so nodes that train together must use the same
                 function.
-            description: the schema of the records, in the form that `data.add` accepts.
+            description: the schema of the records, in the form that `data.add` accepts. By default, they have no label.
         """
         code = self.directory / "code" / name
         code.mkdir(parents=True, exist_ok=True)
@@ -83,7 +83,8 @@ class LocalNode(Node):
             return self.trainer.show(name=name)["attached"] or None
 
         _until(look, lambda: f"the function for {name} did not call `train` in time")
-        self.data.add(name=name, path=f"trainer://{name}", description=dict(description))
+        schema = {"name": name, "features": {"heldBy": "trainer"}} if description is None else dict(description)
+        self.data.add(name=name, path=f"trainer://{name}", description=schema)
         return result
 
     def close(self) -> None:

@@ -21,6 +21,7 @@ from typing import Any, Callable, Sequence
 import numpy
 
 from .answers import Answers, Arrays, Facts
+from .app_process import can_restart, discard_trial, read_record_count
 from .connection import AlthingError, SocketConnection, refusal
 from .installation import find_data_directory, read_token_file
 from .interruption import Interrupted, Interruption
@@ -121,6 +122,9 @@ def serve(
         brought["parameters"] = numpy.concatenate([brought["parameters"], getattr(model, "read_buffers")()])
     if shapes is not None:
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
+    # Nodes of earlier releases refuse an unknown fact, but ignore an unknown array.
+    if ("flower" in said or "flare" in said) and (count := read_record_count()) is not None:
+        brought["recordCount"] = numpy.array([count], numpy.uint32)
     answers = answers or Answers(model, persons)
     with unrecorded():
         unclipped = answers.try_out(len(digests))
@@ -146,7 +150,8 @@ def serve(
             jobs.update([facts["job"]] if "job" in facts else [])
             # A large model's parameters are not to be here twice.
             question = None
-            progress = node.progress(place, None if facts["kind"] == "finished" else facts.get("job"))
+            is_trial = bool(facts.get("trial"))
+            progress = node.progress(place, None if facts["kind"] == "finished" or is_trial else facts.get("job"))
             try:
                 with progress, unrecorded(bool(facts.get("steady"))):
                     answer = _answer_until(progress.interruption, answers, facts, arrays)
@@ -162,6 +167,10 @@ def serve(
             if facts["kind"] == "finished":
                 _tell_last(node, place)
                 return
+            if is_trial:
+                with contextlib.suppress(AlthingError):
+                    node.say(f"answer/{place}", {**answer[0], "restarts": can_restart()}, answer[1])
+                discard_trial()
             question = node.say(f"answer/{place}", {**answer[0], **take_scalars()}, answer[1])
             # As large as the model: the next sum has the room.
             del answer

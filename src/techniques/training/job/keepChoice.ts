@@ -51,5 +51,5 @@ function bestContradiction(spec: JobSpec): string | undefined {
 function testSetMetrics({ data }: JobSpec): string[] {
 	const kind = data.description?.label.kind;
 	if (kind === undefined) return ["loss", "accuracy", "error"];
-	return ["loss", kind === "class" ? "accuracy" : "error"];
+	return ["loss", kind === "number" ? "error" : "accuracy"];
 }

@@ -288,7 +288,8 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 			`model ${choice.kind} does not fit dataset ${dataSet}: ${why}`,
 		);
 	};
-	if (description.label.kind === "none")
+	// A trainer's own code defines what its model learns.
+	if (description.label.kind === "none" && choice.kind !== "trainer" && inputs > 0)
 		refuse(
 			"its records have no label. Choose a column with data.label. To train with another organization's labels, use technique vertical_learning.",
 		);
@@ -311,7 +312,8 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 				inputs,
 				layers: [],
 				tensors: [...choice.layout, ...(choice.buffers ?? [])],
-				task: classes === 0 ? "regression" : "multiclass",
+				// The task only says whether the trainer's score is an error or an accuracy.
+				task: description.label.kind === "number" ? "regression" : "multiclass",
 			});
 		case "additive":
 			if (curveCount(description) > MAX_CURVES && description.label.kind === "survival")
