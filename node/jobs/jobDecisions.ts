@@ -105,6 +105,8 @@ export class JobDecisions {
 	readonly #options: JobDecisionsOptions;
 	readonly #parts: DecisionParts;
 	readonly #beingJudged = new WeakMap<JobRuntime, Promise<unknown>>();
+	/** The proposals that are still being written to the journal, which the policy has not seen yet. */
+	readonly #arriving = new WeakSet<JobRuntime>();
 	/** What each job that has passed the checks would take of a standing approval. */
 	readonly #shares = new WeakMap<JobRuntime, Share>();
 	/** By dataset, the last study that a person has decided on. */
@@ -117,8 +119,14 @@ export class JobDecisions {
 		this.#parts = parts;
 	}
 
+	/** Keeps a new proposal out of the inbox until {@link decide} has applied the policy to it. */
+	noteArrival(job: JobRuntime): void {
+		this.#arriving.add(job);
+	}
+
 	/** Applies the policy, which accepts the job, refuses it or requires manual approval. */
 	async decide(job: JobRuntime): Promise<void> {
+		this.#arriving.delete(job);
 		if (job.paused || job.isRecipient || partOf(job.spec) !== undefined) return;
 		const { declined } = this.#parts.notes.of(job.jobId);
 		if (declined !== undefined) return job.hold({ analyses: declined.analyses, isFinal: true });
@@ -313,7 +321,8 @@ export class JobDecisions {
 
 	/** Whether the job is still open and awaits a person's decision. */
 	isLeftToPerson(job: JobRuntime): boolean {
-		const isWithNode = this.#beingJudged.has(job) || this.#early.has(job) || partOf(job.spec) !== undefined;
+		const isWithPolicy = this.#arriving.has(job) || this.#beingJudged.has(job) || this.#early.has(job);
+		const isWithNode = isWithPolicy || partOf(job.spec) !== undefined;
 		const isUnanswered = job.agreement.ownResponse === undefined && job.agreement.isOpen && !job.isRecipient;
 		return isUnanswered && !isWithNode && !this.#isDeclined(job);
 	}

@@ -78,7 +78,7 @@ export class Proposals {
 	/** @throws AlthingError as {@link JobLauncher.open} does, unless a newer build sent a job that this one cannot read */
 	#takeProposed(from: PeerId, proposal: JobProposal): void {
 		try {
-			this.#parts.launcher.open(proposal, []);
+			this.#parts.decisions.noteArrival(this.#parts.launcher.open(proposal, []));
 		} catch (error) {
 			if (!hasCode(error, "job.invalid") || !this.#options.network.versions?.excuses(from)) throw error;
 			this.#parts.unread.note(jobIdOf(proposal), organizationOf(this.#options.charter(), proposal.submitter));

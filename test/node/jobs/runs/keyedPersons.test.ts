@@ -2,6 +2,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { scoreFile } from "../../../../node/cli/models/verticalScores.ts";
 import type { VerticalTreesModel } from "../../../../src/techniques/vertical/trees/model.ts";
@@ -72,6 +73,18 @@ it("lists each patient of a cohort once, by the first row in the file", { tags: 
 			.map((line) => line.slice(2))
 			.sort(),
 	).toEqual(["1028,11", "28,10", "4,2"]);
+});
+
+it("never asks for approval of a job that the policy accepts", { tags: "slow" }, async () => {
+	const { jobs } = nodes.nodes[2]!;
+	let isDone = false;
+	const finished = approved(psi({ at: { [laboratory!]: { where: "id in (3, 4)" } } })).finally(() => {
+		isDone = true;
+	});
+	let waiting = 0;
+	for (; !isDone; await setImmediate()) waiting += jobs.waitingForPerson().length;
+	await finished;
+	expect(waiting).toBe(0);
 });
 
 it("encodes a published list again for another cohort", { tags: "slow" }, async () => {
