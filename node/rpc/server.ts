@@ -18,7 +18,8 @@ import type { AuditLog } from "../api/compliance/auditLog.ts";
 import { checkSocketPath } from "../api/paths.ts";
 import type { Services } from "../api/services.ts";
 import { type DashboardSettings, dashboardSettings } from "../config/dashboard.ts";
-import { whyNotListening } from "../network/listenFailure.ts";
+import { listen } from "../network/listen.ts";
+import { followRenewals, readTls, type TlsFiles } from "../network/tlsFiles.ts";
 import { Connector } from "../outbound/connector.ts";
 import { type Log, RpcApp } from "./app.ts";
 import type { CallEntries } from "./auditEntries.ts";
@@ -27,8 +28,9 @@ import { DashboardOnDemand, LOOPBACK_HOST } from "./dashboard/onDemand.ts";
 import type { EventHub } from "./events.ts";
 import type { ListenerBindings } from "./http/access.ts";
 import { defaultLimits, type RpcLimits } from "./limits.ts";
-import { followRenewals, readTls, type TlsFiles } from "./tlsFiles.ts";
 import type { TokenStore } from "./tokens.ts";
+
+const SUBJECT = "the admin RPC";
 
 export interface HttpListener {
 	readonly host: string;
@@ -112,7 +114,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		// HTTP clients send `localhost` as the host of a Unix socket.
 		const server = createServer(serverOptions, listenerOf({ hosts: new Set(["localhost"]) }));
 		server.maxConnections = limits.connections;
-		await listen(server, { path: socketPath });
+		await listen(server, { path: socketPath }, SUBJECT);
 		listening.push(server);
 		// The directory's mode protects the socket until this call.
 		await chmod(socketPath, 0o600);
@@ -121,7 +123,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 	async function secureServer(files: TlsFiles, handler: RequestListener): Promise<Server> {
 		const served = await readTls(files);
 		const server = (await import("node:https")).createServer({ ...serverOptions, ...served }, handler);
-		followRenewals(server, { files, served, log, signal: stopping.signal });
+		followRenewals(server, { subject: SUBJECT, files, served, log, signal: stopping.signal });
 		return server;
 	}
 
@@ -134,7 +136,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 				: await secureServer(listener.tls, handler);
 		server.maxConnections = limits.connections;
 		const host = listener.host === "localhost" ? "127.0.0.1" : listener.host;
-		await listen(server, { host, port: listener.port });
+		await listen(server, { host, port: listener.port }, SUBJECT);
 		listening.push(server);
 		const address = server.address();
 		const port = typeof address === "object" && address !== null ? address.port : listener.port;
@@ -147,7 +149,7 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 		const hosts = { has: (host: string) => LOOPBACK_HOST.test(host) };
 		const server = createServer(serverOptions, listenerOf({ hosts, sessionsOnly: true }));
 		server.maxConnections = limits.connections;
-		await listen(server, { host: "127.0.0.1", port });
+		await listen(server, { host: "127.0.0.1", port }, SUBJECT);
 		listening.push(server);
 		const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 		log.info({ url: origin }, "dashboard listening");
@@ -192,32 +194,6 @@ export function createRpcServer(options: RpcServerOptions): RpcServer {
 
 function isLoopback(host: string): boolean {
 	return host === "localhost" || host === "::1" || (isIPv4(host) && host.startsWith("127."));
-}
-
-function listen(server: Server, where: { path: string } | { host: string; port: number }): Promise<void> {
-	return new Promise((resolve, reject) => {
-		server.once("error", (cause: NodeJS.ErrnoException) => {
-			const name = "path" in where ? where.path : `${where.host}:${where.port}`;
-			if (cause.code !== "EADDRINUSE") {
-				const reason = whyNotListening(cause.code) ?? cause.message;
-				const message = `The admin RPC cannot listen on ${name}: ${reason}.`;
-				reject(new AlthingError("rpc.cannot_listen", message, { ...where }, { cause }));
-				return;
-			}
-			reject(
-				new AlthingError(
-					"rpc.port_taken",
-					`Another program is listening on ${name}. Configure a different address.`,
-					{ ...where },
-					{ cause },
-				),
-			);
-		});
-		server.listen(where, () => {
-			server.removeAllListeners("error");
-			resolve();
-		});
-	});
 }
 
 /**

@@ -1,14 +1,22 @@
-/** The certificate of the admin RPC over HTTPS, which is served anew when its files are renewed. */
+/** The certificate of an HTTPS listener, which is served anew when its files are renewed. */
 import { readFile } from "node:fs/promises";
 import type { SecureContextOptions } from "node:tls";
 import { AlthingError } from "../../crypto/error.ts";
-import type { Log } from "./app.ts";
 
 const RECHECK_MS = 10_000;
 
 export interface TlsFiles {
 	readonly certificate: string;
 	readonly key: string;
+}
+
+interface Renewal {
+	/** Names the listener in the log, such as "the admin RPC". */
+	readonly subject: string;
+	readonly files: TlsFiles;
+	readonly served: Tls;
+	readonly log: Readonly<Record<"info" | "warn", (facts: object, message: string) => void>>;
+	readonly signal: AbortSignal;
 }
 
 type Tls = { readonly cert: Buffer; readonly key: Buffer; readonly minVersion: "TLSv1.3" };
@@ -33,7 +41,7 @@ export async function readTls(files: TlsFiles): Promise<Tls> {
  */
 export function followRenewals(
 	server: { setSecureContext(options: SecureContextOptions): void },
-	{ files, served, log, signal }: { files: TlsFiles; served: Tls; log: Log; signal: AbortSignal },
+	{ subject, files, served, log, signal }: Renewal,
 ): void {
 	let current = served;
 	let isFailing = false;
@@ -43,13 +51,13 @@ export function followRenewals(
 		if (!read.cert.equals(current.cert) || !read.key.equals(current.key)) {
 			server.setSecureContext(read);
 			current = read;
-			log.info({}, "the admin RPC is serving a renewed certificate");
+			log.info({}, `${subject} is serving a renewed certificate`);
 		}
 		isFailing = false;
 	}
 
 	function noteFailure(err: unknown): void {
-		if (!isFailing) log.warn({ err }, "the admin RPC's certificate files are unusable");
+		if (!isFailing) log.warn({ err }, `${subject}'s certificate files are unusable`);
 		isFailing = true;
 	}
 
