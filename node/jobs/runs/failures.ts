@@ -1,6 +1,6 @@
 /** Classifies a job's errors: which end it, and which it waits out. None of them stops the node. */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { NO_ANSWER } from "../../../src/techniques/training/local/attachedTrainer.ts";
+import { NO_ANSWER, TRAINER_LEFT } from "../../../src/techniques/training/local/attachedTrainer.ts";
 import { DISK_FULL } from "../../api/diskFull.ts";
 
 const INTERNAL_ERROR = "job.internal_error";
@@ -45,6 +45,7 @@ export function endsJobForAll(code: string): boolean {
 /** The trainer is gone, or came back with other code, records or weights. */
 const UNTIL_RESTARTED = [
 	NO_ANSWER,
+	TRAINER_LEFT,
 	"trainer.away",
 	"trainer.cannot_start",
 	"trainer.changed",

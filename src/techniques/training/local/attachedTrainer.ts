@@ -10,6 +10,9 @@
  *   that is calibrated to one record does not hide.
  * - Organization: zeros replace the answer. They are within the sensitivity, so the failure stays hidden.
  * - None: the node skips the round. Zeros would pass for its part of an exact result.
+ *
+ * A process on another machine that disappears has not failed, because schedulers preempt it at any time. The node then
+ * has no contribution, whatever the unit, and other participants see that.
  */
 
 import { releaseBuffer } from "../../../../crypto/encoding/releaseMemory.ts";
@@ -61,11 +64,13 @@ export interface OwnLoop {
 	): Promise<NamedEvaluation>;
 }
 
+/** The error code for a process on another machine that has disappeared during a round. */
+export const TRAINER_LEFT = "trainer.left";
 /**
- * Errors that reveal nothing about records: the job has moved on, or the code cannot guarantee privacy on any
- * data.
+ * Errors that are taken to reveal nothing about records: the job has moved on, the process was preempted, or the code
+ * cannot guarantee privacy on any data.
  */
-const SHOWN = new Set(["trainer.late", "trainer.not_clipped"]);
+const SHOWN = new Set(["trainer.late", TRAINER_LEFT, "trainer.not_clipped"]);
 /** The single error code for every failure of the process that makes the node skip the round. */
 export const NO_ANSWER = "trainer.no_answer";
 /** Relative tolerance for rounding in a sum of metrics that are all at their bound. */
