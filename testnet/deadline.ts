@@ -1,4 +1,5 @@
 /** Waiting with deadlines, so that the testnet never hangs. */
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../crypto/error.ts";
 
@@ -53,6 +54,15 @@ export async function within<T>(promise: Promise<T>, { what, timeoutMs, signal }
 	} finally {
 		ended.abort();
 	}
+}
+
+/**
+ * Awaits a promise without a deadline, for work whose duration the user's code decides.
+ * @throws the signal's reason
+ */
+export async function untilAborted(promise: Promise<unknown>, signal: AbortSignal): Promise<void> {
+	if (!signal.aborted) await Promise.race([promise, once(signal, "abort")]);
+	signal.throwIfAborted();
 }
 
 function late(what: string, timeoutMs: number, hint: string): AlthingError {

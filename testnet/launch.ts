@@ -22,7 +22,7 @@ import { attackingModule } from "./attacks/attackingModule.ts";
 import { attackOf } from "./attacks/nodeAttacks.ts";
 import { Daemon } from "./daemon.ts";
 import { type DataSlices, type RecordFile, recordFiles, sliceDataset } from "./dataSlices.ts";
-import { until } from "./deadline.ts";
+import { until, untilAborted } from "./deadline.ts";
 import { coordinatorOf, EventFeed, endOf, inputPhaseOf } from "./eventFeed.ts";
 import { approveFlaggedStudies } from "./flaggedStudies.ts";
 import { foundFederation, linkedUp } from "./founding.ts";
@@ -50,6 +50,7 @@ import { OwnTrainer } from "./trainer/ownTrainer.ts";
 const EXIT = { held: 0, failed: 1, usage: 2, interrupted: 130 } as const;
 const FREE_PORT = "/ip4/127.0.0.1/tcp/0";
 const COMPLETION_TIMEOUT_MS = 60_000;
+const DAY_MS = 86_400_000;
 
 /**
  * Runs the testnet.
@@ -217,9 +218,9 @@ class Testnet {
 	async #runTrainer(trainer: OwnTrainer): Promise<boolean> {
 		this.#trainer = trainer;
 		await this.#startNodes(trainer.job, trainer.records);
-		const spec = await trainer.attach(this.#daemons, this.#reporter, this.#stopping);
+		const written = await trainer.attach(this.#daemons, this.#reporter, this.#stopping);
 		const feed = await this.#federate(trainer.job);
-		return await this.#train(trainer.job, spec, feed);
+		return await this.#train(trainer.job, written, feed);
 	}
 
 	/** Stops every process that this testnet started, and removes its files unless they should be kept. */
@@ -342,19 +343,24 @@ class Testnet {
 		);
 	}
 
-	/** @param slices the partition of a bundled dataset, used to test the model */
-	async #train(
-		founded: TestnetJob,
-		spec: TrainingJob,
-		feed: EventFeed,
-		slices?: DataSlices,
-	): Promise<boolean> {
+	/**
+	 * @param written a complete job, or that of an app, which the node completes
+	 * @param slices the partition of a bundled dataset, used to test the model
+	 */
+	async #train(founded: TestnetJob, written: object, feed: EventFeed, slices?: DataSlices): Promise<boolean> {
 		const reporter = this.#reporter;
 		const daemons = this.#daemons;
-		const plannedRounds = spec.training.rounds;
-		const progress = new Progress(daemons, plannedRounds, reporter);
+		const app = this.#trainer?.app;
 		const [submitter] = daemons as [Daemon];
-		const { id: job } = await submitter.client.call("job.submit", { spec: { ...spec } });
+		const { id: job, cannotRun } = await submitter.client.call("job.submit", { spec: { ...written } });
+		if (cannotRun !== undefined) throw new AlthingError(cannotRun.code, cannotRun.message);
+		const spec = (app ? (await submitter.client.call("job.show", { job })).spec : written) as TrainingJob;
+		const plannedRounds = spec.training.rounds;
+		const progress = new Progress(daemons, plannedRounds, reporter, app !== undefined);
+		// A project's round takes as long as it takes.
+		const timed = app
+			? { ...spec, aggregation: { ...spec.aggregation, contributionTimeoutMs: DAY_MS } }
+			: spec;
 		reporter.say(
 			"job.submitted",
 			`${submitter.name} submitted job ${spec.name} (${job.slice(0, 12)}): ${plannedRounds} rounds${
@@ -364,11 +370,10 @@ class Testnet {
 			}`,
 			{ organization: submitter.name, job, name: spec.name, rounds: plannedRounds },
 		);
-		await this.#trainer?.approve(daemons, job, this.#signal);
 		let latest: ReturnType<typeof coordinatorOf>;
 		let secondsToFirstRound: number | undefined;
 		const inputPhases = new Set<{ from: number; resolve: (round: number) => void }>();
-		const rounds = new Rounds(feed, job, spec, this.#signal, (_, report) => {
+		const rounds = new Rounds(feed, job, timed, this.#signal, (_, report) => {
 			if (secondsToFirstRound === undefined) {
 				secondsToFirstRound = performance.now() / 1000;
 				reporter.say(
@@ -378,10 +383,13 @@ class Testnet {
 					"faint",
 				);
 			}
+			if (report.round >= plannedRounds) this.#trainer?.expectEnd();
 			progress.report(report.round, rounds.reports(report.round));
 		});
+		const ended = Promise.withResolvers<void>();
 		feed.listen((daemon, event) => {
 			if (event.job !== job) return;
+			if (event.type === "job.state" && event.data.state === "completed") ended.resolve();
 			const end = endOf(event);
 			// The job may legitimately fail on an attacker's node.
 			if (end !== undefined && this.#options.attack === undefined)
@@ -399,6 +407,7 @@ class Testnet {
 			}
 			progress.event(daemon, event);
 		});
+		await this.#trainer?.approve(daemons, job, this.#signal);
 		const stage: Stage = {
 			daemons,
 			rounds,
@@ -415,14 +424,15 @@ class Testnet {
 			signal: this.#signal,
 		};
 		const incidents = await this.#play(stage, founded);
-		await rounds.reached(plannedRounds);
+		// An app's job may stop early, and its last evaluation may take as long as a round.
+		await (app ? untilAborted(ended.promise, this.#signal) : rounds.reached(plannedRounds));
 		await this.#untilCompleted(job, plannedRounds);
 		progress.flush();
 		const outcome = await concluded({
 			daemons,
 			job,
 			dataset: spec.data.set,
-			plannedRounds,
+			plannedRounds: app ? (await submitter.client.call("job.show", { job })).round : plannedRounds,
 			rounds,
 			slices,
 			secondsToFirstRound: secondsToFirstRound ?? 0,
@@ -431,13 +441,15 @@ class Testnet {
 			isPersonal: !isTreeJob(spec) && spec.personalization !== undefined,
 			trees: isTreeJob(spec) ? spec : undefined,
 		});
-		await this.#trainer?.conclude(daemons, reporter, this.#signal);
-		saySummary(outcome, performance.now() / 1000, reporter);
+		await this.#trainer?.conclude(daemons, job, reporter, this.#signal);
+		saySummary(outcome, performance.now() / 1000, reporter, app !== undefined);
+		await app?.sayNextSteps(daemons, outcome.parameters, reporter);
 		return outcome.problems.length === 0;
 	}
 
-	#play(stage: Stage, { traits }: TestnetJob): Promise<Incidents> {
+	async #play(stage: Stage, { traits }: TestnetJob): Promise<Incidents> {
 		const { drop } = this.#options;
+		if (this.#trainer?.app && drop === undefined) return { killed: [], returned: [], takeovers: [] };
 		if (traits.sums === "none") return leaderlessScenario(stage);
 		return drop === undefined ? scriptedScenario(stage) : dropScenario(stage, drop);
 	}

@@ -10,6 +10,7 @@ import { MAX_ROWS_ABOVE } from "../node/data/files/header.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { normalText } from "../src/data/features/text.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
+import { APP_FLAGS, APP_USAGE, type AppOptions, readAppOptions } from "./trainer/appOptions.ts";
 
 export const MIN_NODES = 2;
 export const MAX_NODES = 20;
@@ -55,6 +56,8 @@ export interface TrainerOptions {
 	/** The column used for the non-IID split. */
 	readonly label: string | undefined;
 	readonly job: string | undefined;
+	/** Present for a Flower or FLARE project. */
+	readonly app?: AppOptions;
 }
 
 export interface TestnetOptions {
@@ -94,6 +97,8 @@ With your own data, it compares the federated model with each site alone and wit
 
   althing testnet --data patients.csv --label outcome --site-column hospital
 
+It also runs an unchanged project: althing testnet --flower FOLDER, or --flare FOLDER.
+
   --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: ${DEFAULT_NODES}); a job may allow fewer sizes
   --rounds N         training rounds (default: from the job file)
   --data NAME        ${[...catalog.keys()].join(", ")}
@@ -117,6 +122,8 @@ With your own data, it compares the federated model with each site alone and wit
   --json             print one JSON object per line: events, then the summary
   --directory PATH   parent of the nodes' directories (default: a new temporary directory)
   --help             show this help
+
+${APP_USAGE}
 
 Your own data, without --trainer. No node is killed, and the copies are removed at the end,
 unless you pass both --keep and --directory:
@@ -145,16 +152,19 @@ Exit codes: 0 all checks passed, 1 failure, 2 usage error, 130 interrupted.`;
 /** @throws AlthingError `usage.invalid` naming the option and what it allows */
 export function parseOptions(args: readonly string[]): TestnetOptions {
 	const { values, positionals: command } = readArguments(args);
-	const { trainer } = values;
 	const given = values.data?.at(-1);
 	const data = given ?? DEFAULT_DATA;
 	const nodes = number("--nodes", values.nodes, { least: MIN_NODES, most: MAX_NODES, whole: true });
+	const project = readAppOptions(values, command, nodes);
+	const trainer = project?.path ?? values.trainer;
 	const own = trainer === undefined && !catalog.has(data) ? ownData(values, command, nodes) : undefined;
-	const misplaced = own ? undefined : Object.keys(OWN_DATA_FLAGS).find((flag) => flag in values);
-	if (misplaced !== undefined) throw invalid(`--${misplaced} requires --data FILE, without --trainer`);
+	const isMisplaced = (flag: string) => flag in values && !(flag === "out" && project !== undefined);
+	const misplaced = own ? undefined : Object.keys(OWN_DATA_FLAGS).find(isMisplaced);
+	if (misplaced !== undefined)
+		throw invalid(`--${misplaced} requires --data FILE, without --trainer, --flower or --flare`);
 	if (trainer === undefined && own === undefined) requireShipped(values, command);
 	if (trainer !== undefined && (values.attack ?? values.attackers) !== undefined)
-		throw invalid("--attack works only with built-in models, so it cannot be combined with --trainer");
+		throw invalid("--attack works only with built-in models, so it cannot be combined with your own code");
 	const rounds = number("--rounds", values.rounds, { least: 1, most: 10_000, whole: true });
 	const epsilon = number("--epsilon", values.epsilon, { least: 0.01, most: 100, whole: false });
 	const attackers = number("--attackers", values.attackers, { least: 1, most: MAX_NODES, whole: true });
@@ -174,7 +184,9 @@ export function parseOptions(args: readonly string[]): TestnetOptions {
 		job: values.job ?? jobOf(data),
 		...(trainer === undefined
 			? {}
-			: { trainer: { path: trainer, command, data: given, label: values.label, job: values.job } }),
+			: {
+					trainer: { path: trainer, command, data: given, label: values.label, job: values.job, ...project },
+				}),
 		...(own && { own }),
 		...(rounds === undefined ? {} : { rounds }),
 		...(epsilon === undefined ? {} : { epsilon }),
@@ -289,6 +301,7 @@ const FLAGS = {
 	help: { type: "boolean" },
 	"stop-with-input": { type: "boolean" },
 	...OWN_DATA_FLAGS,
+	...APP_FLAGS,
 } as const;
 
 /** Replaces `--dataset` and `--output` by the spellings in {@link FLAGS}. What follows `--` is a trainer's command. */

@@ -1,6 +1,7 @@
 /** Creates each simulated organization's data directory, policy and records. */
 import { randomBytes } from "node:crypto";
 import { mkdir, writeFile } from "node:fs/promises";
+import { totalmem } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
 import { AlthingError } from "../crypto/error.ts";
@@ -19,6 +20,8 @@ const SPARE_EPSILON = 1.25;
 const SPARE_EPSILON_CORRELATED = 2.5;
 const MIN_EPSILON = 10;
 const DELTA = 1e-5;
+/** Only this machine limits the model of a Flower or FLARE project. */
+const APP_LIMITS = { maximumParameters: 2 ** 28, maximumMemoryMiB: Math.ceil(totalmem() / 2 ** 20) };
 const REHEARSED_JOBS = 100_000;
 /**
  * These passphrases are 128 random bits and need no key stretching. A changed passphrase gets the usual cost.
@@ -124,6 +127,7 @@ export async function writeConfiguration(
 			maximumDelta: budgets.delta,
 			techniques: techniqueNames,
 			...(job === undefined ? { exactResultsPerYear: REHEARSED_JOBS } : { dataSets: [job.spec.data.set] }),
+			...(job?.traits.countsRecordsLate && APP_LIMITS),
 			autoApproveJobs: true,
 			autoApproveMembers: true,
 		},

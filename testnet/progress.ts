@@ -5,7 +5,7 @@
 
 import type { NodeEvent } from "../node/api/call.ts";
 import { bytesText, printable } from "../node/cli/common/text.ts";
-import { accuracyText, lossText } from "../src/techniques/training/evaluation/metricText.ts";
+import { accuracyText, lossText, namedText } from "../src/techniques/training/evaluation/metricText.ts";
 import { Smoother } from "../src/techniques/training/evaluation/smoothing.ts";
 import type { Daemon } from "./daemon.ts";
 import type { RoundReport } from "./eventFeed.ts";
@@ -47,7 +47,11 @@ const COLUMNS = [
 	["seconds", 7],
 ] as const;
 
+/** The columns that stay empty for a Flower or FLARE project, which reports its own metrics. */
+const NOT_FOR_APPS = new Set<string>(["coordinator", "cohort", "loss", "accuracy", "epsilon"]);
+
 export class Progress {
+	readonly #isApp: boolean;
 	readonly #daemons: readonly Daemon[];
 	readonly #reporter: Reporter;
 	readonly #plannedRounds: number;
@@ -57,7 +61,8 @@ export class Progress {
 	/** The messages already printed. Most events are reported by every node. */
 	readonly #told = new Set<string>();
 
-	constructor(daemons: readonly Daemon[], plannedRounds: number, reporter: Reporter) {
+	constructor(daemons: readonly Daemon[], plannedRounds: number, reporter: Reporter, isApp = false) {
+		this.#isApp = isApp;
 		this.#daemons = daemons;
 		this.#plannedRounds = plannedRounds;
 		this.#reporter = reporter;
@@ -107,6 +112,7 @@ export class Progress {
 		const leftOut = (first.leftOut ?? []).map(name);
 		const excluded = (first.excluded ?? []).map(name);
 		const remarks = [
+			...[namedText(first) ?? []].flat(),
 			...(shown.smoothedPoints === undefined ? [] : [`mean of ${shown.smoothedPoints} evaluations`]),
 			...(missing.length === 0 ? [] : [`without ${missing.join(", ")}`]),
 			...(leftOut.length === 0 ? [] : [`rule leaves out ${leftOut.join(", ")}`]),
@@ -124,6 +130,7 @@ export class Progress {
 			...(excluded.length === 0 ? {} : { excluded }),
 			loss,
 			accuracy: first.accuracy,
+			namedMetrics: first.namedMetrics,
 			tooNoisy: first.tooNoisy,
 			accuracyInterval: first.accuracyInterval,
 			epsilonSpent: epsilon,
@@ -136,9 +143,8 @@ export class Progress {
 
 	#aligned(cells: readonly string[]): string {
 		const roundWidth = `${this.#plannedRounds}/${this.#plannedRounds}  `.length;
-		return COLUMNS.map(([, width], i) => cells[i]?.padEnd(Math.max(width, i === 0 ? roundWidth : 0))).join(
-			"",
-		);
+		const padded = COLUMNS.map(([, width], i) => cells[i]?.padEnd(Math.max(width, i === 0 ? roundWidth : 0)));
+		return padded.filter((_, i) => !(this.#isApp && NOT_FOR_APPS.has(COLUMNS[i]![0]))).join("");
 	}
 
 	/** Prints a notable event once, however many nodes report it. */

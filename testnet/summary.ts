@@ -258,6 +258,32 @@ function ownQuality({ accuracy = 0, accuracyInterval, loss }: Outcome["privateMo
 	return accuracy === 0 ? `loss          ${lost}` : `accuracy      ${percent(accuracy)}, loss ${lost}`;
 }
 
+function reportedLines(reported: Outcome["privateModel"], isPrivate: boolean): string[] {
+	const named = namedText(reported);
+	const lines = [
+		...((reported.loss ?? reported.accuracy) === undefined ? [] : [`  ${ownQuality(reported)}`]),
+		...(named === undefined ? [] : [`  metrics       ${named}`]),
+	];
+	if (lines.length === 0) return ["  metrics       none were reported for the final model"];
+	return [
+		...lines,
+		`                (on the organizations' test sets${isPrivate ? ", measured with noise" : ""})`,
+	];
+}
+
+function budgetLines(budgets: Outcome["budgets"]): string[] {
+	const isExact = budgets.some(({ exactResults }) => exactResults > 0);
+	const left = budgets.map(
+		({ organization, epsilonLeft, epsilon }) =>
+			`${organization} ${epsilonLeft.toFixed(2)} of ${epsilon.toFixed(2)}`,
+	);
+	return [
+		`  budget left   ${left.join("\n                ")}`,
+		`                (epsilon, at delta ${budgets[0]?.delta})`,
+		...(isExact ? [`                (not counted: this job's results are ${EXACT_TEXT})`] : []),
+	];
+}
+
 /** With a rare class, two models of the same accuracy can be far apart. */
 function skillLines(federated: Outcome["privateModel"], pooled: Quality): string[] {
 	if (federated.auc === undefined || pooled.auc === undefined) return [];
@@ -266,7 +292,7 @@ function skillLines(federated: Outcome["privateModel"], pooled: Quality): string
 }
 
 /** Prints the outcome as a short text, or as the final JSON object. */
-export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter): void {
+export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter, isApp = false): void {
 	const { problems, models, privateModel, pooledModel, budgets, perRound } = outcome;
 	const { ownModels } = outcome;
 	const isPrivate = budgets.some(({ epsilonSpent }) => epsilonSpent > 0);
@@ -282,26 +308,13 @@ export function saySummary(outcome: Outcome, seconds: number, reporter: Reporter
 					`  accuracies    ${ownModels.accuracies.map(percent).join(", ")}`,
 				]),
 		...(pooledModel === undefined
-			? [
-					`  ${ownQuality(privateModel)}`,
-					...(privateModel.namedMetrics ? [`  metrics       ${namedText(privateModel)}`] : []),
-					`                (on the organizations' test sets${isPrivate ? ", measured with noise" : ""})`,
-				]
+			? reportedLines(privateModel, isPrivate)
 			: [
 					...skillLines(privateModel, pooledModel),
 					`  accuracy      ${percent(privateModel.accuracy ?? 0)} federated ${isPrivate ? "with" : "without"} differential privacy; ${percent(pooledModel.accuracy)} on the pooled records without privacy`,
 					"                (on a test set that no organization had)",
 				]),
-		"  budget left   " +
-			budgets
-				.map(({ organization, epsilonLeft, epsilon }) => {
-					return `${organization} ${epsilonLeft.toFixed(2)} of ${epsilon.toFixed(2)}`;
-				})
-				.join("\n                "),
-		`                (epsilon, at delta ${budgets[0]?.delta})`,
-		...(budgets.some(({ exactResults }) => exactResults > 0)
-			? [`                (not counted: this job's results are ${EXACT_TEXT})`]
-			: []),
+		...(isApp ? [`  privacy       secure aggregation; the results are ${EXACT_TEXT}`] : budgetLines(budgets)),
 		`  first round   ${outcome.secondsToFirstRound.toFixed(1)} s after the start`,
 		`  each round    ${perRound.seconds.toFixed(2)} s; a participant sends ${bytesText(perRound.bytesSent)} and receives ${bytesText(perRound.bytesReceived)}`,
 		`                (the raw parameters would be ${bytesText(perRound.naiveBytes)})`,

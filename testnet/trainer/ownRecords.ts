@@ -17,8 +17,8 @@ import { dealtByLabel, type RecordFile, valueCounts } from "../dataSlices.ts";
 
 type Label = DatasetSchema["label"];
 
-/** A placeholder label for records without classes, such as texts for a language model. */
-const UNLABELLED: Label = { kind: "number", column: "none", bounds: [0, 1] };
+/** For records without classes, such as texts for a language model. */
+const UNLABELLED: Label = { kind: "none" };
 
 export interface OwnRecords {
 	readonly label: Label;

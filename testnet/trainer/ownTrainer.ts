@@ -1,32 +1,50 @@
-/** `testnet --trainer`: trains the user's own model by running a script next to each organization's node. */
+/** `testnet --trainer`, `--flower` and `--flare`: trains the user's own model by running a process next to each node. */
 import { join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
 import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { Daemon } from "../daemon.ts";
 import { type RecordFile, recordFiles, sliceDataset } from "../dataSlices.ts";
 import { until } from "../deadline.ts";
 import { DEFAULT_DATA, type TestnetOptions, type TrainerOptions } from "../options.ts";
 import type { Reporter } from "../reporter.ts";
+import type { AppOptions } from "./appOptions.ts";
+import { buildAppCommand, nameSite, readAppProject } from "./appProject.ts";
+import { OwnApp } from "./ownApp.ts";
 import { dealOwnRecords, type OwnRecords } from "./ownRecords.ts";
 import { Script } from "./script.ts";
 import { readTrainerFolder, type TrainerFolder } from "./trainerFolder.ts";
-import { type TrainerJob, trainerJob } from "./trainerJob.ts";
+import { appJob, type TrainerJob, trainerJob } from "./trainerJob.ts";
 
 /** The subfolder of each organization that holds its records and in which its script runs. */
 const WORK_FOLDER = "work";
 const APPROVAL_TIMEOUT_MS = 60_000;
+/** Stands for the records of an app that loads its own. */
+const OWN_LOADING: RecordFile = {
+	name: "",
+	rows: 0,
+	summary: "loads its own records",
+	write: async () => {},
+};
 
 export class OwnTrainer {
-	readonly #folder: TrainerFolder;
+	readonly #folder: Pick<TrainerFolder, "name" | "path" | "command">;
+	/** Present for a Flower or FLARE project. */
+	readonly app: OwnApp | undefined;
 	readonly job: TrainerJob;
 	/** One file per organization. */
 	readonly records: readonly RecordFile[];
 	#scripts: readonly Script[] = [];
+	#following: Promise<void> | undefined;
 
-	private constructor(folder: TrainerFolder, job: TrainerJob, records: readonly RecordFile[]) {
+	private constructor(
+		folder: Pick<TrainerFolder, "name" | "path" | "command">,
+		job: TrainerJob,
+		records: readonly RecordFile[],
+		app?: OwnApp,
+	) {
+		this.app = app;
 		this.#folder = folder;
 		this.job = job;
 		this.records = records;
@@ -34,6 +52,7 @@ export class OwnTrainer {
 
 	/** @throws AlthingError `usage.invalid`, `data.*`, `job.invalid` before anything is started */
 	static async open(wanted: TrainerOptions, options: TestnetOptions): Promise<OwnTrainer> {
+		if (wanted.app !== undefined) return await OwnTrainer.#openApp(wanted, wanted.app, options);
 		const folder = await readTrainerFolder(wanted.path, wanted.command);
 		const { label, files } = await dealt(folder, wanted, options.nodes);
 		const job = await trainerJob({
@@ -47,17 +66,47 @@ export class OwnTrainer {
 		return new OwnTrainer(folder, job, records);
 	}
 
+	static async #openApp(
+		wanted: TrainerOptions,
+		app: AppOptions,
+		options: TestnetOptions,
+	): Promise<OwnTrainer> {
+		const project = await readAppProject(wanted.path, app);
+		const { name, folder: path, nodes } = project;
+		const job = await appJob({ trainer: name, file: wanted.job, options });
+		const files =
+			wanted.data === undefined
+				? Array.from({ length: nodes }, () => OWN_LOADING)
+				: (await dealt({ path }, wanted, nodes)).files;
+		const records = files.map((file, index) => ({
+			...file,
+			name: join(WORK_FOLDER, file.name),
+			organization: nameSite(project, index),
+		}));
+		// The nodes' own folders may lie within the project.
+		const skipped = [join(path, files[0]!.name), resolve(options.directory ?? path)];
+		const folder = { name, path, command: buildAppCommand(project, 0) };
+		return new OwnTrainer(folder, job, records, new OwnApp(project, app.out, skipped));
+	}
+
 	/**
 	 * Adds the trainer to every node, starts its script, and registers its records.
-	 * @returns the job with its model, ready to submit
+	 * @returns the job, ready to submit
 	 * @throws AlthingError `testnet.*` if the scripts have different models or read more than their own records
 	 */
-	async attach(daemons: readonly Daemon[], reporter: Reporter, stopping: AbortController): Promise<JobSpec> {
+	async attach(daemons: readonly Daemon[], reporter: Reporter, stopping: AbortController): Promise<object> {
 		const { name, path, command } = this.#folder;
 		const { signal } = stopping;
+		const { app } = this;
+		await app?.prepare(
+			daemons.map(({ organization }) => join(organization.home, WORK_FOLDER)),
+			reporter,
+		);
 		reporter.say(
 			"trainer.starting",
-			`Starting ${command.join(" ")} at each organization, as trainer ${name}`,
+			app === undefined
+				? `Starting ${command.join(" ")} at each organization, as trainer ${name}`
+				: `Starting ${path} with ${command[0]} at each node. The output of ${daemons[0]!.name} follows a |`,
 			{
 				name,
 				command,
@@ -65,23 +114,28 @@ export class OwnTrainer {
 		);
 		const onFailure = (error: AlthingError) => stopping.abort(error);
 		this.#scripts = daemons.map(({ organization }, index) => {
-			const records = join(organization.home, this.records[index]!.name);
 			const folder = join(organization.home, WORK_FOLDER);
-			return new Script(
-				{ organization, command: [...command, ...this.job.options], folder, records },
-				onFailure,
-			);
+			const records = organization.dataFile === folder ? undefined : organization.dataFile;
+			const own = app === undefined ? [...command, ...this.job.options] : buildAppCommand(app.project, index);
+			return new Script({ organization, command: own, folder, records, isApp: app !== undefined }, onFailure);
 		});
 		const views = await Promise.all(
-			daemons.map(async ({ client }, index) => {
-				await client.call("trainer.add", { name, folder: path });
+			daemons.map(async ({ client, organization }, index) => {
+				const folder = (await app?.writeStandIn(organization.home)) ?? path;
+				await client.call("trainer.add", { name, folder });
 				const script = this.#scripts[index]!;
+				signal.throwIfAborted();
 				script.start(daemons.length);
+				if (app !== undefined && index === 0)
+					this.#following = script.follow((line) => {
+						// A failure's message repeats the end of the output.
+						if (!signal.aborted) reporter.say("trainer.output", `  | ${line}`, { line }, "faint");
+					});
 				return await script.untilAttached(name, client, signal);
 			}),
 		);
 		this.#requireOwnRecords(daemons, views);
-		const model = sameModel(daemons, views);
+		const model = sameModel(daemons, views, app !== undefined);
 		await this.#check(daemons[0]!, reporter);
 		const { set, description = set } = this.job.spec.data;
 		await Promise.all(
@@ -89,6 +143,8 @@ export class OwnTrainer {
 				client.call("data.add", { name: set, path: `trainer://${name}`, description }),
 			),
 		);
+		if (this.job.written !== undefined) return this.job.written;
+
 		const learningRateFactors = this.job.hasDefaultRate ? views[0]?.learningRateFactors : undefined;
 		const training = { ...(learningRateFactors && { learningRateFactors }), ...this.job.training.training };
 		const planned = this.job.training.model;
@@ -120,9 +176,26 @@ export class OwnTrainer {
 		);
 	}
 
-	/** Waits for the scripts to end after the job, and prints each one's last line of output. */
-	async conclude(daemons: readonly Daemon[], reporter: Reporter, signal: AbortSignal): Promise<void> {
+	/** Notes that the rounds are over, so that a script's error is reported as one after its job. */
+	expectEnd(): void {
+		for (const script of this.#scripts) script.expectEnd();
+	}
+
+	/** Waits for the scripts to end after the job. Saves an app's results, or prints each script's last line of output. */
+	async conclude(
+		daemons: readonly Daemon[],
+		job: string,
+		reporter: Reporter,
+		signal: AbortSignal,
+	): Promise<void> {
+		await this.app?.saveModel(daemons[0]!, job, reporter);
 		const last = await Promise.all(this.#scripts.map((script) => script.untilEnded(signal)));
+		signal.throwIfAborted();
+		if (this.app !== undefined) {
+			await this.#following;
+			const logs = this.#scripts.map(({ logFile }) => logFile);
+			return await this.app.saveFiles(daemons, logs);
+		}
 		for (const [index, line] of last.entries()) {
 			const { name } = daemons[index]!;
 			if (line) reporter.say("trainer.ended", `  ${name.padEnd(30)} ${line}`, { organization: name, line });
@@ -131,6 +204,7 @@ export class OwnTrainer {
 
 	async stop(): Promise<void> {
 		await Promise.all(this.#scripts.map((script) => script.stop()));
+		await this.#following;
 	}
 
 	killNow(): void {
@@ -172,7 +246,7 @@ export class OwnTrainer {
 }
 
 async function dealt(
-	{ path, table }: TrainerFolder,
+	{ path, table }: Pick<TrainerFolder, "path" | "table">,
 	{ data, label: column }: TrainerOptions,
 	nodes: number,
 ): Promise<OwnRecords> {
@@ -183,15 +257,22 @@ async function dealt(
 }
 
 /** @throws AlthingError `testnet.models_differ` */
-function sameModel(daemons: readonly Daemon[], views: readonly TrainerView[]): TrainerView["model"] {
+function sameModel(
+	daemons: readonly Daemon[],
+	views: readonly TrainerView[],
+	isApp: boolean,
+): TrainerView["model"] {
 	const [first] = views;
+	const otherBase = isApp
+		? "other types of arrays or another strategy. Neither may depend on the node"
+		: "different frozen parameters or buffers. They must be the same everywhere, so load them from a file or use a fixed seed";
 	for (const [index, { model }] of views.entries())
 		for (const key of ["layout", "base"] as const) {
 			if (JSON.stringify(model?.[key]) === JSON.stringify(first?.model?.[key])) continue;
 			const what =
 				key === "layout"
 					? "different trainable parameters. Their shapes must not depend on local records, such as the number of classes present"
-					: "different frozen parameters or buffers. They must be the same everywhere, so load them from a file or use a fixed seed";
+					: otherBase;
 			const message = `The model of ${daemons[index]!.name} has ${what}. It was compared with that of ${daemons[0]!.name}.`;
 			throw new AlthingError("testnet.models_differ", message, { key });
 		}

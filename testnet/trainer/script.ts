@@ -2,10 +2,13 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { open, readFile } from "node:fs/promises";
 import { availableParallelism } from "node:os";
 import { delimiter, join } from "node:path";
+import { StringDecoder } from "node:string_decoder";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { stripVTControlCharacters } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { printable } from "../../node/cli/common/text.ts";
@@ -19,20 +22,45 @@ const PACKAGE = fileURLToPath(
 	new URL(`${import.meta.url.endsWith(".js") ? ".." : "../.."}/sdk/python/src`, import.meta.url),
 );
 const SHOWN_LINES = 20;
+/** The most lines that are shown in order to include the start of a traceback. */
+const TRACEBACK_LINES = 120;
+const FOLLOW_INTERVAL_MS = 250;
 /** Generous, because every organization loads its own copy of a possibly large model. */
 const ATTACH_TIMEOUT_MS = 600_000;
 /** The time that a script gets to process the trained model. */
 const END_TIMEOUT_MS = 120_000;
 const KILL_AFTER_MS = 5000;
 
-/** Patterns in Python's output that indicate common mistakes, each with a fix. */
-const HINTS: readonly (readonly [said: RegExp, hint: string])[] = [
+const MISSING_MODULE = /No module named '?(?<module>[\w.]+)/;
+
+/** A pattern in Python's output that indicates a common mistake, and its fix. */
+type Hint = readonly [said: RegExp, hint: string];
+
+const MISSING_SDK: Hint = [
+	/No module named '?althing_node/,
+	`This Python has no althing_node. Install it: pip install "${locateShipped("sdk/python")}[torch]".`,
+];
+
+const APP_HINTS: readonly Hint[] = [
+	[MISSING_SDK[0], MISSING_SDK[1].replace("[torch]", "")],
 	[
-		/No module named '?althing_node/,
-		`This Python has no althing_node. Install it: pip install "${locateShipped("sdk/python")}[torch]".`,
+		MISSING_MODULE,
+		"This Python has no $<module>. Install the project's dependencies, and start the testnet with that environment active or with --python PROGRAM.",
 	],
 	[
-		/No module named '?(?<module>[\w.]+)/,
+		/the following arguments are required: (?<flag>--[\w-]+)/,
+		'Pass a script\'s arguments as in --client-args="$<flag> {partition-id}" for Flower, or after -- for FLARE.',
+	],
+	[
+		/FileNotFoundError.*site-\d+/,
+		"If the project has data for fewer sites, pass their number with --nodes. Relative paths start in a copy of the project's folder.",
+	],
+];
+
+const HINTS: readonly Hint[] = [
+	MISSING_SDK,
+	[
+		MISSING_MODULE,
 		"This Python has no $<module>. Start the testnet with your environment active, or name its Python after --: -- venv/bin/python train.py",
 	],
 	[
@@ -51,7 +79,9 @@ interface ScriptSetting {
 	/** The script's working directory. */
 	readonly folder: string;
 	/** Its organization's share of the records, which sent code finds in the same way. */
-	readonly records?: string;
+	readonly records?: string | undefined;
+	/** Whether the command runs a Flower or FLARE project. */
+	readonly isApp?: boolean;
 }
 
 /** Whether Python wrote the line, or the SDK when the testnet killed its node. */
@@ -59,11 +89,28 @@ function isWarning(line = ""): boolean {
 	return /\.py:\d+: \w*Warning: |Lost the node, and will reattach/.test(line);
 }
 
+function cleanLine(line: string): string {
+	return printable(stripVTControlCharacters(line).replaceAll("\t", "    ")).trimEnd();
+}
+
+/** Sends a signal to a process and to those that it has started. */
+function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
+	if (child.pid === undefined) return;
+	if (process.platform === "win32") return void child.kill(signal);
+	try {
+		process.kill(-child.pid, signal);
+	} catch (error) {
+		// The group has ended. macOS says so with EPERM.
+		if (!["ESRCH", "EPERM"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+	}
+}
+
 export class Script {
 	readonly #setting: ScriptSetting;
 	readonly #onFailure: (error: AlthingError) => void;
 	#child: ChildProcess | undefined;
 	#hasAttached = false;
+	#hasTrained = false;
 	/** Resolves when the process has exited for any reason. */
 	#gone: Promise<void> = Promise.resolve();
 
@@ -97,6 +144,8 @@ export class Script {
 				PYTHONDONTWRITEBYTECODE: "1",
 			},
 			stdio: ["ignore", log, log],
+			// A process group of its own, so that its workers end with it.
+			detached: process.platform !== "win32",
 		});
 		closeSync(log);
 		this.#child = child;
@@ -109,6 +158,7 @@ export class Script {
 			};
 			child.once("error", (error) => void end(error.message));
 			child.once("exit", (code, by) => {
+				signalGroup(child, "SIGKILL");
 				if (code === 0) void end(this.#hasAttached ? undefined : "it never asked for a job");
 				else void end(by ?? `exit code ${code}`);
 			});
@@ -132,6 +182,30 @@ export class Script {
 		return attached;
 	}
 
+	/** Passes on each line of output until the process has ended. Of a progress bar, it passes on the last state. */
+	async follow(onLine: (line: string) => void): Promise<void> {
+		const file = await open(this.logFile);
+		const decoder = new StringDecoder();
+		let [rest, isLast] = ["", false];
+		try {
+			while (!isLast) {
+				isLast = await Promise.race([this.#gone.then(() => true), sleep(FOLLOW_INTERVAL_MS, false)]);
+				// Each call continues where the last one has ended.
+				const lines = (rest + decoder.write(await file.readFile())).split(/\r?\n/);
+				rest = lines.pop()!;
+				for (const line of lines.map((one) => cleanLine(one.split("\r").at(-1)!)))
+					if (line !== "") onLine(line);
+			}
+		} finally {
+			await file.close();
+		}
+	}
+
+	/** From now on, an error is no longer reported as one before the job. */
+	expectEnd(): void {
+		this.#hasTrained = true;
+	}
+
 	/**
 	 * Waits for the script to exit after the job.
 	 * @returns the last line that it printed, if any
@@ -149,15 +223,15 @@ export class Script {
 		const child = this.#child;
 		this.#child = undefined;
 		if (child === undefined) return;
-		child.kill("SIGTERM");
-		const killed = setTimeout(() => child.kill("SIGKILL"), KILL_AFTER_MS);
+		signalGroup(child, "SIGTERM");
+		const killed = setTimeout(() => signalGroup(child, "SIGKILL"), KILL_AFTER_MS);
 		await this.#gone;
 		clearTimeout(killed);
 	}
 
 	/** Kills the process without waiting, for when the launcher itself is exiting. */
 	killNow(): void {
-		this.#child?.kill("SIGKILL");
+		if (this.#child !== undefined) signalGroup(this.#child, "SIGKILL");
 	}
 
 	get #what(): string {
@@ -168,18 +242,22 @@ export class Script {
 		const text = await readFile(this.logFile, "utf8").catch(() => "");
 		// Progress bars return to the start of their line.
 		return text
-			.replaceAll("\t", "    ")
 			.trimEnd()
 			.split(/[\r\n]+/)
-			.map(printable);
+			.map(cleanLine);
 	}
 
 	async #failure(how: string): Promise<AlthingError> {
 		const lines = await this.#printed();
-		const end = lines.slice(-SHOWN_LINES).join("\n");
-		const [said, hint] = HINTS.find(([pattern]) => pattern.test(end)) ?? [];
+		const recent = lines.slice(-TRACEBACK_LINES);
+		const traceback = recent.findIndex((line) => line.includes("Traceback (most recent call last)"));
+		const end = recent
+			.slice(-Math.max(SHOWN_LINES, traceback < 0 ? 0 : recent.length - traceback))
+			.join("\n");
+		const [said, hint] =
+			(this.#setting.isApp ? APP_HINTS : HINTS).find(([pattern]) => pattern.test(end)) ?? [];
 		const help = said === undefined ? "" : `\n${said.exec(end)![0].replace(said, hint!)}`;
-		const message = `${this.#what} ended before its job (${how}). The end of what it printed, ${this.logFile}:\n\n${end}\n${help}`;
+		const message = `${this.#what} ${this.#hasTrained ? "failed after the last round" : "ended before its job"} (${how}). The end of what it printed, ${this.logFile}:\n\n${end}\n${help}`;
 		return new AlthingError("testnet.script_ended", message, {
 			organization: this.#setting.organization.name,
 			how,

@@ -51,7 +51,7 @@ export async function readTrainerFolder(given: string, command: readonly string[
 		command:
 			command.length > 0
 				? await Promise.all(command.map((word) => inPlace(word, path)))
-				: [await interpreter(path), join(path, script!)],
+				: [await findInterpreter(path), join(path, script!)],
 		...(jobFile === undefined ? {} : { jobFile: join(path, jobFile) }),
 		...(tables.length === 1 ? { table: join(path, tables[0]!) } : {}),
 	};
@@ -64,7 +64,10 @@ async function nameOf(path: string, script?: string, jobFile?: string): Promise<
 	const said = (job as { readonly model?: { readonly name?: unknown } } | undefined)?.model?.name;
 	if (typeof said === "string" && NAME.test(said)) return said;
 	const called = script === undefined ? undefined : NAMED.exec(await text(script))?.[2];
-	if (called !== undefined) return called;
+	return called ?? nameAfterFolder(path);
+}
+
+export function nameAfterFolder(path: string): string {
 	const slug = basename(path)
 		.toLowerCase()
 		.replace(/[^a-z0-9]+/g, "-")
@@ -72,7 +75,8 @@ async function nameOf(path: string, script?: string, jobFile?: string): Promise<
 	return NAME.test(slug) ? slug : "trainer";
 }
 
-async function interpreter(path: string): Promise<string> {
+/** Returns the Python of a folder's virtual environment, or else the one on the PATH. */
+export async function findInterpreter(path: string): Promise<string> {
 	for (const name of INTERPRETERS) {
 		const own = join(path, name);
 		if (await stat(own).catch(() => undefined)) return own;

@@ -57,6 +57,8 @@ export interface TrainerJob extends TestnetJob {
 	readonly hasDefaultRate: boolean;
 	/** The job file's `model.arguments`, for the script's command line. */
 	readonly options: readonly string[];
+	/** For an app, the job to submit. */
+	readonly written?: Keys;
 }
 
 export interface TrainerJobRequest {
@@ -92,15 +94,7 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob
 		technique: "federated_learning",
 		...written,
 		data: { set: trainer, description, ...keysAt(written, "data") },
-		model: {
-			kind: "trainer",
-			name: trainer,
-			code: NO_HASH,
-			base: NO_HASH,
-			start: NO_HASH,
-			layout: [["unknown", [1]]],
-			...(loop && { loop }),
-		},
+		model: { ...describeUnknownModel(trainer), ...(loop && { loop }) },
 		training: {
 			...(loop === undefined ? trainingOf(given, privacy, records, defaults) : given),
 			...(options.rounds === undefined ? {} : { rounds: options.rounds }),
@@ -118,6 +112,41 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob
 		hasDefaultRate,
 		options: commandLineOptions(values),
 	};
+}
+
+/**
+ * Returns the job of a Flower or FLARE project. The node completes `written` with the project's model, strategy and
+ * rounds. The rest only describes such a job to the code that founds the federation.
+ * @throws AlthingError `job.invalid`, `job.invalid_file`
+ */
+export async function appJob(
+	request: Pick<TrainerJobRequest, "trainer" | "file" | "options">,
+): Promise<TrainerJob> {
+	const { trainer, file, options } = request;
+	const given = file === undefined ? {} : await keysOf(file);
+	const rounds = options.rounds !== undefined && { rounds: options.rounds };
+	const written = {
+		name: trainer,
+		technique: "federated_learning",
+		privacy: { mechanism: "none" },
+		...given,
+		data: { set: trainer, ...keysAt(given, "data") },
+		model: { ...keysAt(given, "model"), kind: "trainer", name: trainer },
+		training: { ...keysAt(given, "training"), ...rounds },
+	};
+	const spec = checkJobSpec({
+		...written,
+		data: { description: { name: written.data.set, features: { heldBy: "trainer" } }, ...written.data },
+		model: { ...describeUnknownModel(trainer), loop: "flare" },
+		training: { algorithm: "fedavg", optimizer: "sgd", rounds: 1 },
+		robustness: { mode: "none" },
+	});
+	const traits = traitsOf(resolveJobSpec(spec));
+	return { spec, training: spec, traits, hasDefaultRate: false, options: [], written };
+}
+
+function describeUnknownModel(name: string): Keys {
+	return { kind: "trainer", name, code: NO_HASH, base: NO_HASH, start: NO_HASH, layout: [["unknown", [1]]] };
 }
 
 /**
