@@ -19,7 +19,7 @@ import { MAX_NODES, MIN_NODES } from "./options.ts";
 
 /** The properties of a job that the charter must allow. */
 export interface FoundedFor {
-	readonly traits: Pick<JobTraits, "promise" | "cohortSize">;
+	readonly traits: Pick<JobTraits, "promise" | "cohortSize" | "countsRecordsLate">;
 	readonly spec?: { readonly aggregation: { readonly minimumSurvivors?: number | undefined } };
 	readonly training?: { readonly name?: string; readonly robustness?: RobustnessChoice | undefined };
 	/**
@@ -45,6 +45,8 @@ export function rulesFor(members: number, job: FoundedFor): Record<string, unkno
 	const surviving = Math.min(spared, job.spec?.aggregation.minimumSurvivors ?? spared) / summed;
 	return {
 		minimumCohort: Math.min(3, members),
+		// Many Flower and FLARE projects are written for two sites.
+		...(members === 2 && job.traits.countsRecordsLate && { sumsOfTwo: true }),
 		minimumSurvivorFraction: surviving > 0.5 ? Math.min(0.8, surviving) : 1,
 		...(corruption === undefined ? {} : { assumedCorruptFraction: Math.min(1 / 3, corruption / members) }),
 		privacyFloor:
