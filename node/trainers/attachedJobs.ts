@@ -23,7 +23,7 @@ import type { Bundles } from "./bundles.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
-import { otherKindError, otherUnitError, requireSame } from "./requirements.ts";
+import { findRegisteredRecords, otherKindError, otherUnitError, requireSame } from "./requirements.ts";
 import { ScriptErrors } from "./scriptErrors.ts";
 import { StatedModels } from "./statedModels.ts";
 import { StatedScores } from "./statedScores.ts";
@@ -310,8 +310,8 @@ export class AttachedJobs {
 		const attached = await attachments.forRound(name, { jobId, round, participants });
 		if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
 		requireSame(spec, attached, attachments);
-		const { records } = attached;
-		if (records.content !== dataset.content)
+		const records = findRegisteredRecords(attached, dataset.content);
+		if (records === undefined)
 			throw new AlthingError(
 				"data.changed",
 				`the records of trainer ${name} have changed since dataset ${dataset.name} was registered; remove the dataset and add it again`,

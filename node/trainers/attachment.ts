@@ -5,6 +5,7 @@
  */
 
 import { AlthingError } from "../../crypto/error.ts";
+import type { PeftAdapter } from "../../src/learning/formats/peftAdapter.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { CodeFailure } from "../api/jobs/codeFailure.ts";
@@ -36,7 +37,10 @@ export interface Attached {
 	readonly base: string;
 	/** The same hash as jobs from earlier releases state it. New jobs never use it. */
 	readonly formerBase?: string | readonly string[] | undefined;
+	readonly adapter?: PeftAdapter | undefined;
 	readonly records: HeldRecords;
+	/** The same records under the digests of earlier releases, if those differ. New datasets never use them. */
+	readonly formerRecords?: HeldRecords | undefined;
 	/** The jobs that the process has worked on, possibly before the node restarted. */
 	readonly jobs?: readonly string[];
 	/** Whether it supports per-layer clipping. */

@@ -16,6 +16,7 @@ import {
 	tensorsSchema,
 } from "../../src/learning/model.ts";
 import { metricName } from "../../src/techniques/training/evaluation/namedMetrics.ts";
+import { adapterSchema } from "../../src/techniques/training/job/adapterChoice.ts";
 import { buffersSchema } from "../../src/techniques/training/job/bufferChoice.ts";
 import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
@@ -42,6 +43,7 @@ const attachSchema = z.strictObject({
 	),
 	layout: tensorsSchema,
 	buffers: buffersSchema,
+	adapter: adapterSchema,
 	needsBuffers: z.boolean().optional(),
 	base: hashSchema,
 	formerBase: z.union([hashSchema, z.array(hashSchema).max(8)]).optional(),
@@ -350,7 +352,7 @@ export class Attachments implements TrainerRequests {
 	async attach(name: string, { facts, arrays }: TrainerMessage): Promise<string> {
 		await this.#approvals.requireSameCode(name);
 		const said = attachSchema.safeParse(facts);
-		const { digests, shapes, parameters, recordCount } = arrays;
+		const { digests, formerDigests, shapes, parameters, recordCount } = arrays;
 		if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
 		const { protocol: _, unit, layers: clipsLayers, ...stated } = said.data;
 		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
@@ -358,10 +360,13 @@ export class Attachments implements TrainerRequests {
 		const session = toHex(randomBytes(16));
 		const isApp = (stated.flower ?? stated.flare) !== undefined;
 		const records = isApp ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
+		if (formerDigests !== undefined && formerDigests.length !== records.digests.length)
+			throw badAttachment("it must send one former digest for each record");
+		const formerRecords = formerDigests && (await HeldRecords.of(formerDigests, shapes, unit));
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
 		const count = isApp && recordCount instanceof Uint32Array && { statedRecords: recordCount[0] };
-		const attached = { ...stated, ...count, session, records, clipsLayers };
+		const attached = { ...stated, ...count, session, records, formerRecords, clipsLayers };
 		// A job takes over the parameters, and must not share their buffer with digests that were not copied.
 		this.#parameters.set(
 			attached,

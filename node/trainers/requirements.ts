@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import { privacyUnitOf } from "../../src/data/schema.ts";
+import type { PeftAdapter } from "../../src/learning/formats/peftAdapter.ts";
 import { buffersNeed } from "../../src/techniques/training/job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import {
@@ -30,6 +31,14 @@ export function otherUnitError(required: HeldUnit, { unit }: HeldRecords): Althi
 			? "the unit of privacy is the person, but the trainer does not group its rows by person; pass `persons=` in Python or `person =` in R, with the package of this release"
 			: "the trainer groups its rows by person, but the dataset's schema names no person; register the dataset with `person: COLUMN` in its schema",
 	);
+}
+
+/** Returns the process's records under the digests that a dataset was registered with, or undefined if they differ. */
+export function findRegisteredRecords(
+	{ records, formerRecords }: Attached,
+	content: string | undefined,
+): HeldRecords | undefined {
+	return [records, formerRecords].find((one) => one !== undefined && one.content === content);
 }
 
 function appOf({ flower, flare }: Pick<Attached, "flower" | "flare">): "flower" | "flare" | undefined {
@@ -144,6 +153,7 @@ export function requireSame(
 			"trainer.other_base",
 			"the frozen parameters and buffers differ from the submitter's; load the same base model",
 		);
+	requireSameAdapter(model.adapter, attached.adapter);
 	if (privacy.mechanism === "none" || !clipsExamples(privacy)) return;
 	requireClipping(attached, source);
 	if (privacy.clipping === "per_layer" && !clipsLayers)
@@ -151,4 +161,19 @@ export function requireSame(
 			"trainer.no_layers",
 			"the job requires per-layer clipping, which the trainer's model does not implement (`clipped_sum_by_layer`); set privacy.clipping to flat",
 		);
+}
+
+/**
+ * Settings such as LoRA's alpha change the model, but neither its layout nor its frozen parameters. The base model's name
+ * may differ, because a member may load the same model from a folder.
+ * @throws AlthingError `trainer.other_layout`
+ */
+function requireSameAdapter(wanted: PeftAdapter | undefined, own: PeftAdapter | undefined): void {
+	// Earlier releases of the node and of the Python package state none.
+	if (wanted === undefined || own === undefined) return;
+	if (isDeepStrictEqual({ ...wanted, baseModel: "" }, { ...own, baseModel: "" })) return;
+	throw new AlthingError(
+		"trainer.other_layout",
+		"the trainer's PEFT adapter differs from the job's model.adapter; use the same configuration and the same release of PEFT as the submitter",
+	);
 }

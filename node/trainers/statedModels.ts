@@ -16,7 +16,7 @@ import { type Attachments, type Starts, startingParameters } from "./attachments
 import type { Bundles } from "./bundles.ts";
 import { epochNotice } from "./epochNotice.ts";
 import { otherConfigError } from "./manifest.ts";
-import { requireSame } from "./requirements.ts";
+import { findRegisteredRecords, requireSame } from "./requirements.ts";
 import type { Asker } from "./startQueue.ts";
 
 type TrainerModel = Extract<ModelChoice, { kind: "trainer" }>;
@@ -53,6 +53,9 @@ const FRESH_MS = 86_400_000;
 /** Any member can propose jobs with new arguments, so only this many runs of a trainer are remembered. */
 const MAX_RUNS = 64;
 
+const NO_ADAPTER_NOTICE =
+	"The export will have no PEFT adapter, because the job has no model.adapter. The node fills it in if the job only names its trainer and all members run version 0.5 or later. Without it, load model.safetensors with `althing_node.torch.load_weights`.";
+
 export class StatedModels {
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
@@ -63,8 +66,8 @@ export class StatedModels {
 	readonly #admitted = new Map<string, Statement>();
 	/** The processes that are loading or wait for their turn. */
 	readonly #loading = new Set<Loading>();
-	/** By trainer, and then by {@link runOf}: the hash of the records that it last read. */
-	readonly #contents = new Map<string, Map<string, string>>();
+	/** By trainer, and then by {@link runOf}: the hashes of the records that it last read. */
+	readonly #contents = new Map<string, Map<string, string[]>>();
 
 	constructor(approvals: Approvals, attachments: Attachments, bundles: Bundles) {
 		this.#approvals = approvals;
@@ -87,7 +90,7 @@ export class StatedModels {
 	): TrainerModel | undefined {
 		const brought = attachments.brought(name);
 		if (brought === undefined) return undefined;
-		const { layout, buffers, base, flower, flare } = brought.attached;
+		const { layout, buffers, adapter, base, flower, flare } = brought.attached;
 		const copied = (tensors: Attached["layout"]) =>
 			tensors.map(([tensor, shape]): [string, number[]] => [tensor, [...shape]]);
 		return {
@@ -98,6 +101,7 @@ export class StatedModels {
 			start: brought.start,
 			layout: copied(layout),
 			...(buffers && { buffers: copied(buffers) }),
+			...(adapter && { adapter }),
 			...(flower && { flower: flower.configs }),
 			...(flare && { loop: "flare" }),
 		};
@@ -134,7 +138,8 @@ export class StatedModels {
 		if (model?.kind !== "trainer") return [];
 		const stated = model.bundle ? this.#submitted.get(model.name) : this.#attachments.brought(model.name);
 		const notice = stated?.attached.epoch === true ? epochNotice(spec as ResolvedJobSpec) : undefined;
-		return notice === undefined ? [] : [notice];
+		const lacksAdapter = stated?.attached.adapter !== undefined && model.adapter === undefined;
+		return [...(notice === undefined ? [] : [notice]), ...(lacksAdapter ? [NO_ADAPTER_NOTICE] : [])];
 	}
 
 	async #attachedModel(name: string): Promise<Stated> {
@@ -220,7 +225,7 @@ export class StatedModels {
 			known?.run === runOf(version) &&
 			known.stamp === stamp &&
 			Date.now() - known.atMs < FRESH_MS &&
-			known.attached.records.content === content &&
+			findRegisteredRecords(known.attached, content) !== undefined &&
 			fits(spec as ResolvedJobSpec, known.attached) &&
 			configError(known.attached) === undefined;
 		if ([this.#submitted, this.#admitted].some((known) => vouches(known.get(version.name)))) return;
@@ -238,7 +243,7 @@ export class StatedModels {
 	otherRecords(version: JobCode, set: string, content: string | undefined): AlthingError | undefined {
 		const { name, code } = version;
 		const read = this.#contents.get(name)?.get(runOf(version));
-		if (read === undefined || read === content) return undefined;
+		if (read === undefined || read.some((one) => one === content)) return undefined;
 
 		const differs = `version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has`;
 		const register = `\`althing data rm ${set}\` and \`althing data add ${set} trainer://${name} --schema FILE\`, which keeps the budget. Then try again`;
@@ -250,9 +255,10 @@ export class StatedModels {
 		);
 	}
 
-	#noteRecords(version: JobCode, { records }: Attached): void {
+	#noteRecords(version: JobCode, { records, formerRecords = records }: Attached): void {
+		const contents = [records.content, formerRecords.content];
 		const others = [...(this.#contents.get(version.name) ?? [])].slice(1 - MAX_RUNS);
-		this.#contents.set(version.name, new Map([...others, [runOf(version), records.content]]));
+		this.#contents.set(version.name, new Map([...others, [runOf(version), contents]]));
 	}
 }
 

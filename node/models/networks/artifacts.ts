@@ -7,6 +7,11 @@ import type { DescribedRecords } from "../../../src/learning/formats/describedRe
 import { exportLayersModel } from "../../../src/learning/formats/layersModel.ts";
 import { createModelCard, type ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
 import { exportOnnx } from "../../../src/learning/formats/onnx/onnx.ts";
+import {
+	type PeftAdapter,
+	writeAdapterConfig,
+	writeAdapterModel,
+} from "../../../src/learning/formats/peftAdapter.ts";
 import { recordsJson } from "../../../src/learning/formats/recordsJson.ts";
 import { exportSafetensors } from "../../../src/learning/formats/safetensors.ts";
 import type { TrainedModel } from "../../../src/learning/formats/trainedModel.ts";
@@ -20,11 +25,18 @@ import { describeNetwork } from "./description.ts";
 
 type NetworkFormat = (typeof networkFormats)[number];
 
+/** What only some kinds of model have. */
+interface Extras {
+	/** For a survival model, which has only the format ONNX. */
+	readonly risks?: RiskRequest | undefined;
+	/** For a trainer's PEFT model. */
+	readonly adapter?: PeftAdapter | undefined;
+}
+
 /**
  * Exports a network. The main file comes first, and the card follows as Markdown and JSON.
  * @param records the input schema; the exported files accept raw records
  * @param cardOf returns the card's facts, given the hashes of the exported files
- * @param risks for a survival model, which has only the format ONNX
  * @throws AlthingError from the exporters, mainly `learning.not_finite`
  */
 export function artifactsOf(
@@ -32,9 +44,9 @@ export function artifactsOf(
 	format: NetworkFormat,
 	records: DescribedRecords,
 	cardOf: (files: Record<string, string>) => ModelCardFacts,
-	risks?: RiskRequest,
+	extras: Extras = {},
 ): ModelArtifact[] {
-	const files = modelFiles(trained, format, records, risks);
+	const files = modelFiles(trained, format, records, extras);
 	const card = createModelCard(trained, cardOf(hashesOf(files)));
 	return [...files, ...cardFiles(card, writeCard(describeNetwork(card)))];
 }
@@ -52,12 +64,12 @@ const WITHOUT_FILE = ["learning.unsupported_layer", "learning.computed_elsewhere
 export async function fileHashesOf(
 	trained: TrainedModel,
 	records: DescribedRecords,
-	risks?: RiskRequest,
+	extras: Extras = {},
 ): Promise<Record<string, string>> {
 	const hashes: Record<string, string> = {};
-	for (const format of risks ? survivalFormats : networkFormats) {
+	for (const format of extras.risks ? survivalFormats : networkFormats) {
 		try {
-			for (const { name, bytes } of modelFiles(trained, format, records, risks)) {
+			for (const { name, bytes } of modelFiles(trained, format, records, extras)) {
 				// An exporter's own buffers take up to three times the file.
 				collectGarbageIfLarge();
 				hashes[name] = toHex(await hashInTurns(bytes));
@@ -77,7 +89,7 @@ function modelFiles(
 	trained: TrainedModel,
 	format: NetworkFormat,
 	records: DescribedRecords,
-	risks: RiskRequest | undefined,
+	{ risks, adapter }: Extras,
 ): ModelArtifact[] {
 	switch (format) {
 		case "onnx":
@@ -96,6 +108,7 @@ function modelFiles(
 					"application/json",
 					`${JSON.stringify(recordsJson(trained.model, records), null, "\t")}\n`,
 				),
+				...(adapter === undefined ? [] : adapterFiles(trained, adapter, records)),
 			];
 		case "tfjs": {
 			const { modelJson, weights } = exportLayersModel(trained, records);
@@ -105,4 +118,19 @@ function modelFiles(
 			];
 		}
 	}
+}
+
+function adapterFiles(
+	trained: TrainedModel,
+	adapter: PeftAdapter,
+	records: DescribedRecords,
+): ModelArtifact[] {
+	return [
+		textFile("adapter_config.json", "application/json", writeAdapterConfig(adapter)),
+		{
+			name: "adapter_model.safetensors",
+			mediaType: BINARY,
+			bytes: writeAdapterModel(trained, adapter, records),
+		},
+	];
 }

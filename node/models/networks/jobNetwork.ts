@@ -15,6 +15,7 @@ import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
 import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
 import { readSurvivalForm } from "../../../src/techniques/training/additive/survival/survivalModel.ts";
+import { findAdapter } from "../../../src/techniques/training/job/adapterChoice.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
@@ -114,8 +115,11 @@ export class JobNetwork implements JobModel {
 		const { description } = this.#source.spec.data;
 		const { artifactsOf } = await import("./artifacts.ts");
 		const shown = own === undefined || showsOwnMetrics ? own : { ...own, evaluation: undefined };
-		if (own !== undefined)
-			return artifactsOf(trained, fitting, description, (files) => this.#facts({ ...facts, files }, shown));
+		const extras = { risks, adapter: findAdapter(this.#source.spec) };
+		if (own !== undefined) {
+			const cardOf = (files: Record<string, string>) => this.#facts({ ...facts, files }, shown);
+			return artifactsOf(trained, fitting, description, cardOf, { adapter: extras.adapter });
+		}
 
 		const { exportedExplanation } = await import("./explanation.ts");
 		const { section: explanation, files: effects } = await exportedExplanation(await this.#explained(names));
@@ -126,7 +130,7 @@ export class JobNetwork implements JobModel {
 			description,
 			(files) =>
 				this.#facts({ ...facts, explanation, files: { ...files, ...hashesOf(pictures) } }, undefined, risks),
-			risks,
+			extras,
 		);
 		return all.toSpliced(
 			all.findIndex(({ name }) => name === CARD_FILE),
@@ -184,11 +188,10 @@ export class JobNetwork implements JobModel {
 		if (trained === undefined) return undefined;
 
 		const { spec } = this.#source;
-		const hashes = await fileHashesOf(
-			trainedPart(spec, trained),
-			spec.data.description,
-			await this.#readRisks(),
-		);
+		const hashes = await fileHashesOf(trainedPart(spec, trained), spec.data.description, {
+			risks: await this.#readRisks(),
+			adapter: findAdapter(spec),
+		});
 		releaseBuffer(trained.parameters);
 		return hashes;
 	}

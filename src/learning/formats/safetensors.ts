@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { float32AsBytes, float32FromBytes } from "../littleEndian.ts";
-import { parameterCount, parameterLayout, parseModel } from "../model.ts";
+import { type ParameterSlot, parameterCount, parameterLayout, parseModel } from "../model.ts";
 import { type DescribedRecords, hasRehearsalMark, rehearsalMark } from "./describedRecords.ts";
 import { requireTrainedModel, type TrainedModel } from "./trainedModel.ts";
 
@@ -23,22 +23,35 @@ const headerSchema = z.object({ __metadata__: z.looseObject({ model: z.string() 
 /** The bytes of a `.safetensors` file. @throws AlthingError as {@link requireTrainedModel}. */
 export function exportSafetensors(trained: TrainedModel, records?: DescribedRecords): Uint8Array {
 	const { model, parameters } = requireTrainedModel(trained);
-	const tensors = parameterLayout(model).map(({ name, shape, offset, length }) => [
-		name,
-		{ dtype: "F32", shape, data_offsets: [4 * offset, 4 * (offset + length)] },
-	]);
-	const metadata = {
-		__metadata__: { format: "althing", model: JSON.stringify(model), ...rehearsalMark(records) },
-	};
-	const json = JSON.stringify({ ...metadata, ...Object.fromEntries(tensors) });
-	const header = new TextEncoder().encode(json);
+	const metadata = { format: "althing", model: JSON.stringify(model), ...rehearsalMark(records) };
+	return writeSafetensors(parameterLayout(model), parameters, metadata);
+}
+
+/** Writes the given parts of `parameters` as tensors, in this order. */
+export function writeSafetensors(
+	slots: readonly Pick<ParameterSlot, "name" | "shape" | "offset" | "length">[],
+	parameters: Float32Array,
+	metadata: object,
+): Uint8Array {
+	let dataBytes = 0;
+	const tensors = slots.map(({ name, shape, length }) => {
+		const start = dataBytes;
+		dataBytes += 4 * length;
+		return [name, { dtype: "F32", shape, data_offsets: [start, dataBytes] }] as const;
+	});
+	const header = new TextEncoder().encode(
+		JSON.stringify({ __metadata__: metadata, ...Object.fromEntries(tensors) }),
+	);
 	// Padded with spaces so that the data starts at a multiple of 8, as the format recommends.
 	const headerBytes = Math.ceil(header.length / 8) * 8;
-	const data = float32AsBytes(parameters);
-	const file = new Uint8Array(8 + headerBytes + data.length).fill(0x20, 8, 8 + headerBytes);
+	const file = new Uint8Array(8 + headerBytes + dataBytes).fill(0x20, 8, 8 + headerBytes);
 	new DataView(file.buffer).setBigUint64(0, BigInt(headerBytes), true);
 	file.set(header, 8);
-	file.set(data, 8 + headerBytes);
+	let at = 8 + headerBytes;
+	for (const { offset, length } of slots) {
+		file.set(float32AsBytes(parameters.subarray(offset, offset + length)), at);
+		at += 4 * length;
+	}
 	return file;
 }
 

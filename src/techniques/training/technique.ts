@@ -28,6 +28,7 @@ import {
 	withFinalEvaluation,
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
+import { dropUnsupportedAdapter } from "./job/adapterChoice.ts";
 import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
@@ -78,7 +79,7 @@ export const training: TrainingTechnique = {
 	validated,
 	replaced: withoutRetiredOptions,
 	proposed: (spec, allSupport) => {
-		const stamped = stampEdition(spec, allSupport);
+		const stamped = stampEdition(dropUnsupportedAdapter(spec, allSupport("edition-5")), allSupport);
 		const evaluated = withSingleMomentum(withFinalEvaluation(stamped, allSupport("full-metrics")));
 		const filled = withFilledVoidRounds(evaluated, allSupport("filled-void-rounds"));
 		return withErrorReports(fillFittingDefaults(filled, allSupport), allSupport("error-reports"));
@@ -95,6 +96,7 @@ export const training: TrainingTechnique = {
 			calibration: spec.training.calibration !== undefined,
 			checkpoints: (spec.training.keep ?? spec.training.patience) !== undefined,
 			"declared-batch": followsDeclaredSizes(spec),
+			"edition-5": "adapter" in spec.model,
 			"error-reports": "errorReports" in spec.model,
 			"filled-void-rounds": "fillVoidRounds" in spec.privacy,
 			"flower-apps": flowerOf(spec) !== undefined,

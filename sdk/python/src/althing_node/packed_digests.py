@@ -15,6 +15,8 @@ class PackedDigests(Sequence[bytes]):
     """A sequence of 32-byte digests, stored one after the other in `data`."""
 
     data: bytearray = field(default_factory=bytearray, repr=False)
+    former: PackedDigests | None = field(default=None, repr=False, compare=False)
+    """The digests that earlier releases computed for the same records, if they differ."""
 
     def __len__(self) -> int:
         return len(self.data) // DIGEST_BYTES

@@ -28,6 +28,7 @@ class Model(Protocol):
     - `unclipped` is a sentence that explains why the model's layers mix records. The node then accepts the model
     only for jobs without record-level privacy. The text must not depend on the records.
     - `learning_rate_factors` maps the names of pretrained tensors to factors up to 1 on the node's default rate.
+    - `adapter` is the job's `model.adapter`, from which the node exports the files of a PEFT adapter.
     - `buffer_layout` has the names and shapes of values that training sets without gradients, such as running means.
     `read_buffers()` and `write_buffers(values)` exchange them as one vector. Jobs without noise average and export
     them.

@@ -109,6 +109,8 @@ def serve(
         said["formerBase"] = former[0] if len(former) == 1 else former
     if factors := getattr(model, "learning_rate_factors", {}):
         said["learningRateFactors"] = factors
+    if adapter := getattr(model, "adapter", None):
+        said["adapter"] = adapter
     if metrics := getattr(model, "metrics", {}):
         said["metrics"] = list(metrics)
     for kind in ("flower", "flare", "epoch"):
@@ -122,6 +124,8 @@ def serve(
         brought["parameters"] = numpy.concatenate([brought["parameters"], getattr(model, "read_buffers")()])
     if shapes is not None:
         brought["shapes"] = numpy.asarray(shapes, numpy.uint32)
+    if former_digests := getattr(digests, "former", None):
+        brought["formerDigests"] = words_of(former_digests)
     # Nodes of earlier releases refuse an unknown fact, but ignore an unknown array.
     if ("flower" in said or "flare" in said) and (count := read_record_count()) is not None:
         brought["recordCount"] = numpy.array([count], numpy.uint32)
@@ -136,7 +140,14 @@ def serve(
     def attach() -> tuple[_Node, Question | None]:
         answers.require_ready()
         node = _Node(name, directory)
-        return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
+        try:
+            return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
+        except AlthingError as error:
+            # Nodes of earlier releases refuse this key, and training does not need it.
+            if error.code != "trainer.bad_message" or said.pop("adapter", None) is None:
+                raise
+            _log.warning("Attaching again without the PEFT adapter's description, so exports will lack its files: %s", error)
+            return attach()
 
     # The node answers with its first request, and may restart before it has one.
     node, question = attach() if local_node(directory) is None else _until_back(attach)

@@ -46,6 +46,7 @@ def train(
     trainer: Trainer,
     *,
     persons: Any = None,
+    ids: Any = None,
     losses: Measure | None = None,
     correct: Measure | None = None,
     metrics: Mapping[str, Measure] | None = None,
@@ -61,6 +62,7 @@ def train(
         name: the trainer's name, as given to `althing trainer add`.
         persons: the name of the training data's column with each item's person ID, or the IDs themselves. Epsilon then
             protects all items of a person together. The schema must name a `person`.
+        ids: a distinct, lasting name for each record, as for :func:`althing_node.torch.train`.
         losses: `losses(model, batch)` returns one loss per record. Defaults to the model's own loss for sequence
             and token classification, regression and language modeling.
         correct: `correct(model, batch)` returns each record's accuracy. Defaults to the accuracy of the predicted
@@ -74,7 +76,7 @@ def train(
     Raises:
         AlthingError: the node refused this process. The message says what to do.
         TypeError: a per-record loss cannot be derived from the trainer's loss. Pass `losses`.
-        ValueError: a person ID is missing or invalid.
+        ValueError: an ID is missing or invalid, or a record differs each time that it is read and has no ID.
     """
     with rendezvous(name, directory, None) as meeting:
         if meeting is not None:
@@ -85,7 +87,7 @@ def train(
         started = time.monotonic()
         grouped = persons_in(trainer.train_dataset, persons)
         model = _TrainerModel(trainer, losses, correct, grouped, metrics)
-        digests, shapes = record_hashes(model.records) if grouped is None else (grouped, None)
+        digests, shapes = record_hashes(model.records, ids) if grouped is None else (grouped, None)
         serve(name, model, digests, directory, shapes=shapes)
     return model.finish(time.monotonic() - started)
 
@@ -225,10 +227,15 @@ class _Heads:
         self._smoothing = trainer.args.label_smoothing_factor
         problem = getattr(inner.config, "problem_type", None)
         self._is_regression = not self._is_causal and (problem == "regression" or (problem is None and inner.config.num_labels == 1))
+        self._evaluated: tuple[Batch, torch.Tensor, torch.Tensor] | None = None
         self.correct = None if self._is_regression else self._correct
 
     def losses(self, model: nn.Module, batch: Batch) -> torch.Tensor:
+        self._evaluated = None
         scores, labels = self._answers(model, batch)
+        # An evaluation asks next how many of the same batch are correct, which then needs no second pass.
+        if self.correct is not None and not (model.training or torch.is_grad_enabled()):
+            self._evaluated = batch, scores, labels
         if self._is_regression:
             return (scores.reshape(len(labels), -1) - labels.reshape(len(labels), -1)).square().mean(1)
         if labels.is_floating_point():
@@ -239,7 +246,8 @@ class _Heads:
         return _mean(each.view(labels.shape), labels)
 
     def _correct(self, model: nn.Module, batch: Batch) -> torch.Tensor:
-        scores, labels = self._answers(model, batch)
+        evaluated, self._evaluated = self._evaluated, None
+        scores, labels = evaluated[1:] if evaluated and evaluated[0] is batch else self._answers(model, batch)
         if labels.is_floating_point():
             return ((scores > 0) == (labels > 0.5)).double().mean(1)
         return _mean((scores.argmax(-1) == labels).double(), labels)

@@ -13,6 +13,7 @@ import { selectionContradiction } from "../../../jobs/keys/selectionChoice.ts";
 import { checkSpecification, readSpecification } from "../../../jobs/specification.ts";
 import { metricsContradiction } from "../evaluation/namedMetrics.ts";
 import { clientMomentumOf, robustnessContradiction, weighsAlike } from "../robustness/robustnessChoice.ts";
+import { findAdapterContradiction } from "./adapterChoice.ts";
 import { automaticContradiction } from "./automaticChoice.ts";
 import { buffersContradiction } from "./bufferChoice.ts";
 import { cohortTreeContradiction } from "./cohortTreeChoice.ts";
@@ -79,6 +80,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 		loopContradiction(spec) ??
 		sentCodeContradiction(spec) ??
 		buffersContradiction(spec) ??
+		findAdapterContradiction(spec) ??
 		gossipContradiction(spec) ??
 		trainingContradiction(training) ??
 		statisticsContradiction(spec) ??

@@ -20,6 +20,7 @@ import {
 	tensorsSchema,
 } from "../../../learning/model.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
+import { adapterSchema } from "./adapterChoice.ts";
 import {
 	additiveLayers,
 	curveCount,
@@ -185,6 +186,7 @@ const networks = [
 			"The names and shapes of the trainable parameters, in order. These are exchanged.",
 		),
 		buffers: buffersSchema,
+		adapter: adapterSchema,
 		base: hash.describe(
 			"The hash of the frozen parameters, which are not exchanged, and of the initial buffers.",
 		),

@@ -16,6 +16,7 @@ from torch.utils.data.dataloader import default_collate
 from ..isolation import FailedRecords
 from ..persons import Persons
 from .gradients import wide
+from .held_generators import HeldGenerators
 
 Collate = Callable[[list[Any]], Any]
 T = TypeVar("T")
@@ -36,9 +37,14 @@ class Batches:
         # No item by item where one look takes all.
         self._is_whole = type(records) is TensorDataset and collate is None
         self.may_pad = collate is not None
-        self.is_steady = False
-        """Whether an item is the same each time, also where the data set draws, as for cropped images."""
+        self._is_steady = False
+        self._held: HeldGenerators | None = None
         self.failed = self.failures()
+
+    def steady(self, on: bool) -> None:
+        """Sets whether an item is the same each time, also where the dataset draws, as for cropped images."""
+        if on != self._is_steady:
+            self._is_steady, self._held = on, HeldGenerators() if on and may_draw(self._records) else None
 
     def failures(self) -> FailedRecords:
         """Returns an empty list of failing records."""
@@ -50,8 +56,8 @@ class Batches:
         return Batches(Subset(self._records, numbers.tolist()), self._collate if self.may_pad else None, self._device)
 
     def items(self, numbers: Sequence[int]) -> list[Any]:
-        if self.is_steady:
-            return list(steady_items(self._records, numbers))
+        if self._is_steady:
+            return [read_steadily(self._records, number, self._held) for number in numbers]
         return [self._records[number] for number in numbers]
 
     def join(self, items: list[Any]) -> Any:
@@ -144,13 +150,17 @@ def _added(total: torch.Tensor | None, one: torch.Tensor | None) -> torch.Tensor
     return dense if total is None else total + dense
 
 
-def steady_items(records: Any, numbers: Sequence[int]) -> Iterator[Any]:
-    """Returns the items, each read with a seed derived from its index so that augmentation is repeatable."""
-    for number in numbers:
-        # These draw nothing.
-        with contextlib.nullcontext() if type(records) in (TensorDataset, list) else drawn_from(number):
-            item = records[number]
-        yield item
+def may_draw(records: Any) -> bool:
+    """Whether reading an item can run code that draws random numbers."""
+    return type(records) not in (TensorDataset, list)
+
+
+def read_steadily(records: Any, index: int, held: HeldGenerators | None) -> Any:
+    """Reads an item with repeatable augmentation: `held` is fixed, and the global generators are seeded by the index."""
+    if not may_draw(records):
+        return records[index]
+    with held.fixed() if held else contextlib.nullcontext(), drawn_from(index):
+        return records[index]
 
 
 @contextlib.contextmanager

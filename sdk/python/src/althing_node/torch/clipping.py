@@ -49,6 +49,7 @@ class ClippedSum:
 
     Args:
         losses: `losses(model, batch)` returns one loss per record.
+        is_alone: never put two records in one batch, and skip the tests of whether that is safe.
 
     Raises:
         RecordsMix: the model cannot be trained with record-level privacy.
@@ -56,12 +57,12 @@ class ClippedSum:
         Exception: the error from the dataset, the model or `losses`, if it fails for every tested record.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int):
+    def __init__(self, model: nn.Module, losses: Losses, batches: Batches, records: int, is_alone: bool = False):
         self._model, self._losses, self._batches = model, losses, batches
         self._parameters = [one for one in model.parameters() if one.requires_grad]
         self._places = Places()
         self._units: list[str] = []
-        self._most = MOST_RECORDS
+        self._most = 1 if is_alone else MOST_RECORDS
         self.written: list[Tensor] = [one.weight for one in model.modules() if getattr(one, "max_norm", None) is not None and hasattr(one, "weight")]
         """Parameters that a forward pass changes."""
         _refuse_batch_statistics(model)
@@ -70,6 +71,8 @@ class ClippedSum:
             tried = self._try_alone(records)
             groups = [part.tolist() for part in numpy.array_split(tried, min(GROUPS, max(1, len(tried) // 3)))]
             _refuse_by_majority(self._memory_in(batches.items(group)) for group in groups)
+            if is_alone:
+                return
             with off_zero(self._parameters):
                 _refuse_by_majority(self._mixing_in(batches.fitting(group)) for group in groups)
                 self._find_out(batches.fitting(tried[:TRIED]), records)

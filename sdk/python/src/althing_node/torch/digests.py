@@ -5,7 +5,10 @@ from __future__ import annotations
 import array
 import collections
 import warnings
+from collections.abc import Mapping, Set
+from pathlib import PurePath
 from typing import Any, Iterable, Sequence
+from uuid import UUID
 
 import numpy
 import torch
@@ -13,31 +16,93 @@ import torch
 from ..isolation import FailedRecords
 from ..packed_digests import PackedDigests
 from ..trainer import INCOMPLETE, digest
-from .batches import steady_items
+from .batches import may_draw, read_steadily
+from .held_generators import HeldGenerators
 from .state import is_dense
 
 UNREADABLE = digest(b"althing/unreadable-record")
 # Types whose `repr` shows the whole value.
 SCALARS = (bool, int, float, complex, str, bytes, type(None), numpy.number, numpy.bool_)
+# Records that are read a second time, to see that they keep their digests.
+REREAD_RECORDS = 32
 
 
-def record_hashes(records: Any) -> tuple[PackedDigests, Sequence[int]]:
-    """The `digests` and `shapes` that `serve` takes. Unreadable records share a digest, whatever their position."""
-    failed = FailedRecords()
+def record_hashes(records: Any, ids: Any = None) -> tuple[PackedDigests, Sequence[int]]:
+    """The `digests` and `shapes` that `serve` takes. Unreadable records share a digest, whatever their position.
 
-    def of_record(part: numpy.ndarray) -> tuple[bytes, int]:
-        item = next(steady_items(records, part.tolist()))
-        return digest(*_parts(item)), _shape_hash(item)
+    Args:
+        ids: a name for each record, which is hashed in place of its values.
 
-    digests, shapes = PackedDigests(), array.array("I")
-    for index in range(len(records)):
-        one, shape = next(failed.bisect(numpy.array([index]), of_record), (UNREADABLE, INCOMPLETE))
-        digests.data += one
-        shapes.append(shape)
+    Raises:
+        ValueError: the records differ each time that they are read, or `ids` is invalid.
+    """
+    if ids is not None:
+        return _hash_ids(ids, len(records))
+
+    held = HeldGenerators() if may_draw(records) else None
+    digests, shapes, failed = _hash_items(records, range(len(records)), None)
+    if held is not None:
+        held.drop_unused()
+        if held:
+            # If those generators were seeded, an earlier release may have registered the first digests.
+            former = digests
+            digests, shapes, failed = _hash_items(records, range(len(records)), held)
+            digests.former = None if former == digests else former
+        _require_repeatable(records, digests, held)
+
     failed.report(len(records))
     incomplete = (digests[index] for index, shape in enumerate(shapes) if shape == INCOMPLETE)
     _warn_of_shared_digests(one for one in incomplete if one != UNREADABLE)
     return digests, shapes
+
+
+def _hash_items(
+    records: Any, indices: Iterable[int], held: HeldGenerators | None
+) -> tuple[PackedDigests, Sequence[int], FailedRecords]:
+    failed = FailedRecords()
+
+    def of_record(part: numpy.ndarray) -> tuple[bytes, int]:
+        item = read_steadily(records, int(part[0]), held)
+        return digest(*_parts(item)), _shape_hash(item)
+
+    digests, shapes = PackedDigests(), array.array("I")
+    for index in indices:
+        one, shape = next(failed.bisect(numpy.array([index]), of_record), (UNREADABLE, INCOMPLETE))
+        digests.data += one
+        shapes.append(shape)
+    return digests, shapes, failed
+
+
+def _require_repeatable(records: Any, digests: PackedDigests, held: HeldGenerators) -> None:
+    """Reads some records again. A generator that is created for each item, or is in native code, cannot be fixed."""
+    indices = numpy.linspace(0, len(records) - 1, min(len(records), REREAD_RECORDS)).astype(int).tolist()
+    for index, again in zip(indices, _hash_items(records, indices, held)[0], strict=True):
+        if again != digests[index] and UNREADABLE not in (again, digests[index]):
+            raise ValueError(
+                f"The record at index {index} differs each time that it is read, even with fixed random generators. The "
+                "node would not recognize it after a restart, and could move it between the training and test sets. "
+                "Pass `ids=` to `train`, with a lasting name for each record, such as its file name."
+            )
+
+
+def _hash_ids(ids: Any, count: int) -> tuple[PackedDigests, Sequence[int]]:
+    names = [] if isinstance(ids, str | bytes | Mapping | Set) else list(ids.tolist() if hasattr(ids, "tolist") else ids)
+    if len(names) != count:
+        raise ValueError(f"`ids` must be a sequence with one name for each of the {count} records.")
+
+    digests = PackedDigests()
+    first_indices: dict[str, int] = {}
+    for index, name in enumerate(names):
+        if isinstance(name, bool) or not isinstance(name, str | int | numpy.integer | PurePath | UUID) or name == "":
+            raise ValueError(f"`ids` has no name at index {index}. Use strings, paths or whole numbers.")
+        if (first := first_indices.setdefault(str(name), index)) != index:
+            raise ValueError(
+                f"`ids` has the same name at indices {first} and {index}. Give each record its own name. To protect "
+                "several records together, pass `persons=`."
+            )
+        # Frozen: registered datasets are recognized and split by these digests.
+        digests.data += digest(b"althing/record-id/1", str(name).encode(errors="surrogateescape"))
+    return digests, array.array("I", [1]) * count
 
 
 def state_bytes_of(value: torch.Tensor) -> bytes:
@@ -66,7 +131,11 @@ def _parts(item: Any) -> list[bytes]:
         if all(type(one) is int for one in item):
             return [repr(item).encode()]
         return [part for one in item for part in _parts(one)]
-    return [repr(item).encode()]
+    text = repr(item)
+    # A PIL image prints its address, which differs at every start.
+    if " at 0x" in text and hasattr(item, "__array_interface__"):
+        return [numpy.asarray(item).tobytes()]
+    return [text.encode()]
 
 
 def _shape_hash(item: Any) -> int:

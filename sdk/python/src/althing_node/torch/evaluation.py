@@ -28,13 +28,15 @@ class Evaluation:
         written: parameters that a forward pass changes.
         needs_batches: the model is refused for record-level privacy, and may be wrong or fail for a record alone, as with a
             contrastive loss.
+        is_alone: the caller evaluates one record at a time, so batches need no test.
 
     Raises:
         Exception: what `losses` or `correct` raises, if it does so for every tried record.
     """
 
     def __init__(
-        self, model: nn.Module, losses: Losses, correct: Correct | None, batches: Batches, records: int, written: list[Tensor], needs_batches: bool
+        self, model: nn.Module, losses: Losses, correct: Correct | None, batches: Batches, records: int, written: list[Tensor], needs_batches: bool,
+        is_alone: bool = False,
     ):
         self._model, self._losses, self._batches, self._written = model, losses, batches, written
         self._correct = correct
@@ -60,7 +62,7 @@ class Evaluation:
                     self._correct = None
             self.score_kind = "none" if self._correct is None else "hits" if self._has_hits else "graded"
             """What `correct` measures, as in the node's scoreKind.ts."""
-            if tried and not needs_batches:
+            if tried and not (needs_batches or is_alone):
                 with off_zero([one for one in model.parameters() if one.requires_grad]):
                     self._is_batched = self._can_batch(batches.fitting(tried), records, ModelState(model, written))
 

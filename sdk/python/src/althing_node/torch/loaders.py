@@ -29,6 +29,23 @@ def require_dataset(records: object) -> None:
         )
 
 
+def require_evaluation_records(evaluation_records: Any, records: Any) -> None:
+    """Checks the argument `evaluation_records`.
+
+    Raises:
+        TypeError: it has no indices.
+        ValueError: it cannot hold the same records as `records`.
+    """
+    if evaluation_records is None:
+        return
+    require_dataset(evaluation_records)
+    if len(evaluation_records) != len(records):
+        raise ValueError(
+            f"`evaluation_records` has {len(evaluation_records)} items, and `records` has {len(records)}. The node holds "
+            "out the test set itself, so build both from the same list of records, and change only the transforms."
+        )
+
+
 def require_sampler(sampler: object, has_epoch: bool) -> None:
     """Checks the argument `sampler`.
 

@@ -28,8 +28,8 @@ class ClippedMeans(ClippedSum):
         trial: one row of each person. The model is tested on these, so that no person decides a test by having many rows.
     """
 
-    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches):
-        super().__init__(model, losses, trial, len(person_batches.persons))
+    def __init__(self, model: nn.Module, losses: Losses, trial: Batches, person_batches: PersonBatches, is_alone: bool = False):
+        super().__init__(model, losses, trial, len(person_batches.persons), is_alone)
         self._person_batches = person_batches
 
     def add(self, records: numpy.ndarray, size: int, groups: Sequence[int], limits: Sequence[float], totals: Sequence[Tensor]) -> int:

@@ -20,15 +20,17 @@ from ..isolation import computable
 from ..persons import Persons, persons_in
 from ..scalars import unrecorded
 from ..trainer import local_node, serve
+from .adapters import describe_adapter
 from .agreement import require_plain, require_same
 from .batches import Batches, Collate, PersonBatches, in_parts
 from .buffers import LearnedBuffers, LocalState, has_statistics
 from .clipping import ClippedSum, Losses, one_loss_each, totals_for
+from .crops import average_crops, collate_crops, collate_each_record, gives_loss_per_crop, read_crops
 from .digests import record_hashes, state_bytes_of
 from .evaluation import Evaluation, Metric
 from .fine_tuning import learning_rate_factors
 from .independence import RecordsMix
-from .loaders import build_loader, require_dataset, require_sampler
+from .loaders import build_loader, require_dataset, require_evaluation_records, require_sampler
 from .loop_guard import LoopGuard
 from .persons import ClippedMeans
 from .proximal import pulled_toward_start
@@ -51,6 +53,8 @@ def train(
     losses: Losses,
     *,
     persons: Any = None,
+    ids: Any = None,
+    evaluation_records: Dataset[Any] | None = None,
     epoch: Callable[[nn.Module, Iterable[Any]], None] | None = None,
     sampler: Iterable[Any] | None = None,
     correct: Callable[[nn.Module, Any], torch.Tensor] | None = None,
@@ -71,10 +75,15 @@ def train(
             evaluation mode stays in it, and keeps its statistics. Other statistics are averaged, which needs a job
             without noise.
         records: a sized dataset. Without `persons`, epsilon protects one item. Pass all records, because the node holds
-            out a test set.
-        losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`.
+            out a test set. An item may be a list of crops, as in MONAI, and is still one record.
+        losses: `losses(model, batch)` returns one loss per record. Batches are collated as by a `DataLoader`. If items
+            are lists of crops, it gets the crops of one record as a batch, and its values are averaged.
         persons: the ID of each item's person, or the name of the column that holds it. Epsilon then protects all items
             of a person together. The schema must name a `person`.
+        ids: a distinct, lasting name for each record, such as its file name. The node then recognizes and splits the
+            records by these names instead of their values.
+        evaluation_records: the same records in the same order, without augmentation or cropping. The test set is read
+            from them, and the node recognizes the records by their values.
         epoch: `epoch(model, loader)`, your own training loop, optimizer included. A job without noise runs it in each
             round, and averages the results as FedAvg. `job submit` says so if a job does not run it. It must train
             only on `loader` or `loader.dataset`, which leave out the test set.
@@ -99,33 +108,45 @@ def train(
         AlthingError: the node refused this process, or ranks differ or failed. The message says what to do.
         TypeError: `records` is not a sized dataset, or `losses` does not return one loss per record.
         RuntimeError: `epoch` trains on test records, or does not read its loader.
-        ValueError: a person ID is missing or invalid.
+        ValueError: an ID is missing or invalid, or a record differs each time that it is read and has no ID.
         Exception: the error from the dataset, the model, `losses` or `correct`, if it fails for every record tested
             before attaching. In a job without record-level privacy, also any error that no particular record causes.
             Otherwise, a failing record counts as zero and is logged.
     """
 
     require_dataset(records)
+    require_evaluation_records(evaluation_records, records)
+    identified = records if evaluation_records is None else evaluation_records
 
     def adapt() -> tuple[TorchModel, Persons | None]:
-        grouped = persons_in(records, persons)
+        grouped = persons_in(identified if isinstance(persons, str) else records, persons)
+        build = functools.partial(
+            TorchModel, model, records, losses, persons=grouped, epoch=epoch, sampler=sampler, correct=correct, metrics=metrics, batch=batch,
+            collate=collate, pretrained=None if pretrained is None else list(pretrained), evaluation_records=evaluation_records,
+        )
         with unrecorded():
-            trained = TorchModel(
-                model, records, losses, persons=grouped, epoch=epoch, sampler=sampler, correct=correct, metrics=metrics, batch=batch, collate=collate,
-                pretrained=pretrained,
-            )
-        return trained, grouped
+            if collate is not None and gives_loss_per_crop(model, records, losses, collate):
+                return build(has_crops=True), grouped
+            state = ModelState(model)
+            try:
+                return build(), grouped
+            except Exception:
+                # A script that handles lists itself, such as two views for a contrastive loss, keeps its batches.
+                if read_crops(records) is None:
+                    raise
+                state.restore()
+                return build(has_crops=True), grouped
 
     with rendezvous(name, directory, distributed) as meeting:
         if meeting is None:
             trained, grouped = adapt()
-            digests, shapes = record_hashes(records) if grouped is None else (grouped, None)
+            digests, shapes = record_hashes(identified, ids) if grouped is None else (grouped, None)
             serve(name, trained, digests, directory, shapes=shapes)
             return model
     with Ranks(meeting) as ranks:
         require_plain(model)
         trained, grouped = adapt()
-        hashes = record_hashes(records)
+        hashes = record_hashes(identified, ids)
         require_same(ranks, model, trained, hashes, grouped)
         leader = _leader_of(ranks, local_node(directory) is not None)
         answers = SharedAnswers(trained, model, hashes[0] if grouped is None else grouped, ranks, leader)
@@ -163,17 +184,26 @@ class TorchModel:
         batch: int = RECORDS_AT_ONCE,
         collate: Collate | None = None,
         pretrained: Iterable[nn.Module] | None = None,
+        evaluation_records: Dataset[Any] | None = None,
+        has_crops: bool = False,
     ):
         require_sampler(sampler, epoch is not None)
+        self._loop_collate = collate
+        if has_crops:
+            self._loop_collate = collate or collate_crops
+            collate, batch = collate_each_record(self._loop_collate), 1
+            losses, correct = average_crops(losses), correct and average_crops(correct)
+            metrics = {name: average_crops(metric) for name, metric in (metrics or {}).items()}
         self._sampler, self._guard = sampler, LoopGuard(model, records)
         self._model, self._records, self._losses = model, records, losses
-        self._epoch, self._batch, self._collate = epoch, batch, collate
+        self._epoch, self._batch = epoch, batch
         self.epoch = epoch is not None
         named = [(name, one) for name, one in model.named_parameters() if one.requires_grad]
         self._names, self._parameters = [name for name, _ in named], [one for _, one in named]
         self.layout: Sequence[tuple[str, Sequence[int]]] = [(name, list(one.shape)) for name, one in named]
         self.base, *self.former_bases = _hashes_of_rest(model)
         self.learning_rate_factors = learning_rate_factors(model, pretrained)
+        self.adapter = describe_adapter(model)
         self.metrics = {name: functools.partial(self._measure, metric) for name, metric in (metrics or {}).items()}
         _warn_of_unregistered_tensors(model)
         self._device = self._parameters[0].device
@@ -182,7 +212,9 @@ class TorchModel:
         """False keeps sums in double precision, to be added to those of other ranks."""
         self._batches_of = Batches(records, collate, self._device)
         self._person_batches = None if persons is None else PersonBatches(self._batches_of, persons)
-        self.failed = self._batches_of.failed
+        self._test_batches = self._batches_of if evaluation_records is None else Batches(evaluation_records, collate, self._device)
+        self._test_person_batches = None if persons is None else PersonBatches(self._test_batches, persons)
+        self.failed = self._test_batches.failed = self._batches_of.failed
         # Of a model that trains, layers that do not: normalization with what it has learned before.
         self._still = [layer for layer in model.modules() if not layer.training and (model.training or has_statistics(layer))]
         self._is_steady = False
@@ -197,9 +229,9 @@ class TorchModel:
         initial = ModelState(model, self._parameters)
         try:
             if self._person_batches is None:
-                self._clipped = ClippedSum(model, losses, trial, count)
+                self._clipped = ClippedSum(model, losses, trial, count, has_crops)
             else:
-                self._clipped = ClippedMeans(model, losses, trial, self._person_batches)
+                self._clipped = ClippedMeans(model, losses, trial, self._person_batches, has_crops)
             written = self._clipped.written
         except RecordsMix as error:
             self.unclipped = f"{error}"
@@ -209,7 +241,8 @@ class TorchModel:
             # Which clipping would have found out: a record twice tells a mean from losses of their own.
             with torch.no_grad():
                 computable(count, 1, lambda part: one_loss_each(losses, model, trial.of(part.repeat(2)), 2))
-        self._evaluation = Evaluation(model, losses, correct, trial, count, written, self.unclipped is not None)
+        test_trial = self._test_batches if persons is None else self._test_batches.subset(persons.first_rows)
+        self._evaluation = Evaluation(model, losses, correct, test_trial, count, written, self.unclipped is not None, has_crops)
         self.score_kind = self._evaluation.score_kind
         initial.restore()
         self._set_mode(training=True)
@@ -267,7 +300,9 @@ class TorchModel:
             self._local.is_trained = was_trained
 
     def steady(self, on: bool) -> None:
-        self._is_steady = self._batches_of.is_steady = on
+        self._is_steady = on
+        self._batches_of.steady(on)
+        self._test_batches.steady(on)
 
     def clipped_sum(self, records: numpy.ndarray, norm: float) -> tuple[numpy.ndarray, int]:
         return self._clipped_sum(records, [0] * len(self._parameters), [norm])
@@ -308,7 +343,7 @@ class TorchModel:
                 self._descend(numpy.random.default_rng().permutation(records), batch, learning_rate)
             else:
                 with self._keeping_statistics(), self._guard.watching(records, batch) as training_set:
-                    self._epoch(self._model, build_loader(training_set, records, batch, self._collate, self._sampler))
+                    self._epoch(self._model, build_loader(training_set, records, batch, self._loop_collate, self._sampler))
                 self._local.require_frozen()
         return epochs * -(-len(records) // batch)
 
@@ -319,14 +354,14 @@ class TorchModel:
     def evaluate(self, records: numpy.ndarray, bound: float) -> tuple[float, float]:
         self._set_mode(training=False)
         if bound == math.inf:
-            return self._evaluation.sum_uncapped(records, self._batch, self._person_batches)
-        if self._person_batches is None:
+            return self._evaluation.sum_uncapped(records, self._batch, self._test_person_batches)
+        if self._test_person_batches is None:
             return self._evaluation.sums(records, bound, self._batch)
-        return self._evaluation.means(self._person_batches, records, bound, self._batch)
+        return self._evaluation.means(self._test_person_batches, records, bound, self._batch)
 
     def _measure(self, metric: Metric, record: int) -> float:
         self._set_mode(training=False)
-        return self._evaluation.mean_of(metric, map(self._batches_of.of, self._items_of(numpy.array([record]))[:, None]))
+        return self._evaluation.mean_of(metric, map(self._test_batches.of, self._items_of(numpy.array([record]))[:, None]))
 
     def _items_of(self, records: numpy.ndarray) -> numpy.ndarray:
         """The dataset's indices for the node's records, which may be persons."""
