@@ -15,6 +15,8 @@ minimumCohort: 3
 minimumSurvivorFraction: 0.8
 # Set to true, with minimumCohort: 2, to let two members compute sums. Each then learns the other's totals.
 sumsOfTwo: false
+# Names of the organizations that hold no records, such as a coordinating centre. Jobs do not count them.
+membersWithoutRecords: []
 privacyFloor:
   # Set to true to allow jobs without differential privacy: exact statistics, studies, MPC, PSI and training
   # without noise. Exact results can reveal single records.

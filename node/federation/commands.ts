@@ -3,11 +3,13 @@ import { encodeCanonical, toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
 import { quorum } from "../../protocols/decision/index.ts";
 import {
+	approvalsNeededFor,
 	type Charter,
 	type CharterChain,
 	charterHashText,
 	corruptionOf,
 	electorateOf,
+	isWithoutRecords,
 	type Membership,
 	protectionOf,
 } from "../../protocols/federation/index.ts";
@@ -18,9 +20,12 @@ import type {
 	AmendmentDraft,
 	AmendmentPreview,
 	CharterFile,
+	CreateParams,
 	FederationService,
 	FederationSignature,
 	FederationView,
+	InviteParams,
+	IssuedInvitation,
 	JoinOutcome,
 	JoinParams,
 	PendingRequest as PendingView,
@@ -36,8 +41,9 @@ import { findRequest } from "./pendingView.ts";
 import { peerNamed } from "./roster.ts";
 import { draftedRules, requireChange, requireCurrent, requireWorkable } from "./rules/draft.ts";
 import { requireSuccessionReadable, requireUpgradedMembers } from "./rules/enlargement.ts";
+import { draftMarks } from "./rules/marking.ts";
 import { reviewAmendment } from "./rules/review.ts";
-import { rulesFileOf } from "./rules/rulesFile.ts";
+import { amendedRules, rulesFileOf } from "./rules/rulesFile.ts";
 
 interface CommandOptions extends Pick<FederationOptions, "self" | "store" | "autoApproveJobs" | "nowMs"> {
 	/** Returns the federation's threshold signature on a charter version, if it exists yet. */
@@ -57,15 +63,12 @@ export class FederationCommands implements FederationService {
 		this.#options = options;
 	}
 
-	async create(params: { name: string; rules: JsonObject }): Promise<FederationView> {
+	async create(params: CreateParams): Promise<FederationView> {
 		await this.#federation.found(params);
 		return this.show();
 	}
 
-	async invite(params: {
-		organization: string;
-		expiresInHours: number;
-	}): Promise<{ ticket: string; expiresAt: string }> {
+	async invite(params: InviteParams, context?: CallContext): Promise<IssuedInvitation> {
 		const { machine } = this.#requireMember();
 		const { network } = this.#federation;
 		const addresses = contactAddresses(
@@ -79,8 +82,33 @@ export class FederationCommands implements FederationService {
 			addresses: requireContact(addresses),
 		};
 		const issued = machine.invite(invitation, this.#options.nowMs());
+		const amendment = params.withoutRecords
+			? await this.#proposeMark(params.organization, context)
+			: undefined;
 		await this.#federation.addInvitation(issued);
-		return { ticket: issued.text, expiresAt: issued.ticket.expiresAt };
+		return { ticket: issued.text, expiresAt: issued.ticket.expiresAt, ...(amendment && { amendment }) };
+	}
+
+	/**
+	 * Returns the id of the request that marks an organization as holding no records, or undefined if it is marked.
+	 * @throws AlthingError `federation.rules_changed`, or as {@link proposeRules}
+	 */
+	async #proposeMark(organization: string, context?: CallContext): Promise<string | undefined> {
+		const { machine } = this.#requireMember();
+		const { rules } = (machine.chain as CharterChain).head;
+		if (rules.membersWithoutRecords?.includes(organization)) return undefined;
+
+		// A request holds all rules, so a second one would replace or outdate the one that this organization has approved.
+		for (const { requestId, request, approvals } of machine.pending()) {
+			if (request.change.kind !== "rules" || !approvals.includes(this.#options.self.peer)) continue;
+			if (request.change.rules.membersWithoutRecords?.includes(organization)) return requestId;
+			throw new AlthingError(
+				"federation.rules_changed",
+				`Nothing was issued, because amendment ${requestId.slice(0, 12)} is still pending, and marking ${organization} would replace it. Invite it again once that amendment is in force.`,
+			);
+		}
+		const marked = amendedRules(rules, draftMarks(rules, [organization]));
+		return (await this.proposeRules(marked, context)).requestId;
 	}
 
 	async join(params: JoinParams): Promise<JoinOutcome> {
@@ -155,6 +183,7 @@ export class FederationCommands implements FederationService {
 				organization,
 				connected: peer === self || connected.has(peer),
 				self: peer === self,
+				...(isWithoutRecords(head, peer) && { withoutRecords: true as const }),
 			})),
 			corruption: corruptionOf(head),
 			quorum: q,
@@ -319,9 +348,10 @@ export class FederationCommands implements FederationService {
 	}
 
 	#previewOf(rules: Charter["rules"]): AmendmentPreview {
-		const { head, electorate } = this.#requireChain();
-		const review = reviewAmendment(head, rules, this.#options.autoApproveJobs);
-		return { ...review, charterVersion: head.version, approvalsNeeded: quorum(electorate) };
+		const chain = this.#requireChain();
+		const review = reviewAmendment(chain.head, rules, this.#options.autoApproveJobs);
+		const approvalsNeeded = approvalsNeededFor(chain, { change: { kind: "rules", rules } });
+		return { ...review, charterVersion: chain.head.version, approvalsNeeded };
 	}
 
 	#requireChain(): CharterChain {

@@ -20,9 +20,12 @@ import {
 	type Ticket,
 } from "../../protocols/federation/index.ts";
 import type { AppliedRequest } from "../../protocols/threshold/index.ts";
-import type { JsonObject } from "../api/common.ts";
 import type { BrokenLink, CarriedLinkView } from "../api/federation/links.ts";
-import type { JoinParams, PendingRequest as PendingView } from "../api/federation/membership.ts";
+import type {
+	CreateParams,
+	JoinParams,
+	PendingRequest as PendingView,
+} from "../api/federation/membership.ts";
 import {
 	createLibp2pNetwork,
 	type Libp2pNetwork,
@@ -41,7 +44,8 @@ import { MembershipView } from "./membershipView.ts";
 import { ownDeclaration } from "./ownDeclaration.ts";
 import { pendingView } from "./pendingView.ts";
 import { namesIn } from "./roster.ts";
-import { foundingRules } from "./rules/rulesFile.ts";
+import { draftMarks } from "./rules/marking.ts";
+import { amendedRules, foundingRules } from "./rules/rulesFile.ts";
 import { type Seat, storedSeat, withBootstrap } from "./seat.ts";
 import { charterWithHash, storedChain, storeLinks } from "./storedChain.ts";
 import { keepTicket, storedTickets } from "./storedTickets.ts";
@@ -210,12 +214,14 @@ export class Federation {
 		await this.#network?.stop();
 	}
 
-	async found(params: { name: string; rules: JsonObject }): Promise<void> {
+	async found(params: CreateParams): Promise<void> {
 		const asksForSeat = this.#candidacy !== undefined && this.#candidacy.ticket === undefined;
 		if (this.#isStartingJoin || !asksForSeat) this.#requireNone();
+		const rules = foundingRules(params.rules);
+		const ownMark = params.withoutRecords ? [this.#options.organization] : [];
 		const chain = CharterChain.found(this.#options.self, {
 			federation: params.name,
-			rules: foundingRules(params.rules),
+			rules: amendedRules(rules, draftMarks(rules, ownMark)),
 			declaration: ownDeclaration(this.#options, {}),
 			createdAt: new Date().toISOString(),
 		});

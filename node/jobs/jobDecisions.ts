@@ -646,8 +646,10 @@ export class JobDecisions {
 		const dataset = whole && (await affordableFor(asked, whole, budgets));
 		const sources = whole && isMeasuring(spec) ? await datasets.findSources(whole.name) : undefined;
 		const paid = listMeasurements(budgets.ledger, listOwnReleases(sources), DEFAULT_DELTA);
+		const hasDeclaredNone = whole === undefined && memberOf(charter, self.peer)?.declared.records === 0;
 		const verdict = await judgeJob({
 			...asked,
+			seemsWithoutRecords: hasDeclaredNone && (await datasets.list()).length === 0,
 			paidMultipliers: paid.map(({ noiseMultiplier }) => noiseMultiplier),
 			currentCharter: this.#options.charter(),
 			messageBytes: limits.messageBytes,

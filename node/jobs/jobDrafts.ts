@@ -1,7 +1,7 @@
 /** Validates, resolves and plans a job file before it is signed or checked. */
 
 import { AlthingError } from "../../crypto/error.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
+import { type Charter, isWithoutRecords } from "../../protocols/federation/index.ts";
 import { type ResolvedSpecification, resolveSpecification } from "../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../src/catalog/techniques.ts";
 import { requirePublicSchema } from "../../src/data/rehearsalSchema.ts";
@@ -14,7 +14,7 @@ import { peerNamed, rosterOf } from "../federation/roster.ts";
 import { limitsTokens } from "./admission/budgetOutlook.ts";
 import { foreseen } from "./admission/foresight.ts";
 import { missingCountNotices } from "./admission/minimumRecords.ts";
-import { withRecipient } from "./admission/recipient.ts";
+import { refuseMarkedMember, withRecipient } from "./admission/recipient.ts";
 import { requireDeltaRoom, requireMessageRoom } from "./admission/resourceLimits.ts";
 import { withSumProtection } from "./admission/sumProtection.ts";
 import { requireEnoughUpgraded, supportAmong } from "./admission/upgrades.ts";
@@ -109,14 +109,17 @@ export class JobDrafts {
 		const addressed = withRecipient(
 			resolveSpecification(proposed, own?.description),
 			self.peer,
-			own !== undefined,
+			own !== undefined && !isWithoutRecords(charter, self.peer),
 		);
+		const marked = refuseMarkedMember(addressed, charter, self.peer);
+		if (marked !== undefined) throw marked;
 		const guarded = withSumProtection(addressed, charter);
 		// A query needs an edition only to continue with two participants, or to wait for as many as it states.
 		const needsEdition = guarded.technique === "query" && guarded.aggregation.minimumSurvivors !== undefined;
 		const asked = needsEdition ? stampEdition(guarded, supportAmong(charter, network)) : guarded;
 		const who = this.#parts.decisions.expected(asked, charter);
-		const sizes = { own: datasets.forAdmission(spec.data.set), participants: who.participants };
+		const ownSize = addressed.recipient === undefined ? datasets.forAdmission(spec.data.set) : undefined;
+		const sizes = { own: ownSize, participants: who.participants };
 		const first = await this.#parts.work.plan(asked, who, self.peer);
 		const resolved = widened(asked, first, sizes.own) ?? asked;
 		requireWaitable(resolved, charter, network);

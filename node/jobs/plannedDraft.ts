@@ -1,6 +1,6 @@
 /** Drafts a training job without `model`: gives the planner this node's facts, and takes the first plan that it would accept. */
 import { AlthingError } from "../../crypto/error.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
+import { type Charter, isWithoutRecords, listMembersWithRecords } from "../../protocols/federation/index.ts";
 import { JOB_CAPABILITIES, type JobCapability } from "../../src/jobs/capabilities.ts";
 import { described } from "../../src/jobs/keys/describedRecords.ts";
 import { checkSpecification } from "../../src/jobs/specification.ts";
@@ -35,7 +35,7 @@ const UNKNOWN_SIZE =
 	"The number of records is not known here, so the settings do not follow from it. For a better model, state it with `althing train --expected-records` (`expected_records` in R and Python).";
 
 interface Drafting {
-	readonly options: Pick<JobsOptions, "datasets" | "budgets" | "network">;
+	readonly options: Pick<JobsOptions, "self" | "datasets" | "budgets" | "network">;
 	readonly work: Pick<LocalWork, "planJob">;
 	readonly charter: Charter;
 	draft(job: JsonObject): Promise<Draft>;
@@ -91,16 +91,17 @@ function requestOf(open: OpenTraining, { options, charter }: Drafting): Training
 	const { datasets, budgets, network } = options;
 	const { data, technique, training, privacy } = open;
 	const { maximumDelta, minimumSitesPerPerson } = charter.rules.privacyFloor;
-	const own = datasets.forAdmission(data.set);
+	const registered = datasets.forAdmission(data.set);
+	const own = isWithoutRecords(charter, options.self.peer) ? undefined : registered;
 	const account = own && budgets.ledger.account(data.set);
 	const allSupport = supportAmong(charter, network);
 
 	return {
 		dataset: data.set,
-		schema: described(open, own?.description).data.description,
+		schema: described(open, registered?.description).data.description,
 		isFederated: technique === "federated_learning",
 		// Members declare their sizes only when they accept the job.
-		trainingRows: own && charter.members.length * own.trainingRows,
+		trainingRows: own && listMembersWithRecords(charter).length * own.trainingRows,
 		lacked: (Object.keys(JOB_CAPABILITIES) as JobCapability[]).filter((name) => !allSupport(name)),
 		// An account without any budget refuses whatever is planned.
 		ledger: account?.period.filterEpsilon && account.limits.delta ? filterLimitsOf(account) : undefined,

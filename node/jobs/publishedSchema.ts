@@ -29,7 +29,7 @@ export function withPublishedSchema(
 
 	const omitted = describeOmittedChecks(job);
 	if (description !== undefined) {
-		const source = `This organization has no records of dataset ${set}. Its schema is the one that the job states.`;
+		const source = `This organization has no records of dataset ${set}, so the job uses the schema in its key data.description. A member whose schema differs will refuse the job.`;
 		return { job, notes: [source, ...omitted] };
 	}
 
@@ -52,7 +52,7 @@ function describeOmittedChecks({ technique, privacy }: JsonObject): string[] {
 	if (technique !== "study") return [];
 	return [
 		isMapping(privacy) && privacy.mechanism === "none"
-			? "The study cannot be tried on local records. Each member tries it on its own, and may hold it for a privacy officer."
-			: "The members' sizes are not known here, so this node cannot warn if the noise will hide the study's intervals. A member with records can, with `althing job check`.",
+			? "Without records, this node cannot check whether the study would reveal small groups. Each participant checks that on its own records, and may hold the study for its privacy officer."
+			: "This node does not know how many records the participants have, so it cannot warn you if the noise will be too large to show confidence intervals. To find out, ask a participant to run `althing job check` on the job file.",
 	];
 }

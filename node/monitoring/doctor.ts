@@ -4,7 +4,13 @@
  */
 
 import { type Electorate, quorum } from "../../protocols/decision/index.ts";
-import { type Charter, electorateOf, protectionOf } from "../../protocols/federation/index.ts";
+import {
+	type Charter,
+	electorateOf,
+	listMembersWithoutRecords,
+	listMembersWithRecords,
+	protectionOf,
+} from "../../protocols/federation/index.ts";
 import { describeBackends } from "../../src/learning/trainer.ts";
 import { bytesText } from "../api/bytesText.ts";
 import { describeNeededSpace, FREE_SPACE_REMEDY } from "../api/diskFull.ts";
@@ -211,7 +217,13 @@ function federation(node: Federation): Check[] {
 		node.unconfirmed === undefined
 			? { name: "protection", state: "ok", detail: protectionOf(chain.head) }
 			: { name: "protection", state: "warning", detail: UNCONFIRMED, remedy: HOW_TO_CONFIRM },
-		...memberChecks(electorate, needed, status.peers, (peer) => node.organizations().get(peer) ?? peer),
+		...memberChecks(
+			electorate,
+			needed,
+			status.peers,
+			(peer) => node.organizations().get(peer) ?? peer,
+			listMembersWithoutRecords(chain.head).map(({ peer }) => peer),
+		),
 		...brokenLinkChecks(node.brokenLinks()),
 		...relayChecks(status),
 		...versionChecks(node),
@@ -225,10 +237,11 @@ function federation(node: Federation): Check[] {
 }
 
 /** Checks whether the federation can make decisions and run jobs. */
-function decisions(charter: string, { corruption, members }: Electorate, { rules }: Charter): Check {
+function decisions(charter: string, { corruption, members }: Electorate, head: Charter): Check {
+	const { rules } = head;
 	const name = "federation";
 	const n = members.length;
-	if (n < rules.minimumCohort) {
+	if (listMembersWithRecords(head).length < rules.minimumCohort) {
 		const detail = `${charter}; jobs require ${rules.minimumCohort} members`;
 		return { name, state: "warning", detail, remedy: "invite more with `althing federation invite`" };
 	}

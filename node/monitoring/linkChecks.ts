@@ -26,26 +26,30 @@ export function candidacyChecks(candidacy: Candidacy, status: NetworkStatus | un
 
 /**
  * Returns a summary, which fails without a quorum, and one check for each way in which members are unreachable.
- * @param neededForRounds the number of members that a round with default settings needs
+ * @param neededForRounds the number of members with records that a round with default settings needs
+ * @param withoutRecords the members that count toward the quorum only
  */
 export function memberChecks(
 	electorate: Electorate,
 	neededForRounds: number,
 	peers: readonly PeerState[],
 	nameOf: (peer: PeerId) => string,
+	withoutRecords: readonly PeerId[] = [],
 ): Check[] {
 	const others = electorate.members.length - 1;
 	const missing = peers
 		.filter(({ peer, connected }) => !connected && electorate.members.includes(peer))
-		.map(({ peer, failure }) => ({ name: nameOf(peer), failure }));
+		.map(({ peer, failure }) => ({ peer, name: nameOf(peer), failure }));
 	if (missing.length === 0)
 		return [{ name: "peers", state: "ok", detail: `all ${others} other members are connected` }];
 	const reachable = electorate.members.length - missing.length;
 	const hasQuorum = reachable >= quorum(electorate);
+	const uncounted = new Set([...withoutRecords, ...missing.map(({ peer }) => peer)]);
+	const contributors = electorate.members.length - uncounted.size;
 	const rounds =
-		reachable >= neededForRounds
+		contributors >= neededForRounds
 			? "they may be down; enough members remain for rounds with default settings, but a new job may wait for their answer"
-			: `rounds stop while they are down: with default settings a round needs ${neededForRounds} members, and ${reachable} are reachable. Check the network and contact their operators`;
+			: `rounds stop while they are down: with default settings a round needs ${neededForRounds} members, and ${contributors} are reachable. Check the network and contact their operators`;
 	const state = hasQuorum ? "warning" : "failed";
 	return [
 		{

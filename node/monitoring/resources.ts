@@ -1,7 +1,7 @@
 /** Measures disk, clock, workers and connections, cheaply enough to be read every few seconds. */
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { quorum } from "../../protocols/decision/index.ts";
-import { electorateOf } from "../../protocols/federation/index.ts";
+import { electorateOf, listMembersWithoutRecords } from "../../protocols/federation/index.ts";
 import type { NodeResources } from "../api/operations/resources.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import type { Federation } from "../federation/federation.ts";
@@ -30,7 +30,9 @@ export interface ResourceParts {
 	readonly pool: Pick<WorkerPool<unknown, unknown>, "load">;
 	readonly budgets: Pick<Budgets, "time">;
 	readonly federation: Pick<Federation, "chain" | "isMember"> & {
-		readonly network: (Parameters<typeof askTime>[0] & Pick<Network, "versions">) | undefined;
+		readonly network:
+			| (Parameters<typeof askTime>[0] & Partial<Pick<Network, "self" | "versions">>)
+			| undefined;
 	};
 }
 
@@ -98,11 +100,18 @@ export class Resources {
 	#links(): NodeResources["links"] {
 		const { chain, isMember, network } = this.#parts.federation;
 		if (chain === undefined || !isMember) return undefined;
+		const connected = this.#connectedMembers();
+		const away = chain.head.members.filter(({ peer }) => peer !== network?.self && !connected.includes(peer));
+		const reachableWithoutRecords = listMembersWithoutRecords(chain.head).filter(
+			(one) => !away.includes(one),
+		);
+		const contributors = countUsuallyNeeded(chain.head, supportAmong(chain.head, network ?? {})("edition-5"));
 		return {
 			members: chain.head.members.length,
-			reachable: this.#connectedMembers().length + 1,
+			reachable: connected.length + 1,
 			quorum: quorum(electorateOf(chain.head)),
-			neededForRounds: countUsuallyNeeded(chain.head, supportAmong(chain.head, network ?? {})("edition-5")),
+			// Alerts compare this number with `reachable`, which includes members that no round can use.
+			neededForRounds: contributors + reachableWithoutRecords.length,
 		};
 	}
 

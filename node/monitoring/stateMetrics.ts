@@ -133,7 +133,7 @@ export const STATE_METRICS: Readonly<Record<string, StateMetric>> = {
 		({ resources }) => resources.links?.quorum,
 	),
 	althing_federation_round_members: single(
-		"Number of members that a round needs with default settings. It can exceed the quorum.",
+		"Number of members that a round needs with default settings, plus the reachable members without records. It can exceed the quorum.",
 		({ resources }) => resources.links?.neededForRounds,
 	),
 	althing_peer_connected: perMember("1 if the member is connected.", (link) => link?.connected === true),

@@ -15,7 +15,7 @@ import { costsOf } from "../jobs/admission/budgetOutlook.ts";
 import { declaresSize, sizedFor } from "../jobs/admission/declaredSize.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
 import { answersExactly } from "../jobs/admission/policyChecks.ts";
-import { listAskedMembers } from "../jobs/admission/recipient.ts";
+import { listAskedMembers, listJobMembers } from "../jobs/admission/recipient.ts";
 import { organizationsOf, participationOf } from "../jobs/admission/selection.ts";
 import type { FormerJob } from "../jobs/formerJobs.ts";
 import { organizationOf } from "../jobs/runs/jobEvents.ts";
@@ -141,7 +141,7 @@ function detailOf(job: ReportedJob, self: PeerId): JobDetail {
 			},
 		}),
 		disclosure: jobDisclosure(job, self),
-		participants: charter.members.map(({ peer, organization }) => ({
+		participants: listJobMembers({ spec, charter }).map(({ peer, organization }) => ({
 			peer,
 			organization,
 			decision: participants.includes(peer) ? "accepted" : "pending",

@@ -87,6 +87,8 @@ export interface JobAgreementOptions extends StartRules {
 	readonly needsAll?: boolean | undefined;
 	/** Returns the only participants that this member lets the job start with, once there are such. */
 	readonly boundTo?: (() => readonly PeerId[] | undefined) | undefined;
+	/** Returns the analyses of this member's final hold, if it had one. Unlike the hold, they outlast a restart. */
+	readonly declinedAnalyses?: (() => readonly number[] | undefined) | undefined;
 	/** How long a leader may take before the next in line proposes the start. */
 	readonly leaderTimeoutMs: number;
 	/** Whether members may join the job after it has started. Defaults to true. */
@@ -346,6 +348,12 @@ export class JobAgreement {
 	}
 
 	#addHold(out: Collector, peer: PeerId, hold: Hold): void {
+		// A recipient that was away may hear of a member's refusal before it learns that the rest of the study was approved.
+		const explainsRefusal = this.#isRecipient && hold.isFinal && this.#responses.get(peer)?.accept === false;
+		if (explainsRefusal && !this.#declines.has(peer)) {
+			this.#declines.set(peer, hold.analyses);
+			out.output({ kind: "hold" });
+		}
 		if (this.#responses.has(peer) || this.#declines.has(peer) || !this.isOpen) return;
 		const isNews = hold.isFinal || !this.#holds.has(peer);
 		this.#holds.set(peer, hold);
@@ -469,6 +477,7 @@ export class JobAgreement {
 
 		switch (message.kind) {
 			case "proposal":
+				if (isOfRecipient && this.#generation === 0) this.#repeatRefusal(out, from);
 				this.#bringUp(out, from, message.generation);
 				break;
 			case "response":
@@ -654,9 +663,20 @@ export class JobAgreement {
 	#introduce(out: Collector, peer: PeerId): void {
 		if (this.#abort !== undefined) out.send(peer, this.#abortMessage(this.#abort));
 		else if (!this.#over) {
+			if (peer === this.#options.recipient) this.#repeatRefusal(out, peer);
 			this.#tell(out, peer, this.#resending.briefs(peer));
 			if (this.#decision.isUnderWay && this.#others.has(peer)) this.#decision.introduce(peer, out);
 		}
+	}
+
+	/** A recipient that was away learns in no other way that a job has ended here, or that a study was approved in part. */
+	#repeatRefusal(out: Collector, recipient: PeerId): void {
+		const response = this.ownResponse;
+		if (response?.accept !== false) return;
+		const analyses = this.#options.declinedAnalyses?.();
+		if (analyses !== undefined)
+			out.send(recipient, { kind: "hold", hold: { analyses: [...analyses], isFinal: true } });
+		out.send(recipient, { kind: "response", response });
 	}
 
 	/** Sends the messages that precede a start. Sending only our own costs O(n²) messages instead of O(n³). */

@@ -48,6 +48,13 @@ export {
 	type Ticket,
 	verifyTicket,
 } from "./charter/ticket.ts";
+export {
+	isWithoutRecords,
+	listMembersWithoutRecords,
+	listMembersWithRecords,
+	listRemarkedMembers,
+} from "./charter/withoutRecords.ts";
 export { Membership } from "./membership.ts";
 export { decodeFederationMessage, encodeFederationMessage, type FederationMessage } from "./messages.ts";
 export type { FederationOutput, PendingRequest } from "./outputs.ts";
+export { approvalsNeededFor } from "./version/proposal.ts";

@@ -11,6 +11,7 @@ import { DEFAULT_TIMING } from "../../protocols/aggregation/sum/sumDecision.ts";
 import { SPOKEN } from "../../protocols/version.ts";
 import { builtProgram } from "../../scripts/builtPackage.ts";
 import { runCli } from "../node/cli/cli.ts";
+import { QUERY } from "../node/jobs/runs/wardJobs.ts";
 import { buildAltered, replaceInSources } from "./alteredBuild.ts";
 import { digitsJob, Fleet, type FleetNode } from "./fleet.ts";
 import { approveIfHeld, completeEverywhere } from "./generatedStudies.ts";
@@ -108,6 +109,17 @@ async function installOriginal(node: FleetNode): Promise<void> {
 	await node.start();
 	await fleet.connected();
 }
+
+it("names the member that must upgrade before a member without records can be marked or get a result", async () => {
+	const node = fleet.node(0);
+	const rules = { membersWithoutRecords: [node.organization] };
+	await expect(node.call("federation.amend", { rules })).rejects.toThrow(/First, West must connect/);
+
+	await expect(node.call("job.submit", { spec: QUERY })).rejects.toMatchObject({
+		code: "job.upgrade_needed",
+		message: expect.stringContaining("West must upgrade"),
+	});
+});
 
 it("a training job that two builds compute differently stalls, and every participant says why", async () => {
 	const job = await submit(digitsJob());

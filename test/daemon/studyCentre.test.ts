@@ -3,6 +3,7 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import type { FederationView, PendingRequest } from "../../node/api/federation/membership.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet } from "./fleet.ts";
@@ -10,7 +11,7 @@ import { Fleet } from "./fleet.ts";
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 const NAMES = ["Institute", "North", "South", "East"];
-const SOURCE = "Its schema is the one published by East, North, South.";
+const SOURCE = "so it uses the schema published by East, North, South.";
 const packed = await readFile(join(import.meta.dirname, "../../data/simulated-trial.csv.gz"));
 const rows = String(gunzipSync(packed))
 	.trim()
@@ -45,9 +46,13 @@ async function publish(hospital: number, name: string, maxAge: number): Promise<
 	});
 }
 
-function atCentre(...args: string[]) {
-	const { directory } = fleet.node(0);
+function runAt(index: number, ...args: string[]) {
+	const { directory } = fleet.node(index);
 	return runCli(["--data-dir", directory, ...args], { cwd: directory });
+}
+
+function atCentre(...args: string[]) {
+	return runAt(0, ...args);
 }
 
 async function succeed(...args: string[]) {
@@ -78,7 +83,7 @@ it("fits the pooled model, and reports on it and predicts with it", async () => 
 	const { job, answer, notes } = JSON.parse(
 		(await succeed("fit", "outcome ~ arm", "--data", "ward", "--json")).stdout,
 	);
-	expect(notes.join(" ")).toContain(`${SOURCE} The study cannot be tried on local records.`);
+	expect(notes.join(" ")).toContain(`${SOURCE} Without records, this node cannot check`);
 	expect(answer.organizations).toBe(3);
 	expect(answer.analyses[0].coefficients[1].estimate).toBeCloseTo(Math.log((a * d) / (b * c)), 6);
 
@@ -128,6 +133,76 @@ it("shows the published columns, and proposes nothing for a wrong name or for sc
 	const fit = ["fit", "outcome ~ arm", "--data", "icu"];
 	expect((await atCentre(...fit)).stderr).toContain("that of South differs in column age");
 	const named = await atCentre(...fit, "--wait-for", "South", "--check");
-	expect(named.stdout).toContain("Its schema is the one published by South.");
+	expect(named.stdout).toContain("so it uses the schema published by South.");
 	expect((await centre.call("job.list", {})).jobs).toHaveLength(before);
+});
+
+const FIT = ["fit", "outcome ~ arm", "--data", "ward"];
+
+async function succeedAt(index: number, ...args: string[]): Promise<string> {
+	const { code, stdout, stderr } = await runAt(index, ...args);
+	expect(code, stderr).toBe(0);
+	return `${stdout} ${stderr}`.replace(/\s+/g, " ");
+}
+
+async function approveAt(indices: readonly number[], requestId: string): Promise<void> {
+	for (const node of indices.map((index) => fleet.node(index))) {
+		await node.untilFederation("the amendment", ({ pending }) =>
+			pending.some((one) => one.requestId === requestId),
+		);
+		await node.call("federation.approve", { requestId });
+	}
+}
+
+function untilMarked(count: number) {
+	const isMarked = ({ rules }: FederationView) =>
+		(rules.membersWithoutRecords as string[] | undefined)?.length === count;
+	return Promise.all(fleet.nodes.slice(0, 4).map((node) => node.untilFederation("the mark", isMarked)));
+}
+
+it("tells a hospital how to mark the centre, and leaves it out once every member has approved", async () => {
+	const command = "federation amend --without-records Institute";
+	expect(await succeedAt(1, ...FIT)).toMatch(new RegExp(`(?=.*Covers 3 of 4).*althing ${command}`));
+	const refused = await runAt(1, ...FIT, "--wait-for", "Institute");
+	expect(refused.stderr.replace(/\s+/g, " ")).toContain(`althing ${command}`);
+
+	expect(await succeedAt(1, ...command.split(" "))).toMatch(/WEAKER.*Approvals needed: 4/);
+	const [{ requestId }] = (await fleet.node(1).call("federation.show", {})).pending as [PendingRequest];
+	await approveAt([2, 3], requestId);
+	const waiting = await fleet
+		.node(1)
+		.untilFederation("three approvals", ({ pending }) => pending[0]?.approvals.length === 3);
+	expect(waiting.pending[0]).toMatchObject({ approvalsNeeded: 4 });
+	await approveAt([0], requestId);
+	await untilMarked(1);
+
+	const fitted = await succeedAt(1, ...FIT);
+	expect(fitted).toContain("Covers all 3 organizations");
+	expect(fitted).not.toContain("Institute");
+	expect(await succeedAt(1, "federation", "show")).toMatch(
+		/3 of the 3 members that have records.*Institute \S+ yes no/,
+	);
+});
+
+it("invites a second centre, which no job counts even after it has registered the dataset", async () => {
+	const sponsor = await fleet.add({ organization: "Sponsor" });
+	await sponsor.start();
+	const invitation = { organization: "Sponsor", withoutRecords: true };
+	const { ticket, amendment } = await fleet.node(1).call("federation.invite", invitation);
+	await expect(
+		fleet.node(1).call("federation.invite", { ...invitation, organization: "Other" }),
+	).rejects.toThrow("still pending");
+	await approveAt([2, 3], amendment!);
+	await untilMarked(2);
+	await sponsor.call("federation.join", { ticket });
+	await fleet.connected();
+
+	const [path, schema] = [join(fleet.node(1).directory, "ward.csv"), join(sponsor.directory, "ward.json")];
+	await writeFile(schema, JSON.stringify(schemaWith(110)));
+	expect(await succeedAt(4, "data", "add", "ward", path, "--schema", schema)).toContain(
+		"--with-records Sponsor",
+	);
+
+	for (const index of [1, 0, 4])
+		expect(await succeedAt(index, ...FIT)).toMatch(/Covers (all )?3 organizations: East, North and South/);
 });

@@ -39,7 +39,9 @@ export const nodeResources = z.object({
 			quorum: count,
 			neededForRounds: count
 				.optional()
-				.describe("The number of members that a round needs with default settings"),
+				.describe(
+					"The number of members that a round needs with default settings, plus the reachable members without records",
+				),
 		})
 		.optional()
 		.describe("Absent outside a federation. `peer.list` shows each connection"),

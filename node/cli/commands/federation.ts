@@ -43,6 +43,10 @@ export function registerFederation(program: Command, bind: Bind): void {
 				.option("--rules <file>", "YAML file with charter rules, which override those of the presets")
 				.option("--two-members", "the same as --preset two-partners")
 				.option(
+					"--without-records",
+					"mark this organization as holding no records, so that jobs do not count it",
+				)
+				.option(
 					"--invite <organization>",
 					"write an invitation file to the current folder; repeatable",
 					repeated,
@@ -72,7 +76,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ expiresInHours: number; output?: string }>(
+	bind<{ expiresInHours: number; output?: string; withoutRecords?: boolean }>(
 		federation
 			.command("invite <organization...>")
 			.description("issue a single-use invitation ticket")
@@ -80,12 +84,17 @@ export function registerFederation(program: Command, bind: Bind): void {
 				"--output <directory>",
 				"write a file for each organization, with its ticket and the federation's rules",
 			)
+			.option("--without-records", "also propose to mark the organization as holding no records")
 			.option("--expires-in-hours <hours>", "hours until it expires", parseInteger, 72),
-		async ({ client, out }, organizations, { output, expiresInHours }) => {
+		async ({ client, out }, organizations, { output, expiresInHours, withoutRecords }) => {
 			if (output !== undefined) {
 				const { writeInvitations } = await import("../federation/invitation.ts");
 				const { invitationsText } = await import("../federation/founding.ts");
-				const invitations = await writeInvitations(await client(), organizations, { output, expiresInHours });
+				const invitations = await writeInvitations(await client(), organizations, {
+					output,
+					expiresInHours,
+					withoutRecords,
+				});
 				out.result({ invitations }, () => invitationsText(invitations));
 				return;
 			}
@@ -95,11 +104,18 @@ export function registerFederation(program: Command, bind: Bind): void {
 					"usage.invalid",
 					"Put a name with spaces in quotes. To invite several organizations, pass --output DIRECTORY.",
 				);
-			const invitation = await (await client()).call("federation.invite", { organization, expiresInHours });
+			const invitation = await (await client()).call("federation.invite", {
+				organization,
+				expiresInHours,
+				withoutRecords,
+			});
 			out.result(invitation, ({ ticket }) => ticket);
 			out.note(
 				`Send this ticket to ${organization} over a private channel. It works once, until ${timeText(invitation.expiresAt)}. With --output, the invitation would also state the rules.`,
 			);
+			if (invitation.amendment === undefined) return;
+			const { describeMarkRequest } = await import("../federation/founding.ts");
+			out.note(describeMarkRequest(invitation.amendment));
 		},
 	);
 

@@ -2,13 +2,25 @@
 
 import { type Command, Option } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
+import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import type { AmendmentPreview } from "../../api/federation/membership.ts";
+import { draftMarks } from "../../federation/rules/marking.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";
+import { repeated } from "../common/arguments.ts";
 import type { Output } from "../common/output.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
-import type { Bind } from "../common/session.ts";
+import type { Bind, Session } from "../common/session.ts";
 import { shortId } from "../common/text.ts";
 import { reviewText } from "../operations/reviewText.ts";
+
+interface AmendFlags {
+	readonly rules?: string;
+	readonly preset?: PresetName;
+	readonly withoutRecords?: readonly string[];
+	readonly withRecords?: readonly string[];
+	readonly dryRun?: boolean;
+	readonly yes?: boolean;
+}
 
 export function registerFederationRules(federation: Command, bind: Bind): void {
 	bind(
@@ -18,7 +30,7 @@ export function registerFederationRules(federation: Command, bind: Bind): void {
 		},
 	);
 
-	bind<{ rules?: string; preset?: PresetName; dryRun?: boolean; yes?: boolean }>(
+	bind<AmendFlags>(
 		federation
 			.command("amend")
 			.description("show how a file changes the rules, and propose it; requires a quorum's approval")
@@ -28,10 +40,14 @@ export function registerFederationRules(federation: Command, bind: Bind): void {
 					.choices(PRESET_NAMES)
 					.conflicts("rules"),
 			)
+			.addOption(
+				createMarkOption("--without-records <organization>", "mark an organization as holding no records"),
+			)
+			.addOption(createMarkOption("--with-records <organization>", "remove that mark"))
 			.option("--dry-run", "only show the difference")
 			.option("--yes", "do not ask for confirmation in a terminal"),
 		async ({ client, out }, _, options) => {
-			const rules = await draftIn(options);
+			const rules = await draftIn(options, client);
 			const node = await client();
 			const preview = await node.call("federation.preview", { rules });
 			if (options.dryRun) {
@@ -57,13 +73,25 @@ function previewText(preview: AmendmentPreview, out: Output): string {
 	return `${reviewText(preview, out)}\nApprovals needed: ${preview.approvalsNeeded}. Proposing counts as this organization's approval.`;
 }
 
-async function draftIn({
-	rules,
-	preset,
-}: {
-	rules?: string;
-	preset?: PresetName;
-}): Promise<Record<string, unknown>> {
+function createMarkOption(flags: string, description: string): Option {
+	return new Option(flags, `${description}; repeatable`).argParser(repeated).conflicts(["rules", "preset"]);
+}
+
+async function draftIn(
+	{ rules, preset, withoutRecords = [], withRecords = [] }: AmendFlags,
+	client: Session["client"],
+): Promise<Record<string, unknown>> {
+	if (withoutRecords.length + withRecords.length > 0) {
+		const view = await (await client()).call("federation.show", {});
+		const inForce = view.rules as Rules;
+		const unmarked = withRecords.find((name) => !inForce.membersWithoutRecords?.includes(name));
+		if (unmarked !== undefined)
+			throw new AlthingError(
+				"usage.invalid",
+				`The charter does not mark ${unmarked}. \`althing federation rules\` lists the marked names.`,
+			);
+		return { basedOnVersion: view.charterVersion, ...draftMarks(inForce, withoutRecords, withRecords) };
+	}
 	if (preset !== undefined) return PRESETS[preset].rules;
 	if (rules === undefined) throw new AlthingError("usage.invalid", "Pass --rules FILE or --preset NAME.");
 	const { readObjectFile } = await import("../common/inputFile.ts");

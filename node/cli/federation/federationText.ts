@@ -2,6 +2,7 @@
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
+import { countReachableWithRecords } from "../../federation/reachable.ts";
 import { successionWarnings } from "../../federation/successionWarnings.ts";
 import type { Output } from "../common/output.ts";
 import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
@@ -83,19 +84,22 @@ export function noteMissingQuorum({ members, quorum }: FederationView, out: Outp
 	);
 }
 
-function describeRoundNeeds(view: FederationView, connected: number): string {
+function describeRoundNeeds(view: FederationView): string {
 	const { neededForRounds, members, standing } = view;
 	// A node of an earlier release does not report the number.
 	if (neededForRounds === undefined) return "at least a quorum";
 
-	const needs = `${neededForRounds} of ${members.length} with default settings`;
-	if (standing !== "member" || connected >= neededForRounds) return needs;
+	const { length } = members.filter(({ withoutRecords }) => !withoutRecords);
+	const among = length === members.length ? length : `the ${length} members that have records,`;
+	const needs = `${neededForRounds} of ${among} with default settings`;
+	if (standing !== "member" || countReachableWithRecords(view) >= neededForRounds) return needs;
 	return `${needs}; too few are connected, and rounds stop while the others are down`;
 }
 
 export function federationText(view: FederationView, out: Output): string {
 	const members = view.members.length;
 	const connected = view.members.filter((member) => member.connected || member.self).length;
+	const hasMarks = view.members.some(({ withoutRecords }) => withoutRecords);
 	const parts = [
 		fields([
 			["federation", view.name],
@@ -107,7 +111,7 @@ export function federationText(view: FederationView, out: Output): string {
 			["assumed corrupt (f)", view.corruption],
 			["quorum (q)", `${view.quorum} of ${members}`],
 			["may be down", view.mayBeDown > 0 ? `${view.mayBeDown} for decisions` : 0],
-			["a round needs", describeRoundNeeds(view, connected)],
+			["a round needs", describeRoundNeeds(view)],
 			["protection", view.unconfirmed ?? view.protection],
 			...(view.signature === undefined
 				? []
@@ -117,11 +121,12 @@ export function federationText(view: FederationView, out: Output): string {
 					] as const)),
 		]),
 		table(
-			["ORGANIZATION", "PEER", "CONNECTED"],
+			["ORGANIZATION", "PEER", "CONNECTED", ...(hasMarks ? ["RECORDS"] : [])],
 			view.members.map((member) => [
 				member.self ? `${member.organization} (this node)` : member.organization,
 				shortPeer(member.peer),
 				member.self || member.connected,
+				...(hasMarks ? [!member.withoutRecords] : []),
 			]),
 			"No members.",
 			out.colors.bold,

@@ -8,7 +8,7 @@ import { amendedRules, foundingRules } from "../../federation/rules/rulesFile.ts
 import { readObjectFile } from "../common/inputFile.ts";
 import { askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
-import { printable, timeText } from "../common/text.ts";
+import { printable, shortId, timeText } from "../common/text.ts";
 import { type StartFlags, startIfAsked } from "../operations/background.ts";
 import { federationText } from "./federationText.ts";
 import { invitationFiles, type WrittenInvitation, writeInvitations } from "./invitation.ts";
@@ -19,6 +19,7 @@ export interface CreateFlags extends StartFlags {
 	readonly preset?: readonly PresetName[];
 	readonly rules?: string;
 	readonly twoMembers?: boolean;
+	readonly withoutRecords?: boolean;
 	readonly invite?: readonly string[];
 }
 
@@ -35,7 +36,7 @@ export async function createFederation(session: Session, name: string, flags: Cr
 
 	await startIfAsked(session, flags);
 	const node = await client();
-	const view = await node.call("federation.create", { name, rules });
+	const view = await node.call("federation.create", { name, rules, withoutRecords: flags.withoutRecords });
 	const invitations = invite.length === 0 ? undefined : await writeInvitations(node, invite, { output: "." });
 
 	out.result({ ...view, invitations }, () =>
@@ -52,15 +53,22 @@ export function invitationsText(invitations: readonly WrittenInvitation[]): stri
 	const names = invitations.map(({ organization }) => quoteForShell(organization)).join(" ");
 	const mayBeOption = invitations.some(({ organization }) => organization.startsWith("-"));
 	const args = mayBeOption ? `--wait 600 -- ${names}` : `${names} --wait 600`;
+	const amendment = invitations.find((invitation) => invitation.amendment)?.amendment;
 	return [
 		...invitations.map(
 			({ organization, file, expiresAt }) =>
 				`Send ${file} to ${organization} over a private channel. It works once, until ${timeText(expiresAt)}.`,
 		),
 		`Then admit ${invitations.length === 1 ? "it" : "them together"}: althing federation approve ${args}`,
+		...(amendment === undefined ? [] : [describeMarkRequest(amendment)]),
 	]
 		.map(printable)
 		.join("\n");
+}
+
+/** Says what the members must do about the amendment that an invitation has proposed. */
+export function describeMarkRequest(requestId: string): string {
+	return `The mark of holding no records is an amendment. Any other members review it with: althing inbox ${shortId(requestId)}`;
 }
 
 /** Returns a rules file. The rules in `--rules` override those of the presets. */

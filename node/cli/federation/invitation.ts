@@ -9,6 +9,8 @@ import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Rules, rulesSchema } from "../../../protocols/federation/charter/rules.ts";
 import { readYaml } from "../../../src/yaml/read.ts";
+import { draftMarks } from "../../federation/rules/marking.ts";
+import { amendedRules } from "../../federation/rules/rulesFile.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { readInput } from "../common/inputFile.ts";
 import { makeOutputFolder, writeInPlace } from "../common/outputFiles.ts";
@@ -23,6 +25,14 @@ export interface WrittenInvitation {
 	readonly organization: string;
 	readonly file: string;
 	readonly expiresAt: string;
+	/** The id of the request that marks the organization as holding no records. */
+	readonly amendment?: string;
+}
+
+interface InvitationOptions {
+	readonly output: string;
+	readonly expiresInHours?: number;
+	readonly withoutRecords?: boolean | undefined;
 }
 
 const invitationSchema = z.strictObject({ ticket: z.string(), rules: rulesSchema });
@@ -50,11 +60,18 @@ export function invitationFiles(organizations: readonly string[], directory: str
 export async function writeInvitations(
 	node: RpcClient,
 	organizations: readonly string[],
-	{ output, expiresInHours }: { readonly output: string; readonly expiresInHours?: number },
+	{ output, expiresInHours, withoutRecords }: InvitationOptions,
 ): Promise<WrittenInvitation[]> {
 	const files = invitationFiles(organizations, output);
-	const { rules } = await node.call("federation.show", {});
+	const inForce = (await node.call("federation.show", {})).rules as Rules;
 	await makeOutputFolder(output);
+
+	// One amendment marks all of them, because a second would replace the first.
+	const isMarked = (name: string) => inForce.membersWithoutRecords?.includes(name);
+	const marks =
+		withoutRecords && !organizations.every(isMarked) ? draftMarks(inForce, organizations) : undefined;
+	const amendment = marks && (await node.call("federation.amend", { rules: marks })).requestId;
+	const rules = marks === undefined ? inForce : amendedRules(inForce, marks);
 
 	const written: WrittenInvitation[] = [];
 	for (const [file, organization] of files) {
@@ -67,7 +84,7 @@ export async function writeInvitations(
 			mode: 0o600,
 			flag: "wx",
 		});
-		written.push({ organization, file, expiresAt });
+		written.push({ organization, file, expiresAt, ...(amendment && { amendment }) });
 	}
 	return written;
 }

@@ -24,7 +24,10 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 	"federation invite": ['federation invite "Hospital B" "Hospital C" --output .'],
 	"federation join": ["federation join --ticket-file hospital-b.ticket --start"],
 	"federation approve": ['federation approve "Hospital B"'],
-	"federation amend": ["federation amend --rules rules.yaml --dry-run"],
+	"federation amend": [
+		"federation amend --rules rules.yaml --dry-run",
+		"federation amend --without-records Institute",
+	],
 
 	"data describe": ["data describe patients.csv --label readmitted --output patients.yaml"],
 	"data add": [

@@ -76,9 +76,10 @@ export async function rehearse(
 	const isChecked = client !== undefined && (await checkedBy(client, job, out.note));
 	if (!isChecked)
 		out.note("warning: No federation's node checked the job, so its charter may still refuse it.");
-	if (federation !== undefined && federation.members.length !== members.length)
+	const { length } = listContributors(federation);
+	if (federation !== undefined && length !== members.length)
 		out.note(
-			`The federation has ${federation.members.length} members, and this rehearsal ${members.length}.`,
+			`The federation has ${length} members${length < federation.members.length ? " with records" : ""}, and this rehearsal ${members.length}.`,
 		);
 
 	const { set, maximumRecordsPerSite: cap } = spec.data as Specification["data"] & {
@@ -214,9 +215,13 @@ async function checkedBy(client: RpcClient, job: OpenJob, note: (text: string) =
 	return true;
 }
 
-/** Names one mock organization after each member, this one first. */
+function listContributors(federation: FederationView | undefined): FederationView["members"] {
+	return federation?.members.filter(({ withoutRecords }) => !withoutRecords) ?? [];
+}
+
+/** Names one mock organization after each member with records, this one first. */
 function mockMembers(federation: FederationView | undefined, nodes: number | undefined) {
-	const real = federation?.members.toSorted((a, b) => Number(b.self) - Number(a.self)) ?? [];
+	const real = listContributors(federation).toSorted((a, b) => Number(b.self) - Number(a.self));
 	const isPair = real.length === 2 && federation?.rules.sumsOfTwo === true;
 	const length = nodes ?? (isPair ? 2 : Math.max(MEMBERS.least, Math.min(MEMBERS.most, real.length)));
 	return Array.from({ length }, (_, at) => ({

@@ -69,8 +69,10 @@ export function resolveSchema(
 /** Says where the schema of a dataset comes from, if this organization has not registered it. */
 export function describeSchemaSource(name: string, { source, publishers }: FoundSchema): string {
 	const origin =
-		source === "published" ? `the one published by ${listNames(publishers)}` : "the built-in one";
-	return `This organization has no records of dataset ${name}. Its schema is ${origin}.`;
+		source === "published"
+			? `the schema published by ${listNames(publishers)}`
+			: "the built-in schema of that name";
+	return `This organization has no records of dataset ${name}, so it uses ${origin}.`;
 }
 
 /** Returns the groups of members with equal schemas, the largest first. */

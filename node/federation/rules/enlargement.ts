@@ -31,6 +31,11 @@ const NEWER_RULES: readonly NewerRule[] = [
 	{ key: "sumsOfTwo", capability: "small-federations", isIn: ({ sumsOfTwo }) => sumsOfTwo === true },
 	{ key: "maximumMembers", capability: "large-charters", isIn: isLarge },
 	{ key: "jobDefaults", capability: "waiting", isIn: ({ jobDefaults }) => jobDefaults !== undefined },
+	{
+		key: "membersWithoutRecords",
+		capability: "edition-5",
+		isIn: ({ membersWithoutRecords }) => membersWithoutRecords !== undefined,
+	},
 ];
 
 /**

@@ -1,6 +1,6 @@
 /** Describes an amendment for its proposer and approvers. Each node derives the review from its own charter. */
 import { isDeepStrictEqual } from "node:util";
-import { PAIR } from "../../../crypto/aggregation/limits.ts";
+import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import {
@@ -9,6 +9,8 @@ import {
 	electorateOf,
 	enlarges,
 	isLarge,
+	listMembersWithRecords,
+	listRemarkedMembers,
 	minimumSurvivorsOf,
 } from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
@@ -24,13 +26,14 @@ export function reviewAmendment(before: Charter, rules: Rules, autoApproveJobs: 
 	const [flawsBefore, flawsAfter] = [flawsOf(before), flawsOf(after)];
 	// A young federation has flaws that only more members cure. They must not block every amendment.
 	const newFlaw = [...flawsAfter].find(([key]) => !flawsBefore.has(key))?.[1];
-	const refusal = newFlaw ?? keyRefusal(before, after);
+	const refusal = newFlaw ?? keyRefusal(before, after) ?? findAmbiguousMark(before, after);
 	const loosensJobs = differences.some(
 		({ key, risk }) => risk && !key.startsWith("thresholdKey.") && key !== "maximumMembers",
 	);
 	const warnings = [
 		...[...flawsAfter.values()].filter((flaw) => flaw !== refusal),
 		...consequencesOf(before, after),
+		...describeMarks(before, after),
 		...describeSums(before, after),
 		autoApproveJobs &&
 			loosensJobs &&
@@ -76,11 +79,13 @@ function pinningRisk(key: string, before: Charter, after: Charter): string | und
 }
 
 /** Returns, by rule, why no job could run. */
-function flawsOf({ members, rules }: Charter): Map<string, string> {
+function flawsOf(charter: Charter): Map<string, string> {
 	const flaws = new Map<string, string>();
-	const { minimumCohort, privacyFloor } = rules;
-	if (minimumCohort > members.length) {
-		const flaw = `No job can start: minimumCohort is ${minimumCohort}, but the federation has ${members.length} ${members.length === 1 ? "member" : "members"}.`;
+	const { minimumCohort, privacyFloor } = charter.rules;
+	const { length } = listMembersWithRecords(charter);
+	if (minimumCohort > length) {
+		const counted = `${length} ${length === 1 ? "member" : "members"}${length < charter.members.length ? " with records" : ""}`;
+		const flaw = `No job can start: minimumCohort is ${minimumCohort}, but the federation has ${counted}.`;
 		flaws.set("minimumCohort", flaw);
 	}
 	if (privacyFloor.techniques.every((one) => one === "none" && privacyFloor.requireDifferentialPrivacy))
@@ -131,18 +136,64 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 	];
 }
 
+/** The rule lists names, so it cannot tell apart two members that share one. */
+function findAmbiguousMark(before: Charter, after: Charter): string | undefined {
+	const added = listRemarkedMembers(before, after.rules)
+		.map(({ organization }) => organization)
+		.filter((name) => after.rules.membersWithoutRecords?.includes(name));
+	const shared = added.find((name, place) => added.indexOf(name) !== place);
+	return (
+		shared &&
+		`membersWithoutRecords cannot list ${shared}, because several members have that name. One of them must first leave, and join again under another name.`
+	);
+}
+
+function describeMarks(before: Charter, after: Charter): (string | false)[] {
+	const known = new Set([
+		...(before.rules.membersWithoutRecords ?? []),
+		...after.members.map(({ organization }) => organization),
+	]);
+	const unknown = (after.rules.membersWithoutRecords ?? [])
+		.filter((name) => !known.has(name))
+		.map(
+			(name) => `No member is named ${name}. The mark applies once an organization joins under this name.`,
+		);
+	if (listRemarkedMembers(before, after.rules).length === 0) return unknown;
+
+	const [old, fresh] = [listMembersWithRecords(before).length, listMembersWithRecords(after).length];
+	const corruption = corruptionOf(after);
+	const least = minSafeSurvivors(corruption);
+	return [
+		...unknown,
+		`Jobs will ask ${fresh} of the ${after.members.length} members for records, instead of ${old}. Every member must approve this amendment.`,
+		corruption > 0 &&
+			fresh < least &&
+			`Training, queries and studies cannot run: the federation assumes ${corruption} corrupt of all its members, so a sum needs ${least} with records.`,
+		fresh === PAIR &&
+			after.rules.sumsOfTwo === true &&
+			"With sumsOfTwo, each of the two members with records learns the other's totals, and their policies can accept such jobs without a person.",
+	];
+}
+
 /** A fraction does not show how many contributions it means, nor that it allows sums of two. */
 function describeSums(before: Charter, after: Charter): string[] {
-	const members = after.members.length;
+	const [membersBefore, members] = [
+		listMembersWithRecords(before).length,
+		listMembersWithRecords(after).length,
+	];
+	const isChanged =
+		members !== membersBefore || before.rules.minimumSurvivorFraction !== after.rules.minimumSurvivorFraction;
 	const sentences: string[] = [];
-	if (members > PAIR && before.rules.minimumSurvivorFraction !== after.rules.minimumSurvivorFraction) {
-		const [old, fresh] = [minimumSurvivorsOf(before, members), minimumSurvivorsOf(after, members)];
+	if (members > PAIR && isChanged) {
+		const [old, fresh] = [minimumSurvivorsOf(before, membersBefore), minimumSurvivorsOf(after, members)];
 		const comparison = old === fresh ? "as it does now" : `instead of ${old}`;
-		sentences.push(`A sum among all ${members} members will need ${fresh} contributions, ${comparison}.`);
+		const who = members < after.members.length ? "members with records" : "members";
+		sentences.push(`A sum among all ${members} ${who} will need ${fresh} contributions, ${comparison}.`);
 	}
 
 	const allowsTwo = (charter: Charter) => minimumSurvivorsOf(charter, PAIR + 1) === PAIR;
-	if (allowsTwo(after) && !allowsTwo(before))
+	const shrinksToThree = members === PAIR + 1 && membersBefore > members;
+	if (allowsTwo(after) && (!allowsTwo(before) || shrinksToThree))
 		sentences.push(
 			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the whole noise, but results are less accurate.",
 		);

@@ -29,6 +29,19 @@ function addedMechanisms(before: readonly string[], after: readonly string[]): s
 	return added.length === 0 ? undefined : `Jobs can use privacy.mechanism ${added.join(" or ")}.`;
 }
 
+function describeMarkRisk(before: readonly string[], after: readonly string[]): string {
+	const added = after.filter((name) => !before.includes(name));
+	const removed = before.filter((name) => !after.includes(name));
+	return [
+		added.length > 0 &&
+			`Jobs will start and run without ${added.join(", ")}, and need a quorum of the other members only.`,
+		removed.length > 0 && `Jobs will ask for the records of ${removed.join(", ")}.`,
+		"If such a member contributes to a result on one side of this change, subtracting a result from the other side reveals its totals.",
+	]
+		.filter(Boolean)
+		.join(" ");
+}
+
 /** By dotted path, in the order of a rules file. */
 export const RULES: ReadonlyMap<string, Rule> = new Map(
 	Object.entries<Rule>({
@@ -69,6 +82,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 			unstated: false,
 			risk: ifLooser([false, true], "Two members can run jobs in which each learns the other's totals."),
 		},
+		membersWithoutRecords: { unstated: [], risk: describeMarkRisk },
 		"jobDefaults.waitFor": { risk: () => undefined },
 		"jobDefaults.expires": { risk: () => undefined },
 		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },

@@ -8,6 +8,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import {
 	DEFAULT_MAX_MEMBERS,
 	MAX_MEMBERS,
+	MAX_WITHOUT_RECORDS,
 	type Rules,
 	rulesSchema,
 } from "../../../protocols/federation/charter/rules.ts";
@@ -50,7 +51,14 @@ export const rulesFileSchema = rulesSchema.extend({
 		.boolean()
 		.default(false)
 		.describe(
-			"Lets a federation of two train, and run queries and studies. Each member learns the other's totals: with the whole noise, or exactly in a job without differential privacy. It needs `minimumCohort: 2`. From three members on, it applies only to the jobs of a third member without records, and a person must approve each of those.",
+			"Lets a federation of two train, and run queries and studies. Each member learns the other's totals: with the whole noise, or exactly in a job without differential privacy. It needs `minimumCohort: 2`. From three members on, it applies only if two members have records. Unless `membersWithoutRecords` lists all the others, a person must approve each such job.",
+		),
+	membersWithoutRecords: z
+		.array(z.string())
+		.max(MAX_WITHOUT_RECORDS)
+		.default([])
+		.describe(
+			"The names of the organizations that hold no records, such as a coordinating centre. They can submit jobs and vote on the charter, but jobs neither ask for their records nor count them. A name can be listed before its organization joins. Adding or removing a current member needs the approval of every member. Version 0.4.0 cannot read a charter that has, or ever had, this rule.",
 		),
 	basedOnVersion: z
 		.int()
@@ -126,8 +134,17 @@ function merged(before: Rules, given: Values): Values {
 	}
 	if (values.get("maximumMembers") === DEFAULT_MAX_MEMBERS) values.delete("maximumMembers");
 	if (values.get("sumsOfTwo") === false) values.delete("sumsOfTwo");
+	normalizeMarks(values);
 	if (given.has(SWITCH)) applySwitch(values, given);
 	return values;
+}
+
+/** The list is a set, and an empty one stays out of the charter so that earlier releases can read it. */
+function normalizeMarks(values: Values): void {
+	const names = values.get("membersWithoutRecords");
+	if (!Array.isArray(names)) return;
+	if (names.length === 0) values.delete("membersWithoutRecords");
+	else values.set("membersWithoutRecords", [...new Set(names)].sort());
 }
 
 function applySwitch(values: Values, given: Values): void {

@@ -26,6 +26,8 @@ export function termsOf(rules: Rules): Terms {
 			isExact &&
 				`Exact results: tables, regressions, survival curves, MPC, PSI and training without noise${exactDisclosures === "require_approval" ? ", each approved by a person at every participant" : ""}.`,
 			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records` : ""}.`,
+			rules.membersWithoutRecords !== undefined &&
+				`Jobs without the records of ${rules.membersWithoutRecords.join(", ")}, which can submit jobs but not contribute to them.`,
 		),
 		givesUp: sentences(
 			isExact

@@ -3,12 +3,14 @@
  * organization's policy, its data and its budget, in that order.
  */
 
+import { listMembersWithRecords, memberOf } from "../../../protocols/federation/index.ts";
 import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import { readProposal } from "../../../src/techniques/queries/proposal.ts";
+import { formatMarkCommand } from "../../federation/rules/marking.ts";
 import { requireAmendedRules } from "./amendedRules.ts";
 import { plannedJob, refusalByBudget } from "./budgetOutlook.ts";
 import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
@@ -17,6 +19,7 @@ import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
 import { refusalByMissingCount } from "./minimumRecords.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
+import { listAskedMembers, refuseMarkedMember } from "./recipient.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
 import { isPair, requireSumProtection } from "./sumProtection.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
@@ -38,6 +41,10 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	let plan: JobPlan;
 	try {
 		requireAmendedRules(input, input.currentCharter ?? charter);
+		for (const version of [charter, input.currentCharter ?? charter]) {
+			const marked = refuseMarkedMember(spec, version, input.self);
+			if (marked !== undefined) throw marked;
+		}
 		const dataset = input.dataset(spec.data.set);
 		const ownSize = declaredSize(spec, dataset, input.self);
 		const who = sizedFor(requireCharter(spec, charter), ownSize);
@@ -106,7 +113,8 @@ export function isUnforeseeable({
 	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
 	// The members agreed to sums of two for a federation of two. A third must not bring them back by claiming to have no records.
-	const leavesTwo = spec.recipient !== undefined && isPair(spec, charter);
+	const leavesTwo =
+		isPair(spec, charter) && listAskedMembers(spec, charter).length < listMembersWithRecords(charter).length;
 	return isCrafted || testsPersons || leavesTwo || identifying.length > 0 || readProposal(spec) !== undefined;
 }
 
@@ -117,10 +125,17 @@ function refusalByData({
 	dataset: registered,
 	submitter,
 	self,
+	seemsWithoutRecords,
 }: Judgement): Refusal | undefined {
 	const { data } = spec;
 	const dataset = registered(data.set);
 	if (dataset === undefined) {
+		const organization = memberOf(charter, self)?.organization;
+		if (seemsWithoutRecords && organization !== undefined)
+			return refuse(
+				"policy.no_data",
+				`we have no dataset named ${data.set}. If we are not meant to hold any records, run ${formatMarkCommand(organization)}, so that jobs no longer count us`,
+			);
 		const { validates } = traitsOf(spec);
 		const advice = validates
 			? `. ${adviseRegistration(data.set, validates, registered(validates.trainedOn) !== undefined)}`

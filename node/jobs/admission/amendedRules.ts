@@ -4,10 +4,16 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../../crypto/error.ts";
-import { type Charter, corruptionOf, enlarges } from "../../../protocols/federation/index.ts";
+import {
+	type Charter,
+	corruptionOf,
+	enlarges,
+	listMembersWithRecords,
+} from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { traitsOf } from "../../../src/catalog/techniques.ts";
 import { floorViolation } from "./charterFloor.ts";
+import { listBystanders } from "./recipient.ts";
 
 /** Rules that determine a job's agreement and plan, which cannot change afterward. */
 const PLANNED_RULES = ["assumedCorruptFraction", "minimumCohort", "minimumSurvivorFraction"] as const;
@@ -49,6 +55,16 @@ export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 			"job.rules_changed",
 			`the job was proposed before an amendment raised the charter's ${raised}. Submit it again`,
 			{ rule: raised },
+		);
+
+	// Otherwise a submitter could choose the version that leaves a member out, and subtract the results of two jobs.
+	const bystanders = listBystanders(job.spec, job.charter);
+	const leftOut = listMembersWithRecords(current).find(({ peer }) => bystanders.includes(peer));
+	if (leftOut !== undefined)
+		throw new AlthingError(
+			"job.rules_changed",
+			`the job was proposed while the charter marked ${leftOut.organization} as a member without records, and would leave it out. Submit it again`,
+			{ rule: "membersWithoutRecords" },
 		);
 
 	// Growth raises f without changing a rule.

@@ -2,8 +2,7 @@
 
 import { minSafeSurvivors } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
-import { quorum } from "../../../protocols/decision/index.ts";
-import { type Charter, corruptionOf, electorateOf } from "../../../protocols/federation/index.ts";
+import { type Charter, corruptionOf, listMembersWithRecords } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { howToAmend } from "../../../src/jobs/charterRule.ts";
@@ -13,7 +12,7 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { DEFAULT_SMALLEST_CELL } from "../../../src/jobs/traits.ts";
 import { cohortSecurityOf } from "./cohortSecurity.ts";
 import { requireFederationSize } from "./federationSize.ts";
-import { listAskedMembers, requireDeliverable } from "./recipient.ts";
+import { listAskedMembers, requireDeliverable, requireNoneNamed } from "./recipient.ts";
 import { requireProposalRoom } from "./resourceLimits.ts";
 import {
 	charterMinimumOf,
@@ -28,7 +27,7 @@ const NOT_ALLOWED = "the federation's charter does not allow this job";
 /**
  * Checks a specification against the charter's privacy floor. Every member would refuse a violation, so the
  * submitter learns of it immediately.
- * @returns the participation to plan for, assuming that every member but the job's recipient takes part
+ * @returns the participation to plan for, assuming that every member that is asked takes part
  * @throws AlthingError `job.below_privacy_floor`, `job.cohort_too_small`, `job.invalid`,
  *   `job.too_large`, `job.needs_records`, `aggregation.no_parameters`
  */
@@ -36,7 +35,8 @@ export function requireCharter(spec: ResolvedSpecification, charter: Charter): P
 	requireProposalRoom(spec);
 	const violation = floorViolation(spec, charter.rules.privacyFloor);
 	if (violation !== undefined) throw violation;
-	requireDeliverable(spec);
+	requireDeliverable(spec, charter);
+	requireNoneNamed(spec, charter);
 	requireFederationSize(traitsOf(spec), charter);
 	const { set, description } = spec.data;
 	const mismatch = description && unitMismatch(traitsOf(spec).promise, set, description);
@@ -132,11 +132,13 @@ export function withCohortRule(
 	canAskAlone = false,
 ): string {
 	const { minimumCohort } = charter.rules;
-	if (minimumCohort < acceptancesNeeded || minimumCohort <= quorum(electorateOf(charter))) return reason;
+	const members = listMembersWithRecords(charter);
+	const isBeyondQuorum = minimumCohort > Math.floor((members.length + corruptionOf(charter)) / 2) + 1;
+	if (minimumCohort < acceptancesNeeded || !isBeyondQuorum) return reason;
 
 	return [
 		`${reason.replace(/[.: ]*$/, "")}. The charter requires ${minimumCohort} participants.`,
-		charter.members.length < minimumCohort
+		members.length < minimumCohort
 			? "Add members with `althing federation invite`."
 			: "Change the job to what the refusing members allow, or ask them to remove the cause, and submit it again.",
 		...(canAskAlone

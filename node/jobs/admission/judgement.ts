@@ -57,6 +57,8 @@ export interface Judgement {
 	/** For this organization's own proposal, the noise multipliers of the measurement that its schema comes from. */
 	readonly paidMultipliers?: readonly number[];
 	readonly plan: Planner;
+	/** Set if this organization joined without records and still has no dataset, but the charter does not mark it. */
+	readonly seemsWithoutRecords?: boolean;
 	/** Looks up a registered dataset by name. */
 	readonly dataset: (name: string) =>
 		| {

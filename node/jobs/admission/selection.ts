@@ -7,7 +7,12 @@ import { minSafeSurvivors, PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import { cohortParameters, MAX_COMPLETE_COHORT } from "../../../protocols/aggregation/index.ts";
 import { acceptancesNeeded, type JobStart } from "../../../protocols/agreement/index.ts";
-import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import {
+	type Charter,
+	corruptionOf,
+	isWithoutRecords,
+	minimumSurvivorsOf,
+} from "../../../protocols/federation/index.ts";
 import type { TrainingJobOptions } from "../../../protocols/training/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -97,31 +102,43 @@ export function requireSafeChoice(spec: ResolvedSpecification, charter: Charter)
 }
 
 /**
- * Refuses a job with a recipient if the other members are too few, because the recipient counts toward no minimum.
+ * Refuses a job if too few members remain without those that have no records, which count toward no minimum.
  * @throws AlthingError `job.too_few_parties`
  */
 export function requireEnoughWithRecords(spec: ResolvedSpecification, charter: Charter): void {
-	if (spec.recipient === undefined) return;
 	const members = listAskedMembers(spec, charter).length;
-	const needed = Math.max(charter.rules.minimumCohort, isPair(spec, charter) ? PAIR : MIN_ADDING);
+	if (members === charter.members.length) return;
+	const corruption = corruptionOf(charter);
+	const hasSums = traitsOf(spec).sums !== "none";
+	const adding = hasSums && !isPair(spec, charter) ? MIN_ADDING : PAIR;
+	// All members that the federation assumes corrupt may be among those with records.
+	const safe = hasSums ? minSafeSurvivors(corruption) : corruption + 1;
+	const needed = Math.max(charter.rules.minimumCohort, adding, safe);
 	if (members >= needed) return;
 
-	const counts = `This job needs ${needed} or more organizations with records. Its submitter has no dataset named ${spec.data.set} and does not count, which leaves ${members}.`;
+	const isClaimed = spec.recipient !== undefined && !isWithoutRecords(charter, spec.recipient);
+	const uncounted = isClaimed
+		? `Its submitter has no dataset named ${spec.data.set} and does not count`
+		: "A member that the charter marks as holding no records does not count";
+	const counts = `This job needs ${needed} or more organizations with records. ${uncounted}, which leaves ${members}.`;
 	const ways = [
-		"Register the dataset with `althing data add`, or add members with `althing federation invite`.",
+		isClaimed
+			? "Register the dataset with `althing data add`, or add members with `althing federation invite`."
+			: "Add members with `althing federation invite`.",
 	];
-	if (members === PAIR)
+	if (members < safe && corruption > 0) ways.push(howToAmend("assumedCorruptFraction"));
+	else if (members === PAIR && hasSums)
 		ways.push(
-			`Two can run it if the charter has minimumCohort: 2 and sumsOfTwo: true, and a person at each approves the job. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+			`Two can run it if the charter has minimumCohort: 2 and sumsOfTwo: true${isClaimed ? ", and a person at each approves the job" : ""}. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
 		);
-	else if (members > PAIR) ways.push(howToAmend("minimumCohort"));
+	else if (members >= PAIR) ways.push(howToAmend("minimumCohort"));
 	throw new AlthingError("job.too_few_parties", [counts, ...ways].join(" "), { members, key: "data.set" });
 }
 
 /** @throws AlthingError `job.too_few_parties` */
 function requirePairCanRun(spec: ResolvedSpecification, charter: Charter, members: number): void {
 	const refuse = (why: string) => {
-		const counted = spec.recipient === undefined ? members : `${members} with records`;
+		const counted = members === charter.members.length ? members : `${members} with records`;
 		const message = `This job needs ${MIN_ADDING} or more organizations, but the federation has ${counted}. ${why}`;
 		throw new AlthingError("job.too_few_parties", message, { members });
 	};

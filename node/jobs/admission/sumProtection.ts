@@ -8,7 +8,12 @@ import { PAIR } from "../../../crypto/aggregation/limits.ts";
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import { countNeeded, type SumTerms } from "../../../protocols/aggregation/index.ts";
-import { type Charter, corruptionOf, minimumSurvivorsOf } from "../../../protocols/federation/index.ts";
+import {
+	type Charter,
+	corruptionOf,
+	listMembersWithRecords,
+	minimumSurvivorsOf,
+} from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -38,7 +43,8 @@ function allowsSumsOfTwo(spec: ResolvedSpecification, charter: Charter): boolean
 		return false;
 	// The charter must allow two of three. A submitter who selects only two does not get around it, and neither does one who
 	// claims to have no records.
-	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, contributors(charter.members.length))) === PAIR;
+	const asked = contributors(listMembersWithRecords(charter).length);
+	return minimumSurvivorsOf(charter, Math.max(MIN_ADDING, asked)) === PAIR;
 }
 
 /** Writes into a new job what its sums withstand under a charter. */
@@ -89,17 +95,20 @@ export function deriveSumTerms(
 }
 
 /**
- * Returns how many members a round needs if all take part in a new job that sets no key of its aggregation.
+ * Returns how many members with records a round needs if all take part in a new job that sets no key of its aggregation.
  * @param areAllUpgraded whether such a job would get the current edition
  */
 export function countUsuallyNeeded(charter: Charter, areAllUpgraded: boolean): number {
-	const members = charter.members.map(({ peer }) => peer);
-	if (members.length <= PAIR) return members.length;
+	const members = listMembersWithRecords(charter).map(({ peer }) => peer);
+	if (members.length <= PAIR && corruptionOf(charter) === 0) return members.length;
 
 	const minimumSurvivors = minimumSurvivorsOf(charter, members.length);
+	if (minimumSurvivors > members.length) return minimumSurvivors;
 	const corruption = minimumSurvivors === PAIR ? 0 : Math.max(1, corruptionOf(charter));
-	const key = { holders: members, threshold: thresholdOf(charter) };
-	const terms = { electorate: { members, corruption }, minimumSurvivors, key };
+	const threshold = thresholdOf(charter);
+	// A job does not use the key if too few of its holders are asked.
+	const key = threshold <= members.length && { key: { holders: members, threshold } };
+	const terms = { electorate: { members, corruption }, minimumSurvivors, ...key };
 	return countNeeded({ ...terms, ...limitRoster(members.length, areAllUpgraded) }).members;
 }
 

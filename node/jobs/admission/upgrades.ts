@@ -14,7 +14,7 @@ import { NO_RECIPIENT } from "../../../src/jobs/keys/recipientKey.ts";
 import type { Specification } from "../../../src/jobs/specification.ts";
 import type { Network, PeerRelease } from "../../network/port.ts";
 import { buildText } from "../../network/upgrades.ts";
-import { listAskedMembers } from "./recipient.ts";
+import { listAskedMembers, listBystanders } from "./recipient.ts";
 import { countNeededToStart } from "./selection.ts";
 
 type Known = Pick<Network, "versions">;
@@ -38,11 +38,14 @@ export function knownToLack(
 /** Returns the members that are known to lack a capability of the job, or a protocol version in common with this node. */
 export function outdatedMembers(
 	spec: Specification,
-	{ members }: Charter,
+	charter: Charter,
 	{ versions }: Known,
 ): OutdatedMember[] {
+	const { members } = charter;
 	const needs = capabilitiesOf(spec);
+	const bystanders = listBystanders(spec, charter);
 	return members.flatMap(({ peer }) => {
+		if (bystanders.includes(peer)) return [];
 		const release = versions?.of(peer) ?? {};
 		const { upgrade } = release;
 		// Without a common version, capabilities make no difference, and the peer's refusal does not list them.

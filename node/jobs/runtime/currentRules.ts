@@ -10,6 +10,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { Budgets } from "../../budget/budgets.ts";
 import { refusalByAmendment } from "../admission/amendedRules.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
+import { refuseMarkedMember } from "../admission/recipient.ts";
 import type { Standing } from "../admission/standing.ts";
 import { hasExactResult } from "./jobDisclosure.ts";
 import type { JobRuntime } from "./jobRuntime.ts";
@@ -32,7 +33,8 @@ export async function refusalByCurrentRules(
 		options.budgets.rollback ??
 		(await options.approvals?.refusalOf(job)) ??
 		(await refusalByExactRule(job, options)) ??
-		refusalByAmendment(job, options.charter())
+		refusalByAmendment(job, options.charter()) ??
+		refuseMarkedMember(job.spec, options.charter(), job.self)
 	);
 }
 

@@ -36,7 +36,7 @@ import { MAX_MESSAGE_BYTES, type Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
-import { deriveStartElectorate, requireOwnRecipient } from "../admission/recipient.ts";
+import { deriveStartElectorate, refuseMarkedMember, requireOwnRecipient } from "../admission/recipient.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
 import { knownToLack } from "../admission/upgrades.ts";
 import { waitForOf } from "../admission/waiting.ts";
@@ -79,6 +79,8 @@ export interface JobSurroundings
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
 	/** Returns the members of the study's part, if it has one. */
 	readonly boundTo: () => readonly PeerId[] | undefined;
+	/** Returns the analyses that this organization left out when it approved the study in part. */
+	readonly declinedAnalyses: () => readonly number[] | undefined;
 	/** @throws AlthingError `policy.few_records`, `study.other_records` */
 	readonly requireRecords: (job: JobRuntime) => Promise<void>;
 	/**
@@ -117,7 +119,7 @@ export class JobRuntime {
 	readonly proposal: JobProposal;
 	readonly spec: ResolvedSpecification;
 	readonly agreement: JobAgreement;
-	/** The members that are asked to take part: all of the job's charter version but its recipient. */
+	/** The members that are asked to take part: those of the job's charter version, except any without records. */
 	readonly askedMembers: readonly PeerId[];
 	/** Whether this organization has no records for the job, and only receives its result. */
 	readonly isRecipient: boolean;
@@ -164,6 +166,11 @@ export class JobRuntime {
 		this.proposal = proposal;
 		this.spec = specOf(proposal);
 		requireOwnRecipient(this.spec, proposal.submitter);
+		// Nobody proposes a job to a member that has no role in it, and such a member cannot propose one.
+		for (const peer of [proposal.submitter, around.self.peer]) {
+			const refusal = refuseMarkedMember(this.spec, around.charter, peer);
+			if (refusal !== undefined) throw refusal;
+		}
 		const electorate = deriveStartElectorate(this.spec, around.charter);
 		this.askedMembers = electorate.members;
 		this.isRecipient = this.spec.recipient === around.self.peer;
@@ -183,6 +190,7 @@ export class JobRuntime {
 			waitFor: waitForOf(this.spec),
 			hasFactFields: capabilitiesOf(this.spec).includes("edition-5"),
 			boundTo: around.boundTo,
+			declinedAnalyses: around.declinedAnalyses,
 			// The others may have started the job in time while its recipient was away.
 			hasExpired: () => this.hasExpired && !this.isRecipient,
 			isOutdated: (peer) => this.#isOutdated(peer),

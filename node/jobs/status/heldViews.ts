@@ -98,13 +98,12 @@ export function withPartResults(detail: JobDetail, spec: ResolvedStudyJob, part:
 	if (held === undefined || part.answer === undefined || detail.answer !== undefined) return detail;
 
 	const ofPart = part.answer as unknown as StudyAnswer;
-	const answer = partialAnswer(
-		spec,
-		otherAnalyses(spec, held.analyses),
-		ofPart,
-		fateText(held.analyses, state),
-		detail.id,
-	);
+	// A study that a member approves in part ends as rejected, although its other analyses have their results.
+	const fate =
+		state === "rejected"
+			? `${capitalized(analysesText(held.analyses))} got no result, because a member did not approve the whole study.`
+			: fateText(held.analyses, state);
+	const answer = partialAnswer(spec, otherAnalyses(spec, held.analyses), ofPart, fate, detail.id);
 	const { result } = presentJob(spec, {
 		answer,
 		earlier: part.presentation?.result?.earlier?.map((at) => otherAnalyses(spec, held.analyses)[at]!),

@@ -9,7 +9,7 @@ import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
-import { deriveStartElectorate } from "../admission/recipient.ts";
+import { deriveStartElectorate, listJobMembers } from "../admission/recipient.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { OutOfReach } from "../runs/run.ts";
 import type { JobRuntime } from "../runtime/jobRuntime.ts";
@@ -93,7 +93,7 @@ export function jobNow(job: JobRuntime, known: Known): JobNow | undefined {
 		round: job.run && Math.min(wait?.round ?? job.run.round, traitsOf(job.spec).rounds - 1),
 		seconds: wait?.sinceMs === undefined ? undefined : (nowMs - wait.sinceMs) / 1000,
 		coordinator: wait?.coordinator,
-		members: job.charter.members.map(({ peer, organization }) => ({
+		members: listJobMembers(job).map(({ peer, organization }) => ({
 			peer,
 			organization,
 			connected: connected.has(peer),

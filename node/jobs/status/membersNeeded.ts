@@ -19,7 +19,7 @@ export function beyondQuorumNotes(job: Job, needed = countNeededToStart(job.spec
 	const members = electorate.members.length;
 	const who = needed === members ? `all ${members}` : `${needed} of the ${members}`;
 	return [
-		`A quorum of ${quorum} is not enough: ${who} ${job.spec.recipient === undefined ? "members" : "members with records"} must take part, because ${causeOf(job, needed)}.`,
+		`A quorum of ${quorum} is not enough: ${who} ${members === job.charter.members.length ? "members" : "members with records"} must take part, because ${causeOf(job, needed)}.`,
 	];
 }
 

@@ -14,9 +14,12 @@ import type { RegisteredSchema } from "../../../src/data/schema.ts";
 import { schemaDifferences } from "../../../src/data/schemaDifferences.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import type { SchemaFit } from "../../api/data/offers.ts";
+import { listAskedMembers, listBystanders } from "../admission/recipient.ts";
 import { countNeededToStart } from "../admission/selection.ts";
 
 type Fit = Pick<SchemaFit["members"][number], "fit" | "message" | "differences">;
+
+const NOT_NEEDED: Fit = { fit: "not_needed", message: "contributes no records" };
 
 interface Proposed {
 	readonly spec: ResolvedSpecification;
@@ -32,14 +35,15 @@ interface Known {
 
 export function schemaFitOf(job: Proposed, known: Known): SchemaFit {
 	const { spec, charter, submitter } = job;
+	const bystanders = listBystanders(spec, charter);
 	const members = charter.members.map(({ peer, organization }) => ({
 		peer,
 		organization,
 		self: peer === submitter,
-		...fitOf(peer, job, known),
+		...(bystanders.includes(peer) ? NOT_NEEDED : fitOf(peer, job, known)),
 	}));
 	const needed = countNeededToStart(spec, charter);
-	const asked = members.filter(({ peer }) => peer !== spec.recipient);
+	const asked = members.filter(({ peer }) => peer !== spec.recipient && !bystanders.includes(peer));
 	return { members, needed, ...outlookOf(asked, needed, namedParties(spec)) };
 }
 
@@ -47,7 +51,7 @@ export function schemaFitOf(job: Proposed, known: Known): SchemaFit {
 export function dependsOnSubmitter(job: Proposed): boolean {
 	const { spec, charter, submitter } = job;
 	if (spec.recipient !== undefined || traitsOf(spec).needsSubmitter) return true;
-	if (countNeededToStart(spec, charter) >= charter.members.length) return true;
+	if (countNeededToStart(spec, charter) >= listAskedMembers(spec, charter).length) return true;
 
 	const { to: recipients = [] } = (spec as { results?: { to?: readonly string[] } }).results ?? {};
 	return [...namedParties(spec), ...recipients].includes(submitter);
@@ -56,7 +60,7 @@ export function dependsOnSubmitter(job: Proposed): boolean {
 function fitOf(peer: PeerId, { spec, submitter }: Proposed, { own, offersOf }: Known): Fit {
 	const { set, description: expected } = spec.data;
 	const { bringsRecords, alignment, promise } = traitsOf(spec);
-	if (bringsRecords?.(peer) === false) return { fit: "not_needed", message: "contributes no records" };
+	if (bringsRecords?.(peer) === false) return NOT_NEEDED;
 	const submitted = peer === submitter;
 	const description = submitted ? own?.description : offersOf(peer)?.get(set);
 	if (description === undefined)

@@ -27,7 +27,11 @@ export const federationMethods = [
 		name: "federation.create",
 		summary: "Create a federation with this node as its first member",
 		roles: [],
-		params: z.strictObject({ name: shortName, rules: jsonObject.default({}) }),
+		params: z.strictObject({
+			name: shortName,
+			rules: jsonObject.default({}),
+			withoutRecords: z.boolean().optional().describe("Mark this organization as holding no records."),
+		}),
 		result: federationView,
 		errors: ["federation.already_member", "federation.bad_rules"],
 		service: "federation",
@@ -37,9 +41,30 @@ export const federationMethods = [
 		summary: "Issue a single-use, expiring invitation ticket for an organization",
 		roles: [],
 		needsToken: true,
-		params: z.strictObject({ organization, expiresInHours: z.int().min(1).max(720).default(72) }),
-		result: z.object({ ticket: z.string(), expiresAt: time }),
-		errors: ["federation.none"],
+		params: z.strictObject({
+			organization,
+			expiresInHours: z.int().min(1).max(720).default(72),
+			withoutRecords: z
+				.boolean()
+				.optional()
+				.describe(
+					"Also propose the amendment that marks the organization as holding no records, unless it is marked.",
+				),
+		}),
+		result: z.object({
+			ticket: z.string(),
+			expiresAt: time,
+			amendment: z
+				.string()
+				.optional()
+				.describe("The ID of the request that marks the organization, if it is not marked yet."),
+		}),
+		errors: [
+			"federation.none",
+			"federation.bad_rules",
+			"federation.unworkable_rules",
+			"federation.rules_changed",
+		],
 		service: "federation",
 	}),
 	defineMethod({

@@ -4,7 +4,7 @@
  */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
+import { type Charter, listMembersWithRecords } from "../../../protocols/federation/index.ts";
 import { disclosureOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { effectiveSchema } from "../../../src/data/derivation/effectiveSchema.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -127,7 +127,9 @@ function listAssumptions({ items }: Disclosure): string[] {
 	return [...new Set(items.flatMap(({ assumes }) => assumes))];
 }
 
-function digestMembers({ members }: Charter): string {
-	const peers = members.map(({ peer }) => peer).sort();
+function digestMembers(charter: Charter): string {
+	const peers = listMembersWithRecords(charter)
+		.map(({ peer }) => peer)
+		.sort();
 	return toHex(hashFields("althing/approved-members/1", Buffer.from(peers.join(" "))));
 }

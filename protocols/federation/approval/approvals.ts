@@ -2,7 +2,6 @@
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId, SigningKey } from "../../../crypto/primitives/identity.ts";
-import { quorum } from "../../decision/index.ts";
 import type { CharterChain } from "../charter/chain.ts";
 import {
 	type Change,
@@ -213,7 +212,7 @@ export class Approvals {
 
 	#proposalOf(chain: CharterChain, changes: readonly ChangeRequest[], createdAt: string): Proposal {
 		const approvals = changes.flatMap((request) =>
-			this.pending.approvalsOn(chain, requestIdOf(request)).slice(0, quorum(chain.electorate)),
+			this.pending.approvalsOn(chain, requestIdOf(request)).slice(0, approvalsNeededFor(chain, request)),
 		);
 		return { charter: chain.successor(changes, createdAt), approvals };
 	}

@@ -3,6 +3,7 @@ import { MIN_ADDING } from "../../../src/techniques/training/selection/cohort.ts
 import { quorum } from "../../decision/index.ts";
 import { type Charter, corruptionAt, electorateOf, minimumSurvivorsOf } from "./charter.ts";
 import { MAX_MEMBERS, memberLimitOf } from "./rules.ts";
+import { listMembersWithRecords } from "./withoutRecords.ts";
 
 /**
  * Returns a sentence that states what the federation is protected against and how to tolerate one more
@@ -28,7 +29,7 @@ function guaranteeOf(charter: Charter): string {
 
 /** Jobs on secure sums do better than the charter's f = 0 (node/jobs/admission/sumProtection.ts). */
 function sumsOf(charter: Charter): string {
-	const members = charter.members.length;
+	const members = listMembersWithRecords(charter).length;
 	if (members === 2 && charter.rules.sumsOfTwo)
 		return "In training, queries and studies, epsilon holds against a partner that cheats, but each learns the other's totals";
 	if (minimumSurvivorsOf(charter, MIN_ADDING) < MIN_ADDING)

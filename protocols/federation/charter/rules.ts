@@ -4,11 +4,15 @@ import { z } from "zod";
 import { MAX_SITES_PER_PERSON } from "../../../src/jobs/keys/privacyUnit.ts";
 import { lifetime } from "../../../src/jobs/keys/waitingKeys.ts";
 import { MAX_ELECTORATE } from "../../decision/index.ts";
+import { organizationName } from "./declaration.ts";
 
 /** The maximum number of members in a charter. Every version lists all of them. */
 export const MAX_MEMBERS = MAX_ELECTORATE;
 /** The limit without the rule `maximumMembers`: the most members that can share a threshold key. */
 export const DEFAULT_MAX_MEMBERS = 256;
+
+/** Bounded so that a charter version and the amendments in it fit one message. */
+export const MAX_WITHOUT_RECORDS = 32;
 
 /** The rules for jobs with an exact disclosure, from most lenient to strictest. */
 export const EXACT_DISCLOSURE_RULES = ["allow", "require_approval", "refuse"] as const;
@@ -103,6 +107,7 @@ export const rulesSchema = z.strictObject({
 	// No schema defaults here: they would change the hash of existing charters.
 	maximumMembers: z.int().gt(DEFAULT_MAX_MEMBERS).max(MAX_MEMBERS).optional(),
 	sumsOfTwo: z.literal(true).optional(),
+	membersWithoutRecords: z.array(organizationName).min(1).max(MAX_WITHOUT_RECORDS).optional(),
 	jobDefaults: z
 		.strictObject({
 			waitFor: z

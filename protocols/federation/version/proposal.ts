@@ -17,6 +17,7 @@ import { charterHashText, charterSchema, MAX_CHANGES } from "../charter/charter.
 import { federationIdText } from "../charter/declaration.ts";
 import { MAX_MEMBERS } from "../charter/rules.ts";
 import { predecessorIn } from "../charter/succession.ts";
+import { listRemarkedMembers } from "../charter/withoutRecords.ts";
 
 export const proposalSchema = z.strictObject({
 	charter: charterSchema,
@@ -84,9 +85,17 @@ export function restoredProposal(chain: CharterChain, { charter, approvals }: Pr
 	};
 }
 
-/** A succession needs a quorum of the other members, or all of them if they are fewer. */
-export function approvalsNeededFor({ electorate }: CharterChain, { change }: ChangeRequest): number {
+/**
+ * A succession needs a quorum of the other members, or all of them if they are fewer. Marking or unmarking a member as
+ * holding no records needs every member, because results from before and after differ by that member's records.
+ */
+export function approvalsNeededFor(
+	{ electorate, head }: CharterChain,
+	{ change }: Pick<ChangeRequest, "change">,
+): number {
 	if (change.kind === "leave") return 0;
+	if (change.kind === "rules" && listRemarkedMembers(head, change.rules).length > 0)
+		return electorate.members.length;
 	return Math.min(quorum(electorate), electorate.members.length - Number(change.kind === "succeed"));
 }
 
@@ -107,11 +116,12 @@ function requiredApprovals(
 
 /** Returns at most as many approvals as the request needs, and none if it needs none. */
 function countedApprovals(
-	{ electorate, federationId }: CharterChain,
+	chain: CharterChain,
 	request: ChangeRequest,
 	approvals: readonly Verdict[],
 ): Verdict[] {
 	if (request.change.kind === "leave") return [];
+	const { electorate, federationId } = chain;
 	const id = requestIdOf(request);
 	const members = new Set(electorate.members.filter((peer) => peer !== predecessorIn(request)));
 	const approving = new Map<PeerId, Verdict>();
@@ -121,7 +131,7 @@ function countedApprovals(
 			approving.set(member, verdict);
 		}
 	}
-	return [...approving.values()].slice(0, quorum(electorate));
+	return [...approving.values()].slice(0, approvalsNeededFor(chain, request));
 }
 
 /**

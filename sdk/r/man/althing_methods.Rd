@@ -54,16 +54,18 @@ error of the class that is named here.
 }}
 \section{federation}{
 \describe{
-  \item{\code{node$federation$create(name, rules = NULL)}}{Create a federation with this node as its first member.
+  \item{\code{node$federation$create(name, rules = NULL, withoutRecords = NULL)}}{Create a federation with this node as its first member.
     \code{name}: text.
     \code{rules}: named list.
+    \code{withoutRecords}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.already_member}, \code{federation.bad_rules}.}
-  \item{\code{node$federation$invite(organization, expiresInHours = NULL)}}{Issue a single-use, expiring invitation ticket for an organization.
+  \item{\code{node$federation$invite(organization, expiresInHours = NULL, withoutRecords = NULL)}}{Issue a single-use, expiring invitation ticket for an organization.
     \code{organization}: text.
     \code{expiresInHours}: whole number.
+    \code{withoutRecords}: TRUE or FALSE.
     Roles: admin.
-    Errors: \code{federation.none}.}
+    Errors: \code{federation.none}, \code{federation.bad_rules}, \code{federation.unworkable_rules}, \code{federation.rules_changed}.}
   \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL, holdJobs = NULL)}}{Request to join a federation with an invitation ticket.
     \code{ticket}: text.
     \code{declaration}: named list.
@@ -141,7 +143,7 @@ error of the class that is named here.
 }}
 \section{data}{
 \describe{
-  \item{\code{node$data$add(name, path, description, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, statement = NULL, sources = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
+  \item{\code{node$data$add(name, path, description = NULL, stream = NULL, table = NULL, credentials = NULL, decimal = NULL, capacity = NULL, safeHarbor = NULL, accept = NULL, budgetOf = NULL, reason = NULL, sheet = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, mapping = NULL, statement = NULL, sources = NULL, records = NULL)}}{Register a dataset, with a schema from the catalog or an inline schema.
     \code{name}: text.
     \code{path}: text.
     \code{description}: text or named list.
@@ -163,6 +165,7 @@ error of the class that is named here.
     \code{mapping}: named list.
     \code{statement}: named list.
     \code{sources}: several: named list.
+    \code{records}: whole number.
     Roles: admin.
     Errors: \code{data.exists}, \code{data.unreadable}, \code{data.bad_description}, \code{data.unknown_description}, \code{data.cannot_stream}, \code{data.bad_address}, \code{data.wrong_format}, \code{data.choose_sheet}, \code{data.bad_folder}, \code{data.past_limit}, \code{data.no_header}, \code{data.wrong_columns}, \code{data.not_numeric}, \code{data.unlikely_values}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.bad_format}, \code{data.bad_mapping}, \code{data.over_capacity}, \code{data.several_budgets}, \code{data.bad_budget_choice}, \code{data.rehearsal_schema}.}
   \item{\code{node$data$draft(path, sheet = NULL, headerLine = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, name = NULL, label = NULL, person = NULL, bounds = NULL, defaultBounds = NULL, categories = NULL, copyCategories = NULL, ignore = NULL, units = NULL, unreadableAsMissing = NULL)}}{Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.

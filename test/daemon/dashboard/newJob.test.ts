@@ -253,7 +253,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 		});
 		await toggle(page, "age");
 		await field(page, "Cohort").fill(`"hormone therapy" = 'yes'`);
-		await page.getByText("Its schema is the one published by").first().waitFor();
+		await page.getByText("so it uses the schema published by").first().waitFor();
 
 		const job = await submit(page);
 		await approveLast(job);

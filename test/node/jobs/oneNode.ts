@@ -38,11 +38,15 @@ const ignored = { inc() {}, set() {}, observe() {} };
 const log = { child: () => log, info() {}, warn() {}, debug() {}, error() {} } as never;
 
 /** A charter among members of these keys. */
-export function charterOf(keys: readonly SigningKey[], rules: object = {}): Charter {
-	const members = keys.map(({ peer }) => ({
+export function charterOf(
+	keys: readonly SigningKey[],
+	rules: object = {},
+	names: readonly string[] = [],
+): Charter {
+	const members = keys.map(({ peer }, place) => ({
 		peer,
 		joinedVersion: 1,
-		organization: "Org",
+		organization: names[place] ?? "Org",
 		declared: {},
 		addresses: [],
 	}));

@@ -1,4 +1,5 @@
 /** The Peers page: connections to the other members, and whether enough of them are reachable. */
+import { countReachableWithRecords } from "../../../node/federation/reachable.ts";
 import { failureText, groupFailures, listLinkNotes } from "../../../node/network/diagnosis/failureText.ts";
 import {
 	type Column,
@@ -66,6 +67,9 @@ function Reach(view: Federation) {
 	const reachable = members.filter(({ connected, self }) => connected || self).length;
 	const needed = view.neededForRounds ?? quorum;
 	const shortfall = describeShortfall(view);
+	const marked = members
+		.filter(({ withoutRecords }) => withoutRecords)
+		.map(({ organization }) => organization);
 	return (
 		<>
 			{shortfall && <Notice tone="bad">{shortfall}</Notice>}
@@ -79,10 +83,11 @@ function Reach(view: Federation) {
 				<Stat label="Quorum" value={quorum} detail={`Assuming ${counted(corruption, "corrupt member")}`} />
 				<Stat
 					label="Spare members"
-					value={Math.max(0, reachable - needed)}
-					detail={`A round with default settings needs ${counted(needed, "member")}`}
+					value={Math.max(0, countReachableWithRecords(view) - needed)}
+					detail={`A round with default settings needs ${counted(needed, "member")}${marked.length > 0 ? " with records" : ""}`}
 				/>
 			</div>
+			{marked.length > 0 && <p>Members without records, which jobs do not count: {marked.join(", ")}.</p>}
 			{unconfirmed ? <UnconfirmedNotice /> : <p>{protection}</p>}
 		</>
 	);

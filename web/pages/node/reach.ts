@@ -1,4 +1,5 @@
 /** Whether enough members are reachable for decisions and for rounds. */
+import { countReachableWithRecords } from "../../../node/federation/reachable.ts";
 import { counted } from "../../format.ts";
 import type { ResultOf } from "../../rpc/types.ts";
 
@@ -11,9 +12,13 @@ export function describeShortfall({
 	neededForRounds = quorum,
 }: Federation): string | undefined {
 	const reachable = members.filter(({ connected, self }) => connected || self).length;
-	const rounds = `With default settings, a round needs ${counted(neededForRounds, "member")}, and this node reaches ${reachable}, including itself.`;
+	const contributors = countReachableWithRecords({ members });
+	const needs = `With default settings, a round needs ${counted(neededForRounds, "member")}`;
+	const rounds = members.some(({ withoutRecords }) => withoutRecords)
+		? `${needs} with records, and ${contributors} can be reached.`
+		: `${needs}, and this node reaches ${reachable}, including itself.`;
 	if (reachable < quorum)
 		return `No quorum. Decisions wait for ${counted(quorum - reachable, "more member")}. ${rounds}`;
-	if (reachable < neededForRounds) return `Rounds stop while the unreachable members are down. ${rounds}`;
+	if (contributors < neededForRounds) return `Rounds stop while the unreachable members are down. ${rounds}`;
 	return undefined;
 }

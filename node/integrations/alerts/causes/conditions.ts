@@ -1,10 +1,12 @@
 /** The conditions that trigger alert rules, read through the admin RPC. */
+
 import { hasCode } from "../../../../crypto/error.ts";
 import type { CheckId } from "../../../../src/compliance/checks/allChecks.ts";
 import { afterDayMs } from "../../../../src/compliance/evidence/deadlines.ts";
 import { DAY_MS } from "../../../../src/compliance/evidence/evidence.ts";
 import type { LocalRpc } from "../../../api/localRpc.ts";
 import type { Rule } from "../../../api/operations/alertRules.ts";
+import { countReachableWithRecords } from "../../../federation/reachable.ts";
 import type { Cause } from "../alert.ts";
 import type { Condition } from "./conditionWatch.ts";
 
@@ -86,8 +88,11 @@ async function federation(rpc: Rpc): Promise<Condition[]> {
 	if (away.length > view.mayBeDown) found.push({ rule: "quorum.lost", key: "", forMs: AWAY_MS });
 	// If a quorum is enough for a round, `quorum.lost` already reports the same event.
 	const { quorum, neededForRounds = quorum } = view;
-	if (neededForRounds > quorum && view.members.length - away.length < neededForRounds)
-		found.push({ rule: "rounds.blocked", key: "", forMs: AWAY_MS });
+	const isLikeQuorum =
+		neededForRounds <= quorum && !view.members.some(({ withoutRecords }) => withoutRecords);
+	const isBlocked =
+		away.some(({ withoutRecords }) => !withoutRecords) && countReachableWithRecords(view) < neededForRounds;
+	if (isBlocked && !isLikeQuorum) found.push({ rule: "rounds.blocked", key: "", forMs: AWAY_MS });
 	const { logs, signedSize, required } = await rpc.call("audit.witnesses", {});
 	const cosignedSize = logs.find((log) => log.self)?.cosignedSize ?? 0;
 	if (required > 0 && cosignedSize < signedSize)

@@ -332,6 +332,7 @@ class FederationViewMembers(TypedDict):
     organization: str
     connected: bool
     self: bool
+    withoutRecords: NotRequired[Literal[True]]
 
 
 class RuleChange(TypedDict):
@@ -394,6 +395,7 @@ class FederationView(TypedDict):
 class FederationInviteResult(TypedDict):
     ticket: str
     expiresAt: str
+    amendment: NotRequired[str]
 
 
 class JoinOutcome(TypedDict):
@@ -4017,21 +4019,21 @@ class BackupMethods(Group):
 
 
 class FederationMethods(Group):
-    def create(self, *, name: str, rules: dict[str, Any] | None = None) -> FederationView:
+    def create(self, *, name: str, rules: dict[str, Any] | None = None, withoutRecords: bool | None = None) -> FederationView:
         """Create a federation with this node as its first member.
 
         Roles: admin.
         Errors: federation.already_member, federation.bad_rules.
         """
-        return self._call("federation.create", {"name": name, "rules": rules})
+        return self._call("federation.create", {"name": name, "rules": rules, "withoutRecords": withoutRecords})
 
-    def invite(self, *, organization: str, expiresInHours: int | None = None) -> FederationInviteResult:
+    def invite(self, *, organization: str, expiresInHours: int | None = None, withoutRecords: bool | None = None) -> FederationInviteResult:
         """Issue a single-use, expiring invitation ticket for an organization.
 
         Roles: admin.
-        Errors: federation.none.
+        Errors: federation.none, federation.bad_rules, federation.unworkable_rules, federation.rules_changed.
         """
-        return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours})
+        return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours, "withoutRecords": withoutRecords})
 
     def join(self, *, ticket: str, declaration: dict[str, Any] | None = None, waitSeconds: int | None = None, holdJobs: bool | None = None) -> JoinOutcome:
         """Request to join a federation with an invitation ticket.
@@ -4173,13 +4175,13 @@ class KeysMethods(Group):
 
 
 class DataMethods(Group):
-    def add(self, *, name: str, path: str, description: str | dict[str, Any], stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None, sources: List[DataAddSources] | None = None) -> DatasetDetail:
+    def add(self, *, name: str, path: str, description: str | dict[str, Any] | None = None, stream: bool | None = None, table: str | None = None, credentials: str | None = None, decimal: Literal["point", "comma"] | None = None, capacity: int | None = None, safeHarbor: bool | None = None, accept: bool | None = None, budgetOf: str | None = None, reason: str | None = None, sheet: str | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, mapping: dict[str, Any] | None = None, statement: DataAddStatement | None = None, sources: List[DataAddSources] | None = None, records: int | None = None) -> DatasetDetail:
         """Register a dataset, with a schema from the catalog or an inline schema.
 
         Roles: admin.
         Errors: data.exists, data.unreadable, data.bad_description, data.unknown_description, data.cannot_stream, data.bad_address, data.wrong_format, data.choose_sheet, data.bad_folder, data.past_limit, data.no_header, data.wrong_columns, data.not_numeric, data.unlikely_values, data.ambiguous_numbers, data.ambiguous_dates, data.bad_format, data.bad_mapping, data.over_capacity, data.several_budgets, data.bad_budget_choice, data.rehearsal_schema.
         """
-        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement, "sources": sources})
+        return self._call("data.add", {"name": name, "path": path, "description": description, "stream": stream, "table": table, "credentials": credentials, "decimal": decimal, "capacity": capacity, "safeHarbor": safeHarbor, "accept": accept, "budgetOf": budgetOf, "reason": reason, "sheet": sheet, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "mapping": mapping, "statement": statement, "sources": sources, "records": records})
 
     def draft(self, *, path: str, sheet: str | None = None, headerLine: int | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, name: str | None = None, label: str | None = None, person: str | None = None, bounds: List[str] | None = None, defaultBounds: str | None = None, categories: List[str] | None = None, copyCategories: List[str] | None = None, ignore: List[str] | None = None, units: dict[str, str] | None = None, unreadableAsMissing: bool | None = None) -> DataDraftResult:
         """Draft a schema for data.add from a file's columns and your declarations, as `althing data describe` does; nothing is registered or spent.

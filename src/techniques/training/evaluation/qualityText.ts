@@ -249,7 +249,7 @@ function describeTail({ meanError, errorCap }: ShownMetrics): string {
 }
 
 const EVALUATE =
-	"To measure the model without noise on this node's test records, run `althing model evaluate JOB` with this job's ID. It uses no privacy budget.";
+	"An organization that has records can measure the model on its own test set, without noise or privacy budget, by running `althing model evaluate JOB` with this job's ID.";
 const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
 /** A model whose interval ends below this lead over its baseline is of no use. */
 const USEFUL_LEAD = { auc: 0.1, concordance: 0.05, r2: 0.05, accuracy: 0.05 };

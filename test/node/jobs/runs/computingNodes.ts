@@ -37,6 +37,7 @@ export interface TableFile {
 	readonly schema: Record<string, unknown>;
 	/** Absent at an organization without records. */
 	readonly csv?: string;
+	readonly organization?: string;
 }
 
 interface Node {
@@ -69,17 +70,21 @@ export class ComputingNodes {
 	readonly #registries: Datasets[] = [];
 	#directory = "";
 
-	private constructor(organizations: number, rules: object = {}) {
+	private constructor(organizations: number, rules: object = {}, names: readonly string[] = []) {
 		this.keys = Array.from({ length: organizations }, () => signingKeyFromSeed(generateIdentitySeed()));
-		this.#charter = charterOf(this.keys, {
-			minimumCohort: Math.min(3, organizations),
-			privacyFloor: {
-				requireDifferentialPrivacy: false,
-				techniques: ["none", "site_gaussian", "distributed_gaussian"],
+		this.#charter = charterOf(
+			this.keys,
+			{
+				minimumCohort: Math.min(3, organizations),
+				privacyFloor: {
+					requireDifferentialPrivacy: false,
+					techniques: ["none", "site_gaussian", "distributed_gaussian"],
+				},
+				dataRequirements: { minimumRecords: 1 },
+				...rules,
 			},
-			dataRequirements: { minimumRecords: 1 },
-			...rules,
-		});
+			names,
+		);
 	}
 
 	/** @param technique that their policies allow @param data by organization: its data sets, by name */
@@ -102,7 +107,11 @@ export class ComputingNodes {
 		policy: Pick<JobPolicy, "techniques"> & Partial<JobPolicy>,
 		rules: object = {},
 	): Promise<ComputingNodes> {
-		const all = new ComputingNodes(files.length, rules);
+		const all = new ComputingNodes(
+			files.length,
+			rules,
+			files.map(({ organization = "Org" }) => organization),
+		);
 		all.#directory = await mkdtemp(join(tmpdir(), "althing-computing-"));
 		for (const [place, file] of files.entries()) await all.#open("", place, {}, policy, { ...file, set });
 		return all;
@@ -229,6 +238,13 @@ export class ComputingNodes {
 			[peer],
 			members.map((one) => one.peer),
 		);
+	}
+
+	/** Puts a charter with other rules in force. Jobs keep naming the first version. */
+	amend(rules: Partial<Charter["rules"]>): void {
+		const { version, rules: before } = this.#charter;
+		this.#current = { ...this.#charter, version: version + 1, rules: { ...before, ...rules } };
+		for (const { jobs } of this.nodes) jobs.watch.charterChanged();
 	}
 
 	/** At the first node. */

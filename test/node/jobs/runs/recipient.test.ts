@@ -7,42 +7,7 @@ import { RoundHistory } from "../../../../node/jobs/state/roundHistory.ts";
 import { removedJobs } from "../../../../node/models/removedJobs.ts";
 import { historyOf } from "../../../../src/compliance/registers/history.ts";
 import { ComputingNodes } from "./computingNodes.ts";
-
-const schema = {
-	name: "ward",
-	label: { kind: "class", column: "died", classes: ["no", "yes"] },
-	features: { scale: "symmetric", columns: { age: { kind: "number", bounds: [0, 110] } } },
-};
-const ROWS = 200;
-const data = { set: "ward", description: schema };
-const NOISE = { epsilon: 1, delta: 1e-6 };
-const REGRESSION = { kind: "glm", family: "binomial", formula: "died ~ age" };
-const STUDY = {
-	name: "study",
-	technique: "study",
-	data,
-	privacy: { mechanism: "none" },
-	analyses: [REGRESSION],
-};
-const QUERY = { name: "count", technique: "query", data, query: { kind: "count", privacy: NOISE } };
-const TRAINING = {
-	name: "model",
-	technique: "federated_learning",
-	data,
-	model: { kind: "softmax_regression" },
-	training: { rounds: 3 },
-	privacy: NOISE,
-};
-const WAIT = { timeout: 30_000 };
-
-/** Only the first hospital has a patient aged 101. */
-function writeTable(site: number): string {
-	const rows = Array.from({ length: ROWS }, (_, row) => {
-		const age = site === 0 && row === 0 ? 101 : 20 + ((row * 7 + site) % 70);
-		return `${age},${(row * 13 + site) % 10 < 3 ? "yes" : "no"}`;
-	});
-	return ["age,died", ...rows].join("\n");
-}
+import { NOISE, QUERY, REGRESSION, STUDY, schema, TRAINING, WAIT, writeTable } from "./wardJobs.ts";
 
 function skipTwoHours(): void {
 	const { now } = Date;
@@ -222,7 +187,10 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		for (const place of [1, 2, 3]) {
 			await removedJobs(all.nodes[place]!.store).put(job, { ...removal, participants: [centre] });
 			await all.restart(place, () => {});
+			all.skippedMs += 120_000;
+			await jobsAt(place).watch.closeIdle();
 		}
+		await all.restart(0, () => {});
 
 		all.isolate();
 		await vi.waitFor(async () => {
@@ -304,6 +272,32 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		expect(own).toMatchObject({ analyses: [{ kind: "glm" }, { kind: "glm" }] });
 		expect(own).toEqual(other);
 	});
+
+	it.each([false, true])(
+		"learns of a partial approval that it missed (hospitals restarted: %s)",
+		async (restarts) => {
+			const { all, jobsAt, submit, reach } = await openFederation();
+			const job = await submit({ ...STUDY, analyses: [REGRESSION, { ...REGRESSION, where: "age <> 101" }] });
+			await vi.waitUntil(async () => (await jobsAt(0).show({ job })).partialAnswer, WAIT);
+
+			all.isolate(0);
+			await jobsAt(1).approve({ job, without: [1] });
+			await reach("rejected", job, 1, 2, 3);
+			for (const place of restarts ? [1, 2, 3] : []) {
+				all.skippedMs += 120_000;
+				await jobsAt(place).watch.closeIdle();
+				await all.restart(place, () => {});
+			}
+
+			all.isolate();
+			await reach("rejected", job, 0);
+			await vi.waitFor(async () => {
+				const { held, partialAnswer } = await jobsAt(0).show({ job });
+				expect(held?.message).toMatch(/approved the study in part.*results of the rest are ready/);
+				expect(JSON.stringify(partialAnswer)).not.toContain("ended as rejected");
+			}, WAIT);
+		},
+	);
 
 	it("does not count as the third contributor", async () => {
 		for (const rules of [{}, { minimumCohort: 2 }, { sumsOfTwo: true }]) {

@@ -360,7 +360,9 @@ it("shows only the interval of an estimate at the end of its range", () => {
 it("shows only the interval of a vague AUC or of a mean that the tail decides, and names the exact evaluation", () => {
 	const vague = { testRecords: 540, accuracy: 0.95, auc: 0.56, aucInterval: [0.3, 0.84] } as const;
 	expect(qualityRows(vague)[0]!.model).toBe("0.30 to 0.84");
-	expect(verdictsOn(vague)[0]).toContain("AUC 0.30 to 0.84. To measure the model without noise");
+	expect(verdictsOn(vague)[0]).toContain(
+		"AUC 0.30 to 0.84. An organization that has records can measure the model",
+	);
 	const means = {
 		meanError: 9,
 		meanLabel: 33,
