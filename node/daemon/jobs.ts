@@ -8,7 +8,8 @@ import type { CharterChain } from "../../protocols/federation/index.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import { protocolRounds } from "../../src/techniques/training/evaluation/evaluationBudget.ts";
 import { namedMetricsIn } from "../../src/techniques/training/evaluation/namedMetrics.ts";
-import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
+import type { JobSpec } from "../../src/techniques/training/job/jobSchema.ts";
+import { isForApp, keepsServerState } from "../../src/techniques/training/job/loopChoice.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { logModel } from "../compliance/registers/descent.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
@@ -22,7 +23,7 @@ import type { Part } from "../lifecycle/lifecycle.ts";
 import { findModelSpec } from "../models/families.ts";
 import { evaluatesFinalModel } from "../models/recordedModels.ts";
 import { removedJobs } from "../models/removedJobs.ts";
-import { appOutcome } from "../trainers/apps.ts";
+import { appOutcome, readLog } from "../trainers/apps.ts";
 import type { NodeContext } from "./context.ts";
 import type { LocalParts } from "./data.ts";
 
@@ -188,10 +189,13 @@ function modelRecorder(
 		// The final evaluation round does not change the model, but it still needs the trainer.
 		if (spec.model.kind === "trainer" && (isEvaluation || round + 1 >= protocolRounds(spec.training))) {
 			const isReady = !personalizes || (await localStates.finished(job.jobId));
-			const last = { round, namedMetrics: namedMetricsIn(commonMetrics) };
+			const { evaluatedWeight } = commonMetrics;
+			const last = { round, namedMetrics: namedMetricsIn(commonMetrics), evaluatedWeight };
 			const earlier =
 				isForApp({ model: spec.model }) && (await new RoundHistory(store, scope.of).of(job.jobId));
-			const outcome = earlier ? appOutcome(job.jobId, earlier, last, isEvaluation) : {};
+			const logged =
+				keepsServerState(spec as JobSpec) && readLog(await store.blobs.get(recorded.parametersHash));
+			const outcome = earlier ? { ...appOutcome(job.jobId, earlier, last, isEvaluation), ...logged } : {};
 			trainers.jobs.finish(spec.model.name, job.jobId, () => models.parameters(job.jobId), isReady, outcome);
 		}
 		if (scope.of === "federation" && (isEvaluation || round + 1 >= spec.training.rounds))

@@ -34,7 +34,10 @@ export class AppRecords {
 	 */
 	admit(kind: unknown, reply: TrainerMessage, stated?: number): TrainerMessage {
 		// The examples are the weight, unless the strategy weights by another key.
-		const { weight, examples = weight } = reply.facts;
+		const { weight, examples = weight, idle } = reply.facts;
+		// Such a reply has nothing from the records.
+		if (idle === true) return { facts: { idle, stops: reply.facts.stops === true }, arrays: {} };
+		if (kind === "step" && weight === 0) return reply;
 		const isEnough = this.#minimum === 0 || (stated ?? Number(examples)) >= this.#minimum;
 		if (kind === "train" && !isEnough)
 			throw new AlthingError(
@@ -45,6 +48,6 @@ export class AppRecords {
 		if (isEnough || this.#hasEnough) return reply;
 
 		this.#onWithheld();
-		return { facts: { weight: 0 }, arrays: {} };
+		return { facts: { weight: 0 }, arrays: kind === "step" ? reply.arrays : {} };
 	}
 }

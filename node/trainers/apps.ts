@@ -2,6 +2,7 @@
 import { z } from "zod";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import { flowerSchema } from "../../src/techniques/training/job/flowerConfig.ts";
+import { countParameters, decodeGlobalState } from "../../src/techniques/training/release/globalState.ts";
 import { isMapping } from "../../src/yaml/schemaForms.ts";
 import type { RoundView } from "../api/jobs/jobs.ts";
 
@@ -31,8 +32,20 @@ export function withStrategy(
 		robustness: { mode: "none" },
 		...(selection && { selection }),
 		...job,
-		training: merged(training, job.training),
+		training: countJobRounds(merged(training, job.training)),
 		aggregation: merged(aggregation, job.aggregation),
+	};
+}
+
+/** A job file counts the app's rounds. With `serverStep`, each of them takes two rounds of the job. */
+function countJobRounds(training: unknown): unknown {
+	if (!isMapping(training) || training.serverStep === undefined) return training;
+	const double = (rounds: unknown) => (Number.isInteger(rounds) ? 2 * (rounds as number) : rounds);
+	const { rounds, keep } = training;
+	return {
+		...training,
+		rounds: double(rounds),
+		...(isMapping(keep) && keep.every !== undefined && { keep: { ...keep, every: double(keep.every) } }),
 	};
 }
 
@@ -46,7 +59,7 @@ type RoundMeans = Pick<RoundView, "round" | "namedMetrics">;
 export function appOutcome(
 	job: string,
 	stored: readonly RoundMeans[],
-	last: RoundMeans,
+	last: RoundMeans & { readonly evaluatedWeight?: number | undefined },
 	isEvaluation: boolean,
 ) {
 	const history = [...stored.filter(({ round }) => round < last.round), last].map(
@@ -55,5 +68,13 @@ export function appOutcome(
 			Object.fromEntries(namedMetrics.map(({ name, value }) => [name, value])),
 		],
 	);
-	return { job, trainedRounds: last.round + (isEvaluation ? 0 : 1), history };
+	const { round, evaluatedWeight } = last;
+	const trainedRounds = round + (isEvaluation ? 0 : 1);
+	return { job, trainedRounds, history, ...(evaluatedWeight !== undefined && { evaluatedWeight }) };
+}
+
+/** Returns the means that a job's last global state has for the app's server code. */
+export function readLog(state: Uint8Array | undefined) {
+	const server = state && decodeGlobalState(state, countParameters(state)).server;
+	return server && { log: server.log };
 }

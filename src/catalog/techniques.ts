@@ -80,6 +80,7 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 		"true-centres": schema !== undefined && registeredSchemaOf(schema).clusters !== undefined,
 		"edition-5":
 			isEdition5(spec) ||
+			("training" in spec && "serverStep" in Object(spec.training)) ||
 			schema?.label.kind === "survival" ||
 			(schema?.label.kind === "none" && "heldBy" in schema.features) ||
 			spec.recipient !== undefined,

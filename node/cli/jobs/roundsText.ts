@@ -140,9 +140,12 @@ function curveNotes(job: JobDetail): string[] {
 	const fast = history.filter((one) => one.fast).length;
 	const missed = history.length === 0 ? 0 : history.at(-1)!.round - history[0]!.round + 1 - history.length;
 	const stop = history.find(({ stoppedEarly }) => stoppedEarly);
+	const stopsItself = Object(job.spec?.training).serverStep !== undefined;
+	const best = ` \`althing model show ${shortId(id)} --round best\` shows the best one.`;
 	return [
+		stopsItself && "Each round of the app takes two here: its training, and then its step and evaluation.",
 		stop !== undefined &&
-			`The job stopped early, with the model that round ${peoplesRound(stop)} started from. \`althing model show ${shortId(id)} --round best\` shows the best one.`,
+			`The job stopped early, with the model that round ${peoplesRound(stop)} started from.${stopsItself ? "" : best}`,
 		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
 		missed > 0 &&
 			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,

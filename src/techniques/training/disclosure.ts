@@ -233,6 +233,9 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 /** How an app's replies state their weight. */
 const APP_WEIGHTS = { flower: "num-examples", flare: "NUM_STEPS_CURRENT_ROUND" } as const;
 
+const SERVER_STEPS =
+	"; also the mean and the spread of the models that the app's server code computes at the participants, the mean of the numbers that it keeps between rounds, and at how many of them it has stopped, all of which can depend on its own evaluation there";
+
 function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	const { privacy, aggregation, training } = spec;
 	const summed = summedOver(aggregation);
@@ -253,8 +256,9 @@ function loopItems(spec: ResolvedJobSpec, loop: Loop): DisclosedItem[] {
 	const weight = APP_WEIGHTS[loop];
 	const metrics = `the app's metrics ${named} in each round, weighted by ${weight} and ${summed}; if only one of them reports a metric, that organization's exact value and ${weight} are revealed${describeUncappedSums(spec)}`;
 	const counts = `the ${weight} that the app reports for training and for each metric, ${summed}${OWN_COUNT}`;
+	const steps = training.serverStep === undefined ? "" : SERVER_STEPS;
 	return [
-		aggregated("aggregate", update, privacy),
+		aggregated("aggregate", update + steps, privacy),
 		...(named === "" ? [] : [aggregated("held_out_metrics", metrics, privacy)]),
 		aggregated("record_count", counts, privacy),
 	];

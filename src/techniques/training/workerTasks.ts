@@ -30,7 +30,7 @@ import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
 import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
-import { isForApp, loopOf } from "./job/loopChoice.ts";
+import { isForApp, keepsServerState, loopOf } from "./job/loopChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
 import { LocalTrainer } from "./local/contribution.ts";
 import { requireAnswers } from "./local/divergedModel.ts";
@@ -311,8 +311,9 @@ async function contributeLoop(
 	{ round, state, ownsState }: ContributeTask,
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
+	const server = keepsServerState(spec) ? decodeGlobalState(state, plan.parameterCount).server : undefined;
 	const loop = isForApp(spec)
-		? appLoop(spec, attached.askApp.bind(attached))
+		? appLoop(spec, attached.askApp.bind(attached), server)
 		: epochLoop(job, attached, data);
 	const vector = await loopContribution(job, round, parametersInState(state, plan.parameterCount), loop);
 

@@ -1,9 +1,11 @@
 /** Jobs whose trainer owns its training loop: PyTorch's `epoch=`, a Flower app, or a script for FLARE's Client API. */
+import { isEdition5 } from "../../../jobs/edition.ts";
 import { reportsLosses, selectionSchema } from "../../../jobs/keys/selectionChoice.ts";
 import { isMapping } from "../../../yaml/schemaForms.ts";
 import type { Keys } from "./automaticChoice.ts";
 import type { FlowerChoice } from "./flowerConfig.ts";
 import type { JobSpec } from "./jobSchema.ts";
+import { serverStepContradiction } from "./serverStepChoice.ts";
 
 export type Loop = "epoch" | "flare" | "flower";
 
@@ -58,6 +60,11 @@ export function isForApp(spec: WithModel): boolean {
 	return ![undefined, "epoch"].includes(loopOf(spec));
 }
 
+/** Whether the global state has what the app's server code needs. Jobs of earlier editions must keep their states' hashes. */
+export function keepsServerState(spec: JobSpec): boolean {
+	return spec.training.serverStep !== undefined || (loopOf(spec) === "flower" && isEdition5(spec));
+}
+
 export function loopSubject(loop: Loop): string {
 	return SUBJECTS[loop];
 }
@@ -102,7 +109,8 @@ export function withEpochDefaults(job: Keys): Keys {
 /** Returns the first key that a trainer's own loop would not follow, and how to resolve it. */
 export function loopContradiction(spec: JobSpec): string | undefined {
 	const loop = loopOf(spec);
-	if (loop === undefined) return undefined;
+	const stepConflict = serverStepContradiction(spec.training, isForApp(spec));
+	if (loop === undefined || stepConflict !== undefined) return stepConflict;
 	const { model, training, privacy, aggregation } = spec;
 	const subject = SUBJECTS[loop];
 	if (loop === "flower" && "loop" in model) return "model.loop does not apply to a Flower app. Remove it.";

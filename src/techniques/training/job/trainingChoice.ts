@@ -8,6 +8,7 @@ import { namedMetrics } from "../evaluation/namedMetrics.ts";
 import { gossipSchema } from "./gossipChoice.ts";
 import { keepSchema, patienceSchema } from "./keepKeys.ts";
 import { learningRateFactors } from "./learningRateFactors.ts";
+import { serverStepSchema } from "./serverStepChoice.ts";
 
 export const trainingSchema = z.strictObject({
 	algorithm: z
@@ -124,6 +125,7 @@ export const trainingSchema = z.strictObject({
 	testRecordsPerSite,
 	keep: keepSchema,
 	patience: patienceSchema,
+	serverStep: serverStepSchema,
 	schedule: z
 		.enum(["synchronous", "buffered", "gossip"])
 		.default("synchronous")

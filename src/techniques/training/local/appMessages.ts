@@ -1,13 +1,22 @@
 /** What the node and an app say to each other. An app is a Flower app or a FLARE script. */
 import type { Vector } from "../../../privacy/values.ts";
 import type { FlowerChoice } from "../job/flowerConfig.ts";
+import type { LoggedRound } from "../release/serverState.ts";
 
-/** A train or evaluate message for an app. */
+/** A message for an app. Only a job with `training.serverStep` has the kind `step`. */
 export interface AppRequest extends Pick<FlowerChoice, "runConfig"> {
-	readonly kind: "train" | "evaluate";
+	readonly kind: "train" | "evaluate" | "step";
 	readonly config: FlowerChoice["trainConfig"];
-	/** The job's planned rounds. */
+	/** The app's planned rounds. */
 	readonly rounds: number;
+	/** The means of earlier rounds, if the job keeps them. */
+	readonly log?: readonly LoggedRound[];
+	/** The job's `training.serverStep`. */
+	readonly serverStep?: { readonly memory: number };
+	/** Whether a step is followed by an evaluation of its model. */
+	readonly evaluates?: boolean;
+	/** With `serverStep`: the mean update that awaits its step, and the memory after the last step. */
+	readonly arrays?: { readonly update?: Float32Array; readonly memory?: Float32Array };
 }
 
 export interface AppReply {
@@ -19,4 +28,9 @@ export interface AppReply {
 	readonly lateMetrics?: readonly string[];
 	/** The change in the model, after training. */
 	readonly delta?: Vector;
+	/** The next model and the server code's memory, after a step. */
+	readonly model?: Float32Array;
+	readonly memory?: Float32Array;
+	/** Whether the server code has ended instead of training again. */
+	readonly stops?: boolean;
 }

@@ -263,12 +263,16 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 	}
 
 	/** Sends one message to a Flower app or a FLARE script. @throws AlthingError as {@link gradientSum} */
-	async askApp(request: AppRequest, parameters: Float32Array): Promise<AppReply> {
+	async askApp({ arrays, ...request }: AppRequest, parameters: Float32Array): Promise<AppReply> {
 		const reply = async (): Promise<AppReply> => {
 			const answer = await this.#ask({
 				facts: { ...request, metrics: this.#appMetrics },
-				arrays: { parameters },
+				arrays: { parameters, ...arrays },
 			});
+			const { idle, stops } = answer.facts;
+			if (request.serverStep && request.kind === "train" && idle === true)
+				return { weight: 0, metrics: new Map(), stops: stops === true };
+
 			const metrics = new Map<string, number>();
 			for (const { name } of this.#appMetrics) {
 				const value = answer.facts[`metric:${name}`];
@@ -280,7 +284,11 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 				delta: this.#vectorIn(answer),
 				...(lateMetrics.length > 0 && { lateMetrics }),
 			};
-			return { weight: countIn(answer, "weight"), metrics, ...trained };
+			const stepped = request.kind === "step" && {
+				model: this.#vectorIn(answer),
+				memory: memoryIn(answer, request.serverStep!.memory),
+			};
+			return { weight: countIn(answer, "weight"), metrics, ...trained, ...stepped };
 		};
 		return await this.#guarded(reply, () => ({ weight: 0, metrics: new Map() }));
 	}
@@ -408,6 +416,13 @@ function layerNames(model: Model): string[] {
 	for (const { layer, name } of parameterLayout(model))
 		if (!names.has(layer)) names.set(layer, layerNameOf(name));
 	return [...names.values()];
+}
+
+/** Returns the values that an app's server code keeps. They need not be finite. @throws AlthingError `trainer.bad_answer` */
+function memoryIn({ arrays: { memory = new Float32Array() } }: TrainerMessage, length: number): Float32Array {
+	if (memory.length !== length)
+		throw badAnswer(`its memory has ${memory.length} values instead of ${length}`);
+	return new Float32Array(memory.buffer, memory.byteOffset, length);
 }
 
 /** @throws AlthingError `trainer.bad_answer` */

@@ -22,10 +22,11 @@ import {
 } from "../evaluation/uncappedEvaluation.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { isForApp, loopOf } from "../job/loopChoice.ts";
+import { isForApp, keepsServerState, loopOf } from "../job/loopChoice.ts";
 import type { AppReply } from "../local/appMessages.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { maxErrorOf } from "../release/labelUnit.ts";
+import type { LoggedMean } from "../release/serverState.ts";
 import { markTrainingMetric } from "./trainingMetrics.ts";
 
 /** A loop's answer after training or evaluating. */
@@ -103,6 +104,18 @@ export function listCappedSums(
 	return Float64Array.of(...tested, ...named);
 }
 
+/** Returns the means of an app's metrics that any participant reported, in an uncapped job. */
+export function listLoggedMeans(spec: ResolvedJobSpec, sum: Uint32Array): LoggedMean[] {
+	const layout = layOutSums(spec);
+	const sums = fromWide(sum.subarray(0, 2 * countMetricSums(spec)));
+	return decodeUncapped(sums, layout).named.flatMap(({ count, sum: total = Number.NaN }, i) => {
+		if (count <= 0) return [];
+		const value = Number.isFinite(total) && { value: total / count };
+		const isFromTraining = sums[uncappedLength(layout) + i]! > 0;
+		return [{ name: layout.named[i]!.name, ...value, weight: count, isFromTraining }];
+	});
+}
+
 /** Returns the test set's metrics, and the weighted means of the named metrics that any participant reported. */
 export function loopMetrics(
 	{ spec, plan }: { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan },
@@ -114,7 +127,10 @@ export function loopMetrics(
 	if (isUncapped(spec)) {
 		const layout = layOutSums(spec);
 		const fromTraining = listAppMetrics(spec).filter((_, i) => sums[uncappedLength(layout) + i]! > 0);
+		// The final evaluation leaves the global state as it is, so the server code gets its weight from here.
+		const weights = isFinal && keepsServerState(spec) ? listLoggedMeans(spec, sum) : [];
 		return {
+			...(weights.length > 0 && { evaluatedWeight: Math.max(...weights.map(({ weight }) => weight)) }),
 			...uncappedMetrics(decodeUncapped(sums, layout), layout.named, largestError, isFinal),
 			...Object.fromEntries(fromTraining.map((name) => [markTrainingMetric(name), 1])),
 		};

@@ -3,29 +3,18 @@
  *
  * The vector is [ metrics (loopMetrics.ts) | weight | weight x update ], where a weight is the number of examples or steps
  * in the loop's reply. The final evaluation ends after `weight`. Nothing is clipped or noised. A participant whose values
- * could overflow the sum sends nothing.
+ * could overflow the sum sends nothing. If the app's own server code takes the step, serverStep.ts extends the vector.
  */
 
-import { AlthingError } from "../../../../crypto/error.ts";
-import { fromWide, toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
+import { toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
-import {
-	concatenated,
-	divided,
-	forEachBlock,
-	part,
-	scaled,
-	type Values,
-	valueAt,
-	valuesOf,
-	whole,
-} from "../../../privacy/values.ts";
+import { concatenated, part, scaled, valuesOf, whole } from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
-import { loopOf } from "../job/loopChoice.ts";
+import { keepsServerState, loopOf } from "../job/loopChoice.ts";
 import { monitoredMetric } from "../job/monitoredMetric.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
@@ -37,14 +26,12 @@ import {
 	encodeLoopSums,
 	type LoopReply,
 	listCappedSums,
+	listLoggedMeans,
 	loopMetrics,
 } from "./loopMetrics.ts";
+import { applyServerRound, countStepSums, encodeStep } from "./serverStep.ts";
 import { selectModelMetrics } from "./trainingMetrics.ts";
-
-/** Integer units for a value of 1. Rounding moves a mean by at most 2^-25 x participants / the total weight. */
-const SCALE = 2 ** 24;
-/** Half of the ring's positive range. */
-const MAX_SUM = 2 ** 62;
+import { encodeFixedPoint, readMeanUpdate } from "./weightedUpdate.ts";
 
 /** One participant's loop. Rounds count from 0, and both methods get the model that the round starts from. */
 export interface LocalLoop {
@@ -57,7 +44,8 @@ type Job = { readonly spec: ResolvedJobSpec; readonly plan: TrainingPlan };
 
 /** @param parameters 0 for the final evaluation */
 export function loopRing(spec: ResolvedJobSpec, parameters: number) {
-	return { length: countMetricSums(spec) + 1 + parameters, modulusBits: WIDE_BITS };
+	const step = parameters > 0 ? countStepSums(spec) : 0;
+	return { length: countMetricSums(spec) + 1 + parameters + step, modulusBits: WIDE_BITS };
 }
 
 /**
@@ -75,41 +63,25 @@ export async function loopContribution(
 	const evaluated = evaluates ? await loop.evaluate(round, parameters) : undefined;
 	const trained = isFinal ? undefined : await loop.train(round, parameters);
 
-	const { weight = 0, delta = new Float32Array() } = trained ?? {};
+	// The reply to a step has a model in place of an update, and its weight is that of its evaluation.
+	const { weight = 0, delta = new Float32Array() } = trained?.delta === undefined ? {} : trained;
 	const update = concatenated([valuesOf(Float64Array.of(weight)), scaled(valuesOf(delta), weight)]);
 	const replies = [evaluated, trained].filter((reply) => reply !== undefined);
-	const words = new Uint32Array(2 * (countMetricSums(spec) + update.length));
+	const words = new Uint32Array(2 * loopRing(spec, isFinal ? 0 : parameters.length).length);
 	if (isUncapped(spec)) {
 		const sums = encodeLoopSums(spec, replies, isFinal);
 		toWide(sums, words);
-		encode(update, plan.participants, words.subarray(2 * sums.length));
+		encodeFixedPoint(update, plan.participants, words.subarray(2 * sums.length));
 	} else
-		encode(concatenated([valuesOf(listCappedSums(spec, plan, replies)), update]), plan.participants, words);
+		encodeFixedPoint(
+			concatenated([valuesOf(listCappedSums(spec, plan, replies)), update]),
+			plan.participants,
+			words,
+		);
+
+	if (trained !== undefined && spec.training.serverStep !== undefined)
+		encodeStep(trained, parameters, words.subarray(2 * (countMetricSums(spec) + 1)));
 	return words;
-}
-
-function encode(values: Values, participants: number, words: Uint32Array): void {
-	const largest = Math.floor(MAX_SUM / SCALE / participants);
-	forEachBlock(values, (block, from) => {
-		if (!roundWithin(block, largest))
-			throw new AlthingError(
-				"learning.not_finite",
-				`A change of a parameter, or a metric, times the number of examples exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
-			);
-		toWide(block, words.subarray(2 * from));
-	});
-}
-
-/** Rounds to integer units in place, as `Math.round` does. @returns false if a value exceeds `largest` or is NaN */
-function roundWithin(block: Float64Array, largest: number): boolean {
-	for (let i = 0; i < block.length; i++) {
-		if (!(Math.abs(block[i]!) <= largest)) return false;
-		const units = block[i]! * SCALE;
-		const below = Math.floor(units);
-		// `Math.round` takes a branch here, which the processor cannot predict.
-		block[i] = below + Number(units - below >= 0.5);
-	}
-	return true;
 }
 
 /**
@@ -124,32 +96,32 @@ export function applyLoopRound(
 	{ round, sum }: { readonly round: number; readonly sum: Uint32Array },
 	inPlace = false,
 ): { state: GlobalState; metrics: Record<string, number>; finished?: true } {
+	if (job.spec.training.serverStep !== undefined) return applyServerRound(job, state, { round, sum });
+
 	const metrics = loopMetrics(job, sum);
 	const compared = selectModelMetrics(metrics, monitoredMetric(job.spec)?.name);
 	const best = bestAfter(job.spec, state, round, compared);
 	if (stopsEarly(job.spec, best))
 		return { state, metrics: { ...selectModelMetrics(metrics), stoppedEarly: 1 }, finished: true };
 
-	return { state: { ...stepped(job.spec, state, sum, inPlace), ...(best && { best }) }, metrics };
+	return { state: { ...stepped(job.spec, state, round, sum, inPlace), ...(best && { best }) }, metrics };
 }
 
 /** Steps the global model by the weighted mean update. It stays as it is if no participant had examples. */
-function stepped(spec: ResolvedJobSpec, state: GlobalState, sum: Uint32Array, inPlace: boolean): GlobalState {
-	const words = sum.subarray(2 * countMetricSums(spec));
-	const sums: Values = {
-		length: words.length / 2,
-		read: (from, into) => fromWide(words.subarray(2 * from, 2 * (from + into.length)), into),
-	};
-	const weight = valueAt(sums, 0);
+function stepped(
+	spec: ResolvedJobSpec,
+	state: GlobalState,
+	round: number,
+	sum: Uint32Array,
+	inPlace: boolean,
+): GlobalState {
+	const { weight, mean } = readMeanUpdate(sum.subarray(2 * countMetricSums(spec)));
 	if (weight <= 0) return state;
 
 	const buffers = bufferCount(spec);
-	const trainable = sums.length - 1 - buffers;
+	const trainable = mean.length - buffers;
 	// Buffers take no optimizer step, which a gradient of zero ensures under every rule.
-	const gradient = concatenated([
-		divided(part(sums, 1, trainable), -weight),
-		valuesOf(new Float32Array(buffers)),
-	]);
+	const gradient = concatenated([scaled(part(mean, 0, trainable), -1), valuesOf(new Float32Array(buffers))]);
 	const usual = optimizerOf(spec);
 	const settings = {
 		...(loopOf(spec) === "flower" ? asInFlower(usual, state.optimizer.step + 1) : usual),
@@ -163,9 +135,10 @@ function stepped(spec: ResolvedJobSpec, state: GlobalState, sum: Uint32Array, in
 		inPlace,
 	);
 
-	for (const [i, change] of whole(divided(part(sums, 1 + trainable, buffers), weight)).entries())
+	for (const [i, change] of whole(part(mean, trainable, buffers)).entries())
 		parameters[trainable + i]! += change;
-	return { ...state, parameters, optimizer };
+	const server = keepsServerState(spec) && { log: [{ round, weight, means: listLoggedMeans(spec, sum) }] };
+	return { ...state, parameters, optimizer, ...(server && { server }) };
 }
 
 /**

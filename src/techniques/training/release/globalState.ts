@@ -34,6 +34,7 @@ import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type BestModel, bestModelSchema } from "./bestModel.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
 import { globalOptimizerOf, type Optimized } from "./optimizers.ts";
+import { type ServerState, serverStateSchema } from "./serverState.ts";
 
 export interface GlobalState extends Optimized {
 	/** With `reputation`, each participant's score, in the job's order. */
@@ -58,6 +59,8 @@ export interface GlobalState extends Optimized {
 	readonly compression?: CompressionState;
 	/** With `training.keep.best` or `training.patience`, from the first evaluation of a trained model on. */
 	readonly best?: BestModel;
+	/** For an app's server code, from the first round on. */
+	readonly server?: ServerState;
 }
 
 /**
@@ -172,8 +175,13 @@ function partsOf(state: GlobalState): Uint8Array[] {
 	const byMode =
 		reputations ?? lastAggregate ?? clippingNorm ?? decoder ?? allocation ?? normBound ?? compression;
 	const extended =
-		(byMode ?? controlVariate ?? clusterLosses ?? state.automatic ?? state.additive ?? state.best) !==
-		undefined;
+		(byMode ??
+			controlVariate ??
+			clusterLosses ??
+			state.automatic ??
+			state.additive ??
+			state.best ??
+			state.server) !== undefined;
 	const optimizerParts = optimizerStateParts(optimizer);
 	const rest = encodeCanonical({
 		...(clippingNorm === undefined ? {} : { clippingNorm }),
@@ -190,6 +198,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(state.automatic && { automatic: z.encode(automaticStateSchema, state.automatic) as never }),
 		...(state.additive && { additive: z.encode(additiveStateSchema, state.additive) }),
 		...(state.best && { best: z.encode(bestModelSchema, state.best) }),
+		...(state.server && { server: z.encode(serverStateSchema, state.server) as never }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
@@ -212,6 +221,7 @@ const restSchema = z.strictObject({
 	automatic: automaticStateSchema.optional(),
 	additive: additiveStateSchema.optional(),
 	best: bestModelSchema.optional(),
+	server: serverStateSchema.optional(),
 });
 
 /**
@@ -256,11 +266,17 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(rest.data.automatic && { automatic: rest.data.automatic }),
 				...(rest.data.additive && { additive: rest.data.additive }),
 				...(rest.data.best && { best: rest.data.best }),
+				...(rest.data.server && { server: rest.data.server }),
 			};
 		}
 		default:
 			return damaged();
 	}
+}
+
+/** Returns the number of parameters in a state that is known to be valid. */
+export function countParameters(bytes: Uint8Array): number {
+	return new DataView(bytes.buffer, bytes.byteOffset, HEADER_BYTES).getUint32(4, true);
 }
 
 /** Returns a view of the parameters in a state that is known to be valid, without decoding the rest. */

@@ -14,7 +14,11 @@ import {
 	loopContribution,
 } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { planTraining } from "../../../../../src/techniques/training/plan/plan.ts";
-import { initialState } from "../../../../../src/techniques/training/release/globalState.ts";
+import {
+	decodeGlobalState,
+	encodeGlobalState,
+	initialState,
+} from "../../../../../src/techniques/training/release/globalState.ts";
 
 const HASH = "ab".repeat(32);
 
@@ -58,15 +62,15 @@ export async function runFlowerJob(
 					{ spec, plan },
 					round,
 					state.parameters,
-					appLoop(spec, async (...asked) => reply(site, ...asked)),
+					appLoop(spec, async (...asked) => reply(site, ...asked), state.server),
 				),
 			),
 		);
 		for (const vector of others) addWide(sum!, vector);
 		const applied = applyLoopRound({ spec, plan }, state, { round, sum: sum! });
 		metrics.push(applied.metrics);
-		state = applied.state;
+		state = decodeGlobalState(encodeGlobalState(applied.state), 3);
 		if (applied.finished) break;
 	}
-	return { parameters: state.parameters, best: state.best, metrics };
+	return { parameters: state.parameters, best: state.best, server: state.server, metrics };
 }
