@@ -5,6 +5,7 @@ import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import type { FederationView, PendingRequest } from "../../node/api/federation/membership.ts";
 import { addDataset } from "../../node/cli/data/addDataset.ts";
+import { readInvitation } from "../../node/cli/federation/invitation.ts";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet } from "./fleet.ts";
 
@@ -205,4 +206,17 @@ it("invites a second centre, which no job counts even after it has registered th
 
 	for (const index of [1, 0, 4])
 		expect(await succeedAt(index, ...FIT)).toMatch(/Covers (all )?3 organizations: East, North and South/);
+});
+
+it("marks a founder, and several invited organizations in one amendment", async () => {
+	const founder = await fleet.add({ organization: "Founder" });
+	await founder.start();
+	const index = fleet.nodes.indexOf(founder);
+	await succeedAt(index, "federation", "create", "other", "--without-records");
+	await succeedAt(index, "federation", "invite", "A", "B", "--without-records", "--output", ".");
+
+	const names = ["A", "B", "Founder"];
+	const { members, rules } = await founder.untilFederation("the marks", (view) => view.charterVersion === 2);
+	expect([members[0]!.withoutRecords, rules.membersWithoutRecords]).toEqual([true, names]);
+	expect((await readInvitation(join(founder.directory, "a.ticket"))).rules).toEqual(rules);
 });
