@@ -65,12 +65,12 @@ async function register(node: FleetNode, name: string, files: string[], schema: 
 	);
 }
 
-async function train(nodes: readonly FleetNode[], serverLearningRate: number, rounds: number) {
+async function train(nodes: readonly FleetNode[], model: object, serverLearningRate: number, rounds: number) {
 	const spec = {
 		name: "mortality",
 		technique: "federated_learning",
 		data: { set: "stays" },
-		model: { kind: "logistic_regression" },
+		model,
 		training: { rounds, optimizer: "sgd", serverLearningRate },
 		privacy: { mechanism: "distributed_gaussian", epsilon: 3, delta: 1e-6, samplingRate: 0.5 },
 	};
@@ -91,8 +91,9 @@ beforeAll(async () => {
 		"stays",
 		halves.map((rows) => csv(rows, ";").replaceAll(".", ",")),
 	);
-	good = await train(fleet.nodes, 8, 12);
-	poor = await train(fleet.nodes, 0.001, 1);
+	good = await train(fleet.nodes, { kind: "logistic_regression" }, 8, 12);
+	// A network keeps its random start. A regression starts from zero, and ranks well after one step of any size.
+	poor = await train(fleet.nodes, { kind: "multilayer_perceptron", hidden: [4] }, 0.001, 1);
 }, 240_000);
 
 afterAll(() => fleet.end());
