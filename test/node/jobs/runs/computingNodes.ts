@@ -259,12 +259,13 @@ export class ComputingNodes {
 
 	answersOf(id: string): Promise<unknown[]> {
 		return Promise.all(
-			this.nodes.map(async ({ jobs }) => {
-				await vi.waitUntil(
-					async () => (await jobs.show({ job: id }).catch(() => {}))?.state === "completed",
-					{
-						timeout: 40_000,
+			this.nodes.map(async ({ jobs }, place) => {
+				await vi.waitFor(
+					async () => {
+						const { state, reason } = await jobs.show({ job: id });
+						if (state !== "completed") throw new Error(`Node ${place} has the state ${state}: ${reason}`);
 					},
+					{ timeout: 40_000 },
 				);
 				return (await jobs.show({ job: id })).answer;
 			}),
