@@ -5,24 +5,23 @@ import { parseAst } from "rolldown/parseAst";
 
 const STUDIES = "src/techniques/study";
 
-/** The files whose text is shown to people, but never becomes part of a state. */
+/** Files with these names hold text that is shown to people, but never becomes part of a state. Give a new one such a name. */
+const TEXT_FILES = ["*/{kind,findings,section,*Section}.ts", "**/*Disclosures.ts"];
+/** The other files with such text. */
 const NOT_IN_STATES = [
+	...TEXT_FILES,
 	"findings/**",
 	"{held,job,kinds,models,passes,presentation,remedies,results,trial}/**",
-	"*/{kind,section,clusterSection,componentSection,wideBounds}.ts",
+	"*/wideBounds.ts",
 	"!(privateRegression)/report.ts",
 	"{cox,glm}/model.ts",
-	"{aft,categorical,cells,gee,risks,survival}/findings.ts",
-	"comparisons/subgroupRows.ts",
 	"gee/withCorrelation.ts",
 	"categorical/sharedKind.ts",
-	"cox/{addedSums,baselineTable,standardization}.ts",
-	"tableOne/rankText.ts",
+	"cox/standardization.ts",
 	"{disclosure,technique,workerTasks}.ts",
-	"**/*Disclosures.ts",
 	"formula/!(design|followUp|response).ts",
 	"mixed/clusterTerm.ts",
-	"performance/{disclosure,findings,shown,validationStudy}.ts",
+	"performance/{disclosure,shown,validationStudy}.ts",
 	"performance/sources/**",
 	"terms/modelSums.ts",
 	"**/summedSets.ts",

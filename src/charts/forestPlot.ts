@@ -86,7 +86,7 @@ export function forestPlots({
 		);
 		const plot = { x: leftPx, y: headPx, width: RIGHT_PX - leftPx, height: sumHeightsPx(layout) + 6 };
 		const bottom = plot.y + plot.height;
-		const middleOf = (at: number) => plot.y + 3 + layout[at]!.topPx + layout[at]!.heightPx / 2;
+		const findMiddlePx = (at: number) => plot.y + 3 + layout[at]!.topPx + layout[at]!.heightPx / 2;
 		const stripe = (at: number) => ({
 			x: 0,
 			y: plot.y + 3 + layout[at]!.topPx,
@@ -106,8 +106,8 @@ export function forestPlots({
 			segment([0, headPx], [FIGURE_WIDTH_PX, headPx]),
 			dashed([x(neutral), plot.y], [x(neutral), bottom], MUTED),
 			...page.flatMap((row, at) => [
-				...rowTexts(row, layout[at]!, leftPx, middleOf(at)),
-				...rowMarks(row, x, leftPx, middleOf(at)),
+				...rowTexts(row, layout[at]!, leftPx, findMiddlePx(at)),
+				...rowMarks(row, x, leftPx, findMiddlePx(at)),
 			]),
 			...horizontalAxis(plot, x, ticks, isRatio ? `${effect} (log scale)` : effect),
 		]);

@@ -68,6 +68,7 @@ const METHOD_KEYS = [
 	"analyses.intervalScale",
 	"analyses.competing",
 	"analyses.correlation",
+	"analyses.integration",
 	"analyses.distribution",
 	"analyses.splitAt",
 	"analyses.splitTerms",

@@ -17,8 +17,8 @@ import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts"
 import { coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import {
 	dataSentences,
+	describeGuarantee,
 	disclosureParagraph,
-	guaranteeParagraph,
 	listText,
 } from "../../../src/jobs/results/methods.ts";
 import {
@@ -70,7 +70,7 @@ export function jobDocument(job: JobDetail, figures: readonly Figure[]): Documen
 	const statement = own ? statementBlocks(job) : [];
 	const methods =
 		statement.length > 0
-			? own!.with(-1, guaranteeParagraph(disclosureOf(specOf(job))))
+			? own!.with(-1, describeGuarantee(disclosureOf(specOf(job))))
 			: (own ?? generalMethods(job));
 	const general = [...resultBlocks(job), ...figuresOf(undefined)];
 	const none = sections.length === 0 ? [paragraph("This organization received no result to show.")] : [];

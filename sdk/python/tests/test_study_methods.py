@@ -127,7 +127,7 @@ class TestFits(unittest.TestCase):
         fit = quietly(copy.deepcopy(JOB))["size"]
         for term in fit.answer["terms"]:
             del term["test"]
-        self.assertWarnsRegex(althing.AnswerWarning, "withheld or singular", fit.anova)
+        self.assertWarnsRegex(althing.AnswerWarning, "standard errors are withheld", fit.anova)
         fit.answer["warnings"].append({"code": "study.ridge", "message": ""})
         self.assertWarnsRegex(althing.AnswerWarning, "fit without `ridge`", fit.anova)
 

@@ -30,6 +30,8 @@
 #' @param stabilized Whether each weight is multiplied by the share of its treatment group.
 #' @param ... Further keys of the analysis in a job file, in snake case, such as `where = "age >= 65"`,
 #'   `one_per_person = list(first = "admitted")`, `impute = TRUE`, `proportional_hazards_test = TRUE` or `times = c(365, 1825)`.
+#'   With random intercepts, `nAGQ = 1` selects Laplace's approximation, the default of `glmer`. A larger number selects
+#'   the default here, adaptive quadrature with as many points as an accurate result needs.
 #' @return A list with the keys that the analysis has in a job file. A bad argument is an error of class `job.invalid`.
 #' @name study_analyses
 NULL
@@ -115,7 +117,8 @@ validation_analysis <- function(formula, family = NULL, ...) replace(glm_analysi
 analysis_keys <- function(...) {
   keys <- given(...)
   if (!all(nzchar(names(keys)))) stop(invalid("Name every further argument, as in impute = TRUE."))
-  names(keys) <- camel_case(sub("^conf[._]type$", "interval_scale", names(keys)))
+  if (!is.null(keys[["nAGQ"]])) keys$nAGQ <- choose_integration(keys$nAGQ)
+  names(keys) <- name_key(names(keys))
   for (key in intersect(c("skewed", "fisher"), names(keys))) {
     keys[[key]] <- as.list(if (is_one_sided(keys[[key]])) unclass(table_one_analysis(keys[[key]])$columns) else unname(keys[[key]]))
   }
@@ -124,6 +127,14 @@ analysis_keys <- function(...) {
   if (is.list(keys[["subgroups"]])) keys$subgroups$by <- as.list(unname(keys$subgroups[["by"]]))
   if (is.list(keys[["impute"]]) && !is.null(keys$impute[["auxiliary"]])) keys$impute$auxiliary <- I(keys$impute$auxiliary)
   with_risk_keys(keys)
+}
+
+# The node chooses the number of quadrature points itself, so only Laplace's approximation has a fixed number.
+choose_integration <- function(points) {
+  if (!is.numeric(points) || length(points) != 1 || !isTRUE(points >= 1)) {
+    stop(invalid("`nAGQ` must be 1 for Laplace's approximation, or more for adaptive quadrature."))
+  }
+  if (points == 1) "laplace" else "quadrature"
 }
 
 given <- function(...) Filter(Negate(is.null), list(...))

@@ -110,6 +110,10 @@ require_comparable <- function(fits) {
   if (any(vapply(fits, function(fit) identical(mixed_method(fit$answer), "reml"), NA))) {
     stop("Models fitted by REML cannot be compared by their likelihoods. Fit them with reml = FALSE.", call. = FALSE)
   }
+  mixed <- Filter(Negate(is.null), lapply(fits, function(fit) fit$answer[["randomIntercepts"]]))
+  if (length(unique(lapply(mixed, `[[`, "integration"))) > 1) {
+    stop("Laplace's approximation and quadrature give different likelihoods. Fit the models with the same `nAGQ`.", call. = FALSE)
+  }
 }
 
 # Fits a model without each set of terms, and returns their measures. A removed term's missing values still drop records.
@@ -190,7 +194,7 @@ wald_tests <- function(object) {
   reason <- if (isTRUE(object$penalized)) {
     "A ridge fit has no tests of terms, because the penalty biases the estimates. To test them, fit without `ridge`."
   } else {
-    paste0("There is no test of ", printable(toString(untested)), ", because the coefficients' covariance is withheld or singular.")
+    paste0("There is no test of ", printable(toString(untested)), ", because some of their standard errors are withheld or their coefficients are perfectly correlated.")
   }
   warning(caution(reason, "study.no_tests"))
   attr(table, "heading") <- c(attr(table, "heading"), paste0(reason, "\n"))

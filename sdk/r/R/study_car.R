@@ -83,7 +83,7 @@ test_by_wald <- function(fit, relatives, test) {
     if (anyNA(correlation) || rcond(correlation) < 1e-12) NA_real_ else sum(estimates / errors * solve(correlation, estimates / errors))
   }
   statistic <- unlist(Map(function(others, term) measure(c(term, others)) - measure(others), relatives, seq_along(relatives)))
-  if (anyNA(statistic)) warning(caution("Some terms have no test, because the coefficients' covariance is withheld or singular.", "study.no_tests"))
+  if (anyNA(statistic)) warning(caution("Some terms have no test, because some of their standard errors are withheld or their coefficients are perfectly correlated.", "study.no_tests"))
   tabulate_tests(pmax(0, statistic), lengths(places), if (test == "F") fit$df.residual, "Chisq")
 }
 

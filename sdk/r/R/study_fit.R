@@ -216,6 +216,12 @@ print_title <- function(fit) {
   cat(printable(title), ": ", printable(fit$formula), "\n\n", sep = "")
 }
 
+describe_integration <- function(fit) {
+  random <- fit$answer[["randomIntercepts"]]
+  if (is.null(random) || identical(fit$answer[["family"]], "gaussian")) return(toupper(random$method))
+  if (is.null(random[["integration"]])) "ML, adaptive quadrature" else "ML, Laplace's approximation"
+}
+
 model_notes <- function(fit) {
   random <- fit$answer[["randomIntercepts"]]
   working <- fit[["working_correlation"]]
@@ -225,7 +231,7 @@ model_notes <- function(fit) {
     vapply(fit$answer[["splines"]], function(one) paste0("Knots of ", one$term, ", with the boundary knots: ", knots(one), "."), ""),
     sprintf(
       "Random intercepts by %s (%s): %s clusters, standard deviation %.4g.", random[["column"]] %||% random[["cluster"]],
-      toupper(random$method), random$clusters, random$standardDeviation
+      describe_integration(fit), random$clusters, random$standardDeviation
     ),
     describe_components(fit$answer),
     sprintf(
@@ -253,6 +259,8 @@ describe_baseline <- function(fit) {
   if (!identical(fit[["method"]], "stratified") || !is.null(fit$answer[["clusterStrata"]])) return(NULL)
   pooled <- if (is.null(fit$answer[["competing"]])) {
     " To approximate the pooled model, pass baseline = \"common\". Adding reveal_times = TRUE is usually closer, but reveals every event's time."
+  } else {
+    " To approximate the pooled model, pass baseline = \"common\" and reveal_times = TRUE, which reveals every event's time."
   }
   paste0("The fit is stratified by organization: each has its own baseline hazard, so it differs from a pooled fit without strata(organization).", pooled)
 }

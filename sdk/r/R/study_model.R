@@ -5,7 +5,8 @@
 #'
 #' The records stay at their organizations, so the model frame and the model matrix have no rows, and `residuals()` and
 #' `fitted()` are errors of class `study.no_records`. As in lme4, the terms leave out random effects. They also leave out
-#' `strata()` and `cluster()`. They evaluate a spline with the fit's own knots.
+#' `strata()` and `cluster()`. They evaluate a spline with the fit's own knots. `formula(fit)` is a formula, which `cat()`
+#' cannot print; its text is `fit$formula`.
 #'
 #' emmeans puts a numeric column at its mean over the analyzed records. An exact fit without imputation has that mean if
 #' the column is a term, is shifted or scaled in one, or is in `ns()`. For any other, such as the column in `log(cost)` or
@@ -120,7 +121,7 @@ lacks_records <- function(what, advice) {
 # The node's FitDesign (src/techniques/study/presentation/fitDesign.ts).
 fit_design <- function(fit) {
   fit$section[["design"]] %||% stop(refusal(
-    "The node did not describe this fit's terms. That needs version 0.5.0 or later, and one coefficient for each column of the model.",
+    "This method is not available for this fit. It requires a node of version 0.5.0 or later, and a model with one coefficient for each column of its model matrix.",
     "study.unsupported"
   ))
 }

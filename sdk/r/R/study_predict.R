@@ -78,7 +78,7 @@ refuse_ambiguous_numerals <- function(name, values, words) {
   numerals <- c(no = "1", yes = "0")
   for (level in names(numerals)) {
     if (numerals[[level]] %in% words[[level]] && numerals[[level]] %in% trimws(as.character(values))) {
-      stop("The schema of \"", printable(name), "\" codes ", level, " as ", numerals[[level]], ", but in a fit 1 is yes. Write \"no\" and \"yes\".", call. = FALSE)
+      stop("The schema of \"", printable(name), "\" codes ", level, " as ", numerals[[level]], ", whereas a fit codes no as 0 and yes as 1. To avoid confusion, pass \"no\" and \"yes\".", call. = FALSE)
     }
   }
 }

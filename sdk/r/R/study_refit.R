@@ -90,12 +90,15 @@ change_analysis <- function(analysis, changes) {
       next
     }
     value <- if (name %in% names(converters)) converters[[name]](changes[[name]]) else changes[[name]]
-    analysis[[camel_case(name)]] <- if (!is.null(value)) do.call(analysis_keys, stats::setNames(list(value), name))[[1]]
+    analysis[[name_key(name)]] <- if (!is.null(value)) do.call(analysis_keys, stats::setNames(list(value), name))[[1]]
   }
   analysis
 }
 
-camel_case <- function(name) gsub("_(.)", "\\U\\1", name, perl = TRUE)
+# Returns the job file's keys for arguments in snake case, or with the names that survfit() and glmer() use.
+name_key <- function(name) {
+  gsub("_(.)", "\\U\\1", sub("^conf[._]type$", "interval_scale", sub("^nAGQ$", "integration", name)), perl = TRUE)
+}
 
 change_request <- function(request, changes, node) {
   if (!is.null(changes[["data"]]) && !is_text(changes[["data"]])) stop(invalid("`data` must be the name of a registered dataset."))

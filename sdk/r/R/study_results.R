@@ -19,7 +19,7 @@ study_of <- function(detail) {
   names(results) <- labels
   # These are the warnings about the whole job. The answer's own list also repeats those of each analysis.
   for (one in detail$presentation$result[["warnings"]]) warning(coded_caution(one))
-  for (label in labels) warn_of_analysis(results[[label]], if (length(labels) > 1) paste0(label, ": "))
+  warn_of_analyses(results)
   structure(results, class = "althing_study", job = detail$id)
 }
 
@@ -40,10 +40,18 @@ named_sites <- function(value, sites) {
   value
 }
 
-warn_of_analysis <- function(result, prefix) {
-  for (one in result$warnings) warning(coded_caution(one, prefix))
-  if (!inherits(result, "althing_refused")) return()
+# Raises each warning once, with the names of all analyses that have it. The refits of drop1() share most of theirs.
+warn_of_analyses <- function(results) {
+  name_all <- function(labels) if (length(results) > 1) paste0(toString(labels), ": ")
+  own <- lapply(results, function(result) lapply(unclass(result$warnings), function(one) list(code = one$code, message = one$message)))
+  for (one in unique(do.call(c, unname(own)))) {
+    hasIt <- vapply(own, function(warnings) any(vapply(warnings, identical, NA, one)), NA)
+    warning(coded_caution(one, name_all(names(results)[hasIt])))
+  }
+  for (label in names(results)) if (inherits(results[[label]], "althing_refused")) warn_of_refusal(results[[label]], name_all(label))
+}
 
+warn_of_refusal <- function(result, prefix) {
   refused <- coded_caution(list(message = result$explanation, code = result$code), prefix, "althing_refusal_warning")
   refused$message <- paste(c(refused$message, result[["next_step"]]), collapse = "\n")
   warning(refused)
@@ -151,7 +159,7 @@ print_footer <- function(result, notes = NULL, hasCounts = TRUE) {
   coverage <- if (isAlone) result[["coverage"]]
   warnings <- vapply(c(unclass(coverage$warnings), unclass(result$warnings)), function(one) paste("Warning:", one$message), "")
   promise <- if (isAlone) promise_text(result$promise, has_common_baseline(result))
-  writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise, warnings)), exdent = 2)))
+  writeLines(c("", strwrap(printable(c(paste(counts, event), coverage$summary, notes, promise, unique(warnings))), exdent = 2)))
 }
 
 #' @export

@@ -97,7 +97,7 @@ require_baseline <- function(fit) {
   if (length(strata) == 1 || (length(strata) > 1 && !is.null(strata[[1]][["conditions"]]))) return()
   stop(refusal(
     paste(
-      "This fit has no baseline hazard to predict survival with. That needs version 0.5.0 at every member, a finite bound on",
+      "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires version 0.5.0 at every member, a finite bound on",
       "the time, at most 125 strata (none in a private study), and neither `competing` nor `split_at`."
     ),
     "study.unsupported"
@@ -107,7 +107,7 @@ require_baseline <- function(fit) {
 read_times <- function(fit, data) {
   response <- tryCatch(match.call(function(time, event) NULL, sides_of(fit$formula)$left), error = function(error) NULL)
   if (is.name(response$time)) return(column_values(data, as.character(response$time), NULL))
-  stop("The formula's time is not one plain column. Use predict_survival() with `times`.", call. = FALSE)
+  stop("The time in the formula is an expression, so it cannot be read from `newdata`. Use predict_survival() with `times`.", call. = FALSE)
 }
 
 # Each row's cumulative hazard at its own time, with the standard error.
@@ -144,7 +144,7 @@ predict_hazards <- function(fit, data, times, hasErrors) {
 
 #' @export
 complete_fit.althing_cox_fit <- function(fit) {
-  if (!is.null(fit$answer[["competing"]])) fit$title <- "Fine-Gray model, stratified by organization"
+  if (!is.null(fit$answer[["competing"]])) fit$title <- paste0("Fine-Gray model", if (!has_common_baseline(fit)) ", stratified by organization")
   periods <- fit$answer[["split"]]
   if (!is.null(periods)) fit$equal_periods <- test_table(periods$terms, "Wald tests of equal hazard ratios in all periods")
   fit

@@ -89,7 +89,9 @@ They are the default with persons or propensity weights.}
 \item{reference}{Reference levels by column, such as \code{c(stage = "II")}.}
 
 \item{...}{Further keys of the analysis in a job file, in snake case, such as \code{where = "age >= 65"},
-\code{one_per_person = list(first = "admitted")}, \code{impute = TRUE}, \code{proportional_hazards_test = TRUE} or \code{times = c(365, 1825)}.}
+\code{one_per_person = list(first = "admitted")}, \code{impute = TRUE}, \code{proportional_hazards_test = TRUE} or \code{times = c(365, 1825)}.
+With random intercepts, \code{nAGQ = 1} selects Laplace's approximation, the default of \code{glmer}. A larger number selects
+the default here, adaptive quadrature with as many points as an accurate result needs.}
 
 \item{baseline}{\code{"per_site"}, the default, gives each organization its own baseline hazard. \code{"common"} fits one.}
 

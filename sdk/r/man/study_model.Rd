@@ -39,7 +39,8 @@ These methods describe a fit to other packages, from the dataset's public schema
 \details{
 The records stay at their organizations, so the model frame and the model matrix have no rows, and \code{residuals()} and
 \code{fitted()} are errors of class \code{study.no_records}. As in lme4, the terms leave out random effects. They also leave out
-\code{strata()} and \code{cluster()}. They evaluate a spline with the fit's own knots.
+\code{strata()} and \code{cluster()}. They evaluate a spline with the fit's own knots. \code{formula(fit)} is a formula, which \code{cat()}
+cannot print; its text is \code{fit$formula}.
 
 emmeans puts a numeric column at its mean over the analyzed records. An exact fit without imputation has that mean if
 the column is a term, is shifted or scaled in one, or is in \code{ns()}. For any other, such as the column in \code{log(cost)} or

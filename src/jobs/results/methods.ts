@@ -68,7 +68,7 @@ export function disclosureParagraph({ items, statusReason }: Disclosure, nameOf:
 }
 
 /** States the guarantee alone, for a document that has the whole statement in a section of its own. */
-export function guaranteeParagraph({ items }: Disclosure): string {
+export function describeGuarantee({ items }: Disclosure): string {
 	const sentences = guaranteeSentences(items.filter(({ protection }) => protection.kind !== "public_size"));
 	return [...sentences, "The disclosure statement below lists what was revealed."].join(" ");
 }

@@ -161,6 +161,10 @@ results <- list(
     mgus2, pmin(mgus2$ptime, 120), ifelse(mgus2$ptime > 120, "censor", mgus2$event), c("censor", "pcm", "death"), c("age", "sex", "mspike")
   )),
   pooledMgus = mgus(NULL), pooledBmt = bmt(NULL), pooledPbc = pbc(NULL),
+  pooledStrata = pbc("strata(sex)", weighted = TRUE),
+  pooledHorizon = with(tables, fine_gray(
+    mgus2, pmin(mgus2$ptime, 120), ifelse(mgus2$ptime > 120, "censor", mgus2$event), c("censor", "pcm", "death"), c("age", "sex", "mspike"), NULL
+  )),
 
   splitVeteran = split_veteran(coxph(Surv(tstart, time, status) ~ trt + karnos + prior + strata(site), pieces, control = precise)),
   splitWeighted = split_veteran(coxph(Surv(tstart, time, status) ~ trt + karnos + prior + strata(site, celltype), pieces, weights = w, cluster = row, control = precise)),

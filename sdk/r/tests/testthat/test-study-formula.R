@@ -4,6 +4,7 @@ test_that("a fit's formula is one string for programs that took it for text, and
   expect_identical(paste("Model:", model), paste("Model:", fit$formula))
   expect_identical(grepl("~", model), TRUE)
   expect_true(model == fit$formula)
+  expect_identical(utils::capture.output(cat(paste(model))), fit$formula)
 
   plain <- stats::as.formula(fit$formula)
   expect_s3_class(model, "formula")

@@ -44,7 +44,7 @@ test_that("anova() says why a term has no test", {
   expect_silent(anova(study$size))
   fit <- study$size
   fit$answer$terms <- lapply(fit$answer$terms, `[`, "term")
-  expect_warning(anova(fit), "no test of .*age.*withheld or singular", class = "study.no_tests")
+  expect_warning(anova(fit), "no test of .*age.*standard errors are withheld", class = "study.no_tests")
   fit$penalized <- TRUE
   expect_warning(anova(fit), "fit without `ridge`", class = "study.no_tests")
   expect_output(print(suppressWarnings(anova(fit))), "A ridge fit has no tests")

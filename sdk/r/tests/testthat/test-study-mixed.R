@@ -15,6 +15,14 @@ intercepts <- function(effects = "") {
     {"cluster": "column", "column": "ward", "clusters": 12, "method": "ml", "standardDeviation": 3}', effects))
 }
 
+test_that("nAGQ chooses how the likelihood is integrated", {
+  analysis <- glm_analysis(y ~ x + (1 | site), binomial, nAGQ = 1)
+  expect_identical(analysis$integration, "laplace")
+  expect_identical(change_analysis(analysis, list(nAGQ = 25))$integration, "quadrature")
+  expect_null(change_analysis(analysis, list(nAGQ = NULL))$integration)
+  expect_error(glm_analysis(y ~ x + (1 | site), binomial, nAGQ = 0), "must be 1", class = "job.invalid")
+})
+
 test_that("VarCorr has the form of lme4's", {
   skip_if_not_installed("nlme")
   variances <- nlme::VarCorr(slopes())

@@ -117,6 +117,15 @@ test_that("a Cox model says how it differs from the pooled fit", {
   expect_no_match(printed(common), "are exact")
 })
 
+test_that("a warning that several analyses share is raised once, with their names", {
+  job <- stored_job("exact")
+  shared <- list(code = "study.imprecise", message = "It is imprecise.")
+  list_shown <- function(at) list(shown = list(warnings = if (at %in% 2:3) list(shared, shared) else list()))
+  job$presentation$result$sections <- lapply(seq_along(study), list_shown)
+  raised <- grep("It is imprecise", capture_warnings(both <- study_of(job)), value = TRUE)
+  expect_identical(raised, paste0(toString(names(both)[2:3]), ": It is imprecise. (study.imprecise)"))
+})
+
 test_that("a warning about rounded times is raised once", {
   job <- stored_job("exact")
   at <- match("kaplan_meier", names(study))

@@ -8,7 +8,7 @@ import type { Summed } from "../contract/summed.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { createRefusal } from "../findings/shared.ts";
 import { findColumn } from "../formula/columns.ts";
-import { designOfTerms } from "../formula/design.ts";
+import { buildTermsDesign } from "../formula/design.ts";
 import type { Design, Frame } from "../formula/types.ts";
 import { type Guarded, guard, guardLength } from "../regression/guards.ts";
 import { guardErrorClusters } from "../regression/localGuards.ts";
@@ -32,13 +32,13 @@ export function buildDesign(
 	setting: StudySetting,
 ): Design {
 	// A survival design would accept strata(), and ignore a missing intercept.
-	const { hasIntercept, offset } = designOfTerms(formula, setting);
+	const { hasIntercept, offset } = buildTermsDesign(formula, setting);
 	if (!hasIntercept) throw refuseJob("This model needs its intercept. Remove 0 or - 1 from the formula.");
 	// The sums weight each record by an exponential, which a chosen offset could concentrate on one of them.
-	if (offset) throw refuseJob("This model takes no offset. Remove offset() from the formula.");
+	if (offset) throw refuseJob("This model does not support an offset. Remove offset() from the formula.");
 
 	const column = weights === undefined ? undefined : findColumn(setting, weights);
-	const design = designOfTerms(formula, setting, { survival: true, reference, weights: column?.name });
+	const design = buildTermsDesign(formula, setting, { survival: true, reference, weights: column?.name });
 	checkHorizon(design.time!.bounds, horizon);
 	return design;
 }

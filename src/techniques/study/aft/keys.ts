@@ -1,7 +1,7 @@
 /** The keys of the analysis `aft`. */
 import { z } from "zod";
 import { analysisName } from "../contract/kind.ts";
-import { glmKeys, referenceKey } from "../regression/keys.ts";
+import { formulaKey, glmKeys, referenceKey } from "../regression/keys.ts";
 import { coxKeys } from "../survival/survivalKeys.ts";
 
 const distributionKey = z.enum(["weibull", "exponential", "lognormal", "loglogistic"]);
@@ -12,13 +12,9 @@ export const aftKeys = z.strictObject({
 		.literal("aft")
 		.describe("An accelerated failure time model, which is a parametric survival regression."),
 	name: analysisName.optional(),
-	formula: z
-		.string()
-		.min(1)
-		.max(4000)
-		.describe(
-			"The model in R's notation, such as `Surv(months, died) ~ age + arm`. The times are positive and right-censored. The terms may include `site()`, `ns()` and `cluster()`, but no offset, strata or random effects.",
-		),
+	formula: formulaKey.describe(
+		"The model in R's notation, such as `Surv(months, died) ~ age + arm`. The times are positive and right-censored. The terms may include `site()`, `ns()` and `cluster()`, but no offset, strata or random effects.",
+	),
 	distribution: distributionKey
 		.describe("The distribution of the time. The default is `weibull`.")
 		.optional(),

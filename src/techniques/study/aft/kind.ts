@@ -25,7 +25,7 @@ export const aftKind: AnalysisKind<AftSpec, AftFit> = {
 	exact: exactAft,
 	findings: aftFindings,
 	disclosedAs: discloseAsModel(
-		"for a parametric survival model, sums weighted by functions of the times, which the longest or shortest time can dominate",
+		"for a parametric survival model, sums whose weights depend on each record's time, so that the longest or shortest time can dominate them",
 	),
 	reveals: listRevealed,
 	summed: (spec, setting) => [describeSums(buildDesign(spec, setting), spec)],
@@ -38,7 +38,7 @@ export const aftKind: AnalysisKind<AftSpec, AftFit> = {
 function listRevealed(spec: AftSpec, setting: StudySetting): string[] {
 	return [
 		...guardsReveal(spec, setting),
-		"the same for the logarithm of the time, where a zero is a time of 1",
+		"the same statistics for the logarithm of the time, whose zeros are the records with a time of 1",
 		"the number of events, and the numbers of records or persons with an event and with a censored time, even a small one that stops the fit",
 		"the numbers of times that are 0, negative or above their bound",
 		"at every step of the fit, how well it fits (the log likelihood) and weighted sums of the terms, of the log time and of the products of any two. These give the events' totals of every term, and so the number of events in each level, however small. They can give the count of every pair of levels",

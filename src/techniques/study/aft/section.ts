@@ -20,9 +20,9 @@ const NAMES: Readonly<Record<Distribution, string>> = {
 
 const CONVERSIONS: Readonly<Record<Distribution, string>> = {
 	weibull: " The hazard ratio is exp(−coefficient / scale), and the Weibull shape is 1 / scale.",
-	exponential: " The hazard ratio is one over the time ratio.",
+	exponential: " The hazard ratio is the reciprocal of the time ratio.",
 	lognormal: "",
-	loglogistic: " The odds ratio of surviving any time is exp(coefficient / scale).",
+	loglogistic: " The odds ratio of surviving beyond any given time is exp(coefficient / scale).",
 };
 
 export const aftPresentation: KindPresentation<AftSpec, AftFit> = {

@@ -72,7 +72,10 @@ export function buildDesign(
 	const column = weights === undefined ? undefined : findColumn(setting, weights);
 	const design = designOf(formula, setting, { response, reference, weights: column?.name });
 	if (design.offset)
-		throw new AlthingError("job.invalid", "This model takes no offset. Remove offset() from the formula.");
+		throw new AlthingError(
+			"job.invalid",
+			"This model does not support an offset. Remove offset() from the formula.",
+		);
 	if (!design.hasIntercept)
 		throw new AlthingError(
 			"job.invalid",

@@ -34,7 +34,7 @@ export const categoricalFindings = defineFindings(
 		"study.disclosive/outcome_cells": ({ subject, outcome, levels, smallestCell }) =>
 			`In the ${nameLevels(levels)} of the outcome "${outcome}", a level or value of "${subject}" has fewer than ${smallestCell} records or persons, so the sums would reveal them. Merge levels of the outcome or of the term in a derived column, or remove the term.`,
 		"study.disclosive/outcome_parameters": ({ outcome, parameters }) =>
-			`The model has ${parameters} parameters, which are too many. For each parameter, it needs about three records or persons whose "${outcome}" is not the most common level. Remove terms, or merge levels of the outcome.`,
+			`The model has ${parameters} parameters, which are too many. Each parameter requires about three records or persons outside the most common level of "${outcome}". Remove terms, or merge levels of the outcome.`,
 		"study.outcome/few_levels": ({ outcome }) =>
 			`Fewer than three levels of the outcome "${outcome}" have complete records. Check the cohort. For an outcome with two levels, use logistic regression.`,
 		"study.outcome/unordered_levels": ({ outcome, levels }) =>
@@ -48,7 +48,7 @@ export const categoricalFindings = defineFindings(
 		"study.not_converged/outcome_levels": () =>
 			"The fit did not converge. Transform columns that have extreme values, and remove terms that almost separate the outcome's levels.",
 		"study.no_odds_test": ({ smallestCell }) =>
-			`Proportional odds were not tested, because the test's sums could reveal values of fewer than ${smallestCell} records that share a level of a term and of the outcome. Compare the fit with a multinomial model instead.`,
+			`Proportional odds were not tested, because some combination of a term's level and an outcome level has fewer than ${smallestCell} records, whose values the test could reveal. Compare the fit with a multinomial model instead.`,
 		"study.unused_levels": ({ outcome, levels }) =>
 			`No complete record has the ${nameLevels(levels)} of the outcome "${outcome}". The model has only the other levels.`,
 	},

@@ -25,7 +25,8 @@ interface CellFormula {
  */
 export function readCellFormula(formula: string, usage: string): CellFormula {
 	const { response, predictors } = parseFormula(formula);
-	if (isCall(response, "Surv")) throw invalid(response, `This analysis takes no Surv(). ${usage}`);
+	if (isCall(response, "Surv"))
+		throw invalid(response, `This analysis does not accept a Surv() outcome. ${usage}`);
 
 	const terms = listSummands(predictors).filter((term) => !(term.kind === "number" && term.value === 1));
 	const [group, second] = terms.filter((term): boolean => !isCall(term, "strata"));

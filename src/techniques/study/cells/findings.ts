@@ -18,7 +18,7 @@ export const cellFindings = defineFindings(
 		"study.outcome/negative_person_time": ({ personTime }) =>
 			`The person-time "${personTime}" has negative values. Correct them, or exclude their records with \`where\`.`,
 		"study.disclosive/few_followed": ({ personTime, smallestCell }) =>
-			`In one group, the person-time "${personTime}" is 0 for all but fewer than ${smallestCell} records or persons, so the group's total would reveal theirs. Merge that group with another, or exclude it with \`where\`.`,
+			`In one group, fewer than ${smallestCell} records or persons have a person-time "${personTime}" above 0, so the group's total would reveal their values. Merge that group with another, or exclude it with \`where\`.`,
 		"study.disclosive/small_stratum": ({ smallestCell, isAtSite }) =>
 			`${isAtSite ? "With site(), each organization's own tables are revealed. At one of them, a cell or a margin" : "Within a stratum, a level of the exposure"} has fewer than ${smallestCell} records or persons, so the counts would reveal their outcomes. Use fewer or wider strata, or adjust for them in a glm analysis.`,
 	},

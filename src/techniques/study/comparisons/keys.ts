@@ -26,7 +26,9 @@ export const comparisonKeys = {
 				.array(term)
 				.min(1)
 				.max(MAX_SUBGROUPINGS)
-				.describe("What divides the records: categories, yes-no columns, or factors such as `I(age >= 65)`."),
+				.describe(
+					"The variables that define the subgroups: categories, yes-no columns, or factors such as `I(age >= 65)`.",
+				),
 		})
 		.describe(
 			"Estimates one term's effect in subgroups, with a Wald test of each interaction and a forest plot. Each entry of `by` gets one more model, which adds it and its interaction with the effect. Only for exact studies.",

@@ -85,7 +85,7 @@ function checkModel(spec: ComparedSpec, key: string, design: Design, setting: St
 		);
 	if (spec.crude && spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
 		throw refuseJob(
-			"Propensity weights would also adjust the models with one term, so none would be crude. Remove `crude`, and add an analysis without the weights.",
+			"`crude` cannot be combined with propensity weights, because the weights would adjust the single-term models too. Remove `crude`, and add an analysis without the weights.",
 		);
 }
 

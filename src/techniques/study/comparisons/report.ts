@@ -8,7 +8,7 @@ import { effectName } from "../presentation/fitSection.ts";
 import { cellText, hiddenNotes } from "../presentation/smallCells.ts";
 import type { ComparedFit, CountedLevels } from "./result.ts";
 import { showCounts } from "./shownCounts.ts";
-import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
+import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupSection.ts";
 
 export function extendReport<Result extends ComparedFit>(own: KindReport<Result>): KindReport<Result> {
 	const show = (fit: ComparedFit, context: Context) => ({ ...fit, ...showCounts(fit, context) });

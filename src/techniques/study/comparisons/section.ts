@@ -12,7 +12,7 @@ import { type TermRow, termRows } from "../presentation/termRows.ts";
 import { termLabel } from "../presentation/termSection.ts";
 import type { ComparedFit, FurtherFit, LevelCount } from "./result.ts";
 import { showCounts } from "./shownCounts.ts";
-import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupRows.ts";
+import { describeSubgroups, listSubgroupViews, type SubgroupView } from "./subgroupSection.ts";
 
 export function extendPresentation<Spec, Result extends ComparedFit>(
 	own: KindPresentation<Spec, Result>,
@@ -150,7 +150,7 @@ function describeComparisons({ crude, levelCounts, subgroups }: ComparedFit, { s
 		crude &&
 			"A crude model has one term, and the same records, strata, clusters, offset and weights as the adjusted model.",
 		subgroups &&
-			"The effects in the levels of one variable come from one model, which adds that variable and its interaction with the effect to the formula. It leaves out the records that lack the variable.",
+			"Each subgroup variable has its own model, which adds the variable and its interaction with the effect to the formula. That model excludes the records in which the variable is missing.",
 		(levelCounts || subgroups) &&
 			spec.weights !== undefined &&
 			"The counts of records and events are not weighted.",
@@ -168,13 +168,28 @@ function describeMethods({ crude, subgroups }: ComparedFit, context: Context): s
 }
 
 function listWarnings({ crude = [], subgroups }: ComparedFit): AnswerWarning[] {
-	const code = "study.further_model";
-	const describe = (model: string, { refused, warnings = [] }: FurtherFit) => [
-		...(refused ? [{ code, message: `${model} was refused: ${describeFinding(refused)}` }] : []),
-		...warnings.map((one) => ({ code, message: `${model}: ${describeFinding(one)}` })),
-	];
 	return [
-		...crude.flatMap((one) => describe(`The crude model of ${one.term}`, one)),
-		...(subgroups?.by ?? []).flatMap((one) => describe(`The model of the subgroups by ${one.term}`, one)),
+		...groupWarnings(crude, ["The crude model of", "The crude models of"]),
+		...groupWarnings(subgroups?.by ?? [], [
+			"The model of the subgroups by",
+			"The models of the subgroups by",
+		]),
 	];
+}
+
+/** Gives each warning or refusal once, with the terms of all models that have it. */
+function groupWarnings(
+	models: readonly (FurtherFit & { readonly term: string })[],
+	[singular, plural]: readonly [string, string],
+): AnswerWarning[] {
+	const found = models.flatMap(({ term, refused, warnings = [] }) => [
+		...(refused ? [{ term, isRefused: true, text: describeFinding(refused) }] : []),
+		...warnings.map((one) => ({ term, isRefused: false, text: describeFinding(one) })),
+	]);
+	return [...Map.groupBy(found, ({ text }) => text)].map(([text, alike]) => {
+		const terms = [...new Set(alike.map(({ term }) => term))];
+		const [subject, verb] = terms.length === 1 ? [singular, "was"] : [plural, "were"];
+		const outcome = alike[0]!.isRefused ? ` ${verb} refused` : "";
+		return { code: "study.further_model", message: `${subject} ${listText(terms)}${outcome}: ${text}` };
+	});
 }

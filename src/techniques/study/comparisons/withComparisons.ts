@@ -84,9 +84,9 @@ function listRevealedSums({ crude, levelCounts, subgroups }: Comparing): string[
 	return [
 		crude && "all sums of the fit again for each term alone, on the same records",
 		subgroups &&
-			"all sums of the fit again for each entry of subgroups.by, with it and its interaction as terms; these leave out the records that lack it, so the difference from the first sums can reveal those records' values if they are few",
+			"all sums of the fit again for each variable in subgroups.by, with the variable and its interaction added as terms; these sums exclude the records in which it is missing, so the difference from the first sums can reveal those records' values if they are few",
 		(levelCounts || subgroups) &&
-			"for each counted level or subgroup, and for the records that lack one, the numbers of records, of events, and of persons with and without an event, however small (the answer hides small ones), and the number of outcomes that are not whole numbers up to a million",
+			"for each counted level or subgroup, and for the records in which its variable is missing, the numbers of records, of events, and of persons with and without an event, however small (the answer hides small ones); and the number of outcomes that are not valid counts (whole numbers up to a million)",
 		subgroups && "if the effect has levels, those numbers for each of its levels within each subgroup too",
 	].filter((fact) => typeof fact === "string");
 }

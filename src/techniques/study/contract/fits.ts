@@ -133,6 +133,8 @@ export interface RandomIntercepts {
 	readonly clusters: number;
 	/** Restricted or plain maximum likelihood. It also defines the fit's `logLikelihood` and `aic`. */
 	readonly method: "reml" | "ml";
+	/** Present if a logistic or Poisson model was fitted by Laplace's approximation, instead of quadrature. */
+	readonly integration?: "laplace";
 	/** On the scale of the linear predictor, like the correlation. */
 	readonly standardDeviation: number;
 	readonly intraclassCorrelation: number;

@@ -22,7 +22,7 @@ import { coxDesignOf, coxModelOf } from "../survival/coxModel.ts";
 import { coxFindings } from "../survival/findings.ts";
 import { type CoxSpec, coxKeys } from "../survival/survivalKeys.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
-import { addSets, describeAddedSums } from "./addedSums.ts";
+import { addSets, describeAddedSums } from "./addedDisclosures.ts";
 import { coxAsModel } from "./model.ts";
 import { coxCells, coxPresentation } from "./section.ts";
 import { coxAveraging } from "./standardization.ts";

@@ -18,7 +18,7 @@ const LATE_ENTRY =
 export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 	findObstacle({ competing, split }) {
 		if (competing !== undefined)
-			return "A Fine-Gray model has no baseline hazard to predict with. For each group's risk, use a cumulative_incidence analysis.";
+			return "A Fine-Gray model cannot make predictions, because its baseline hazard is not estimated. For each group's risk, use a cumulative_incidence analysis.";
 		if (split === undefined) return undefined;
 		return "With `splitAt`, a record has a different risk score in each period. Fit the model without it, and put the terms that change in strata().";
 	},

@@ -21,7 +21,7 @@ import { sortSiteCoefficients } from "../presentation/siteOrder.ts";
 import { testCells } from "../presentation/termSection.ts";
 import { namePeriods } from "../survival/splitFollowUp.ts";
 import type { CoxSpec } from "../survival/survivalKeys.ts";
-import { presentBaseline } from "./baselineTable.ts";
+import { presentBaseline } from "./baselineSection.ts";
 
 const BASELINES: Record<CoxFit["method"], string> = {
 	stratified: "It is stratified by organization.",
@@ -79,7 +79,7 @@ function describeAdditions({ competing, split }: CoxFit): string[] {
 	return [
 		...(competing
 			? [
-					`Competing events: ${competing.map((level) => `"${level}"`).join(", ")}. The ratios are those of the subdistribution hazard.`,
+					`Competing events: ${competing.map((level) => `"${level}"`).join(", ")}. The estimates are subdistribution hazard ratios.`,
 				]
 			: []),
 		...(split ? [`The follow-up is split into the periods ${listText(namePeriods(split))}.`] : []),
@@ -126,13 +126,17 @@ function coxText(fit: CoxFit, context: Context): string {
 	if (method === "piecewise_exponential")
 		return `the proportional hazards model ${formula} ${model} for all organizations in place of Cox's partial likelihood, by noisy Newton steps that bound each record's influence${horizonText(context)}`;
 	const ties = `${context.spec.ties === "breslow" ? "Breslow" : "Efron"}'s method for ties`;
+	const named = fit.competing
+		? `the Fine-Gray model ${formula} with ${listText([...fit.competing])} as competing`
+		: `the Cox model ${formula}`;
+	const censoring = fit.competing
+		? ", with Kaplan-Meier weights for censoring within each stratum (treated as known)"
+		: "";
 	if (intervals !== undefined)
-		return `the Cox model ${formula}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval${context.spec.ties ? `, using ${ties}` : ""}`;
+		return `${named}, with a baseline hazard common to all organizations${horizonText(context)}, by an approximation to the partial likelihood in which the events of each of ${intervals} adaptively chosen intervals share one risk set, weighted by each record's follow-up in the interval${censoring}${context.spec.ties ? `, using ${ties}` : ""}`;
 	const baseline =
 		method === "stratified"
 			? `stratified by ${clusterStrata ? countedText(clusterStrata) : "organization"}`
 			: `with a baseline hazard common to all organizations, on times rounded up to multiples of ${context.spec.step}`;
-	if (fit.competing)
-		return `the Fine-Gray model ${formula} with ${listText([...fit.competing])} as competing, ${baseline}${horizonText(context)}, with Kaplan-Meier weights for censoring within each stratum (treated as known), using ${ties}`;
-	return `the Cox model ${formula}, ${baseline}${horizonText(context)}, using ${ties}`;
+	return `${named}, ${baseline}${horizonText(context)}${censoring}, using ${ties}`;
 }

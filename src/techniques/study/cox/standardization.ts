@@ -32,7 +32,7 @@ export const coxAveraging: Averaging<CoxSpec, CoxFit> = {
 	reveals: ({ baseline }) =>
 		baseline === "common"
 			? [
-					"for each scenario, time and stratum, the sum of those slopes, which can be one record's in a small stratum",
+					"for each scenario, time and stratum, the sum of those derivatives, which in a small stratum can be a single record's value",
 				]
 			: [
 					"for each scenario and time, the variance that the organizations' own baseline hazards add, and for each time the number of records in organizations or strata whose follow-up ends before it, which can be one organization's number of records",

@@ -7,7 +7,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { invalid } from "../formula/syntax.ts";
 import type { Design } from "../formula/types.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
-import { referenceKey } from "../regression/keys.ts";
+import { formulaKey, referenceKey } from "../regression/keys.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
 import { type EventRates, estimateEventRates } from "./eventRates.ts";
 import { eventRatesCells, eventRatesPresentation } from "./section.ts";
@@ -24,13 +24,9 @@ const keys = z
 	.strictObject({
 		kind: z.literal("event_rates").describe("Rates of events per person-time or population, by group."),
 		name: analysisName.optional(),
-		formula: z
-			.string()
-			.min(1)
-			.max(4000)
-			.describe(
-				"The events and the groups, such as `deaths ~ sex`, `I(status == 2) ~ site()` or `deaths ~ 1`. The left side counts each record's events, or has two values.",
-			),
+		formula: formulaKey.describe(
+			"The events and the groups, such as `deaths ~ sex`, `I(status == 2) ~ site()` or `deaths ~ 1`. The left side counts each record's events, or has two values.",
+		),
 		personTime: z
 			.string()
 			.min(1)
@@ -43,7 +39,9 @@ const keys = z
 			.min(1e-6)
 			.max(1e12)
 			.optional()
-			.describe("Rates are events per this much person-time, such as 1000. The default is 1."),
+			.describe(
+				"The multiplier of the rates. For example, 1000 gives events per 1,000 units of person-time. The default is 1.",
+			),
 		reference: referenceKey.optional(),
 	})
 	.describe("Rates and rate ratios with exact Poisson intervals. Only for exact studies.");
@@ -58,8 +56,8 @@ export const eventRatesKind: AnalysisKind<EventRatesSpec, EventRates> = {
 	disclosedAs: discloseAsModel("for rates, each group's events and person-time"),
 	reveals: (spec, setting) => [
 		...guardsReveal(spec, setting),
-		"the numbers of outcomes that are not counts, and of negative person-times, and each group's records or persons whose person-time is not 0",
-		"for each group of a rate, its records, events and person-time, and its records or persons with and without an event, however few (the answer hides small numbers of events)",
+		"the number of outcomes that are not counts, the number of negative person-times, and for each group the number of records or persons whose person-time is not 0",
+		"for each group, the numbers of records and events, the total person-time, and the numbers of records or persons with and without an event, however few (the answer hides small numbers of events)",
 		...(usesSite(spec.formula)
 			? [
 					"because of site(), all of these for each organization, and how many organizations fail a disclosure guard",

@@ -28,7 +28,11 @@ export function designOf(formula: string, setting: StudySetting, options: Design
  * Returns the design of a formula's right side, for code that serves every kind of outcome. Unless it is for survival,
  * its response is 0. It may have no columns.
  */
-export function designOfTerms(formula: string, setting: StudySetting, options: DesignOptions = {}): Design {
+export function buildTermsDesign(
+	formula: string,
+	setting: StudySetting,
+	options: DesignOptions = {},
+): Design {
 	const values = ({ rows }: StudyTable) => new Float64Array(rows);
 	return designFrom(
 		modelOf(formula, setting, { ...options, response: { name: "", bounds: [0, 0], values } }),

@@ -87,7 +87,7 @@ class Parser {
 		let left = this.#operand();
 		while (levelOf(this.#symbolAt(0)) >= loosest) {
 			if (this.#symbolAt(0) === "||" && !this.#isAmongTerms)
-				throw unexpected(this.#token, "In a calculation, write |.");
+				throw unexpected(this.#token, "In a calculation, write | instead of ||.");
 			const { key, position, value: operator } = this.#tokens[this.#next++]!;
 			const right = this.expression(levelOf(operator) + (operator === "^" ? 0 : 1));
 			left = { key, position, kind: "binary", operator, left, right };

@@ -15,8 +15,9 @@ import { countRandomClusters } from "../mixed/clusterGuards.ts";
 import { type Cluster, hasClusterTerm } from "../mixed/clusterTerm.ts";
 import { describeMeans } from "../regression/columnMeans.ts";
 import { hasScale } from "../regression/dispersedFamilies.ts";
+import { PRECISION } from "../regression/fitEnding.ts";
 import { glmDesign, withFamily } from "../regression/glm.ts";
-import { fitLength, guardGlm, MAX_FIT_SUMS, PRECISION, uncentering } from "../regression/glmFit.ts";
+import { fitLength, guardGlm, MAX_FIT_SUMS, uncentering } from "../regression/glmFit.ts";
 import { solve } from "../regression/glmModel.ts";
 import type { GlmSpec, StatedGlm } from "../regression/keys.ts";
 import { clusterGuardSums } from "../regression/localGuards.ts";
@@ -24,7 +25,7 @@ import { waldTable } from "../regression/wald.ts";
 import { countGeeWords, type GeeProblem, MAX_GEE_SUMS, solveEquations, sumCovariance } from "./equations.ts";
 import { geeFindings } from "./findings.ts";
 
-const CONFLICTING_KEYS = ["weights", "ridge", "impute", "link", "clusterEffects"];
+const CONFLICTING_KEYS = ["weights", "ridge", "impute", "link", "clusterEffects", "integration"];
 
 /** @throws AlthingError `job.invalid` */
 export function exactGee(stated: StatedGlm, setting: StudySetting): ExactAnalysis<GlmFit> {

@@ -51,7 +51,7 @@ function listRevealed(spec: StatedGlm, setting: StudySetting): string[] {
 		...glmReveals(spec, setting),
 		`because of the working correlation, the number of persons with several records, or with cluster() the numbers of clusters, of organizations with fewer than ${smallestCell} records or persons, and of records or persons in clusters below that size`,
 		"the number of pairs of records that share a person or cluster, and at every step the sums of the squared Pearson residuals and of their products in those pairs, which an extreme outcome can dominate, and the number of persons or clusters that are too large for a negative correlation",
-		"at every step, sums over the persons or clusters of the products of their own totals of the terms and the residuals, weighted by their numbers of records. These can be solved for sums over those with each number of records, which are the totals of one person, cluster or organization if no other has as many",
+		"at every step, sums over the persons or clusters of the products of their own totals of the terms and the residuals, weighted by their numbers of records. These can be solved for separate sums over the persons or clusters of each size. If only one person, cluster or organization has that size, they are its own totals",
 	];
 }
 

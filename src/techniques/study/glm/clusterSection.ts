@@ -45,6 +45,7 @@ export function clusterNotes({
 	if (random === undefined) return [];
 	return [
 		`The intraclass correlation is the intercepts' share of the variance that the terms leave.${CORRELATION_SCALES[family]}`,
+		...(family === "gaussian" ? [] : [`The likelihood is integrated by ${nameIntegration(random)}.`]),
 		...(family === "binomial" ? ["The odds ratios are conditional on the cluster."] : []),
 		...(random.method === "reml"
 			? [
@@ -66,8 +67,12 @@ export function clusterMethod({
 	if (siteStrata !== undefined)
 		return `, in which each of ${countText(siteStrata)} organizations has a fixed intercept that it profiled out`;
 	if (random === undefined) return "";
-	const quadrature = family === "gaussian" ? "" : " and adaptive quadrature";
-	return `, in which ${clustersText(random)} have normal random intercepts, by ${random.method === "reml" ? "restricted " : ""}maximum likelihood${quadrature}`;
+	const integration = family === "gaussian" ? "" : ` and ${nameIntegration(random)}`;
+	return `, in which ${clustersText(random)} have normal random intercepts, by ${random.method === "reml" ? "restricted " : ""}maximum likelihood${integration}`;
+}
+
+function nameIntegration({ integration }: RandomIntercepts): string {
+	return integration === "laplace" ? "Laplace's approximation" : "adaptive quadrature";
 }
 
 export function clusterRows({ randomIntercepts: random, siteStrata, clusterStrata }: GlmFit) {

@@ -13,12 +13,12 @@ export function checkFamily({ family, link }: StatedGlm, term: ClusterTerm | und
 	if (term.isRandom)
 		throw new AlthingError(
 			"job.invalid",
-			`The ${family} family has no random effects. Remove the term. To adjust for organizations or clusters, write strata() or cluster() instead. If the schema names a person, the errors are clustered by person anyway.`,
+			`The ${family} family does not support random effects. Remove the term. To adjust for organizations or clusters, write strata() or cluster() instead. If the schema names a person, the errors are clustered by person anyway.`,
 		);
 	if (family === "gamma" && link !== "log")
 		throw new AlthingError(
 			"job.invalid",
-			"The inverse link does not take strata(). Set `link: log`, or write a fixed effect such as site().",
+			"The inverse link does not support strata(). Set `link: log`, or write a fixed effect such as site().",
 		);
 }
 

@@ -1,7 +1,8 @@
 /** Gives `glm` random slopes, nested levels, and the clusters' own effects. */
-import { AlthingError } from "../../../../crypto/error.ts";
+import { refuseJob } from "../contract/addedKeys.ts";
 import type { GlmFit } from "../contract/answer.ts";
 import type { AnalysisKind } from "../contract/kind.ts";
+import type { StudySetting } from "../contract/table.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { sharedPart } from "../mixed/clusteredGlm.ts";
 import { hasComponents, listBars } from "../mixed/clusterTerm.ts";
@@ -9,6 +10,7 @@ import { describeComponentSums, describeEffectSums } from "../mixed/componentDis
 import { buildMixedModel } from "../mixed/mixedModel.ts";
 import { buildMixedDesign } from "../mixed/randomDesign.ts";
 import { glmReveals } from "../regression/fitDisclosures.ts";
+import { withFamily } from "../regression/glm.ts";
 import type { StatedGlm } from "../regression/keys.ts";
 import { summedModel } from "../summedSets.ts";
 
@@ -34,24 +36,26 @@ export function withComponents(kind: GlmKind): GlmKind {
 			...describeEffectSums(spec, setting),
 		],
 		exact(spec, setting) {
-			checkEffectsKey(spec);
+			checkRandomKeys(spec, setting);
 			return hasComponents(spec.formula) ? buildMixedModel(spec, setting) : kind.exact(spec, setting);
 		},
 		private(spec, setting, bounds) {
-			checkEffectsKey(spec);
+			checkRandomKeys(spec, setting);
 			if (!hasComponents(spec.formula)) return kind.private!(spec, setting, bounds);
-			throw new AlthingError(
-				"job.invalid",
+			throw refuseJob(
 				"Random effects have no differentially private form. Remove the terms, or set privacy.mechanism to none.",
 			);
 		},
 	};
 }
 
-function checkEffectsKey({ formula, clusterEffects }: StatedGlm): void {
-	if (clusterEffects && listBars(parseFormula(formula).predictors).length === 0)
-		throw new AlthingError(
-			"job.invalid",
-			"`clusterEffects` applies only to a model with random terms. Remove it.",
+function checkRandomKeys(spec: StatedGlm, setting: StudySetting): void {
+	const isMixed = () => listBars(parseFormula(spec.formula).predictors).length > 0;
+	if (spec.clusterEffects && !isMixed())
+		throw refuseJob("`clusterEffects` applies only to a model with random terms. Remove it.");
+	if (spec.integration === undefined) return;
+	if (!isMixed() || withFamily(sharedPart(spec), setting).family === "gaussian")
+		throw refuseJob(
+			"`integration` applies only to a logistic or Poisson model with random intercepts. Remove it.",
 		);
 }

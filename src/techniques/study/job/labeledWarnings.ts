@@ -5,6 +5,13 @@ import { describeFinding } from "../findings/shared.ts";
 import { readAnalysisIndex } from "../released/readAnswer.ts";
 import { analysisLabel } from "./analysisText.ts";
 
+/** Keeps the first of the warnings with the same message. */
+export function dropRepeatedWarnings<Warning extends { readonly message: string }>(
+	warnings: readonly Warning[],
+): Warning[] {
+	return [...Map.groupBy(warnings, ({ message }) => message).values()].map(([first]) => first!);
+}
+
 /** Returns the warnings that are about the whole job. */
 export function listGeneralWarnings({ warnings = [] }: StudyAnswer): StudyWarning[] {
 	return warnings.filter((warning) => readAnalysisIndex(warning) === undefined);
@@ -22,11 +29,13 @@ export function withLabeledWarnings(answer: StudyAnswer): StudyAnswer {
 function labelWarnings(answer: AnalysisAnswer, analysis: number): StudyWarning[] {
 	const label = analysisLabel(answer, analysis);
 	if (!("refused" in answer))
-		return answer.warnings.map((one) => ({
-			code: one.code,
-			message: `${label}: ${describeFinding(one)}`,
-			analysis,
-		}));
+		return dropRepeatedWarnings(
+			answer.warnings.map((one) => ({
+				code: one.code,
+				message: `${label}: ${describeFinding(one)}`,
+				analysis,
+			})),
+		);
 
 	const { code } = answer.refused;
 	const outcome = code === HELD ? "has no result" : "was refused";

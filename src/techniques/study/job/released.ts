@@ -44,6 +44,7 @@ const NEWER_KEYS = [
 	"levelCounts",
 	"subgroups",
 	"correlation",
+	"integration",
 ];
 
 /** Whether the study has a kind of analysis, a key or a family that release 0.4.0 lacks, or applies a stored model. */

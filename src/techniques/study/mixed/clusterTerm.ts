@@ -98,7 +98,7 @@ function listCandidates(formula: string): Syntax[] {
 	if (terms.length === 1 || terms.every(isBar)) return terms;
 	throw invalid(
 		terms[1]!,
-		"A glm takes strata() only once, and not beside random terms. For persons within organizations, write site() + (1 | person).",
+		"A glm takes strata() only once, and not together with random terms. For persons within organizations, write site() + (1 | person).",
 	);
 }
 

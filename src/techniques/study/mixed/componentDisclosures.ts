@@ -13,7 +13,7 @@ interface Model {
 }
 
 const TOTALS = "totals of the outcome and of every term";
-const SLOPE_TOTALS = `${TOTALS}, and of their products with each slope's column`;
+const SLOPE_TOTALS = `${TOTALS}, and of their products with each random slope's variable`;
 
 export function describeComponentSums(formula: string, setting: StudySetting): string[] {
 	const levels = readLevels(formula, setting);
@@ -24,7 +24,7 @@ export function describeComponentSums(formula: string, setting: StudySetting): s
 		...(other === undefined
 			? []
 			: [
-					`because ${one} and ${other} are nested, the number of their combinations, the number of persons with records in several clusters, and at every step, sums over the larger clusters of products between the smaller ones within them. With few larger clusters, these show which totals belong to the same one`,
+					`because ${one} and ${other} are nested, the number of their combinations, the number of persons with records in several clusters, and at every step, sums of products of the totals of any two inner clusters that share an outer cluster. With few outer clusters, these show which inner clusters belong together`,
 				]),
 	];
 }
@@ -38,16 +38,16 @@ function describeLevel(level: StatedLevel, { smallestCell }: StudySetting): stri
 	const start = `because of the random effects of ${name}, the number of clusters with complete records (but no label)`;
 	const steps = `at every step, sums over the clusters of functions of their own ${hasSlopes(level) ? SLOPE_TOTALS : TOTALS}`;
 	if (hasPerson) {
-		const counts = `${start}, the numbers of persons with more records than effects and of those in whom each slope's column varies, and ${steps}`;
+		const counts = `${start}, the number of persons who have more records than random effects, the number in whom each random slope's variable varies, and ${steps}`;
 		return hasSlopes(level)
-			? `${counts}. These can be solved for the totals of a person whose values of a slope's column, such as the times of visits, nobody else has, especially if they are extreme or the persons are few. If such a person has no more records than effects, the totals give each record`
+			? `${counts}. These can be solved for one person's totals if that person has unique values of a random slope's variable, such as unique times of visits, especially if the values are extreme or there are few persons. If that person has no more records than random effects, the totals reveal each record`
 			: `${counts}. These can be solved for one person's totals if nobody else has as many records`;
 	}
 
-	const counts = `${start}, how many organizations have too many clusters or fewer than ${smallestCell} records or persons, the number of records beyond each cluster's number of effects, the number of records or persons in clusters below that size`;
+	const counts = `${start}, how many organizations have too many clusters or fewer than ${smallestCell} records or persons, the number of records that remain after subtracting one for each random effect of each cluster, the number of records or persons in clusters with fewer than ${smallestCell}`;
 	if (!hasSlopes(level))
-		return `${counts}, and ${steps}. These can be solved for the size and the totals of a cluster whose size no other has, even if it is a single record, and with few clusters for those of each. Its size can tell which cluster it is`;
-	return `${counts} or among the fewer than ${smallestCell} who differ from the rest of their cluster in a slope's column, the numbers of clusters in which each slope's column varies and is not 0, and ${steps}. A slope's column makes nearly every cluster unique, so these can be solved for the totals of each of a few clusters, and for those of an unusual one among many. For a yes-no slope, they are the totals of each group within the cluster, even if it is a single record`;
+		return `${counts}, and ${steps}. These can be solved for the size and the totals of any cluster whose size is unique, even if it is a single record. With few clusters, they can be solved for the totals of each. A cluster's size can identify it`;
+	return `${counts} or in groups of that size that differ from the rest of their cluster in a random slope's variable, the numbers of clusters in which each such variable varies and is not 0, and ${steps}. A random slope makes nearly every cluster unique, so these can be solved for the totals of each of a few clusters, and for those of an unusual one among many. For a yes-no slope, they are the totals of each group within the cluster, even if it is a single record`;
 }
 
 function listReported(model: Model, setting: StudySetting): Grouping[] {
@@ -62,7 +62,7 @@ export function describeEffectSums(model: Model, setting: StudySetting): string[
 			grouping.columns.length === 0
 				? "each organization, by name"
 				: `each cluster of ${grouping.name}, with its label and its organization's name`;
-		return `the predicted random effects of ${whose}, which show how its outcomes differ from the others'. They are withheld if any has fewer than ${setting.smallestCell} records or persons, in all or with another outcome or value of a slope's column than the rest; the number of organizations with such a cluster is revealed`;
+		return `the predicted random effects of ${whose}, which show how its outcomes differ from the others'. They are withheld if any cluster has fewer than ${setting.smallestCell} records or persons, or if so few differ from the rest of their cluster in the outcome or in a random slope's variable; the number of organizations with such a cluster is revealed`;
 	});
 }
 
@@ -85,9 +85,10 @@ function describeWorst(level: StatedLevel): string {
 	const worst = {
 		site: "each organization's own totals",
 		person: hasSlopes(level)
-			? "the totals or the records of a person with unusual values of a slope's column"
+			? "the totals or the records of a person with unusual values of a random slope's variable"
 			: "the totals of a person with an unusual number of records",
-		column: "the totals of an unusual cluster or of each of a few, even of a single record",
+		column:
+			"the totals of an unusual cluster, or of every cluster if there are few, even if a cluster is a single record",
 	}[classifyGrouping(grouping)];
 	return `with random effects of ${grouping.name}, ${worst}`;
 }

@@ -25,6 +25,7 @@ import {
 	RESOLVED_PIVOT,
 	searchDeviation,
 } from "./deviationSearch.ts";
+import { addLastColumn, approximateCluster, type ClusterTerms, type Coordinates } from "./laplace.ts";
 import { integrate } from "./quadrature.ts";
 
 /** On the scale of the linear predictor. The number of nodes grows with it. */
@@ -35,6 +36,7 @@ interface CountProblem {
 	readonly model: GlmModel;
 	readonly cluster: Cluster;
 	readonly clusters: number;
+	readonly isLaplace: boolean;
 }
 
 interface Parameters extends Point {
@@ -45,16 +47,12 @@ interface Parameters extends Point {
  * @param pooled the fit without random intercepts
  * @throws AlthingError `study.not_converged`
  */
-export function* fitCounts(
-	{ model, cluster, clusters }: CountProblem,
-	pooled: Solution,
-): Steps<ExactSum, RandomFit> {
+export function* fitCounts({ model, ...others }: CountProblem, pooled: Solution): Steps<ExactSum, RandomFit> {
 	// Here a weight is a number of trials or of copies, so its size matters.
 	const { weightUnit, maxExpected } = model;
 	const problem = {
 		model: { ...model, weightUnit: 1, maxExpected: maxExpected * weightUnit },
-		cluster,
-		clusters,
+		...others,
 	};
 	const start = {
 		beta: pooled.beta,
@@ -71,7 +69,7 @@ function* evaluate(
 	lastLogLikelihood: number,
 	name: string,
 ): Steps<ExactSum, Profile> {
-	const { model, cluster, clusters } = problem;
+	const { model, cluster, clusters, isLaplace } = problem;
 	const { records, response, weight, organizations } = model.data;
 	const { beta, deviation } = point;
 	const terms = beta.length;
@@ -83,9 +81,11 @@ function* evaluate(
 	const length = 3 + terms + packedLength(terms + 1);
 	const span = new Float64Array(length).fill(HEADROOM).fill(HEADROOM + 8 * Math.sqrt(size), 2, 3 + terms);
 	span.set([16 * size, 64 * clusters]);
-	const values = overClusters(model, beta, { cluster, length }, (totals) =>
-		addCluster(model, point, { unit, scale }, totals),
-	);
+	const differentiate = isLaplace ? approximateCluster : integrateCluster;
+	const values = overClusters(model, beta, { cluster, length }, function* (totals) {
+		const own = yield* differentiate(model, { ...point, scale });
+		if (own) addCluster(own, deviation, unit, totals);
+	});
 	const { total, rounding } = yield* preciseSum({ name, length, span, ...values }, organizations);
 
 	// The coefficients' information is positive definite everywhere, and the rest is its Schur complement.
@@ -129,21 +129,32 @@ function* evaluate(
 	};
 }
 
+/** Adds a cluster's log likelihood, expected information, score and packed information. */
+function addCluster(
+	{ logLikelihood, variance, score, information }: ClusterTerms,
+	deviation: number,
+	unit: number,
+	totals: Float64Array,
+): void {
+	const shrinkage = 1 / (1 + deviation * deviation * variance);
+	totals[0]! += logLikelihood;
+	totals[1]! += (unit * variance * shrinkage) ** 2;
+	for (let j = 0; j < score.length; j++) totals[2 + j]! += score[j]!;
+	for (let i = 0; i < information.length; i++) totals[2 + score.length + i]! += information[i]!;
+}
+
 /**
- * Adds a cluster's log likelihood, expected information, score and packed information, for the coefficients in the
- * point's basis and the deviation in units of `scale`.
+ * Returns a cluster's terms by quadrature, or undefined for a cluster without rows.
  *
  * With fixed nodes, the information of a large cluster is the small difference of two huge moments. So the nodes follow
  * the posterior: a change δ of the parameters moves u by -(pull × δβ + grip × u × δσ), which changes no integral.
  */
-function* addCluster(
+function* integrateCluster(
 	model: GlmModel,
-	{ basis, deviation }: Parameters,
-	{ unit, scale }: { readonly unit: number; readonly scale: number },
-	totals: Float64Array,
-): Passes<void> {
+	{ basis, deviation, scale }: Coordinates,
+): Passes<ClusterTerms | undefined> {
 	const { logLikelihood, mode, nodes, posterior } = yield* integrate(model, deviation);
-	if (mode.variance === 0) return;
+	if (mode.variance === 0) return undefined;
 
 	const terms = model.centers.length;
 	const shrinkage = 1 / (1 + deviation * deviation * mode.variance);
@@ -175,11 +186,7 @@ function* addCluster(
 	}
 	addOuterProduct(information, meanScore, 1);
 	information[information.length - 1]! += grip * grip;
-
-	totals[0]! += logLikelihood;
-	totals[1]! += (unit * mode.variance * shrinkage) ** 2;
-	for (let j = 0; j < size; j++) totals[2 + j]! += meanScore[j]!;
-	for (let i = 0; i < information.length; i++) totals[2 + size + i]! += information[i]!;
+	return { logLikelihood, variance: mode.variance, score: meanScore, information };
 }
 
 interface Nodes {
@@ -219,9 +226,4 @@ function nodeSums(model: GlmModel, { basis, deviation, means, nodes, posterior, 
 		}
 	};
 	return { length: nodes.length * size + packedLength(size), add };
-}
-
-/** Adds weight × column to the last column of a packed upper triangle. */
-function addLastColumn(packed: Float64Array, column: Float64Array, size: number, weight: number): void {
-	for (let i = 0, at = size - 1; i < size; at += size - ++i) packed[at]! += weight * column[i]!;
 }

@@ -132,7 +132,7 @@ function designEffects(
 	if (bar.operator === "||" && factors.length > 0)
 		throw invalid(
 			bar,
-			`|| takes only numbers and yes-no columns, and ${factors[0]!.name} is a factor. Write |, or derive a yes-no column.`,
+			`Uncorrelated slopes (||) support only numbers and yes-no columns, and ${factors[0]!.name} is a factor. Write | instead, or derive a yes-no column.`,
 		);
 	const own = Object.entries(reference).filter(([name]) =>
 		factors.some(({ column }) => column !== undefined && column === findColumn(setting, name)),

@@ -30,9 +30,10 @@ export function findRandomConflict(
 		return "A model with random effects has model-based standard errors only. Remove either the random terms or cluster().";
 	if (spec.errors === "robust")
 		return `A model with random effects has model-based standard errors only. Remove \`errors\`, or ${instead}.`;
-	if (spec.ridge) return `Random effects do not take a penalty. Remove \`ridge\`, or ${instead}.`;
+	if (spec.ridge)
+		return `Random effects cannot be combined with a ridge penalty. Remove \`ridge\`, or ${instead}.`;
 	if (spec.weights !== undefined && findColumn(setting, spec.weights) === undefined)
-		return `Random effects do not take propensity weights. Remove \`weights\`, or ${instead}.`;
+		return `Random effects cannot be combined with propensity weights. Remove \`weights\`, or ${instead}.`;
 	return undefined;
 }
 

@@ -44,7 +44,8 @@ export function* fitRandomIntercepts(
 
 	const pooled = yield* solvePooled(model);
 	const isRestricted = !family && spec.reml !== false;
-	const problem = { model, pooled, cluster, clusters, isRestricted };
+	const isLaplace = spec.integration === "laplace";
+	const problem = { model, pooled, cluster, clusters, isRestricted, isLaplace };
 	const { fit, warnings, ...effects } = yield* fitVariance(problem, level, reported, setting);
 	const likelihood = yield* sumLikelihood(model, fit, 1);
 	const pooledDeviance = 2 * model.weightUnit * Math.abs(pooled.logLikelihood);
@@ -61,6 +62,7 @@ export function* fitRandomIntercepts(
 		...(design.grouping !== undefined && { column: design.grouping }),
 		clusters,
 		method: isRestricted ? "reml" : "ml",
+		...(isLaplace && { integration: "laplace" as const }),
 		standardDeviation,
 		intraclassCorrelation: between / (between + within),
 	} as const;
@@ -76,14 +78,14 @@ export function* fitRandomIntercepts(
 }
 
 function* fitVariance(
-	problem: LinearProblem,
+	problem: LinearProblem & { readonly isLaplace: boolean },
 	level: Level,
 	reported: readonly ReportedLevel[],
 	setting: StudySetting,
 ): Steps<ExactSum, Pick<GlmFit, "clusterEffects"> & { fit: RandomFit; warnings: readonly Finding[] }> {
-	const { model, pooled, cluster, clusters } = problem;
+	const { model, pooled, cluster, clusters, isLaplace } = problem;
 	if (model.family) {
-		const fit = yield* fitCounts({ model, cluster, clusters }, pooled);
+		const fit = yield* fitCounts({ model, cluster, clusters, isLaplace }, pooled);
 		return {
 			fit,
 			warnings: [],

@@ -68,7 +68,7 @@ function checkDispersion(
 		if (isBinary)
 			return {
 				code: OVERDISPERSED,
-				message: `${estimate} With an outcome of 0 or 1, this does not measure how wrong the standard errors are, so do not scale them by it, as the quasipoisson family would. It is large if some events had very small expected counts, as they do after a short follow-up, and may mean that the rate changes over time. ${describeRemedy(result, "For intervals that do not rely on the Poisson variance,")}`,
+				message: `${estimate} For an outcome of 0 or 1, the dispersion does not measure the bias of the standard errors, so the quasipoisson family would not correct them. The dispersion is large if some events had very small expected counts, as they do after a short follow-up, and may mean that the rate changes over time. ${describeRemedy(result, "For intervals that do not rely on the Poisson variance,")}`,
 			};
 
 		const scaling =

@@ -1,7 +1,7 @@
 /** Arranges a fit's coefficients for tables and forest plots: the levels of a factor under its name, the reference first. */
 import type { Coefficient, Fit, HypothesisTest } from "../contract/answer.ts";
 import { SITE } from "../formula/columns.ts";
-import { designOfTerms } from "../formula/design.ts";
+import { buildTermsDesign } from "../formula/design.ts";
 import { findYesNoColumn, nameLevel, YES_NO } from "../formula/levelNames.ts";
 import { quotedName } from "../formula/syntax.ts";
 import type { DesignFactor } from "../formula/types.ts";
@@ -30,7 +30,7 @@ export function namedTerm(term: string, { nameOf }: Pick<Context, "nameOf">): st
 }
 
 export function designOfFit({ formula }: Pick<Fit, "formula">, context: Context) {
-	return designOfTerms(formulaOfTerms(formula, context), context.setting, {
+	return buildTermsDesign(formulaOfTerms(formula, context), context.setting, {
 		survival: isSurvival(formula),
 		reference: context.spec.reference,
 	});

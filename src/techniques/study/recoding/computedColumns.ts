@@ -77,7 +77,7 @@ function compile(text: string, setting: StudySetting): Variable | undefined {
 	if ("spline" in variable || "isSite" in variable)
 		throw new AlthingError(
 			"job.invalid",
-			`${text} can only be a term of a model's formula. Write a column, a calculation or site() here.`,
+			`${text} can be used only in a model's formula. Here, write a column, a calculation or site().`,
 		);
 	return variable;
 }

@@ -17,12 +17,12 @@ const smallLevelsKey = z
 	.literal("merge")
 	.optional()
 	.describe(
-		"Merges a level or group that has fewer records or persons than the smallest cell with the nearest larger one before it, or else after it, instead of refusing the analysis. The result names the merged levels. Only in an exact study.",
+		"Merges rare levels instead of refusing the analysis. A level or group with fewer records or persons than the smallest cell joins the nearest earlier level that is large enough, or else the nearest later one. The result names the merged levels. Only in an exact study.",
 	);
 
 const REVEALED = [
 	"to merge rare levels, the number of records or persons with each level, however small; the answer names the rare ones",
-	"all sums over a merged level, from which the rare level's own sums follow by subtraction if other sums cover the rest of it, or if the rest is at one's own organization",
+	"all sums over a merged level; the rare level's own sums follow from them by subtraction if other sums cover the level that it joined, or if the reader's own organization holds all records of that level",
 ];
 
 type Merges = NonNullable<Counted["mergedLevels"]>;
@@ -34,7 +34,7 @@ export function withSmallLevels(kind: AnalysisKind): AnalysisKind {
 	const noised: AnalysisKind["private"] = (spec, setting, bounds) => {
 		if (spec.smallLevels === undefined) return kind.private!(spec, setting, bounds);
 		throw refuseJob(
-			"A differentially private study cannot merge rare levels, because it has no exact counts. It does not refuse them either. Remove `smallLevels`.",
+			"A differentially private study cannot merge rare levels, because it has no exact counts. It accepts rare levels as they are. Remove `smallLevels`.",
 		);
 	};
 	return {

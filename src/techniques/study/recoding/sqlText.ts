@@ -31,11 +31,11 @@ function join(operator: "and" | "or", conditions: readonly string[]): string {
 	const [neutral, deciding] = operator === "and" ? ["true", "false"] : ["false", "true"];
 	if (conditions.includes(deciding)) return deciding;
 	const kept = conditions.filter((one) => one !== neutral);
-	return kept.length === 0 ? neutral : limit(`(${kept.join(` ${operator} `)})`);
+	return kept.length === 0 ? neutral : limitLength(`(${kept.join(` ${operator} `)})`);
 }
 
 /** Some forms repeat an operand, so nesting could make the text grow exponentially. */
-function limit(text: string): string {
+function limitLength(text: string): string {
 	checkLength(text, "characters in SQL");
 	return text;
 }
@@ -81,7 +81,7 @@ export class SqlWriter {
 			return call === "==" ? exact : `(not ${exact})`;
 		}
 		const [left, right] = this.#writeOperands(first, second);
-		return limit(`(${left} ${COMPARISONS.get(call)} ${right})`);
+		return limitLength(`(${left} ${COMPARISONS.get(call)} ${right})`);
 	}
 
 	writeNumber(expression: Expression): string {
@@ -89,7 +89,7 @@ export class SqlWriter {
 		if ("spline" in expression)
 			throw new AlthingError(
 				"job.invalid",
-				"A spline can only be a term of a model's formula, not a condition or a derived column.",
+				"A spline cannot be used in a condition or a derived column, because it has several columns. Write it directly in the model's formula, as in y ~ ns(age, 3).",
 			);
 		if (this.#isCondition(expression)) return `cast(${this.writeCondition(expression)} as integer)`;
 
@@ -103,7 +103,7 @@ export class SqlWriter {
 			const name = quotedName(expression.column);
 			return this.#isDate(expression) ? `(${name} - date '1970-01-01')` : name;
 		}
-		return limit(this.#writeCall(expression));
+		return limitLength(this.#writeCall(expression));
 	}
 
 	#writeCall({ call, of }: Call): string {
@@ -151,20 +151,22 @@ export class SqlWriter {
 			this.#countLevels(subject) !== undefined && items.every((item) => typeof item === "number");
 		if (isLevels) return this.#writeAmong(subject, items as number[]);
 		if (this.#isCondition(subject) && items.join() === "1") return this.writeCondition(subject);
-		return limit(
+		return limitLength(
 			`(${this.writeNumber(subject)} in (${items.map((item) => this.writeNumber(item)).join(", ")}))`,
 		);
 	}
 
 	/** Makes a test of levels null where the factor is missing. */
 	#writeKnown(code: Expression, count: number, holds: string): string {
-		return limit(`(case when ${this.#writeAmong(code, [...Array(count).keys()])} then ${holds} is true end)`);
+		return limitLength(
+			`(case when ${this.#writeAmong(code, [...Array(count).keys()])} then ${holds} is true end)`,
+		);
 	}
 
 	#writeCases(code: Expression, results: readonly string[]): string {
 		if (results.length === 0) return "null";
 		const cases = results.map((result, level) => `when ${this.#writeAmong(code, [level])} then ${result}`);
-		return limit(`(case ${cases.join(" ")} end)`);
+		return limitLength(`(case ${cases.join(" ")} end)`);
 	}
 
 	/** Returns a condition that is true exactly where the code is one of these. Elsewhere it is false or null. */

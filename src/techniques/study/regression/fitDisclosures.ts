@@ -43,9 +43,7 @@ export function describeScaleSums(
 		`the sum of the squared Pearson residuals, from which the dispersion follows and which an extreme outcome can dominate (${limit})`,
 		...(family === "gamma" ? ["the weighted sum of the outcomes' logarithms"] : []),
 		...(link === "inverse"
-			? [
-					"at every step, the number of records to which its coefficients give no positive mean, however small",
-				]
+			? ["at every step, the number of records whose fitted mean is not positive, however small"]
 			: []),
 	];
 }

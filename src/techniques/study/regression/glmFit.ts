@@ -12,6 +12,7 @@ import { describeMeans } from "./columnMeans.ts";
 import { findFamily } from "./dispersedFamilies.ts";
 import { estimateDispersion, estimateModel } from "./estimation.ts";
 import type { GlmFamily } from "./families.ts";
+import { describeSample, exceedsPrecision, nameErrors, warnOfErrors } from "./fitEnding.ts";
 import { type GlmModel, glmModel, lossSize } from "./glmModel.ts";
 import { type Guarded, guard, guardLength, MAX_GUARD_SUMS } from "./guards.ts";
 import type { GlmSpec } from "./keys.ts";
@@ -21,8 +22,6 @@ import { MAX_ROBUST_SUMS, robustCovariance } from "./robustErrors.ts";
 import { waldTable } from "./wald.ts";
 
 export const MAX_FIT_SUMS = MAX_GUARD_SUMS + MAX_START_SUMS + MAX_NEWTON_SUMS + MAX_ROBUST_SUMS;
-/** The numerical error, in standard errors, above which a fit warns. */
-export const PRECISION = 1e-5;
 /** A smaller loss has too few digits for a deviance, because its sum has a span of at least 1. */
 const MIN_LOSS = 1e-6;
 
@@ -115,29 +114,23 @@ export function* fitModel(
 			: { covariance: inverse.map((entry) => entry * scatter), error: 0 };
 
 	const { errorClusters } = data;
-	const robustKind = setting.hasPersons || errorClusters ? "clustered" : "robust";
-	const errors = isRobust ? robustKind : "model";
+	const errors = nameErrors(data, setting, isRobust);
 	const linearDegrees = errors === "clustered" ? data.units - 1 : residualDegrees;
 	const usualDegrees = !family || (pearson && !isRobust) ? linearDegrees : undefined;
 	const degreesOfFreedom = errorClusters ? errorClusters.clusters - 1 : usualDegrees;
 	const terms = data.design.terms.map(({ name }) => name);
 	const withheld = isPerfect ? terms.map(() => createFinding("study.withheld/perfect_fit")) : undefined;
-	const diagonal = terms.map((_, j) => j * terms.length + j);
-	const shifts = diagonal.map((at) => solution.error * Math.sqrt(inverse[at]! / covariance[at]!));
 	const isAlmostPerfect = pearson !== undefined && loss < MIN_LOSS;
-	const isImprecise = !isPerfect && (isAlmostPerfect || Math.max(error, ...shifts) > PRECISION);
+	const isImprecise =
+		!isPerfect && (isAlmostPerfect || exceedsPrecision(solution, inverse, { covariance, error }));
 	const warnings = [
 		isImprecise && createFinding("study.imprecise"),
 		(spec.ridge ?? 0) > 0 && createFinding("study.ridge"),
-		needsRobust && !isRobust && createFinding("study.model_errors/glm"),
-		weights !== undefined && createFinding("study.known_weights"),
+		...warnOfErrors({ needsRobust, isRobust }, weights),
 		theta?.estimate === null && createFinding("study.infinite_theta"),
 	];
 	const fit: FittedGlm["fit"] = {
-		formula: data.design.formula,
-		records: data.records,
-		dropped: data.dropped,
-		...(setting.hasPersons && { persons: data.units }),
+		...describeSample(data, setting),
 		...waldTable(terms, estimates, covariance, { degreesOfFreedom, hasRatio: !!family?.ratio, withheld }),
 		errors,
 		...(errorClusters && { errorClusters }),

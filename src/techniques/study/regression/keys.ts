@@ -5,6 +5,8 @@ import { analysisName } from "../contract/kind.ts";
 
 const text = z.string().min(1).max(4000);
 
+export const formulaKey = text;
+
 export const referenceKey = z
 	.record(z.string().max(200), z.union([z.string().max(200), z.number(), z.boolean()]))
 	.describe("The reference level of a factor, by column. The default is the first level that has records.");
@@ -63,6 +65,12 @@ export const glmKeys = z.strictObject({
 		.boolean()
 		.describe(
 			"Whether a linear model with random effects is fitted by restricted maximum likelihood, which is the default. Set it to false to compare the likelihoods of models with different terms.",
+		)
+		.optional(),
+	integration: z
+		.enum(["quadrature", "laplace"])
+		.describe(
+			"How a logistic or Poisson model integrates over its random intercepts. The default, `quadrature`, uses as many points as an accurate result needs. `laplace` is the one-point approximation that R's `glmer` uses by default.",
 		)
 		.optional(),
 	clusterEffects: z

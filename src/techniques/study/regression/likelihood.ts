@@ -6,7 +6,8 @@ import { valuesFrom } from "../contract/scan.ts";
 import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
-import { errorsOf, PRECISION } from "./glmFit.ts";
+import { describeSample, exceedsPrecision, nameErrors, warnOfErrors } from "./fitEnding.ts";
+import { errorsOf } from "./glmFit.ts";
 import type { Guarded } from "./guards.ts";
 import type { GlmSpec } from "./keys.ts";
 import { type Point, type Solution, whiten } from "./newton.ts";
@@ -76,27 +77,21 @@ export function* describeSolution(
 		? yield* sumRobustCovariance(model, solution, bread)
 		: { covariance: inverse.map((entry) => entry / data.weight.mean), error: 0 };
 
-	const diagonal = names.map((_, j) => j * names.length + j);
-	const shifts = diagonal.map((at) => solution.error * Math.sqrt(inverse[at]! / covariance[at]!));
-	const warnings = [
-		Math.max(error, ...shifts) > PRECISION && createFinding("study.imprecise"),
-		needsRobust && !isRobust && createFinding("study.model_errors/glm"),
-		weights !== undefined && createFinding("study.known_weights"),
-	];
-	const robustKind = setting.hasPersons || errorClusters ? "clustered" : "robust";
+	const isImprecise = exceedsPrecision(solution, inverse, { covariance, error });
 	const degreesOfFreedom = errorClusters && errorClusters.clusters - 1;
 	const logLikelihood = data.weight.mean * solution.logLikelihood;
 	return {
-		formula: design.formula,
-		records: data.records,
-		dropped: data.dropped,
-		...(setting.hasPersons && { persons: data.units }),
+		...describeSample(data, setting),
 		...waldTable(names, estimates, covariance, { degreesOfFreedom, hasRatio: true }),
-		errors: isRobust ? robustKind : "model",
+		errors: nameErrors(data, setting, isRobust),
 		...(errorClusters && { errorClusters, degreesOfFreedom: degreesOfFreedom! }),
 		references: design.references,
 		...(weights === undefined && { logLikelihood, aic: 2 * (names.length - logLikelihood) }),
-		warnings: [...data.warnings, ...warnings.filter((warning) => warning !== false)],
+		warnings: [
+			...data.warnings,
+			...(isImprecise ? [createFinding("study.imprecise")] : []),
+			...warnOfErrors({ needsRobust, isRobust }, weights),
+		],
 	};
 }
 

@@ -5,7 +5,7 @@ import type { Facts, Finding, JobKeys } from "../contract/finding.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
-import { designOfTerms } from "../formula/design.ts";
+import { buildTermsDesign } from "../formula/design.ts";
 import { findLevel } from "../formula/factors.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { isCall, namesIn, quotedName, textOf } from "../formula/syntax.ts";
@@ -31,7 +31,7 @@ export const set =
 		change;
 export const merge: Remedy = ({ canMerge }) => (canMerge === true ? { smallLevels: "merge" } : undefined);
 export const ungroup = set({ by: undefined, fisher: undefined, strata: undefined });
-export const stratify = set({ baseline: undefined, step: undefined });
+export const stratify = set({ baseline: undefined, step: undefined, revealTimes: undefined });
 export const overlap = set({ estimand: "overlap", stabilized: undefined });
 export const shrink: Remedy = (_, spec) => ({
 	ridge: Math.max(1, 10 * Number((spec as { ridge?: number }).ridge ?? 0)),
@@ -39,7 +39,12 @@ export const shrink: Remedy = (_, spec) => ({
 export const dropRandom: Remedy = (_, { formula }) =>
 	formula === undefined
 		? undefined
-		: { formula: dropRandomTerms(formula), reml: undefined, clusterEffects: undefined };
+		: {
+				formula: dropRandomTerms(formula),
+				reml: undefined,
+				integration: undefined,
+				clusterEffects: undefined,
+			};
 export const straighten: Remedy = ({ spline }, { formula }) =>
 	formula === undefined ? undefined : { formula: straightenSpline(formula, String(spline)) };
 
@@ -68,7 +73,7 @@ export const widen: Remedy = set({ where: undefined });
 /** Leaves out the interactions, or else all terms but the first. */
 export const simplify: Remedy = (_, spec, setting) => {
 	if (spec.formula === undefined) return undefined;
-	const { terms } = designFor(spec.formula, spec, setting);
+	const { terms } = buildSpecDesign(spec.formula, spec, setting);
 	const labels = [...new Set(terms.filter(({ columns }) => columns.length > 0).map(({ label }) => label))];
 	const interactions = labels.filter((label) => parseFormula(`y ~ ${label}`).predictors.kind === "binary");
 	return dropNamed(interactions.length > 0 ? interactions : labels.slice(1), spec, setting);
@@ -152,7 +157,8 @@ export const followAdvice: Remedy = ({ advice }, spec) => {
 		// The level whose effects the job asks for may be gone.
 		...("clusterEffects" in spec && spec.clusterEffects === true && { clusterEffects: undefined }),
 		...((change === "no_reml" || dropsReml === true) && { reml: undefined }),
-		...(change === "per_site_baseline" && { baseline: undefined, step: undefined }),
+		...("integration" in spec && !String(formula).includes("|") && { integration: undefined }),
+		...(change === "per_site_baseline" && { baseline: undefined, step: undefined, revealTimes: undefined }),
 	};
 };
 
@@ -160,7 +166,7 @@ export const followAdvice: Remedy = ({ advice }, spec) => {
 function dropNamed(names: readonly unknown[], spec: Spec, setting: StudySetting): Change | undefined {
 	const { formula: stated, reference = {} } = spec;
 	if (stated === undefined) return undefined;
-	const { terms } = designFor(stated, spec, setting);
+	const { terms } = buildSpecDesign(stated, spec, setting);
 	const outcomes = namesIn(parseFormula(stated).response).map(({ name }) => findColumn(setting, name)?.name);
 	const others = setting.columns.flatMap((one) =>
 		"isCluster" in one || outcomes.includes(one.name) ? [] : one.name,
@@ -175,13 +181,16 @@ function dropNamed(names: readonly unknown[], spec: Spec, setting: StudySetting)
 		if (label) formula = dropTerm(formula, label, others) ?? formula;
 	}
 
-	const used = [...outcomes, ...designFor(formula, spec, setting).terms.flatMap(({ columns }) => columns)];
+	const used = [
+		...outcomes,
+		...buildSpecDesign(formula, spec, setting).terms.flatMap(({ columns }) => columns),
+	];
 	const kept = Object.entries(reference).filter(([name]) => used.includes(findColumn(setting, name)?.name));
 	return formula === stated
 		? undefined
 		: { formula, reference: kept.length > 0 ? Object.fromEntries(kept) : undefined };
 }
 
-function designFor(formula: string, spec: Spec, setting: StudySetting) {
-	return designOfTerms(formulaOfTerms(formula, kindOf(spec)), setting, { survival: isSurvival(formula) });
+function buildSpecDesign(formula: string, spec: Spec, setting: StudySetting) {
+	return buildTermsDesign(formulaOfTerms(formula, kindOf(spec)), setting, { survival: isSurvival(formula) });
 }

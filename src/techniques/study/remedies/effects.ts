@@ -8,7 +8,7 @@ export interface Effect {
 }
 
 export const OTHER_COHORT: Effect = { effect: "it covers other records" };
-const OTHER_MODEL = "it fits another kind of model, whose coefficients have another meaning";
+const OTHER_MODEL = "it fits a different kind of model, whose coefficients have a different meaning";
 
 /** These only choose which results there are, or how they are shown. Any other key has an effect. */
 const OUTPUT_KEYS = [
@@ -35,7 +35,7 @@ const OF_REMOVAL = new Map([
 		"it censors the competing events, and so gives cause-specific hazard ratios instead of those of a Fine-Gray model",
 	],
 	["weights", "it is not weighted, and loses any adjustment that the weights made"],
-	["offset", "it no longer allows for the offset, such as the time at risk"],
+	["offset", "it no longer adjusts for the offset, such as the time at risk"],
 	["horizon", "it uses all of the follow-up"],
 	["impute", "it drops incomplete records instead of imputing"],
 	["ridge", "its coefficients are not penalized"],
@@ -59,7 +59,7 @@ const OF_CHANGE = new Map([
 	["baseline", "it approximates one baseline hazard for all organizations"],
 	["splitAt", "its hazard ratios are for other periods"],
 	["step", "it rounds the times differently"],
-	["errors", "it has another kind of standard errors"],
+	["errors", "it computes the standard errors differently"],
 	["reference", "it compares with another reference level"],
 	["smallLevels", "it changes which levels are merged"],
 ]);
@@ -76,7 +76,7 @@ export function describeEffects(before: JobKeys, after: JobKeys): Effect[] {
 		if (known !== undefined) return known;
 		return after[key] === undefined
 			? `it does not apply \`${key}\`, so its results can differ`
-			: `it has another \`${key}\`, so its results can differ`;
+			: `it changes \`${key}\`, so its results can differ`;
 	});
 	return effects.map((effect) => ({ effect }));
 }
@@ -87,6 +87,6 @@ function describeTerms(before: string, after: string): string[] {
 	// These only mark a calculation, or quote a name.
 	const strip = (text: string) => text.replace(/\b[IQ]\(|[()"`\s]/g, "");
 	if (strip(old) === strip(fresh)) return [];
-	if (fresh === "") return [`its estimates no longer allow for ${old}`];
+	if (fresh === "") return [`its estimates are no longer adjusted for ${old}`];
 	return ["its formula describes another model, with other estimates"];
 }

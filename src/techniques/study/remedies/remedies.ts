@@ -52,11 +52,11 @@ function findSuggestion(job: ResolvedStudyJob, index: number, code: string, fact
 
 /** Returns a job file with one analysis, and with those that give it weights or take its own. */
 function writeStudy(job: ResolvedStudyJob, index: number, changed: JobKeys): JobKeys {
-	const sourceOf = (at: number) => findWeightSource(job.analyses[at]!, job.analyses.slice(0, at));
-	const source = changed.weights === undefined ? undefined : sourceOf(index);
+	const findSource = (at: number) => findWeightSource(job.analyses[at]!, job.analyses.slice(0, at));
+	const source = changed.weights === undefined ? undefined : findSource(index);
 	const analyses = job.analyses.flatMap((spec, at): object[] => {
 		if (at === index) return [changed];
-		return at === source || sourceOf(at) === index ? [spec] : [];
+		return at === source || findSource(at) === index ? [spec] : [];
 	});
 
 	const { name, description, technique, privacy, levels, smallestCell, predictions, waitFor } = job;

@@ -13,7 +13,7 @@ import { describeFinding } from "../findings/shared.ts";
 import { analysesText } from "../held/studyPart.ts";
 import { kindOf } from "../job/analyses.ts";
 import { analysisText, analysisTitle } from "../job/analysisText.ts";
-import { listGeneralWarnings } from "../job/labeledWarnings.ts";
+import { dropRepeatedWarnings, listGeneralWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { listUsableFits } from "../models/listFits.ts";
 import { type Context, countsText } from "../presentation/context.ts";
@@ -113,11 +113,11 @@ function sectionOf(
 	const { summary, tables, notes } = presentation.section(answer, context);
 	return {
 		title,
-		warnings: [
+		warnings: dropRepeatedWarnings([
 			...listShownWarnings(answer, context.setting),
 			...storedImputationWarnings(answer),
 			...(presentation.sectionWarnings?.(answer, context) ?? []),
-		],
+		]),
 		summary: [
 			...summary,
 			...selectionSentences(context),

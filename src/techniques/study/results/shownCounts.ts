@@ -3,15 +3,15 @@ import { withoutSmallCounts } from "../cohort/countedWarnings.ts";
 import type { AnalysisAnswer, AnalysisResult } from "../contract/answer.ts";
 import { describeFinding } from "../findings/shared.ts";
 import { kindOf } from "../job/analyses.ts";
+import { dropRepeatedWarnings } from "../job/labeledWarnings.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { hasFewDropped, shownEvents } from "../presentation/smallCells.ts";
 
 /** Returns a result's warnings as sentences, which are written after the small counts are removed. */
 export function listShownWarnings(result: AnalysisResult, setting: Context["setting"]): AnswerWarning[] {
-	return withoutSmallCounts(result, setting).map((one) => ({
-		code: one.code,
-		message: describeFinding(one),
-	}));
+	return dropRepeatedWarnings(
+		withoutSmallCounts(result, setting).map((one) => ({ code: one.code, message: describeFinding(one) })),
+	);
 }
 
 /** Returns the fields that the tables hide, apart from the size. */

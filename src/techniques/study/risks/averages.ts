@@ -91,14 +91,14 @@ export function* average<Own extends Predictor>(
 	const p = design.terms.length;
 	const streamed = new WeakMap<StudyTable, Own>();
 	const inMemory = cached((table) => scanTable(method.prepare(false), table));
-	const predictorOf = (table: StudyTable) => streamed.get(table) ?? inMemory(table);
+	const readPredictor = (table: StudyTable) => streamed.get(table) ?? inMemory(table);
 
 	function* prepareBlocks(): Scans<(block: StudyTable) => void> {
 		const own = yield* method.prepare(true);
 		return (block) => streamed.set(block, own);
 	}
 
-	const weighted = createWeighting(fit, predictorOf);
+	const weighted = createWeighting(fit, readPredictor);
 	const measuring = momentsOf(listSamples(fit, method, weighted), organizations, MAX_MOMENT_SUMS);
 	const moments = yield* afterScans(measuring, prepareBlocks);
 	const count = method.times * scenarios.length;
@@ -167,14 +167,14 @@ function warnOfError({ error }: SafeWeights): Finding[] {
 /** Returns each fitted row's weight times its prediction (part 0) or its slope (part 1). */
 type Weighting = (table: StudyTable, estimate: number, part: 0 | 1) => Float64Array;
 
-function createWeighting(fit: Averaged, predictorOf: (table: StudyTable) => Predictor): Weighting {
+function createWeighting(fit: Averaged, readPredictor: (table: StudyTable) => Predictor): Weighting {
 	const { scenarios } = fit;
-	const etasOf = cached((table) => scenarios.map((one) => readScenarioRows(fit, one, table).etas));
+	const readEtas = cached((table) => scenarios.map((one) => readScenarioRows(fit, one, table).etas));
 	return (table, estimate, part) => {
-		const own = predictorOf(table);
+		const own = readPredictor(table);
 		const { weight, stratum } = own.frameOf(table);
 		const time = Math.floor(estimate / scenarios.length);
-		return etasOf(table)[estimate % scenarios.length]!.map((eta, row) =>
+		return readEtas(table)[estimate % scenarios.length]!.map((eta, row) =>
 			Number.isNaN(eta) ? 0 : weight[row]! * own.predict(eta, stratum[row]!, time)[part],
 		);
 	};

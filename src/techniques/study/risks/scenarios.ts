@@ -56,7 +56,7 @@ function listLevels(column: StudyColumn, { factors }: Design): Record<string, st
 	const all = formsGroups(column) ? groupingOf(column).levels : [];
 	if (all.length === 0 || all.length > MAX_SCENARIOS)
 		throw refuseJob(
-			`To compare all levels of "${column.name}", it may have at most ${MAX_SCENARIOS}. List the values to compare instead, as in \`standardize: [{ ${column.name}: A }, { ${column.name}: B }]\`.`,
+			`"${column.name}" has too many levels to compare them all: the limit is ${MAX_SCENARIOS}. List the values to compare instead, as in \`standardize: [{ ${column.name}: A }, { ${column.name}: B }]\`.`,
 		);
 	const levels = factors.find((factor) => factor.column?.name === column.name)?.levels ?? all;
 	return levels.map((level) => ({ [column.name]: level }));

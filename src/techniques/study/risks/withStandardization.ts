@@ -39,9 +39,9 @@ type Keys = AnalysisSpec &
 	};
 
 const REVEALED = [
-	"to standardize, for each scenario and time, the mean and the variance of the predictions and of their slopes, even if one record's extreme prediction dominates them and stops the standardization",
-	"the products of the slopes of any two scenarios and times, which can reveal an extreme prediction, and the number of records or persons that each further scenario and time singles out, in which case the terms are summed with smoothed weights or not at all",
-	"for each scenario and time, the sum of every term, weighted by those slopes; comparing these can reveal the totals of a few records with extreme predictions, or together with other analyses that the local trial does not flag the values of one",
+	"to standardize, for each scenario and time, the mean and the variance of the predictions and of their derivatives with respect to the linear predictor, even if one record's extreme prediction dominates them and stops the standardization",
+	"the summed products of those derivatives for any two scenarios and times, which can reveal an extreme prediction, and the number of records or persons that each additional scenario and time would single out (if it would single out a few, the terms are then summed with smoothed weights, or not at all)",
+	"for each scenario and time, the sum of every term, weighted by those derivatives; comparing these sums can reveal the totals of a few records with extreme predictions, and combining them with other analyses can reveal one record's values without being flagged by the local trial",
 ];
 
 /** The guard's time grows with the square of the scenarios times the times. */
@@ -69,7 +69,7 @@ export function withStandardization<Spec extends Keys, Result extends AnalysisRe
 			const estimates = times * listScenarios(spec.standardize, design, setting).length;
 			if (estimates > MAX_ESTIMATES)
 				throw refuseJob(
-					`The scenarios of \`standardize\` at all \`times\` make ${estimates} estimates, and the limit is ${MAX_ESTIMATES}. List fewer scenarios or times.`,
+					`\`standardize\` asks for ${estimates} estimates (one for each scenario and time), and the limit is ${MAX_ESTIMATES}. List fewer scenarios or times.`,
 				);
 			return {
 				maxSums: fit.maxSums + MAX_AVERAGE_SUMS,

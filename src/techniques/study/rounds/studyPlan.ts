@@ -11,7 +11,7 @@ import { releaseEvent } from "../../../privacy/planning/severalSites.ts";
 import { MAX_SAMPLER_DISTANCE, requireSlackFits, slackEpsilon } from "../../../privacy/slack.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { StudySetting } from "../contract/table.ts";
-import { designOfTerms } from "../formula/design.ts";
+import { buildTermsDesign } from "../formula/design.ts";
 import { type Imputing, imputingOf } from "../imputation/imputeKey.ts";
 import { type BuiltAnalysis, kindOf, type Study, studyOf } from "../job/analyses.ts";
 import type { ResolvedStudyJob, StudyPrivacy } from "../job/studyJob.ts";
@@ -109,7 +109,7 @@ function valuesPerRowOf(built: BuiltAnalysis, setting: StudySetting): number {
 function termCountOf(spec: AnalysisSpec & { readonly formula?: string }, setting: StudySetting): number {
 	const { formula } = spec;
 	if (formula === undefined) return 0;
-	return designOfTerms(formulaOfTerms(formula, kindOf(spec)), setting, { survival: isSurvival(formula) })
+	return buildTermsDesign(formulaOfTerms(formula, kindOf(spec)), setting, { survival: isSurvival(formula) })
 		.terms.length;
 }
 

@@ -1,11 +1,13 @@
 /** One baseline hazard for all organizations, on intervals that the study chooses. README.md has the method. */
 import type { ExactSum, Steps } from "../contract/analysis.ts";
 import type { Finding } from "../contract/finding.ts";
+import type { StudyTable } from "../contract/table.ts";
 import { createFinding } from "../findings/shared.ts";
 import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { type Baselines, cached } from "./baselines.ts";
 import { commonRisks, eventWeights } from "./commonBaseline.ts";
+import { keepCompetingAtRisk } from "./fineGray.ts";
 import {
 	chooseIntervals,
 	type IntervalKeys,
@@ -36,18 +38,27 @@ export function* adaptiveBaseline(
 	keys: IntervalKeys,
 ): Steps<ExactSum, Baselines> {
 	const intervals = yield* chooseIntervals(pool, end, events, keys);
-	const { strataStarts, sizes } = intervals;
+	const { strataStarts, sizes, staying } = intervals;
 	const center = Float64Array.from([...pool.terms, pool.offset], ({ mean }) => mean);
-	const setsOf = cached((table) => {
-		const { pieces, cellOfRow } = piecesOf(pool.frameOf(table), intervals, pool.terms.length);
-		return riskSetsOf(pieces, { strataStarts, cellOfRow }, center);
+	// The cells of the competing events follow those of the intervals, as efron.ts expects.
+	const cellStarts = staying ? [...strataStarts, 2 * sizes.length] : strataStarts;
+	const setsOf = cached((table: StudyTable) => {
+		const isCompeting = keys.markCompeting?.(table);
+		const { pieces, cellOfRow } = piecesOf(pool.frameOf(table), intervals, pool.terms.length, isCompeting);
+		const sets = riskSetsOf(pieces, { strataStarts: cellStarts, cellOfRow }, center);
+		return { ...sets, eventWeight: sets.eventWeight.subarray(0, sizes.length) };
 	});
 
 	const carry = sizes.map((_, interval) => Number(!strataStarts.includes(interval + 1)));
 	const eventWeight = yield* eventWeights(pool, setsOf, sizes);
 	// As one event with all of their weight, an interval's events see the same risk set.
-	const totals = { events: sizes.map(() => 1), eventWeight, carry };
-	const layout = riskSetLayout(carry, pool.terms.length + 1);
+	const totals = {
+		events: sizes.map(() => 1),
+		eventWeight,
+		carry,
+		...(staying && { uncensored: staying.uncensored }),
+	};
+	const layout = riskSetLayout(carry, pool.terms.length + 1, staying?.uncensored);
 	const cells = { sizes, organizations: pool.organizations, setsOf, totals, layout, events };
 	return {
 		warnings: coarseWarnings(strataStarts),
@@ -63,12 +74,13 @@ function coarseWarnings(strataStarts: readonly number[]): Finding[] {
 }
 
 /** Converts between the sums of efron.ts's groups and those of whole risk sets, each of `width` values. */
-function riskSetLayout(carry: Float64Array, width: number) {
+function riskSetLayout(carry: Float64Array, width: number, uncensored: Float64Array | undefined) {
 	const later = (sets: Float64Array, at: number) => (carry[Math.floor(at / width)] ? sets[at + width]! : 0);
 	const dying = (at: number) => at + width * Math.floor(at / width);
 	return {
 		isDivisor: () => true,
-		pack(groups: Float64Array) {
+		pack(all: Float64Array) {
+			const groups = uncensored ? keepCompetingAtRisk(all, uncensored, width) : all;
 			const sets = new Float64Array(groups.length / 2);
 			for (let at = sets.length - 1; at >= 0; at--)
 				sets[at] = groups[dying(at)]! + groups[dying(at) + width]! + later(sets, at);
@@ -84,9 +96,15 @@ function riskSetLayout(carry: Float64Array, width: number) {
 
 /**
  * Divides each row into pieces that are at risk for whole intervals. A row that leaves within an interval is divided
- * between its two ends. An event keeps its full weight, and an entry is an exit with a negative weight.
+ * between its two ends. An event keeps its full weight, and an entry is an exit with a negative weight. A competing
+ * event has a further piece, which stays at risk in the later intervals.
  */
-function piecesOf(frame: Frame, { strataStarts, placesOf }: Intervals, p: number) {
+function piecesOf(
+	frame: Frame,
+	{ strataStarts, sizes, placesOf, staying }: Intervals,
+	p: number,
+	isCompeting: Float64Array | undefined,
+) {
 	const [rows, cells, shares, y]: [number[], number[], number[], number[]] = [[], [], [], []];
 	const add = (row: number, cell: number, share: number, event = 0) => {
 		if (share === 0 || cell < strataStarts[frame.stratum[row]!]!) return;
@@ -103,7 +121,12 @@ function piecesOf(frame: Frame, { strataStarts, placesOf }: Intervals, p: number
 	const firstPiece = new Uint32Array(frame.rows + 1);
 	for (let row = 0; row < frame.rows; row++) {
 		const { entry, exit } = placesOf(frame, row) ?? {};
-		if (exit) divide(row, exit, 1, frame.y[row]!);
+		const stay = isCompeting?.[row] ? staying!.weigh(frame, row) : undefined;
+		if (exit && stay) {
+			divide(row, { ...exit, share: stay.share }, 1, 0);
+			add(row, exit.interval, -stay.passed);
+			add(row, sizes.length + exit.interval, stay.passed);
+		} else if (exit) divide(row, exit, 1, frame.y[row]!);
 		if (entry) divide(row, entry, -1, 0);
 		firstPiece[row + 1] = rows.length;
 	}

@@ -86,7 +86,7 @@ function readColumnCauses(event: Syntax, response: Syntax, setting: StudySetting
 	const columns = columnsIn(event, setting);
 	if (columns.length !== 1)
 		throw refuseJob(
-			'`competing` lists values of the cause, so the event must compare one column or calculation with the cause of interest, as in Surv(days, status == "dead") or Surv(days, ifelse(relapsed == 1, 1, 2 * died) == 1).',
+			'With `competing`, the event in Surv() must compare one column or calculation with the cause of interest, as in Surv(days, status == "dead") or Surv(days, ifelse(relapsed == 1, 1, 2 * died) == 1).',
 		);
 
 	const column = columnOf(setting, columns[0]!);

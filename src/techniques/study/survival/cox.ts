@@ -21,7 +21,7 @@ import {
 	type Solution,
 } from "../regression/newton.ts";
 import { preciseSum } from "../regression/preciseSum.ts";
-import { unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere } from "../regression/smallCounts.ts";
 import {
 	accumulateHazard,
 	countBaselineWords,
@@ -37,7 +37,7 @@ import { countAdditions, countFurther, guardAdditions } from "./coxAdditions.ts"
 import { type CoxModel, coxModelOf, findEnd } from "./coxModel.ts";
 import { type CoxSummary, coxResult } from "./coxResult.ts";
 import { localDerivatives, localSummary } from "./coxSums.ts";
-import { subdistributionBaselines } from "./fineGray.ts";
+import { buildSubdistributionBaselines } from "./fineGray.ts";
 import { addTimes, countTimedWords, MAX_TIMED_SUMS } from "./hazardsAtTimes.ts";
 import { hazardsTestLength, MAX_HAZARDS_TEST_SUMS, testHazards } from "./proportionalHazards.ts";
 import { RISK_BEFORE_SUMS, TIME_PARTS } from "./riskBefore.ts";
@@ -131,7 +131,7 @@ function* stepsOf(
 	const clusterStrata =
 		design.grouping === undefined ? undefined : yield* guardClusterStrata(pool, [0, Infinity]);
 
-	const own = competing ? subdistributionBaselines(pool, competing) : ownBaselines(pool);
+	const own = competing ? buildSubdistributionBaselines(pool, competing) : ownBaselines(pool);
 	const baselines = common ? yield* common.prepare(pool, events) : own;
 	const hasCaseWeights = weights === undefined && fractions === 0 && competing === undefined;
 	const isRobust =
@@ -177,7 +177,7 @@ function* stepsOf(
 function eventCounts(frame: Frame): number[] {
 	return [
 		frame.y.reduce((sum, event) => sum + event, 0),
-		...unitsByPart(frame, { parts: 1, partOf: (_, row) => frame.y[row]! - 1 }),
+		countUnitsWhere(frame, (row) => frame.y[row] === 1),
 		frame.weight.filter((weight) => !Number.isInteger(weight)).length,
 	];
 }

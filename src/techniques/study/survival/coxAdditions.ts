@@ -3,7 +3,7 @@ import { refuseJob } from "../contract/addedKeys.ts";
 import type { Finding } from "../contract/finding.ts";
 import type { StudyTable } from "../contract/table.ts";
 import type { Design, Frame } from "../formula/types.ts";
-import { isSmall, unitsByPart } from "../regression/smallCounts.ts";
+import { countUnitsWhere, isSmall } from "../regression/smallCounts.ts";
 import type { CompetingEvents } from "./competingEvents.ts";
 import { coxFindings } from "./findings.ts";
 import { countByPeriod, namePeriods, type Split } from "./splitFollowUp.ts";
@@ -30,7 +30,6 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 		"`times`": spec.times !== undefined,
 		"`splitAt`": spec.splitAt !== undefined,
 		"`proportionalHazardsTest`": Boolean(spec.proportionalHazardsTest),
-		"`baseline: common`": spec.baseline === "common",
 		"`errors: model`": spec.errors === "model",
 		"`ties: breslow`": spec.ties === "breslow",
 		"cluster()": design.errorClusters !== undefined,
@@ -45,7 +44,11 @@ export function checkAdditions(spec: CoxSpec & { readonly impute?: unknown }, de
 	refuseBeside("times", [...always, "`weights`", "`ridge`", "`ties: breslow`", "cluster()"]);
 	refuseBeside("splitAt", [...always, "`times`", "`proportionalHazardsTest`"]);
 	refuseBeside("competing", [...always, "`times`", "`splitAt`", "`proportionalHazardsTest`"]);
-	refuseBeside("competing", ["`baseline: common`", "`errors: model`", "Surv(start, stop, event)"]);
+	refuseBeside("competing", ["`errors: model`", "Surv(start, stop, event)"]);
+	if (spec.competing !== undefined && spec.baseline === "common" && !spec.revealTimes)
+		throw refuseJob(
+			"A Fine-Gray model with `baseline: common` reveals the time of every event. Set `revealTimes: true` to allow that, or remove `baseline` to stratify the model by organization.",
+		);
 	if (spec.splitTerms !== undefined && spec.splitAt === undefined)
 		throw refuseJob(
 			"`splitTerms` needs the times at which the terms change. Add them, as in `splitAt: [365]`.",
@@ -85,8 +88,7 @@ export function countAdditions(
 	if (competing === undefined) return [];
 
 	const isCompeting = competing.values(table);
-	const partOf = (_: Frame, row: number) => (isInTime(row) ? isCompeting[frame.sourceRows[row]!]! - 1 : -1);
-	return [...unitsByPart(frame, { parts: 1, partOf })];
+	return [countUnitsWhere(frame, (row) => isInTime(row) && isCompeting[frame.sourceRows[row]!] === 1)];
 }
 
 /**

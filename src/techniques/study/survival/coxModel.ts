@@ -1,7 +1,7 @@
 /** What the keys of an exact Cox model mean under the public schema, and which combinations are refused. */
 import { refuseJob } from "../contract/addedKeys.ts";
 import type { ExactSum, Steps } from "../contract/analysis.ts";
-import type { StudySetting } from "../contract/table.ts";
+import type { StudySetting, StudyTable } from "../contract/table.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
 import { designOf } from "../formula/design.ts";
 import type { Design } from "../formula/types.ts";
@@ -61,7 +61,7 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 	const design = coxDesignOf(spec, setting);
 	if (design.terms.length === 0)
 		throw refuseJob(
-			"A Cox model needs a term besides strata and offsets. For curves alone, use kaplan_meier.",
+			"The Cox model has no covariate to estimate. Add one to the formula; strata() and offset() do not count. To get survival curves without covariates, use a kaplan_meier analysis.",
 		);
 	const hasSiteTerm = design.factors.some(({ name }) => name === SITE);
 	if (spec.baseline === "common" ? design.usesSite && spec.step !== undefined : hasSiteTerm)
@@ -97,7 +97,7 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 	const split = spec.splitAt && readSplit(design, spec.splitAt, spec.splitTerms);
 	const fitted = split ? splitDesign(design, split) : design;
 	const competing = spec.competing && findCompetingEvents(spec.formula, spec.competing, setting);
-	return { spec, setting, design: fitted, split, competing, common: commonOf(spec, fitted) };
+	return { spec, setting, design: fitted, split, competing, common: commonOf(spec, fitted, competing) };
 }
 
 /** Returns the latest time that a fit can see, which may be infinite. */
@@ -105,7 +105,11 @@ export function findEnd({ time }: Design, horizon: number | undefined): number {
 	return Math.min(time!.bounds[1], horizon ?? Number.POSITIVE_INFINITY);
 }
 
-function commonOf({ baseline, step, horizon, ...keys }: CoxSpec, design: Design): CommonBaseline | undefined {
+function commonOf(
+	{ baseline, step, horizon, ...keys }: CoxSpec,
+	design: Design,
+	competing: CompetingEvents | undefined,
+): CommonBaseline | undefined {
 	const { time, terms, strata } = design;
 	if (baseline !== "common") {
 		if (step === undefined) return undefined;
@@ -133,8 +137,19 @@ function commonOf({ baseline, step, horizon, ...keys }: CoxSpec, design: Design)
 			`A common baseline allows ${MAX_COMMON_STRATA} strata, and this has ${count}. Stratify by fewer columns.`,
 		);
 	return {
-		maxSums: MAX_INTERVAL_SUMS + 1,
+		maxSums: MAX_INTERVAL_SUMS + (competing ? 2 : 1),
 		maxLength: adaptiveLength(count, p),
-		prepare: (pool, events) => adaptiveBaseline(pool, end, events, keys),
+		prepare(pool, events) {
+			const markCompeting = competing && markCompetingRows(pool, competing, end);
+			return adaptiveBaseline(pool, end, events, { ...keys, markCompeting });
+		},
+	};
+}
+
+/** No event follows the end of the follow-up, so the rows that reach it count as censored, whatever their cause. */
+function markCompetingRows({ frameOf }: Guarded, { values }: CompetingEvents, end: number) {
+	return (table: StudyTable) => {
+		const [{ time, sourceRows }, isCompeting] = [frameOf(table), values(table)];
+		return time.map((own, row) => (own < end ? isCompeting[sourceRows[row]!]! : 0));
 	};
 }

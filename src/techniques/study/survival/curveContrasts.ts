@@ -66,10 +66,10 @@ function measureCurve(
 	read: (survival: Float64Array) => { value: number; affected: Float64Array },
 ): Measured {
 	const [atRisk, squaresAtRisk] = [totalsAtRisk(weights), totalsAtRisk(squaredWeights)];
-	const survivorsOf = (cell: number) => atRisk[cell + 1]! + weights[1]![cell]!;
+	const countSurvivors = (cell: number) => atRisk[cell + 1]! + weights[1]![cell]!;
 	const curve: number[] = [];
 	for (let cell = 0, left = 1; cell < cells && !isBeyond(timeOf(cell), end); cell++) {
-		if (weights[0]![cell]! > 0) left *= survivorsOf(cell) / atRisk[cell]!;
+		if (weights[0]![cell]! > 0) left *= countSurvivors(cell) / atRisk[cell]!;
 		curve.push(left);
 	}
 	const lastTime = timeOf(atRisk.findLastIndex((weight) => weight > 0));
@@ -80,7 +80,7 @@ function measureCurve(
 	// `staying` is the derivative of the value by the weight of a record that is still at risk.
 	let [variance, staying] = [0, 0];
 	for (const cell of curve.keys()) {
-		const jump = survivorsOf(cell) > 0 ? affected[cell]! / survivorsOf(cell) : 0;
+		const jump = countSurvivors(cell) > 0 ? affected[cell]! / countSurvivors(cell) : 0;
 		if (jump > 0) staying += (jump * weights[0]![cell]!) / atRisk[cell]!;
 		variance += squaredWeights[0]![cell]! * (staying - jump) * (staying - jump);
 		variance += squaredWeights[1]![cell]! * staying * staying;

@@ -28,7 +28,7 @@ export const coxFindings = defineFindings(
 	},
 	{
 		"study.omitted_times": ({ times, smallestCell }) =>
-			`There are no risks at ${times.join(", ")}. Each time needs at least ${smallestCell} records or persons with an event since the time before it, and as many who are still followed. Choose other \`times\`.`,
+			`Risks were not estimated at ${times.join(", ")}. Each time needs at least ${smallestCell} records or persons with an event since the previous time, and at least ${smallestCell} who are still followed. Choose other \`times\`.`,
 		"study.no_baseline": () =>
 			"The study could not estimate a pooled baseline hazard, so it cannot predict survival at `times`. Use fewer strata, or set a `horizon`.",
 		"study.repeated_persons/risks": () =>

@@ -2,6 +2,7 @@
  * Fine and Gray's (1999) model of a subdistribution hazard, stratified by organization (Zhou and others, 2011). A row
  * with a competing event stays in the later risk sets, weighted by the chance that it would not have been censored since.
  * Each participant estimates that chance from its own records, so the model takes the same sums as a Cox model.
+ * pooledCensoring.ts has the weights for a common baseline.
  */
 import { type Scans, scanTable } from "../contract/scan.ts";
 import type { StudyTable } from "../contract/table.ts";
@@ -12,11 +13,11 @@ import type { CompetingEvents } from "./competingEvents.ts";
 import { findOwnCells, type OwnCells, readRisks, sumGroups } from "./ownCells.ts";
 import type { StreamedRisks } from "./partialLikelihood.ts";
 
-export function subdistributionBaselines(pool: Guarded, competing: CompetingEvents): Baselines {
-	const cellsOf = cached((table) => scanTable(findOwnCells(pool, false), table));
+export function buildSubdistributionBaselines(pool: Guarded, competing: CompetingEvents): Baselines {
+	const findCells = cached((table) => scanTable(findOwnCells(pool, false), table));
 	const at = (point: Point) => ({
 		inMemory(table: StudyTable) {
-			const { totals, ownWeight, risksIn } = scanTable(sumRisks(cellsOf(table), competing, point), table);
+			const { totals, ownWeight, risksIn } = scanTable(sumRisks(findCells(table), competing, point), table);
 			const risks = risksIn(table);
 			return [{ ...risks, sets: { ...risks.sets, eventWeight: ownWeight } }, totals] as const;
 		},
@@ -62,7 +63,11 @@ function estimateUncensored(rows: Float64Array, carry: Float64Array): Float64Arr
 }
 
 /** Moves the risks of the competing events into the censored groups. They leave in parts, as other rows are censored. */
-function keepCompetingAtRisk(sums: Float64Array, uncensored: Float64Array, width: number): Float64Array {
+export function keepCompetingAtRisk(
+	sums: Float64Array,
+	uncensored: Float64Array,
+	width: number,
+): Float64Array {
 	const kept = sums.slice(0, 2 * uncensored.length * width);
 	const staying = new Float64Array(width);
 	for (const [cell, share] of uncensored.entries())

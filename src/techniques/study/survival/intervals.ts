@@ -12,6 +12,13 @@ import type { Frame } from "../formula/types.ts";
 import type { Guarded } from "../regression/guards.ts";
 import { unitsByPart } from "../regression/smallCounts.ts";
 import { type Bin, binAt, eventBins, isBefore, MAX_BIN_SUMS, MAX_BINS } from "./eventBins.ts";
+import {
+	type BinCounts,
+	type Censoring,
+	type Staying,
+	sumCensoring,
+	weighStaying,
+} from "./pooledCensoring.ts";
 import type { CoxSpec } from "./survivalKeys.ts";
 
 /** Over all strata, besides one for each stratum with few events. */
@@ -22,7 +29,10 @@ export const MAX_INTERVAL_SUMS = MAX_BIN_SUMS + 1 + MAX_ATTEMPTS;
 /** A bin's events, and the rows at risk at its two ends. */
 const BIN_COUNTS = 3;
 
-export type IntervalKeys = Pick<CoxSpec, "revealTimes" | "ties">;
+export interface IntervalKeys extends Pick<CoxSpec, "revealTimes" | "ties"> {
+	/** Present in a Fine-Gray model. By row of a table's frame: 1 if it ended in a competing event, and otherwise 0. */
+	readonly markCompeting?: ((table: StudyTable) => Float64Array) | undefined;
+}
 
 /** A time within the intervals. */
 export interface Place {
@@ -38,6 +48,8 @@ export interface Intervals {
 	readonly sizes: Float64Array;
 	/** Returns where a row enters, if it has a start, and where it leaves. Undefined if it is in no risk set. */
 	placesOf(frame: Frame, row: number): { readonly entry?: Place; readonly exit: Place } | undefined;
+	/** Present in a Fine-Gray model. */
+	readonly staying?: Staying;
 }
 
 /** One stratum's part of a bin. */
@@ -65,7 +77,7 @@ export function* chooseIntervals(
 	pool: Guarded,
 	end: number,
 	events: number,
-	{ revealTimes, ties }: IntervalKeys,
+	{ revealTimes, ties, markCompeting }: IntervalKeys,
 ): Steps<ExactSum, Intervals> {
 	const { smallestCell, frameOf } = pool;
 	const strata = Math.max(1, pool.design.strata.length);
@@ -75,12 +87,19 @@ export function* chooseIntervals(
 	const length = BIN_COUNTS * strata * bins.length;
 	const local = (table: StudyTable) => binCounts(frameOf(table), bins, length);
 	const counts = yield { name: "numbers at risk", length, span: "counts", local };
-	const steps = Array.from({ length: strata }, (_, stratum) =>
-		bins.map((bin, at) => stepOf(bin, counts.subarray(BIN_COUNTS * (stratum * bins.length + at)), ties)),
+	const followed = Array.from({ length: strata }, (_, stratum) =>
+		bins.map((_, at) => {
+			const [events = 0, before = 0, after = 0] = counts.subarray(BIN_COUNTS * (stratum * bins.length + at));
+			return { events, before, after };
+		}),
+	);
+	const censoring = markCompeting && (yield* sumCensoring(pool, markCompeting, bins, followed));
+	const steps = followed.map((own, stratum) =>
+		(censoring?.[stratum]?.counts ?? own).map((one, at) => stepOf(bins[at]!, one, ties)),
 	);
 
 	for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-		const intervals = intervalsOf(bins, steps, wanted * (1 << attempt));
+		const intervals = intervalsOf(bins, steps, wanted * (1 << attempt), censoring);
 		const units = yield {
 			name: `intervals ${attempt + 1}`,
 			length: intervals.sizes.length,
@@ -138,11 +157,7 @@ function binCounts(frame: Frame, bins: readonly Bin[], length: number): Float64A
 }
 
 /** Spreads a bin's events evenly over a risk set that changes evenly. In Efron's method, tied events leave one by one. */
-function stepOf(
-	{ isTie }: Bin,
-	[events = 0, before = 0, after = 0]: Float64Array,
-	ties: CoxSpec["ties"],
-): Step {
+function stepOf({ isTie }: Bin, { events, before, after }: BinCounts, ties: CoxSpec["ties"]): Step {
 	const atRisk = Math.max(before, events, 1);
 	if (isTie && ties === "breslow") return { events, atRisk, hazard: events / atRisk, tiedShare: 1 };
 	const left = isTie ? atRisk - events : after;
@@ -152,7 +167,12 @@ function stepOf(
 }
 
 /** Closes an interval as soon as it has `wanted` events, if as many remain. */
-function intervalsOf(bins: readonly Bin[], steps: readonly Step[][], wanted: number): Intervals {
+function intervalsOf(
+	bins: readonly Bin[],
+	steps: readonly Step[][],
+	wanted: number,
+	censoring: readonly Censoring[] | undefined,
+): Intervals {
 	const [strataStarts, sizes, hazards] = [[0], [] as number[], [] as number[]];
 	// By stratum and bin: its interval, and the hazard of that interval's earlier bins.
 	const starts = steps.map((own) => {
@@ -187,7 +207,8 @@ function intervalsOf(bins: readonly Bin[], steps: readonly Step[][], wanted: num
 		const entry = placeOf(stratum[row]!, start[row]!, false);
 		return { entry: entry.interval === exit.interval && entry.share > exit.share ? exit : entry, exit };
 	};
-	return { strataStarts, sizes: Float64Array.from(sizes), placesOf };
+	const staying = censoring && weighStaying(bins, steps, { starts, hazards, strataStarts }, censoring);
+	return { strataStarts, sizes: Float64Array.from(sizes), placesOf, ...(staying && { staying }) };
 }
 
 /** @param tiedShare 1 for a row without an event, which outlasts the events that it is tied with */

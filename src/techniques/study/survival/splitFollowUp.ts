@@ -50,7 +50,7 @@ export function readSplit(design: Design, times: readonly number[], stated?: rea
 	if (design.strata.length * (times.length + 1) > MAX_STRATA)
 		throw new AlthingError(
 			"job.invalid",
-			`The periods divide the strata into more than ${MAX_STRATA}. Stratify by fewer columns, or list fewer times in \`splitAt\`.`,
+			`Splitting each stratum by period gives more than ${MAX_STRATA} strata. Stratify by fewer columns, or list fewer times in \`splitAt\`.`,
 		);
 	return split;
 }
@@ -69,7 +69,7 @@ function listColumns({ terms }: Design, split: Split): Column[] {
 /** Returns a design whose frames have one row for each record and period that it is at risk in. */
 export function splitDesign(design: Design, split: Split): Design {
 	const [periods, columns] = [namePeriods(split), listColumns(design, split)];
-	const termOf = ({ source, period }: Column): DesignTerm => {
+	const buildTerm = ({ source, period }: Column): DesignTerm => {
 		const term = design.terms[source]!;
 		if (period === undefined) return term;
 		const bounds = [Math.min(0, term.bounds[0]), Math.max(0, term.bounds[1])] as const;
@@ -78,7 +78,7 @@ export function splitDesign(design: Design, split: Split): Design {
 	const frames = new WeakMap<Frame, Frame>();
 	return {
 		...design,
-		terms: columns.map(termOf),
+		terms: columns.map(buildTerm),
 		strata: (design.strata.length > 0 ? design.strata : [undefined]).flatMap((stratum) =>
 			periods.map((period) => `${stratum === undefined ? "" : `${stratum}, `}period=${period}`),
 		),

@@ -40,7 +40,7 @@ const keys = z
 			.max(MAX_COLUMNS)
 			.optional()
 			.describe(
-				"Numbers or dates among `columns` that are shown by their median and quartiles alone, and get Wilcoxon's rank-sum test or the Kruskal-Wallis test. Rare values are ranked in bins, and the result then bounds the p-value. It needs an exact study.",
+				"Numbers or dates among `columns` that are shown by their median and quartiles alone, and get Wilcoxon's rank-sum test or the Kruskal-Wallis test. Rare values are grouped into bins before ranking, and the result then gives a range for the p-value. It needs an exact study.",
 			),
 		fisher: z
 			.array(column)
@@ -101,9 +101,9 @@ function isRanked({ by, skewed }: TableOneSpec): boolean {
 /** The sums of exact/rankBins.ts and exact/rankTests.ts. */
 function describeRankSums({ skewed = [] }: TableOneSpec, { smallestCell }: StudySetting): string[] {
 	return [
-		`for the rank tests of ${skewed.join(", ")}, a histogram of all groups together, in records and persons; an interval is halved only if it has ${2 * smallestCell} of them, or divided in up to ten if it has ${smallestCell} and no organization has two different values in it; a part may then hold a single record, such as the largest, and with whole or rounded numbers its value can follow`,
+		`for the rank tests of ${skewed.join(", ")}, a histogram of the records and persons of all groups together. An interval is halved only if it holds at least ${2 * smallestCell} of them. It is split into up to ten parts if it holds at least ${smallestCell} and no organization has two different values in it. A part may then hold a single record, such as the largest, whose value can be inferred if the values are whole or rounded numbers`,
 		`for each interval with at least ${smallestCell} records or persons, how many organizations have a value below its upper end, and how many have two different values in it`,
-		`each group's sum of ranks, in which at least ${smallestCell} records or persons share each rank; if a column has only a few distinct values, their counts in each group can follow from it with the mean and the variance`,
+		`each group's sum of ranks, where at least ${smallestCell} records or persons share each rank; if a column has only a few distinct values, this sum, the mean and the variance can reveal how often each value occurs in the group`,
 	];
 }
 

@@ -12,10 +12,13 @@ export const tableOneReport: KindReport<TableOne> = {
 };
 
 const BINNED_NOTES = [
-	["pValueBounds", "The test is of binned values. Exact ranks would give a p-value in this range."],
+	[
+		"pValueBounds",
+		"The test ranks binned values. The p-value of the unbinned values is certain to lie in this range.",
+	],
 	[
 		"likelyPValues",
-		"Exact ranks would give a p-value in this range for about 99% of the orders within the bins.",
+		"The p-value of the unbinned values very likely lies in this range: about 99% of the ways to order the values within each bin give one there.",
 	],
 ] as const;
 

@@ -19,7 +19,7 @@ import { sortByName } from "../presentation/siteOrder.ts";
 import { partText } from "../presentation/sizes.ts";
 import { fewText, HIDDEN, hiddenNotes } from "../presentation/smallCells.ts";
 import { compareCounts } from "./exact/categoryRow.ts";
-import { describeBinnedRanks, describePValue, diagnoseRanks, findBounds } from "./rankText.ts";
+import { describeBinnedRanks, describePValue, diagnoseRanks, findBounds } from "./rankSection.ts";
 import { shownTable } from "./shownCells.ts";
 import { wideBounds } from "./wideBounds.ts";
 
@@ -217,7 +217,7 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 	const difference = table.groups.length > 1 ? ` SMD: absolute standardized mean difference${averaged}.` : "";
 	const kinds = table.rows.flatMap(({ kind }) => (kind === "withheld" ? [] : [kind]));
 	const percentages = kinds.includes("category")
-		? `Percentages are of the values that are not missing${hasJoined ? ` and of the missing ones that a cell marked ${JOINED} includes` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}.`
+		? `Percentages are of the values that are not missing${hasJoined ? `, plus the missing values that are included in a cell marked ${JOINED}` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}.`
 		: "";
 	const quartiles = kinds.some((kind) => kind !== "category") ? " IQR: lower and upper quartile." : "";
 	const definitions = `${percentages}${quartiles}${difference}`.trim();

@@ -8,7 +8,7 @@ import type { ClusterUse } from "../contract/spec.ts";
 import type { StudySetting } from "../contract/table.ts";
 import { findClusterCall } from "../formula/clusterCalls.ts";
 import { findColumn, SITE } from "../formula/columns.ts";
-import { designOfTerms } from "../formula/design.ts";
+import { buildTermsDesign } from "../formula/design.ts";
 import { parseFormula } from "../formula/parse.ts";
 import { hasStart } from "../formula/response.ts";
 import { type Spline, splineCalls, splineOf } from "../formula/splines.ts";
@@ -99,7 +99,7 @@ function described<Result extends AnalysisResult>(result: Result, spec: Keys, se
 	const fit = "covariance" in result ? (result as Fit) : undefined;
 	const survival = isCall(parseFormula(formula).response, "Surv");
 	const design =
-		fit && designOfTerms(formulaOfTerms(formula, spec), setting, { survival, reference, offset });
+		fit && buildTermsDesign(formulaOfTerms(formula, spec), setting, { survival, reference, offset });
 	const splines = splinesOf(spec, setting).map((spline) => ({
 		...knotsOf(spline, setting.knots !== undefined),
 		...(design && splineEffect(spline, design, fit, !ridge)),
@@ -147,7 +147,7 @@ function checkClusterCalls(
 			`A model with ${term} cannot impute, because the imputation would ignore the clusters. Remove one of the two.`,
 		);
 
-	const { errorClusters, factors, terms } = designOfTerms(formulaOfTerms(formula, { clusters }), setting, {
+	const { errorClusters, factors, terms } = buildTermsDesign(formulaOfTerms(formula, { clusters }), setting, {
 		survival: clusters === "baselines",
 	});
 	if (errorClusters === undefined) return;

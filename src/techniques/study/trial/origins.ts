@@ -19,14 +19,14 @@ export function traceOrigins(schema: DatasetSchema, setting: StudySetting, regis
 	const coder = new Coder(compiled, setting, registered);
 
 	/** A digest, because the definitions can be far longer than the values that they are kept for. */
-	function definitionsOf(names: readonly string[]) {
+	function digestDefinitions(names: readonly string[]) {
 		const all = withSources(compiled, names);
 		return digestOf(digests.filter(({ name }) => all.has(name)));
 	}
 
 	return {
 		coder,
-		definitionsOf,
+		digestDefinitions,
 		isDerived: (name: string) => compiled.derived.has(name),
 		/** A cohort leaves out the rows without a label. */
 		cohortColumns: [
@@ -43,7 +43,7 @@ export function traceOrigins(schema: DatasetSchema, setting: StudySetting, regis
 			return [
 				...[compiled.where ?? [], conditions]
 					.flat()
-					.flatMap((one) => coder.codeCondition(one, digestOf([one.text, definitionsOf(one.columns)]))),
+					.flatMap((one) => coder.codeCondition(one, digestOf([one.text, digestDefinitions(one.columns)]))),
 				...selecting.flatMap((name) => coder.codeInput({ name, columns: [name] }, false)),
 			];
 		},

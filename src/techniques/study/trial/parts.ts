@@ -253,7 +253,7 @@ function partOf(
 	setting: StudySetting,
 	mergesRare: boolean,
 ): Part {
-	const { isDerived, sourcesOf, definitionsOf, coder } = origins;
+	const { isDerived, sourcesOf, digestDefinitions, coder } = origins;
 	const values: Value[] = [];
 	const summarized = sourcesOf(columns.filter((name) => !by.includes(name)));
 	const unlisted = columns.filter((name) => !inputs.some((input) => input.columns.includes(name)));
@@ -282,7 +282,7 @@ function partOf(
 		const read = column === undefined ? columns : [column];
 		const isUnclamped = read.some((one) => "isUnclamped" in (findColumn(setting, one) ?? {}));
 		const further = definition === undefined ? [] : [definition];
-		const key = digestOf([name, column, groups, definitionsOf(read), isUnclamped, ...further]);
+		const key = digestOf([name, column, groups, digestDefinitions(read), isUnclamped, ...further]);
 		const reads = column === undefined ? quantity.columns : read;
 		const sources = reads ? sourcesOf(reads) : part.sources;
 		const stated = { name, groups, listed, cut, isReference, input, crossed, role };
@@ -295,14 +295,14 @@ function partOf(
 function traceScenarios(
 	{ outcome, terms, fixed, columns, estimates }: SummedScenarios,
 	values: readonly Value[],
-	{ sourcesOf, definitionsOf }: Origins,
+	{ sourcesOf, digestDefinitions }: Origins,
 ): Scenarios {
 	const find = (names: readonly string[]) =>
 		names.flatMap((name) => values.findLast((one) => one.name === name) ?? []);
 	return {
 		family: digestOf([outcome.columns, columns].map((names) => [...sourcesOf(names)].sort())),
 		// The same value shifts the predictor differently if the column or its terms are defined differently.
-		estimates: estimates.map((estimate) => digestOf([estimate, definitionsOf(columns), fixed])),
+		estimates: estimates.map((estimate) => digestOf([estimate, digestDefinitions(columns), fixed])),
 		outcome: values[outcome.index]!,
 		terms: find(terms),
 		fixed: find(fixed),

@@ -60,7 +60,7 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 		}
 		case "spread_scenarios": {
 			const names = listSome(facts.parts.slice(0, MAX_NAMED).map(part), facts.parts.length);
-			return `The ${facts.estimates} standardized estimates of ${names} together may single out ${units}, whose prediction is extreme. One analysis with all these scenarios and times would guard against that.`;
+			return `Taken together, the ${facts.estimates} standardized estimates of ${names} may single out ${units} with an extreme prediction. One analysis with all these scenarios and times would guard against that.`;
 		}
 		case "high_leverage": {
 			const { values, threshold, crowded } = facts;

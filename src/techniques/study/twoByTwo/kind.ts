@@ -7,7 +7,7 @@ import type { StudySetting } from "../contract/table.ts";
 import { invalid } from "../formula/syntax.ts";
 import type { Design } from "../formula/types.ts";
 import { guardsReveal, usesSite } from "../regression/fitDisclosures.ts";
-import { referenceKey } from "../regression/keys.ts";
+import { formulaKey, referenceKey } from "../regression/keys.ts";
 import { discloseAsModel } from "../terms/modelSums.ts";
 import { twoByTwoCells, twoByTwoPresentation } from "./section.ts";
 import { type TwoByTwo, tabulate } from "./twoByTwo.ts";
@@ -28,13 +28,9 @@ const keys = z
 				"Risk differences, risk ratios and odds ratios, and the Mantel-Haenszel odds ratio over strata.",
 			),
 		name: analysisName.optional(),
-		formula: z
-			.string()
-			.min(1)
-			.max(4000)
-			.describe(
-				"An outcome with two values, the exposure and any strata, such as `died ~ smoker + strata(sex, site())`. Each level of the exposure is compared with the reference.",
-			),
+		formula: formulaKey.describe(
+			"An outcome with two values, the exposure and any strata, such as `died ~ smoker + strata(sex, site())`. Each level of the exposure is compared with the reference.",
+		),
 		reference: referenceKey.optional(),
 	})
 	.describe("Two-by-two tables, crude and stratified. Only for exact studies.");

@@ -86,6 +86,7 @@ class StudyCalls(ABC):
         ridge: float | None = None,
         correlation: Literal["exchangeable"] | None = None,
         reml: bool | None = None,
+        integration: Literal["quadrature", "laplace"] | None = None,
         cluster_effects: bool | None = None,
         standardize: str | Sequence[Mapping[str, str | float]] | None = None,
         impute: bool | Mapping[str, Any] | None = None,
@@ -104,7 +105,8 @@ class StudyCalls(ABC):
             reference: the reference level of a factor, by column.
             correlation: fits generalized estimating equations, within persons or the groups of `cluster()`.
             reml: False fits a linear model with random effects by maximum likelihood.
-            cluster_effects: Reports the predicted random effects of organizations and of listed cluster labels, by name.
+            integration: `laplace` fits logistic or Poisson random intercepts as R's `glmer` does by default.
+            cluster_effects: reports the predicted random effects of organizations and of listed cluster labels, by name.
             standardize: a column whose levels get standardized risks or means, or scenarios such as
                 `[{"age": 50}, {"age": 70}]`. The fit has them in `absolute_effects`.
             impute: imputes missing values. True, or the options that a job file has.
@@ -115,7 +117,7 @@ class StudyCalls(ABC):
         """
         keys = _given(family=family, weights=weights, offset=offset, errors=errors, reference=reference, ridge=ridge)
         keys |= _given(link=link, reml=reml, clusterEffects=cluster_effects, standardize=standardize, impute=impute, onePerPerson=one_per_person)
-        keys |= _given(correlation=correlation, crude=crude, levelCounts=level_counts, subgroups=subgroups)
+        keys |= _given(correlation=correlation, integration=integration, crude=crude, levelCounts=level_counts, subgroups=subgroups)
         return self._fit({"kind": "glm", "formula": formula, **keys}, data, options)
 
     def coxph(

@@ -127,7 +127,7 @@ class Fit(Analysis):
     def _explain_untested(self, terms: Sequence[str]) -> str:
         if any(one["code"] in ("study.ridge", "study.private_ridge") for one in self.answer.get("warnings", ())):
             return "A ridge fit has no tests of terms, because the penalty biases the estimates. To test them, fit without `ridge`."
-        return f"There is no test of {', '.join(terms)}, because the coefficients' covariance is withheld or singular."
+        return f"There is no test of {', '.join(terms)}, because some of their standard errors are withheld or their coefficients are perfectly correlated."
 
     def plot(self, term: str | None = None, ax: Any = None) -> Any:
         """Draws a forest plot, or a spline's curve, with 95% intervals, and returns matplotlib's axes.
@@ -359,7 +359,7 @@ class CoxFit(Fit):
         strata = self.answer.get("baselineHazard", {}).get("strata", ())
         if not strata or (len(strata) > 1 and "conditions" not in strata[0]):
             message = (
-                "This fit has no baseline hazard to predict survival with. That needs version 0.5.0 at every member, a finite bound on "
+                "This fit cannot predict survival, because it has no baseline hazard. A baseline hazard requires version 0.5.0 at every member, a finite bound on "
                 "the time, at most 125 strata (none in a private study), and neither `competing` nor `split_at`."
             )
             raise AlthingError(message, code="study.unsupported")

@@ -50,7 +50,7 @@ def predictions(
     elif not is_link and answer.get("link") == "inverse":
         if reference is not None:
             raise ValueError(
-                'With the inverse link, only linear predictors can be compared with `reference`. Pass type="link".'
+                'With the inverse link, `reference` works only on the scale of the linear predictor. Pass type="link".'
             )
         fit = 1 / numpy.where(fit > 0, fit, numpy.nan)
         errors = errors * fit**2
@@ -78,7 +78,7 @@ def _refuse_ambiguous_numerals(name: str, values: Any, words: Mapping[str, Seque
     for numeral, level in (("1", "no"), ("0", "yes")):
         if numeral in words[level] and values.astype(str).str.strip().isin([numeral, f"{numeral}.0"]).any():
             raise ValueError(
-                f"The schema of {name!r} codes {level} as {numeral}, but in a fit 1 is yes. Write 'no' and 'yes'."
+                f"The schema of {name!r} codes {level} as {numeral}, whereas a fit codes no as 0 and yes as 1. To avoid confusion, pass 'no' and 'yes'."
             )
 
 

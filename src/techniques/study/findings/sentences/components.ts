@@ -5,9 +5,9 @@ export const COMPONENT_SENTENCES = {
 	"study.disclosive/level_small_site": ({ group, smallestCell }) =>
 		`The random effects of ${group} can reveal a cluster's own totals, and an organization has fewer than ${smallestCell} complete records or persons.`,
 	"study.disclosive/level_small_clusters": ({ group, smallestCell, minClusters }) =>
-		`The random effects of ${group} can reveal a cluster's own totals, and some cluster has fewer than ${smallestCell} complete records or persons. Small clusters are allowed only if the model has at least ${minClusters} clusters, and the small ones have ${smallestCell} together.`,
+		`The random effects of ${group} can reveal a cluster's own totals, and some cluster has fewer than ${smallestCell} complete records or persons. Small clusters are allowed only if the model has at least ${minClusters} clusters, and the small clusters have at least ${smallestCell} records or persons in total.`,
 	"study.disclosive/slope_small_cells": ({ group, smallestCell, minClusters }) =>
-		`The random slopes of ${group} can reveal a cluster's own totals. In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in a variable that has a random slope. That is allowed only if at least ${minClusters} clusters inform each slope, and there are at least ${smallestCell} such records or persons in total.`,
+		`The random slopes of ${group} can reveal a cluster's own totals. In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in a variable that has a random slope. That is allowed only if at least ${minClusters} clusters contribute to the estimate of each slope, and there are at least ${smallestCell} such records or persons in total.`,
 	"study.disclosive/slope_few_persons": ({ group, slope, smallestCell }) =>
 		`${slope} varies within ${group} for fewer than ${smallestCell} persons, so its random slope would reveal them.`,
 	"study.disclosive/levels_nearly_equal": ({ inner, outer, minShared }) =>
@@ -18,7 +18,7 @@ export const COMPONENT_SENTENCES = {
 		const records = effects === 1 ? "one complete record" : `${effects} complete records`;
 		const requirement = hasPerson
 			? `At least ${smallestCell} persons must have more than ${records} in a cluster.`
-			: `Each cluster's random effects use up ${records}, and at least ${smallestCell} records must be left over in total.`;
+			: `After ${records} per cluster for its random effects, at least ${smallestCell} records must remain in total.`;
 		return `With random effects for ${group}, too few records are left to estimate the residual variance. ${requirement}`;
 	},
 	"study.not_nested": ({ inner, outer }) =>
@@ -26,13 +26,13 @@ export const COMPONENT_SENTENCES = {
 	"study.collinear/levels": ({ inner, outer }) =>
 		`${inner} and ${outer} have the same clusters, so their variances cannot be told apart.`,
 	"study.collinear/components": () =>
-		"The records cannot tell the variances of the random effects apart. Remove a slope that is constant within clusters, or fixed terms that already give each cluster its own effect. With ||, center a slope whose values lie far from 0.",
+		"The variances of the random effects are not identifiable from these records. Remove a slope that is constant within clusters, or fixed terms that already give each cluster its own effect. With ||, center a slope whose values lie far from 0.",
 	"study.not_converged/components": () =>
 		"A variance of the random effects has no finite estimate, or the fit did not converge. Check that the random effects do not fit the outcome perfectly, or remove some.",
 	"study.not_converged/near_maximum": () =>
 		"The search for the variances did not converge. It stopped within about one standard error of the maximum, so the estimates are approximate. Remove some random effects.",
 	"study.singular/components": () =>
-		"The fit is singular: a variance of the random effects is estimated as 0, or some of them as perfectly correlated. The records do not support so many random effects, so consider removing a slope or a level, or writing || for uncorrelated effects.",
+		"The fit is singular: a variance of the random effects is estimated as 0, or some effects are estimated to be perfectly correlated. The records do not support so many random effects, so consider removing a slope or a level, or writing || for uncorrelated effects.",
 	"study.few_clusters/level": ({ group, clusters }) =>
 		`With ${clusters} clusters, the variances for ${group} are imprecise. The intervals are too narrow for terms whose effects vary between those clusters, and for terms that are constant within each cluster.`,
 	"study.model_errors/components": () =>

@@ -19,7 +19,7 @@ export const TABLE_ONE_SENTENCES = {
 	"study.small_expected_counts": ({ column, minExpected }) =>
 		`The chi-squared test of "${column}" has an expected count below ${minExpected}, so its p-value may be inaccurate. Merge levels in a derived column.`,
 	"study.fisher_too_large": ({ column }) =>
-		`The counts of "${column}" allow too many tables for Fisher's exact test, so the chi-squared test takes its place. Merge levels in a derived column, or remove the column from \`fisher\`.`,
+		`The counts of "${column}" are too large for Fisher's exact test, so the chi-squared test is used instead. Merge levels in a derived column, or remove the column from \`fisher\`.`,
 	"study.sites_joined": ({ smallestCell }) =>
 		`Organizations with fewer than ${smallestCell} records or persons have no column of their own. They share one with the next larger ones, because its members can subtract their own records.`,
 	"study.repeated_persons/table": () =>

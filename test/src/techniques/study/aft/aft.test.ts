@@ -126,7 +126,7 @@ describe("the guards", () => {
 	});
 
 	it.each([
-		["Surv(t, died) ~ x + offset(x)", "takes no offset"],
+		["Surv(t, died) ~ x + offset(x)", "does not support an offset"],
 		["Surv(t, died) ~ 0 + x", "needs its intercept"],
 		["Surv(t, died) ~ x + strata(site())", "strata() belongs in a cox analysis"],
 		["Surv(x, t, died) ~ 1", "Only a cox analysis"],

@@ -261,7 +261,7 @@ describe("a job", () => {
 		["cens ~ log(age)", "has no levels"],
 		["cens ~ strata(tgrade)", "has no exposure"],
 		["cens ~ horTh + strata(horTh)", "twice"],
-		["Surv(time, cens) ~ horTh", "takes no Surv()"],
+		["Surv(time, cens) ~ horTh", "does not accept a Surv()"],
 		["pnodes ~ horTh", "must have two values"],
 	])("with %s is invalid", (own, message) => {
 		expect(() => finishedStudy([{ kind: "two_by_two", formula: own }])).toThrow(message);

@@ -4,6 +4,8 @@ import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
 import type { ComparedFit } from "../../../../../src/techniques/study/comparisons/result.ts";
 import type { Coefficient, GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
 import { studyDisclosure } from "../../../../../src/techniques/study/disclosure.ts";
+import { createFinding } from "../../../../../src/techniques/study/findings/shared.ts";
+import { kindOf } from "../../../../../src/techniques/study/job/analyses.ts";
 import { vector } from "../pooledTable.ts";
 import { publish, type Row } from "../presentation/publishing.ts";
 import { jobOf, schemaOf, TABLES, tryOn } from "../trial/trying.ts";
@@ -191,6 +193,21 @@ describe("the tables", () => {
 		expect(figures()).toContain("are adjusted for the model's other terms: group; x.");
 	});
 
+	it("give a warning that several further models share only once", () => {
+		const spec = { ...MODEL, crude: true };
+		const { result } = publish<Result>(makeRows(), spec);
+		const warnings = [createFinding("study.imprecise")];
+		const crude = result.crude!.map((model) => ({ ...model, warnings }));
+		const found = kindOf(result).presentation.diagnose!(
+			{ ...result, crude } as Result,
+			spec as never,
+			{} as never,
+		);
+		expect(found.filter(({ code }) => code === "study.further_model")).toMatchObject([
+			{ message: expect.stringMatching(/^The crude models of treated, group,? and x: /) },
+		]);
+	});
+
 	it("keep the fit if a further model is refused, and do not count its levels", () => {
 		const rows = makeRows(40, (index, group) => ({ rare: Number(group === "a" && index % 16 === 0) }));
 		const { result, text, figures } = publish<Result>(rows, bySubgroup("rare", "group"));
@@ -266,7 +283,7 @@ describe("the job", () => {
 	it("refuses crude effects under propensity weights, and any of the keys with noise", () => {
 		const propensity = { kind: "propensity", name: "ipw", formula: "treated ~ x" };
 		expect(() => resolve(propensity, { ...MODEL, weights: "ipw", crude: true })).toThrow(
-			"none would be crude",
+			"would adjust the single-term models",
 		);
 
 		const file = { name: "s", technique: "study", data: { set: "t" }, analyses: [COUNTED] };

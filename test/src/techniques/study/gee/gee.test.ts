@@ -131,7 +131,7 @@ it("needs edition 5, states its sums, and has no private form", () => {
 	const job = jobOn(makeHospitals([20, 20]), gee("y ~ x + cluster(h)"));
 	expect(capabilitiesOf(job)).toContain("edition-5");
 	expect(JSON.stringify(studies.disclosure(job))).toMatch(
-		/with a working correlation.*if no other has as many/,
+		/with a working correlation.*they are its own totals/,
 	);
 
 	const privacy = { mechanism: "distributed_gaussian", epsilon: 1 };

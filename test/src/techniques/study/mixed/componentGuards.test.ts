@@ -43,7 +43,9 @@ describe("random slopes are refused", () => {
 	});
 
 	it("if the small clusters have 9 records together", () => {
-		expect(findRefusal(makeClusters([...repeat(10, 20), 5, 4]), formula)).toContain("have 10 together");
+		expect(findRefusal(makeClusters([...repeat(10, 20), 5, 4]), formula)).toContain(
+			"have at least 10 records or persons in total",
+		);
 	});
 
 	it("if one cluster has 9 treated records, but not 10, and the simpler model runs", () => {
@@ -65,7 +67,9 @@ describe("random slopes are refused", () => {
 			const table = makeClusters(repeat(15, 12));
 			return { ...table, treated: table.treated!.map((value, row) => (row < 12 * count ? value : 1)) };
 		};
-		expect(findRefusal(varyingIn(9), "y ~ (treated | clinic)")).toContain("10 clusters inform each slope");
+		expect(findRefusal(varyingIn(9), "y ~ (treated | clinic)")).toContain(
+			"10 clusters contribute to the estimate",
+		);
 		expect(findRefusal(varyingIn(10), "y ~ (treated | clinic)")).toBeUndefined();
 	});
 
@@ -102,12 +106,10 @@ describe("random slopes are refused", () => {
 		expect(findRefusal(varyingFor(10), "y ~ x + (x | id)")).toBeUndefined();
 	});
 
-	it("if the records cannot tell the variances apart, or leave no residual", () => {
+	it("if the records are not identifiable apart, or leave no residual", () => {
 		const table = makeClusters(repeat(12, 20));
 		const treated = table.clinic!.map((at) => Number(at) % 2);
-		expect(findRefusal({ ...table, treated }, "y ~ (treated | clinic)")).toContain(
-			"cannot tell the variances",
-		);
+		expect(findRefusal({ ...table, treated }, "y ~ (treated | clinic)")).toContain("are not identifiable");
 		const y = table.clinic!.map(
 			(at, row) => noise(Number(at), 1) * Number(table.x![row]) + noise(Number(at), 2),
 		);
@@ -175,7 +177,7 @@ describe("a job with random slopes or two levels", () => {
 		["y ~ x + (1 + agee | clinic)", {}, "At character 14"],
 		["y ~ (arm * x + w | clinic)", {}, "28 variances and covariances, and the limit is 21"],
 		["y ~ site() + (x | site)", {}, "twice"],
-		["y ~ strata(region) + (x | clinic)", {}, "not beside random terms"],
+		["y ~ strata(region) + (x | clinic)", {}, "not together with random terms"],
 		["y ~ (x | clinic) + cluster(region)", {}, "model-based standard errors only"],
 		["y ~ (x | clinic)", { errors: "robust" }, "Remove `errors`"],
 		["y ~ (x | clinic)", { ridge: 1 }, "Remove `ridge`"],
@@ -208,7 +210,7 @@ describe("a job with random slopes or two levels", () => {
 			expect(nested).toContain(fact);
 		expect(statement(clinics, "y ~ (1 | site)")).not.toContain("predicted random effects");
 		const personal = statement(tables.visits!, "y ~ (time | id)");
-		expect(personal).toContain("the totals give each record");
+		expect(personal).toContain("the totals reveal each record");
 		expect(personal).not.toContain("by name");
 	});
 

@@ -1,19 +1,24 @@
+import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { GlmFit } from "../../../../../src/techniques/study/contract/answer.ts";
 import { codesOf, refusalOf } from "../regression/fitting.ts";
 import { fitCase, fitTable, fixed, type Keys, type Reference, random, tables } from "./references.ts";
 
-function expectAgreement(result: GlmFit, { estimates, errors, logLikelihood }: Reference): void {
+function expectAgreement(
+	result: GlmFit,
+	{ estimates, errors, logLikelihood }: Reference,
+	errorDigits = 4,
+): void {
 	expect(result.coefficients).toHaveLength(estimates.length);
 	for (const [j, { term, estimate, standardError }] of result.coefficients.entries()) {
 		expect(Math.abs(estimate! - estimates[j]!) / errors[j]!, term).toBeLessThan(1e-4);
-		expect(standardError! / errors[j]!, term).toBeCloseTo(1, 4);
+		expect(standardError! / errors[j]!, term).toBeCloseTo(1, errorDigits);
 	}
 	expect(result.logLikelihood).toBeCloseTo(logLikelihood, 6);
 }
 
-function expectLme4(result: GlmFit, reference: Reference): void {
-	expectAgreement(result, reference);
+function expectLme4(result: GlmFit, reference: Reference, errorDigits?: number): void {
+	expectAgreement(result, reference, errorDigits);
 	expect(result.randomIntercepts!.standardDeviation).toBeCloseTo(reference.standardDeviation!, 4);
 	expect(result.dispersion! / reference.dispersion!).toBeCloseTo(1, 6);
 }
@@ -36,6 +41,34 @@ describe("random intercepts agree with lme4", () => {
 
 	it.each(["exam in 3 groups", "epil in 3 groups", "cbpp"])("for streamed sites, in 32 bits: %s", (name) => {
 		expectLme4(fitCase(random[name]!, "(1 | site())", { blockUnits: 3, bits: 32 }), random[name]!);
+	});
+});
+
+describe("Laplace's approximation agrees with glmer's default", { tags: "slow" }, () => {
+	const file = new URL("../../../../vectors/study/laplace.json", import.meta.url);
+	const cases: Record<string, Reference> = JSON.parse(readFileSync(file, "utf8"));
+	// The standard errors of glmer come from finite differences.
+	const errorDigits = 3;
+
+	it.each(["cbpp", "epil with an offset", "toenail"])("for streamed persons: %s", (name) => {
+		const reference = cases[name]!;
+		const result = fitCase(reference, "(1 | person)", { blockUnits: 16 });
+		expectLme4(result, reference, errorDigits);
+		expect(result.randomIntercepts!.integration).toBe("laplace");
+	});
+
+	it.each(["cbpp", "epil in 3 groups", "contraception in 3 groups"])("for sites, in 32 bits: %s", (name) => {
+		expectLme4(fitCase(cases[name]!, "(1 | site)", { bits: 32 }), cases[name]!, errorDigits);
+	});
+
+	it.each([
+		["Reaction ~ Days + (1 | site)", "gaussian"],
+		["Reaction ~ Days + (Days | site)", "gaussian"],
+		["Days ~ Reaction", "poisson"],
+	] as const)("is refused for %s", (formula, family) => {
+		expect(() => fitTable({ formula, family, integration: "laplace" }, tables.sleepstudy!, {})).toThrow(
+			"`integration` applies only",
+		);
 	});
 });
 

@@ -23,6 +23,7 @@ export function publish<Result extends AnalysisResult>(
 		labels?: object;
 		blockUnits?: number | undefined;
 		revision?: number;
+		smallestCell?: number;
 	} = {},
 ) {
 	const { site, ...table } = Object.fromEntries(

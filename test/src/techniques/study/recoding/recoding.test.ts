@@ -97,7 +97,7 @@ describe("an expression", { tags: "slow" }, () => {
 	it.each([
 		[{ columns: ["agee"] }, 'Did you mean "age"?'],
 		[{ columns: ["months / age"] }, "needs finite bounds"],
-		[{ columns: ["ns(age, 3)"] }, "a term of a model"],
+		[{ columns: ["ns(age, 3)"] }, "only in a model's formula"],
 		[{ columns: ["age"], where: "I(age + 1)" }, "not a condition"],
 	])("is refused in %j", (keys, advice) => {
 		expect(() => resolveStudy([{ kind: "table_one", ...keys }])).toThrow(advice);
@@ -134,7 +134,7 @@ describe("smallLevels: merge", { tags: "slow" }, () => {
 		const job = resolveStudy(merging);
 		expect(present(job)).toContain('"routec + rare"');
 		expect(JSON.stringify(studies.disclosure(job))).toContain(
-			"the rare level's own sums follow by subtraction",
+			"the rare level's own sums follow from them by subtraction",
 		);
 	});
 

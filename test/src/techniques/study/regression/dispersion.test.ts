@@ -137,8 +137,8 @@ describe("a person-time model of an outcome of 0 or 1", () => {
 	}));
 
 	it.each([
-		["died ~ arm + offset(log(years))", {}, "do not scale them by it"],
-		["died ~ arm", { offset: "log(years)" }, "do not scale them by it"],
+		["died ~ arm + offset(log(years))", {}, "would not correct them"],
+		["died ~ arm", { offset: "log(years)" }, "would not correct them"],
 		["I(died * 1) ~ arm + offset(log(years))", {}, "may correct too much"],
 	])("gets no advice to scale its errors: %s", (formula, keys, advice) => {
 		const { result, text } = publish<GlmFit>(rows, poisson(formula, keys));

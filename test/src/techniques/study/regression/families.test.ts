@@ -162,7 +162,7 @@ describe("such a family", () => {
 		[nb("cost ~ arm"), "study.outcome", /fractional/],
 		[glm("gamma", "steep ~ arm + offset(10 * x)"), "study.not_converged", /link: log/],
 		[glm("gamma", "cost ~ arm + strata(site())"), "job.invalid", /link: log/],
-		[nb("days ~ arm + (1 | site)"), "job.invalid", /no random effects/],
+		[nb("days ~ arm + (1 | site)"), "job.invalid", /does not support random effects/],
 		[glm("poisson", "days ~ arm", { link: "log" }), "job.invalid", /only to the gamma/],
 		[nb("days ~ arm", { kind: "meta_analysis" }), "job.invalid", /family/],
 	])("refuses %o", (spec, code, message) => {
@@ -201,7 +201,7 @@ describe("such a family", () => {
 	it.each([
 		[nb("days ~ arm"), "how many records have each count"],
 		[glm("quasipoisson", "days ~ arm"), "squared Pearson residuals"],
-		[glm("gamma", "cost ~ arm"), "no positive mean"],
+		[glm("gamma", "cost ~ arm"), "mean is not positive"],
 	])("needs this edition, and says what it reveals: %o", (spec, phrase) => {
 		const job = jobOn(simulated, spec);
 		expect(capabilitiesOf({ ...job, revision: 4 } as never)).toContain("edition-5");

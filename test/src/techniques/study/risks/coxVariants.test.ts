@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { CoxFit } from "../../../../../src/techniques/study/contract/answer.ts";
 import { findObstacle } from "../../../../../src/techniques/study/models/listFits.ts";
+import { publish } from "../presentation/publishing.ts";
 import { bmt, colon, findGap, inR, listCodes, mgus, pbc, run, veteran } from "./cases.ts";
 
 function measureGaps({ coefficients }: CoxFit, name: string): [estimates: number, errors: number] {
@@ -46,6 +47,33 @@ describe("a Fine-Gray model", { tags: ["slow"] }, () => {
 		["pooledPbc", pbc, ofPbc],
 	])("is close to the model without strata in %s", (name, rows, analysis) => {
 		expect(measureGaps(run<CoxFit>(rows, analysis).result, name)[0]).toBeLessThan(0.25);
+	});
+
+	it.each([
+		["pooledMgus", 0.01, mgus, ofMgus],
+		["pooledHorizon", 0.001, mgus, { ...ofMgus, horizon: 120 }],
+		["pooledBmt", 0.01, bmt, ofBmt],
+		["pooledPbc", 0.03, pbc, ofPbc],
+		// The men's stratum has only two intervals.
+		["pooledStrata", 0.3, pbc, { ...ofPbc, formula: `${ofPbc.formula} + strata(sex)`, weights: "w" }],
+	])(
+		"approximates the pooled model with a common baseline in %s, also streamed",
+		(name, limit, rows, analysis) => {
+			const common = { ...analysis, baseline: "common", revealTimes: true };
+			const [{ result }, streamed] = [run<CoxFit>(rows, common), run<CoxFit>(rows, common, 100)];
+			expect(Math.max(...measureGaps(result, name))).toBeLessThan(limit);
+			expect(result).toMatchObject({ method: "common_baseline", errors: "robust" });
+			expect(findGap(streamed.result.covariance.flat(), result.covariance.flat() as number[])).toBeLessThan(
+				1e-6,
+			);
+		},
+	);
+
+	it("equals the pooled model if each event has its own interval", () => {
+		const common = { ...ofBmt, baseline: "common", revealTimes: true };
+		const { result, methods } = publish<CoxFit>(bmt, common, { revision: 5, smallestCell: 1 });
+		expect(Math.max(...measureGaps(result, "pooledBmt"))).toBeLessThan(1e-3);
+		expect(JSON.stringify(methods)).toMatch(/Fine-Gray model.*common to all.*weights for censoring/);
 	});
 
 	it("says what it is, and has no measure that needs a likelihood or a baseline", () => {

@@ -39,7 +39,7 @@ describe("a job", () => {
 		[cox({ times: [365] }, "age + cluster(site())"), "with cluster()"],
 		[cox({ competing: [2] }), 'counts "2" as its event'],
 		[cox({ competing: [3] }), 'has no level "3"'],
-		[cox({ competing: [1], baseline: "common" }), "with `baseline: common`"],
+		[cox({ competing: [1], baseline: "common" }), "Set `revealTimes: true`"],
 		[cox({ competing: [1], splitAt: [365] }), "with `splitAt`"],
 		[cox({ splitTerms: ["age"] }), "needs the times"],
 		[cox({ splitAt: [365], splitTerms: ["agee"] }), 'Did you mean "age"'],
@@ -49,9 +49,10 @@ describe("a job", () => {
 	});
 
 	it.each([
-		[glm("sex", "sex"), "weighted by those slopes"],
+		[glm("sex", "sex"), "weighted by those derivatives"],
 		[cox({ times: [365] }), "risk-weighted mean of every term"],
 		[cox({ competing: [1] }), "with a competing event"],
+		[cox({ competing: [1], baseline: "common", revealTimes: true }), "how their follow-up ended"],
 		[cox({ splitAt: [365] }), "who reach each period"],
 		[curves, "for every single record"],
 	])("with %j needs edition 5 and an exact study, and states its sums", (analysis, revealed) => {
@@ -70,7 +71,7 @@ describe("a job", () => {
 			return studyOf(jobWith(cox({ standardize, times: [365, 730, 1095, 1460] })));
 		};
 		expect(() => build(10)).not.toThrow();
-		expect(() => build(11)).toThrow("make 44 estimates, and the limit is 40");
+		expect(() => build(11)).toThrow("44 estimates (one for each scenario and time), and the limit is 40");
 	});
 
 	it("shows its scenarios to approvers", () => {

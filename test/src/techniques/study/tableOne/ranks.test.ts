@@ -190,7 +190,7 @@ describe("a skewed row", () => {
 		const { text, csv } = publish(rows, SKEWED);
 		expect(text).not.toContain("Mean (SD)");
 		expect(text).toMatch(
-			/‡\nMedian \[IQR\].*exact ranks would give a p-value.*Wilcoxon rank-sum test \(x\)/s,
+			/‡\nMedian \[IQR\].*In the worst case, that p-value is.*Wilcoxon rank-sum test \(x\)/s,
 		);
 		expect(text).toContain("either side of 0.05");
 		expect(text).toMatch(/\| 0\.0[0-4]\d to 0\.\d+‡/);

@@ -9,20 +9,23 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 import { isBeyond } from "../survival/timeGrid.ts";
 
 export function describeAddedSums(
-	{ times, competing, splitAt, proportionalHazardsTest }: CoxSpec,
+	{ times, competing, baseline, splitAt, proportionalHazardsTest }: CoxSpec,
 	{ smallestCell }: StudySetting,
 ): string[] {
 	const ofTimes = [
-		"for each of `times`, in all and by stratum, the numbers of events up to it and of those who are followed until then, and the numbers at risk at the start of its interval of the baseline hazard and on average in it (these counts can be 1)",
-		`for each stratum and each of those times that ${smallestCell} records or persons reach, with as many events since the time before it, the risk-weighted mean of every term over the intervals of the baseline hazard up to it, which the answer has too (comparing them can single out a record with a rare level and reveal its values)`,
+		"for each time in `times`, overall and by stratum, the number of events up to that time and the number still followed then; and for the baseline hazard's interval that contains the time, the number at risk at its start and the mean number at risk (these counts can be 1)",
+		`for each stratum and each of those times, the risk-weighted mean of every term over the baseline hazard's intervals up to that time, provided that ${smallestCell} records or persons are still followed and as many had an event since the previous time (the answer includes these means, and comparing them can single out a record with a rare level and reveal its values)`,
 	];
 	const ofCompeting = [
 		"the number of records or persons with a competing event, even a small one that stops the fit",
-		"compared with a Cox model of the same terms, weighted sums of the terms over those records, which can be a single record's values if few of them precede an event of their own organization and stratum",
+		"by comparison with a Cox model of the same terms, weighted sums of the terms over the records with a competing event; these can be a single record's values if few competing events occur before an event in the same organization and stratum",
+	];
+	const ofPooledCensoring = [
+		"for each stratum, the number of records, and the numbers of competing events and of censored records at each event's time and between consecutive ones (these counts can be 1, so anyone who knows a person's time may learn how their follow-up ended)",
 	];
 	const ofPeriods = [
 		"for each period of `splitAt`, the number of records or persons with an event, even a small one that stops the fit",
-		"the counts, means, variances and sums of the terms that change, separately for those who reach each period, and so for those who leave in it (among whom one record may have a level)",
+		"for the terms whose effects change between periods, the counts, means, variances and sums among those who reach each period, and by subtraction among those whose follow-up ends in it (where a single record may be the only one with some level)",
 	];
 	const ofCurve = [
 		"for the transform km, the time of every single event and the number at risk then (anyone who knows a person's time may learn that it ended in an event), and the sums that test proportional hazards, weighted by the Kaplan-Meier estimate in place of the time",
@@ -30,6 +33,7 @@ export function describeAddedSums(
 	return [
 		...(times ? ofTimes : []),
 		...(competing ? ofCompeting : []),
+		...(competing && baseline === "common" ? ofPooledCensoring : []),
 		...(splitAt ? ofPeriods : []),
 		...(proportionalHazardsTest === "km" ? ofCurve : []),
 	];

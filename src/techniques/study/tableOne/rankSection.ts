@@ -36,7 +36,7 @@ export function describeBinnedRanks({ rows }: TableOne, context: Context): strin
 	});
 	if (ranges.length === 0) return [];
 	return [
-		`${BINNED}: approximate, because rare values share a rank in bins of at least ${context.setting.smallestCell} records or persons. The cell has the p-value of exact ranks for about 99% of the possible orders within the bins. For any order, exact ranks would give a p-value ${ranges.join("; ")}.`,
+		`${BINNED}: approximate, because rare values were grouped into bins of at least ${context.setting.smallestCell} records or persons before ranking. The cell shows where the p-value of the unbinned values very likely lies (about 99% of the ways to order the values within each bin give one there). In the worst case, that p-value is ${ranges.join("; ")}.`,
 	];
 }
 

@@ -26,7 +26,7 @@ export function presentBaseline(baseline: FittedBaseline | undefined): {
 	return {
 		tables: [{ title: "Baseline hazard", columns, rows }],
 		notes: [
-			`The baseline hazard pools all organizations, and is approximate. It is that of a record whose linear predictor is c = ${fixed(baseline.center, 4)}. Another record's survival is the baseline survival to the power of exp(linear predictor − c).`,
+			`The baseline hazard pools all organizations, and is approximate. It applies to a record whose linear predictor is c = ${fixed(baseline.center, 4)}. Another record's survival is the baseline survival to the power of exp(linear predictor − c).`,
 		],
 	};
 }
