@@ -75,7 +75,7 @@ federated <- list(
   a10 = function(r) {
     compare_fit(pneumon$cox(
       Surv(time, event == "solids") ~ mthage + education + I(smoke > 0) + factor(race), competing = "weaned",
-      where = ~ wmonth > 0, derive = FEEDING
+      baseline = "common", reveal_times = TRUE, where = ~ wmonth > 0, derive = FEEDING
     ), r)
   },
   a11 = function(r) {
@@ -204,5 +204,5 @@ federated <- list(
     )
   },
   a39 = function(r) compare_fit(pupils$glm(math ~ year + I(year^2) + female + black + hispanic, correlation = "exchangeable"), r),
-  a40 = function(r) compare_mixed(pupils$glm(retained ~ year + female + black + hispanic + I(lowinc / 10) + (1 | schoolid), binomial), r)
+  a40 = function(r) compare_mixed(pupils$glm(retained ~ year + female + black + hispanic + I(lowinc / 10) + (1 | schoolid), binomial, nAGQ = 1), r)
 )
