@@ -40,6 +40,12 @@ rpc:
     #   certificate: /etc/althing/tls/fullchain.pem
     #   key: /etc/althing/tls/privkey.pem
 
+# Trainers on other machines of your organization, such as a Slurm cluster. Off by default.
+# trainers:
+#   listen:
+#     host: 10.1.2.2 # an address in your internal network
+#     port: 7422 # always TLS; without `tls`, the node generates a certificate
+
 log:
   level: info # fatal, error, warn, info, debug, trace, silent
 

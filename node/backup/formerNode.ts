@@ -119,7 +119,9 @@ async function openLocalParts(
 	const auditProofs = started(await openCheckpoints(node, store));
 	const pool = started(startWorkers(node));
 	const data = started(await openData(node, { store, entries, pool, auditProofs }));
-	const trainers = started(await openTrainers(node, store, data.curves));
+	// Nor must it accept trainers from other machines.
+	const config = { ...node.config, trainers: undefined };
+	const trainers = started(await openTrainers({ ...node, config }, store, data));
 	return { store, entries, auditProofs, pool, data, trainers };
 }
 

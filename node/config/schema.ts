@@ -19,6 +19,7 @@ import { DEFAULT_PAYLOAD_MIB } from "./payloads.ts";
 import { rayConfig } from "./ray.ts";
 import { remoteSources } from "./remoteSources.ts";
 import { UNWRITTEN_TECHNIQUES } from "./techniques.ts";
+import { trainersConfig } from "./trainers.ts";
 
 const multiaddr = z
 	.string()
@@ -414,6 +415,9 @@ export const nodeConfigSchema = z.strictObject({
 	bundles: bundlesConfig
 		.optional()
 		.describe("Run code that comes with jobs, in isolation and after a person's approval. Off if absent."),
+	trainers: trainersConfig
+		.optional()
+		.describe("Let trainers attach from other machines of this organization, over TLS. Off if absent."),
 	alerts: alertsConfig.prefault({}),
 	mlflow: mlflowConfig
 		.optional()

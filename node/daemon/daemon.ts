@@ -129,7 +129,7 @@ async function startParts(
 	const auditProofs = await start("checkpoints", () => openCheckpoints(node, store));
 	const pool = await start("workers", () => startWorkers(node));
 	const data = await start("data", () => openData(node, { store, entries, pool, auditProofs }));
-	const trainers = await start("trainers", () => openTrainers(node, store, data.curves));
+	const trainers = await start("trainers", () => openTrainers(node, store, data));
 	const local = { store, entries, auditProofs, pool, data, trainers };
 
 	const membership = await start("federation", () => openFederation(node, local));

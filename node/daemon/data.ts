@@ -24,6 +24,7 @@ import { Cluster } from "../data/cluster/cluster.ts";
 import { Datasets } from "../data/datasets.ts";
 import { earlierSplits, registerSplits } from "../data/earlierSplits.ts";
 import { retireUnsafeSchemas } from "../data/measuring/unsafeSchemas.ts";
+import { trainerOf } from "../data/registered.ts";
 import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
 import { encodersFolderOf } from "../encoders/installed.ts";
 import { FormerJobs } from "../jobs/formerJobs.ts";
@@ -175,7 +176,11 @@ export async function openData(
 	};
 }
 
-export async function openTrainers(node: NodeContext, store: Store, curves: SiteCurves): Promise<Trainers> {
+export async function openTrainers(
+	node: NodeContext,
+	store: Store,
+	{ curves, datasets }: { readonly curves: SiteCurves; readonly datasets: Datasets },
+): Promise<Trainers> {
 	node.later.trainers = await Trainers.open({
 		store,
 		self: node.self.peer,
@@ -186,6 +191,14 @@ export async function openTrainers(node: NodeContext, store: Store, curves: Site
 		maximumMemoryMiB: threadMemoryMiB(node),
 		log: node.log.child({ component: "trainers" }),
 		onAnswer: (exchange) => curves.record(exchange),
+		remote: node.config.trainers,
+		listDatasets: async (trainer) =>
+			(await datasets.paths()).datasets.flatMap(({ name, paths }) =>
+				paths.some((path) => trainerOf({ path }) === trainer) ? name : [],
+			),
+		listJobs: (dataset) => node.later.jobs?.abortable(dataset) ?? [],
+		// The journal reports its own failure.
+		onRefused: (reason) => void node.later.entries?.calls.logFailedAuthentication(reason).catch(() => {}),
 	});
 	return node.later.trainers;
 }

@@ -28,6 +28,7 @@ import type { Advisories } from "../monitoring/advisories/advisories.ts";
 import { asUnchecked, expiryChecks, routeChecks } from "../monitoring/alertChecks.ts";
 import { examineNode } from "../monitoring/doctor.ts";
 import { isolationChecks } from "../monitoring/isolationChecks.ts";
+import { checkRemoteTrainers } from "../monitoring/remoteTrainerChecks.ts";
 import { Resources } from "../monitoring/resources.ts";
 import { declareState } from "../monitoring/scrape.ts";
 import { CERTIFICATE_CHECK, certificateChecks, proxyChecks } from "../outbound/checks.ts";
@@ -309,7 +310,11 @@ async function examined(
 				.then((loaded) => routeChecks(loaded.routes()))
 				.catch(asUnchecked("alerts", node.log))),
 		],
-		connections: [...proxyChecks(connector), ...(await certificateChecks(certificate))],
+		connections: [
+			...proxyChecks(connector),
+			...(await certificateChecks(certificate)),
+			...checkRemoteTrainers(parts.trainers.remote),
+		],
 	});
 }
 

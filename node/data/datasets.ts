@@ -392,6 +392,7 @@ export class Datasets implements DataService {
 				"To register records that a trainer holds, use the path trainer://NAME and set `features: { heldBy: trainer }` in the schema.",
 			);
 		const sketchKey = await this.#index.key();
+		this.attachedJobs.requireGranted(trainer, unread.name);
 		return readHeld(unread, trainer, { jobs: this.attachedJobs, registered: this.#registered, sketchKey });
 	}
 

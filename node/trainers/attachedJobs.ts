@@ -2,7 +2,7 @@
  * Runs a job's local steps with an attached trainer. Each job gets its own thread, which sends requests to
  * the trainer's process.
  */
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../crypto/error.ts";
 import type { ResolvedSpecification } from "../../src/catalog/specification.ts";
 import { traitsOf } from "../../src/catalog/techniques.ts";
 import type { LocalJob } from "../../src/jobs/localJob.ts";
@@ -10,7 +10,11 @@ import { keepOnlyAccuracy } from "../../src/techniques/training/evaluation/score
 import type { ResolvedJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import { isForApp } from "../../src/techniques/training/job/loopChoice.ts";
 import { clipsExamples } from "../../src/techniques/training/job/privacyChoice.ts";
-import { hidesFailures, NO_ANSWER } from "../../src/techniques/training/local/attachedTrainer.ts";
+import {
+	hidesFailures,
+	NO_ANSWER,
+	TRAINER_LEFT,
+} from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { TrainingPlan } from "../../src/techniques/training/plan/trainingPlan.ts";
 import { CodeFailure } from "../api/jobs/codeFailure.ts";
@@ -23,6 +27,7 @@ import type { Bundles } from "./bundles.ts";
 import { type HeldSplit, type HeldUnit, heldSplitOf } from "./heldRecords.ts";
 import type { Answering } from "./jobRequests.ts";
 import { JobThread } from "./jobThread.ts";
+import type { RemoteTrainers } from "./remote/remoteTrainers.ts";
 import { findRegisteredRecords, otherKindError, otherUnitError, requireSame } from "./requirements.ts";
 import { ScriptErrors } from "./scriptErrors.ts";
 import { StatedModels } from "./statedModels.ts";
@@ -69,6 +74,7 @@ export interface AttachedJobsOptions {
 	readonly log: Pick<Logger, "warn">;
 	/** The memory limit of a job's thread. */
 	readonly maximumMemoryMiB: number;
+	readonly remote?: Pick<RemoteTrainers, "grants" | "recallModel">;
 	/** Called with each answer of a process in a job, before it is checked. It must not throw. */
 	readonly onAnswer?: (exchange: Exchange) => void;
 }
@@ -133,7 +139,7 @@ export class AttachedJobs {
 		options: AttachedJobsOptions,
 	) {
 		this.bundles = bundles;
-		this.models = new StatedModels(approvals, attachments, bundles);
+		this.models = new StatedModels(approvals, attachments, bundles, options.remote);
 		this.errors = new ScriptErrors(approvals, bundles, () => options.log);
 		this.#approvals = approvals;
 		this.#attachments = attachments;
@@ -147,6 +153,11 @@ export class AttachedJobs {
 		this.#spare = spare;
 		// If this fails, the first task starts the thread again.
 		spare.start().catch(() => {});
+	}
+
+	/** @throws AlthingError `trainer.other_dataset` if the trainer has credentials for another dataset */
+	requireGranted(name: string, dataset: string): void {
+		this.#options.remote?.grants.requireDataset(name, dataset);
 	}
 
 	/**
@@ -262,10 +273,15 @@ export class AttachedJobs {
 		if (error instanceof CodeFailure) void this.errors.report(jobId, spec, error.lastWords);
 	}
 
-	/** Returns why a job's trainer is not attached, if the node starts it and the job's readers may know. */
-	delayOf({ jobId, spec }: Required<JobWithCode>): Delay & { readonly name?: string } {
+	/** Returns why a job's trainer is not attached, if the node starts it or it runs elsewhere, and the job's readers may know. */
+	delayOf({
+		jobId,
+		spec,
+	}: Required<JobWithCode>): Delay & { readonly name?: string; readonly isRemote?: boolean } {
 		const { model, privacy } = spec as ResolvedJobSpec;
 		if (model?.kind !== "trainer") return {};
+		if (this.#options.remote?.grants.get(model.name) !== undefined)
+			return { name: model.name, isRemote: this.#attachments.of(model.name).attached === undefined };
 		// Once it has worked on such a job, a new start would show that it has failed.
 		if (hidesFailures(privacy) && this.#threads.has(jobId)) return {};
 		const attachments = model.bundle ? this.bundles.running(jobId) : this.#attachments;
@@ -302,6 +318,7 @@ export class AttachedJobs {
 	): Promise<unknown> {
 		const job = siteJob as LocalJob<ResolvedJobSpec, TrainingPlan>;
 		const { jobId, spec, plan } = job;
+		this.requireGranted(name, dataset.name);
 		const split = heldSplitOf(dataset);
 		const round = "round" in task.task ? task.task.round : task.task.rounds;
 		const attachments = this.#attachmentsOf(siteJob);
@@ -367,6 +384,9 @@ export class AttachedJobs {
 			return result;
 		} catch (error) {
 			if (error instanceof AlthingError && error.code === NO_ANSWER) count(true);
+			// Rounds are repeated by their protocol, but nothing else would train a personal model again.
+			if (hasCode(error, TRAINER_LEFT) && task.name === "personalize" && transfer.length === 0)
+				return await this.perform(name, dataset, siteJob, task);
 			throw error;
 		}
 	}

@@ -2,11 +2,15 @@
  * The node's view of one trainer process: what it declared when it attached, and the single outstanding
  * request. The process polls for requests and answers them. If it reattaches in between, it receives the same
  * request again.
+ *
+ * A process on another machine may be preempted at any time. Its disappearance is an absence, not a failure.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { AlthingError } from "../../crypto/error.ts";
 import type { PeftAdapter } from "../../src/learning/formats/peftAdapter.ts";
 import type { LearningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
+import { TRAINER_LEFT } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { CodeFailure } from "../api/jobs/codeFailure.ts";
 import { oneAtATime } from "../api/oneAtATime.ts";
@@ -24,6 +28,8 @@ const ONLY_STATED = -1;
 export interface Attached {
 	/** Identifies one attachment. A later attachment invalidates it. */
 	readonly session: string;
+	/** The IP address of a process on another machine. */
+	readonly address?: string | undefined;
 	/** Names and shapes of the trainable parameters. */
 	readonly layout: readonly (readonly [string, readonly number[]])[];
 	/**
@@ -77,9 +83,19 @@ interface OpenRequest extends Question {
 	silence: NodeJS.Timeout;
 }
 
+/** Whether a process has the same records and model as an earlier one, and so can answer its requests. */
+export function canTakeOver(later: Attached, earlier: Attached): boolean {
+	const listModel = ({ base, layout, buffers }: Attached) => [base, layout, buffers];
+	return later.records.equals(earlier.records) && isDeepStrictEqual(listModel(later), listModel(earlier));
+}
+
 export class Attachment {
 	readonly #name: string;
 	#attached: Attached | undefined;
+	/** Whether the latest process was on another machine. */
+	#isRemote = false;
+	/** Detaches such a process when it stops polling, because a machine that fails closes no connection. */
+	#lapse: NodeJS.Timeout | undefined;
 	#open: OpenRequest | undefined;
 	#lastId = 0;
 	/** The pending long poll. */
@@ -135,12 +151,15 @@ export class Attachment {
 
 	attach(attached: Attached): void {
 		this.#waiting?.(undefined);
-		// The open request refers to record indices, which mean different records in this attachment.
-		if (this.#attached !== undefined && !this.#attached.records.equals(attached.records)) {
-			this.#open?.settle.reject(this.#otherRecords());
+		// The open request's record indices or parameters would mean something else to this process.
+		if (this.#attached !== undefined && !canTakeOver(attached, this.#attached)) {
+			this.#open?.settle.reject(this.#isRemote ? this.#gone() : this.#otherRecords());
 			this.#open = undefined;
 		}
 		this.#attached = attached;
+		this.#isRemote = attached.address !== undefined;
+		clearTimeout(this.#lapse);
+		this.#lapse = this.#isRemote ? setTimeout(() => this.dismissRemote(), SILENCE_MS) : undefined;
 		// Otherwise a process could fill the node's memory by attaching again and again.
 		for (const [jobId, { round }] of this.#rounds) if (round === ONLY_STATED) this.#rounds.delete(jobId);
 		for (const jobId of attached.jobs ?? [])
@@ -153,6 +172,7 @@ export class Attachment {
 	/** Returns the open request or waits for the next one. Returns undefined after `waitMs`. */
 	async next(session: string, waitMs: number): Promise<Question | undefined> {
 		this.#require(session);
+		this.#lapse?.refresh();
 		if (this.#open !== undefined) return this.#open;
 		this.#waiting?.(undefined);
 		const { promise, resolve } = Promise.withResolvers<Question | undefined>();
@@ -206,7 +226,8 @@ export class Attachment {
 	/**
 	 * Sends a request after all earlier ones are answered.
 	 * @param over aborts the request, whether it is queued or open
-	 * @throws AlthingError `trainer.away` if no process is attached; `trainer.silent` if it stops responding
+	 * @throws AlthingError `trainer.away` if no process is attached; `trainer.silent` if it stops responding. For a
+	 *   process on another machine, both are `trainer.left`
 	 */
 	ask(message: OwnedMessage, over?: AbortSignal): Promise<TrainerMessage> {
 		return this.#inTurn(() => this.#ask(message, over));
@@ -269,11 +290,20 @@ export class Attachment {
 		this.#attached = undefined;
 	}
 
+	/** Detaches the process if it is on another machine, even during a request. */
+	dismissRemote(): void {
+		if (!this.#isRemote) return;
+		this.#waiting?.(undefined);
+		this.#attached = undefined;
+		this.#open?.settle.reject(this.#gone());
+	}
+
 	/** Ends all waits when the trainer is removed or the node stops. */
 	close(): void {
+		clearTimeout(this.#lapse);
 		this.#waiting?.(undefined);
 		this.#tell();
-		this.#open?.settle.reject(this.#away());
+		this.#open?.settle.reject(this.#gone());
 		this.#attached = undefined;
 	}
 
@@ -294,7 +324,7 @@ export class Attachment {
 
 	async #ask(message: OwnedMessage, over?: AbortSignal): Promise<TrainerMessage> {
 		over?.throwIfAborted();
-		if (this.#attached === undefined) throw this.#away();
+		if (this.#attached === undefined) throw this.#gone();
 		const settle = Promise.withResolvers<TrainerMessage>();
 		const question = {
 			id: ++this.#lastId,
@@ -321,9 +351,14 @@ export class Attachment {
 
 	#heard(): void {
 		this.#open?.silence.refresh();
+		this.#lapse?.refresh();
 	}
 
 	#silent(): void {
+		if (this.#isRemote) {
+			this.dismissRemote();
+			return;
+		}
 		this.#attached = undefined;
 		const message = `trainer ${this.#name} has not responded for ${SILENCE_MS / 1000} s`;
 		this.#open?.settle.reject(new AlthingError("trainer.silent", message, { trainer: this.#name }));
@@ -340,8 +375,15 @@ export class Attachment {
 	}
 
 	#otherRecords(): AlthingError {
-		const message = `the process of trainer ${this.#name} restarted with different records`;
+		const message = `the process of trainer ${this.#name} restarted with different records or a different model`;
 		return new AlthingError("trainer.other_records", message, { trainer: this.#name });
+	}
+
+	/** Returns the error for a request that has lost its process. */
+	#gone(): AlthingError {
+		if (!this.#isRemote) return this.#away();
+		const message = `the process of trainer ${this.#name} on another machine has stopped, and the next one that attaches takes over`;
+		return new AlthingError(TRAINER_LEFT, message, { trainer: this.#name });
 	}
 
 	#away(): AlthingError {

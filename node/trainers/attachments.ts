@@ -3,7 +3,6 @@
  * manages.
  */
 import { join } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { AlthingError } from "../../crypto/error.ts";
@@ -19,17 +18,18 @@ import { metricName } from "../../src/techniques/training/evaluation/namedMetric
 import { adapterSchema } from "../../src/techniques/training/job/adapterChoice.ts";
 import { buffersSchema } from "../../src/techniques/training/job/bufferChoice.ts";
 import { learningRateFactors } from "../../src/techniques/training/job/learningRateFactors.ts";
+import { TRAINER_LEFT } from "../../src/techniques/training/local/attachedTrainer.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import { isEnd } from "../api/jobs/jobEnds.ts";
 import type { JobState } from "../api/jobs/jobs.ts";
 import type { Logger } from "../logging/logger.ts";
 import { type ApprovedCode, TRAINERS_FOLDER } from "./approvals.ts";
 import { flareAppSchema, flowerAppSchema } from "./apps.ts";
-import { type Attached, Attachment, type Question } from "./attachment.ts";
+import { type Attached, Attachment, canTakeOver, type Question } from "./attachment.ts";
 import { badAttachment, HeldRecords } from "./heldRecords.ts";
 import { ProcessStart, type StartedProcess, startMinutesOf, USUAL_START_MS } from "./processStart.ts";
 import { TrainerProcess } from "./trainerProcess.ts";
-import type { TrainerRequests } from "./trainerServer.ts";
+import type { TrainerRequests } from "./trainerRoutes.ts";
 
 /** The version of the protocol between node and SDK. */
 const PROTOCOL = 1;
@@ -262,15 +262,11 @@ export class Attachments implements TrainerRequests {
 		let back: Promise<Attached> | undefined;
 		return async (message) => {
 			back ??= this.forRound(name, round);
-			const { records, base, layout, buffers } = await back;
-			if (
-				records.equals(expected.records) &&
-				base === expected.base &&
-				isDeepStrictEqual([layout, buffers], [expected.layout, expected.buffers])
-			)
-				return ask(message);
+			const first = await back;
+			// The process may have been replaced since the round's first request.
+			if (canTakeOver(this.of(name).attached ?? first, expected)) return ask(message);
 			throw new AlthingError(
-				"trainer.away",
+				expected.address === undefined ? "trainer.away" : TRAINER_LEFT,
 				`trainer ${name} reattached with different records or a different model; restart it with the original ones`,
 				{ name },
 			);
@@ -349,14 +345,19 @@ export class Attachments implements TrainerRequests {
 		this.#approvals.authenticate(name, token);
 	}
 
-	async attach(name: string, { facts, arrays }: TrainerMessage): Promise<string> {
+	attach(name: string, message: TrainerMessage): Promise<string> {
+		return this.attachFrom(undefined, name, message);
+	}
+
+	/** @param address that of a process on another machine */
+	async attachFrom(
+		address: string | undefined,
+		name: string,
+		{ facts, arrays }: TrainerMessage,
+	): Promise<string> {
 		await this.#approvals.requireSameCode(name);
-		const said = attachSchema.safeParse(facts);
-		const { digests, formerDigests, shapes, parameters, recordCount } = arrays;
-		if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
-		const { protocol: _, unit, layers: clipsLayers, ...stated } = said.data;
-		if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
-			throw badAttachment("its parameters do not match its layout");
+		const { digests, formerDigests, shapes, recordCount } = arrays;
+		const { unit, parameters, stated } = parseStatement({ facts, arrays });
 		const session = toHex(randomBytes(16));
 		const isApp = (stated.flower ?? stated.flare) !== undefined;
 		const records = isApp ? HeldRecords.unknown(name) : await HeldRecords.of(digests, shapes, unit);
@@ -366,7 +367,7 @@ export class Attachments implements TrainerRequests {
 		// The trainer may have been removed meanwhile.
 		this.#approvals.require(name);
 		const count = isApp && recordCount instanceof Uint32Array && { statedRecords: recordCount[0] };
-		const attached = { ...stated, ...count, session, records, formerRecords, clipsLayers };
+		const attached = { ...stated, ...count, session, records, formerRecords, address };
 		// A job takes over the parameters, and must not share their buffer with digests that were not copied.
 		this.#parameters.set(
 			attached,
@@ -393,8 +394,13 @@ export class Attachments implements TrainerRequests {
 		return this.of(name).progress(session, question);
 	}
 
+	/** Returns a job's state if it has ended. */
+	findEnd(jobId: string): JobState | undefined {
+		return [...this.#jobStates.values()].map((findState) => findState(jobId)).find(isEnd);
+	}
+
 	withdrawIfEnded(name: string, question: number, jobId: string): JobState | undefined {
-		const state = [...this.#jobStates.values()].map((findState) => findState(jobId)).find(isEnd);
+		const state = this.findEnd(jobId);
 		if (state === undefined) return undefined;
 		// A personal model is trained after its job has completed.
 		if (state === "completed") return this.of(name).awaits(question) ? undefined : state;
@@ -411,11 +417,34 @@ export class Attachments implements TrainerRequests {
 	}
 }
 
+/** @throws AlthingError `trainer.bad_message` */
+function parseStatement({ facts, arrays: { parameters } }: TrainerMessage) {
+	const said = attachSchema.safeParse(facts);
+	if (!said.success) throw badAttachment(said.error.issues[0]?.message ?? "unknown shape");
+	const { protocol: _, unit, layers: clipsLayers, ...stated } = said.data;
+	if (!(parameters instanceof Float32Array) || parameters.length !== parameterCount(modelOf(stated)))
+		throw badAttachment("its parameters do not match its layout");
+	return { unit, parameters, stated: { ...stated, clipsLayers } };
+}
+
+/** A model that a process has stated, with its initial parameters. */
+export interface BroughtModel extends Starts {
+	readonly attached: Attached;
+	readonly parameters: Float32Array;
+}
+
+/**
+ * Reads the model from the attachment of a process that has ended. Its records are unknown.
+ * @throws AlthingError `trainer.bad_message`
+ */
+export function parseBroughtModel(name: string, message: TrainerMessage): BroughtModel {
+	const { parameters, stated } = parseStatement(message);
+	const attached = { ...stated, session: "", records: HeldRecords.unknown(name) };
+	return { attached, parameters, ...hashStarts(attached, parameters) };
+}
+
 /** Returns a process's initial parameters if they have this hash, with their buffers or without. */
-export function startingParameters(
-	brought: Starts & { readonly attached: Attached; readonly parameters: Float32Array },
-	hash: string,
-): Float32Array | undefined {
+export function startingParameters(brought: BroughtModel, hash: string): Float32Array | undefined {
 	if (hash === brought.start) return brought.parameters;
 	return hash === brought.startWithoutBuffers
 		? withoutBuffers(brought.attached, brought.parameters)

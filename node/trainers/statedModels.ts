@@ -12,10 +12,11 @@ import { withFineTuning } from "../../src/techniques/training/job/untunedJob.ts"
 import type { Approvals } from "./approvals.ts";
 import { withStrategy } from "./apps.ts";
 import type { Attached } from "./attachment.ts";
-import { type Attachments, type Starts, startingParameters } from "./attachments.ts";
+import { type Attachments, type BroughtModel, type Starts, startingParameters } from "./attachments.ts";
 import type { Bundles } from "./bundles.ts";
 import { epochNotice } from "./epochNotice.ts";
 import { otherConfigError } from "./manifest.ts";
+import type { RemoteTrainers } from "./remote/remoteTrainers.ts";
 import { findRegisteredRecords, requireSame } from "./requirements.ts";
 import type { Asker } from "./startQueue.ts";
 
@@ -62,6 +63,9 @@ export class StatedModels {
 	readonly #bundles: Bundles;
 	/** By trainer: the model of the bundle that was last submitted or registered here. */
 	readonly #submitted = new Map<string, Submitted>();
+	readonly #remote: Pick<RemoteTrainers, "recallModel"> | undefined;
+	/** By trainer: the model of a process on another machine, if a job was last drafted while none was attached. */
+	readonly #recalled = new Map<string, BroughtModel>();
 	/** By trainer: the last statement that was needed to admit a job. */
 	readonly #admitted = new Map<string, Statement>();
 	/** The processes that are loading or wait for their turn. */
@@ -69,7 +73,13 @@ export class StatedModels {
 	/** By trainer, and then by {@link runOf}: the hashes of the records that it last read. */
 	readonly #contents = new Map<string, Map<string, string[]>>();
 
-	constructor(approvals: Approvals, attachments: Attachments, bundles: Bundles) {
+	constructor(
+		approvals: Approvals,
+		attachments: Attachments,
+		bundles: Bundles,
+		remote?: Pick<RemoteTrainers, "recallModel">,
+	) {
+		this.#remote = remote;
 		this.#approvals = approvals;
 		this.#attachments = attachments;
 		this.#bundles = bundles;
@@ -77,7 +87,7 @@ export class StatedModels {
 
 	/** Forgets what a trainer's code has stated, or that of all trainers. */
 	forget(name?: string): void {
-		for (const known of [this.#submitted, this.#admitted, this.#contents])
+		for (const known of [this.#submitted, this.#recalled, this.#admitted, this.#contents])
 			if (name === undefined) known.clear();
 			else known.delete(name);
 	}
@@ -86,7 +96,7 @@ export class StatedModels {
 	modelOf(
 		name: string,
 		code = this.#approvals.require(name).code,
-		attachments = this.#attachments,
+		attachments: Pick<Attachments, "brought"> = this.#attachments,
 	): TrainerModel | undefined {
 		const brought = attachments.brought(name);
 		if (brought === undefined) return undefined;
@@ -136,13 +146,24 @@ export class StatedModels {
 	notices(spec: ResolvedSpecification): string[] {
 		const { model } = spec as Partial<ResolvedJobSpec>;
 		if (model?.kind !== "trainer") return [];
-		const stated = model.bundle ? this.#submitted.get(model.name) : this.#attachments.brought(model.name);
+		const stated = model.bundle
+			? this.#submitted.get(model.name)
+			: (this.#attachments.brought(model.name) ?? this.#recalled.get(model.name));
 		const notice = stated?.attached.epoch === true ? epochNotice(spec as ResolvedJobSpec) : undefined;
 		const lacksAdapter = stated?.attached.adapter !== undefined && model.adapter === undefined;
 		return [...(notice === undefined ? [] : [notice]), ...(lacksAdapter ? [NO_ADAPTER_NOTICE] : [])];
 	}
 
 	async #attachedModel(name: string): Promise<Stated> {
+		// A process on another machine may be in a queue for hours. Every round checks the one that attaches.
+		const isAttached = this.#attachments.brought(name) !== undefined;
+		const recalled = isAttached ? undefined : await this.#remote?.recallModel(name);
+		if (recalled !== undefined) {
+			this.#recalled.set(name, recalled);
+			return { ...recalled, model: this.modelOf(name, undefined, { brought: () => recalled })! };
+		}
+
+		this.#recalled.delete(name);
 		await this.#attachments.require(name);
 		const [brought, model] = [this.#attachments.brought(name), this.modelOf(name)];
 		// The process may have left meanwhile.
@@ -201,7 +222,9 @@ export class StatedModels {
 
 	/** Looks up a trainer's initial parameters by hash, so that a job can start from them. */
 	startWith(hash: string): Float32Array | undefined {
-		const submitted = [...this.#submitted.values()].map((one) => startingParameters(one, hash));
+		const submitted = [...this.#submitted.values(), ...this.#recalled.values()].map((one) =>
+			startingParameters(one, hash),
+		);
 		return submitted.find((parameters) => parameters !== undefined) ?? this.#attachments.startWith(hash);
 	}
 

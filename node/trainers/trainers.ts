@@ -14,7 +14,13 @@ import {
 import type { Ask } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
-import type { BundleFile, CodeRequest, TrainerService, TrainerView } from "../api/jobs/trainers.ts";
+import type {
+	BundleFile,
+	CodeRequest,
+	GrantRequest,
+	TrainerService,
+	TrainerView,
+} from "../api/jobs/trainers.ts";
 import { Approvals, type ApprovedTrainer } from "./approvals.ts";
 import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
 import type { Attached } from "./attachment.ts";
@@ -24,6 +30,8 @@ import { Bundles, type BundlesOptions, notApproved } from "./bundles.ts";
 import { MAX_HELD_BYTES } from "./heldRecords.ts";
 import { readManifest, requireDeclared } from "./manifest.ts";
 import { startMinutesOf } from "./processStart.ts";
+import { Grants } from "./remote/grants.ts";
+import { type RemoteOptions, RemoteTrainers } from "./remote/remoteTrainers.ts";
 import { requireClipping } from "./requirements.ts";
 import { TRAINER_SOCKET, TrainerServer } from "./trainerServer.ts";
 
@@ -32,8 +40,10 @@ const CHECKED_NORM = 1;
 const CHECKED_LOSS_BOUND = 1;
 
 interface TrainersOptions
-	extends AttachedJobsOptions,
+	extends Omit<AttachedJobsOptions, "remote">,
+		Omit<RemoteOptions, "store" | "log">,
 		Pick<BundlesOptions, "config" | "directory" | "secretFiles" | "store"> {
+	readonly log: RemoteOptions["log"];
 	readonly self: PeerId;
 	/** The maximum number of parameters in a model. */
 	readonly maximumParameters: number;
@@ -41,6 +51,7 @@ interface TrainersOptions
 
 export class Trainers implements TrainerService {
 	readonly jobs: AttachedJobs;
+	readonly remote: RemoteTrainers;
 	readonly #approvals: Approvals;
 	readonly #attachments: Attachments;
 	readonly #bundles: Bundles;
@@ -50,6 +61,7 @@ export class Trainers implements TrainerService {
 	private constructor(
 		approvals: Approvals,
 		bundles: Bundles,
+		grants: Grants,
 		largestBytes: number,
 		options: TrainersOptions,
 	) {
@@ -64,7 +76,8 @@ export class Trainers implements TrainerService {
 			() => this.jobs.prepare(),
 			startMinutesOf(options.config),
 		);
-		this.jobs = new AttachedJobs(approvals, this.#attachments, bundles, options);
+		this.remote = new RemoteTrainers(grants, approvals, this.#attachments, options);
+		this.jobs = new AttachedJobs(approvals, this.#attachments, bundles, { ...options, remote: this.remote });
 		this.#server = new TrainerServer(join(directory, TRAINER_SOCKET), this.#attachments, largestBytes);
 	}
 
@@ -73,14 +86,26 @@ export class Trainers implements TrainerService {
 		const largestBytes = 4 * options.maximumParameters + MAX_HELD_BYTES + 2 ** 28;
 		const onAttached = () => trainers.jobs.prepare();
 		const bundles = await Bundles.open({ ...options, added, largestBytes, onAttached });
-		const trainers: Trainers = new Trainers(added, bundles, largestBytes, options);
-		if (trainers.#approvals.all().length > 0) await trainers.#server.start();
+		const trainers: Trainers = new Trainers(
+			added,
+			bundles,
+			await Grants.open(options.store),
+			largestBytes,
+			options,
+		);
+		try {
+			if (trainers.#approvals.all().length > 0) await trainers.#server.start();
+			await trainers.remote.start(largestBytes);
+		} catch (error) {
+			await trainers.stop();
+			throw error;
+		}
 		return trainers;
 	}
 
 	async stop(): Promise<void> {
 		this.#attachments.close();
-		await Promise.all([this.jobs.stop(), this.#server.stop(), this.#bundles.stop()]);
+		await Promise.all([this.jobs.stop(), this.#server.stop(), this.remote.stop(), this.#bundles.stop()]);
 	}
 
 	/**
@@ -112,8 +137,29 @@ export class Trainers implements TrainerService {
 	/** @throws AlthingError `trainer.not_found` */
 	async remove({ name }: { name: string }, context?: CallContext): Promise<void> {
 		if (this.#bundledView(name) !== undefined) return this.#bundles.revoke(name, context?.caller);
+		this.#approvals.require(name);
+		await this.remote.revoke(name, context?.caller);
 		await this.#approvals.remove(name);
 		this.#attachments.remove(name);
+		this.jobs.models.forget(name);
+	}
+
+	/** @throws AlthingError `trainer.not_found`, `trainer.cannot_grant`, `trainer.other_dataset` */
+	async grant(request: GrantRequest, { caller }: CallContext): ReturnType<TrainerService["grant"]> {
+		if (this.#bundledView(request.name) !== undefined)
+			throw new AlthingError(
+				"trainer.cannot_grant",
+				`Trainer ${request.name} gets its code from jobs, and such code runs only on this machine. Review a copy of the code, and add it with \`althing trainer add\` under another name.`,
+			);
+		const credentials = await this.remote.grant(request, caller);
+		return { credentials, view: await this.show(request) };
+	}
+
+	/** @throws AlthingError `trainer.not_found` */
+	async revoke({ name }: { name: string }, { caller }: CallContext): Promise<TrainerView> {
+		await this.show({ name });
+		await this.remote.revoke(name, caller);
+		return this.show({ name });
 	}
 
 	/**
@@ -200,8 +246,9 @@ export class Trainers implements TrainerService {
 		return { text: await this.#bundles.logOf(name).read() };
 	}
 
-	eraseLogs(): Promise<void> {
-		return this.jobs.eraseOutput();
+	async eraseLogs(): Promise<void> {
+		for (const { name } of this.#approvals.all()) await this.remote.lastModels.remove(name);
+		await this.jobs.eraseOutput();
 	}
 
 	#bundledView(name: string): TrainerView | undefined {
@@ -220,8 +267,10 @@ export class Trainers implements TrainerService {
 		};
 	}
 
-	#view(trainer: ApprovedTrainer): TrainerView {
-		const { name } = trainer;
+	#view(approved: ApprovedTrainer): TrainerView {
+		const { name } = approved;
+		const remote = this.remote.describe(name);
+		const trainer = { ...approved, ...(remote && { remote }) };
 		const { records, learningRateFactors } = this.#attachments.brought(name)?.attached ?? {};
 		if (records === undefined)
 			return { ...trainer, attached: false, ...loadingField(this.#attachments.delayOf(name).loadingSince) };

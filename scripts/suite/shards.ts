@@ -12,6 +12,7 @@ export const INSTALL_MINUTES = {
 	bubblewrap: 0.1,
 	spin: 0.3,
 	ray: 0.7,
+	slurm: 0.3,
 	flower: 0.5,
 	oldflower: 0.3,
 	flare: 0.5,
@@ -151,6 +152,13 @@ export const SHARDS: readonly Shard[] = [
 		tests: ["daemon/{ray,realS3,trainerRanks}"],
 		sources: ["node/data/{cluster,passes,s3}", "sdk/python", "testnet/ray"],
 		needs: ["python", "namespaces", "ray", "rclone"],
+	},
+	{
+		name: "slurm",
+		minutes: 5,
+		tests: ["daemon/slurm/*", "simulator/queuedTrainers"],
+		sources: ["configs/slurm", "node/trainers", "sdk/python/src/althing_node/{remote.py,trainer.py,torch}"],
+		needs: ["python", "namespaces", "slurm"],
 	},
 	{
 		name: "browser",

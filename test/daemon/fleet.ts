@@ -63,6 +63,7 @@ export interface NodeSettings {
 	readonly jobs?: Json;
 	readonly data?: Json;
 	readonly bundles?: Json | undefined;
+	readonly trainers?: Json | undefined;
 	readonly network?: Json;
 	readonly health?: Json;
 	readonly dashboard?: Json | undefined;
@@ -139,6 +140,7 @@ export class FleetNode {
 			...(settings.jobs === undefined ? {} : { jobs: settings.jobs }),
 			data: settings.data,
 			bundles: settings.bundles,
+			trainers: settings.trainers,
 			dashboard: settings.dashboard,
 			log: { level: "info" },
 		};

@@ -6,6 +6,31 @@ import type { JobCode } from "../../../src/jobs/traits.ts";
 import type { CallContext } from "../call.ts";
 import { count, type JsonObject, jsonObject, shortName, time } from "../common.ts";
 
+const remoteAccess = z.object({
+	dataset: shortName,
+	tokenId: z.string(),
+	createdAt: time,
+	expiresAt: time,
+	address: z.string().optional().describe("Present while a process is attached with these credentials"),
+});
+
+/** The contents of the file that `ALTHING_TRAINER_CREDENTIALS` names. */
+export const trainerCredentials = z.object({
+	version: z.literal(1),
+	trainer: shortName,
+	dataset: shortName,
+	url: z.string(),
+	token: z.string(),
+	certificates: z
+		.string()
+		.optional()
+		.describe("The only certificates to trust, in PEM. By default, the system's"),
+	serverName: z
+		.string()
+		.optional()
+		.describe("The name in the node's certificate. By default, the URL's host"),
+});
+
 export const trainerView = z.object({
 	name: shortName,
 	/** Empty if the code came with a job. */
@@ -20,6 +45,7 @@ export const trainerView = z.object({
 	/** Whether a process is attached. */
 	attached: z.boolean(),
 	loadingSince: time.optional().describe("Present while a process that the node started has yet to attach"),
+	remote: remoteAccess.optional().describe("Present if it has credentials to attach from another machine"),
 	records: count.optional(),
 	/** What `records` counts, which is the attached process's unit of privacy. */
 	unit: z.enum(["record", "person"]).optional(),
@@ -49,6 +75,16 @@ export const codeReview = z.object({
 	),
 });
 
+export type RemoteAccess = z.infer<typeof remoteAccess>;
+export type TrainerCredentials = z.infer<typeof trainerCredentials>;
+
+export interface GrantRequest {
+	readonly name: string;
+	readonly dataset: string;
+	readonly url?: string | undefined;
+	readonly expiresInDays: number;
+}
+
 export type BundleFile = z.infer<typeof bundleFile>;
 export type CodeReview = z.infer<typeof codeReview>;
 
@@ -77,6 +113,13 @@ export interface TrainerService {
 	/** Throws `trainer.not_found`, as `remove` does. */
 	show(params: { name: string }): Promise<TrainerView>;
 	remove(params: { name: string }, context?: CallContext): Promise<void>;
+	/** Throws `trainer.not_found`, `trainer.cannot_grant`, `trainer.other_dataset`. */
+	grant(
+		params: GrantRequest,
+		context: CallContext,
+	): Promise<{ credentials: TrainerCredentials; view: TrainerView }>;
+	/** Does nothing if the trainer has no credentials. Throws `trainer.not_found`. */
+	revoke(params: { name: string }, context: CallContext): Promise<TrainerView>;
 	/** Returns the output of the processes that the node started. Throws `trainer.not_found`. */
 	log(params: { name: string }): Promise<{ text: string }>;
 	/**

@@ -6,7 +6,7 @@ import { roles } from "../../api/roles.ts";
 import type { Bind } from "../common/session.ts";
 import { table, timeText } from "../common/text.ts";
 
-function parseDays(text: string): number {
+export function parseDays(text: string): number {
 	const days = Number(text);
 	if (/^\d+$/.test(text) && days >= 1 && days <= MAX_TOKEN_DAYS) return days;
 	throw new InvalidArgumentError(`It must be a whole number from 1 to ${MAX_TOKEN_DAYS}.`);

@@ -1,9 +1,23 @@
 /** `althing trainer`: manages custom trainers, which run the organization's own training code. */
+import type { FileHandle } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Command } from "commander";
+import { AlthingError } from "../../../crypto/error.ts";
+import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import type { TrainerView } from "../../api/jobs/trainers.ts";
+import { requireNew, unwritable, writeTogether } from "../common/outputFiles.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
+import { parseDays } from "./token.ts";
+
+interface GrantOptions {
+	readonly dataset: string;
+	readonly output: string;
+	readonly url?: string;
+	readonly certificateAuthority?: string;
+	readonly expiresInDays: number;
+	readonly force?: boolean;
+}
 
 export function registerTrainer(program: Command, bind: Bind): void {
 	const trainer = program
@@ -67,6 +81,8 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		},
 	);
 
+	registerCredentials(trainer, bind);
+
 	for (const [verb, done] of [
 		["approve", "Approved"],
 		["reject", "Rejected"],
@@ -110,10 +126,81 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	);
 }
 
-function processText({ attached, loadingSince, bundle, start }: TrainerView): string {
+function registerCredentials(trainer: Command, bind: Bind): void {
+	bind<GrantOptions>(
+		trainer
+			.command("grant <name>")
+			.description(
+				"write the credentials with which a trainer attaches from another machine; earlier ones are revoked",
+			)
+			.requiredOption("--dataset <name>", "the only dataset that the trainer may hold")
+			.requiredOption("--output <file>", "file for the credentials, which only you can read")
+			.option(
+				"--url <url>",
+				"https://HOST:PORT at which the trainer reaches the node (default: trainers.listen)",
+			)
+			.option(
+				"--certificate-authority <file>",
+				"PEM file of the private authority behind trainers.listen.tls",
+			)
+			.option(
+				"--expires-in-days <days>",
+				`days until they expire, from 1 to ${MAX_TOKEN_DAYS}`,
+				parseDays,
+				90,
+			)
+			.option("--force", "replace the file if it exists"),
+		async (
+			{ client, out },
+			[name = ""],
+			{ dataset, output, url, certificateAuthority, expiresInDays, force },
+		) => {
+			requireNew(output, force);
+			const authority = certificateAuthority && { certificates: await readAuthority(certificateAuthority) };
+			const node = await client();
+			// The file is opened first, so that a wrong path does not revoke the credentials in use.
+			const write = async ([file]: readonly FileHandle[]) => {
+				const { credentials } = await node.call("trainer.grant", { name, dataset, url, expiresInDays });
+				if (authority && credentials.certificates !== undefined)
+					out.note(
+						"The node uses a generated certificate, so the credentials pin that in place of the authority.",
+					);
+				await file!.writeFile(`${JSON.stringify({ ...authority, ...credentials }, null, "\t")}\n`);
+			};
+			await writeTogether([output], write, 0o600).catch((error: NodeJS.ErrnoException) => {
+				throw error instanceof AlthingError ? error : unwritable(output, error.code ?? error.message);
+			});
+			out.result(
+				await node.call("trainer.show", { name }),
+				() =>
+					`Wrote ${output}. Move it to the trainer's machine, keep its mode 600, and name it in ALTHING_TRAINER_CREDENTIALS.`,
+			);
+		},
+	);
+
+	bind(
+		trainer
+			.command("revoke <name>")
+			.description("revoke a trainer's credentials, and detach the process that uses them"),
+		async ({ client, out }, [name = ""]) => {
+			out.result(
+				await (await client()).call("trainer.revoke", { name }),
+				() => `Trainer ${name} can no longer attach from other machines.`,
+			);
+		},
+	);
+}
+
+/** Returns only the file's certificates, in case it also holds a key. */
+async function readAuthority(path: string): Promise<string> {
+	const { readChain } = await import("../../outbound/certificates.ts");
+	return (await readChain(".", path)).join("");
+}
+
+function processText({ attached, loadingSince, bundle, start, remote }: TrainerView): string {
 	if (loadingSince !== undefined)
 		return `${attached ? "attached; another is " : ""}loading since ${timeText(loadingSince)}`;
-	if (attached) return "attached";
+	if (attached) return remote?.address === undefined ? "attached" : `attached from ${remote.address}`;
 	if (bundle) return "started in isolation for each job";
 	return start === undefined
 		? "none; start your training script"
@@ -121,13 +208,14 @@ function processText({ attached, loadingSince, bundle, start }: TrainerView): st
 }
 
 async function trainerText(trainer: TrainerView): Promise<string> {
-	const { name, folder, code, addedAt, records, unit, model } = trainer;
+	const { name, folder, code, addedAt, records, unit, model, remote } = trainer;
 	const about = fields([
 		["trainer", name],
 		["folder", folder],
 		["code", code],
 		["added", addedAt],
 		["process", processText(trainer)],
+		["credentials", remote && `${remote.tokenId} for dataset ${remote.dataset}, until ${remote.expiresAt}`],
 		[unit === "person" ? "persons" : "records", records],
 	]);
 	if (model === undefined) return about;

@@ -18,7 +18,7 @@ interface NamedFile {
 	readonly needsRestart?: boolean;
 }
 
-type Settings = Pick<NodeConfig, "rpc" | "alerts" | "outbound" | "mlflow">;
+type Settings = Pick<NodeConfig, "rpc" | "alerts" | "outbound" | "mlflow" | "trainers">;
 
 /** @param directory the data directory */
 export async function endingCertificates(
@@ -37,13 +37,14 @@ export async function endingCertificates(
 	return found;
 }
 
-function filesIn(directory: string, { rpc, alerts, outbound, mlflow }: Settings): NamedFile[] {
+function filesIn(directory: string, { rpc, alerts, outbound, mlflow, trainers }: Settings): NamedFile[] {
 	const own = (setting: string, base: string, files?: { certificate: string; key: string }) =>
 		files ? { setting, path: resolve(base, files.certificate), keyPath: resolve(base, files.key) } : [];
 	const authority = (setting: string, file: string | undefined) =>
 		file ? { setting: `${setting}.certificateAuthority`, path: resolve(directory, file) } : [];
 	return [
 		own("rpc.http.tls", ".", rpc.http?.tls),
+		own("trainers.listen.tls", directory, trainers?.listen.tls),
 		...(outbound?.certificateAuthorities ?? []).map((file, i) => ({
 			setting: `outbound.certificateAuthorities[${i}]`,
 			path: resolve(directory, file),

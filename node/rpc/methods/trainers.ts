@@ -1,8 +1,9 @@
 /** The `trainer.*` methods: custom trainers. */
 import { z } from "zod";
 import { shortName } from "../../api/common.ts";
+import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
-import { trainerView } from "../../api/jobs/trainers.ts";
+import { trainerCredentials, trainerView } from "../../api/jobs/trainers.ts";
 import { ownsData } from "../../api/roles.ts";
 import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
@@ -110,6 +111,42 @@ export const trainerMethods = [
 		roles: [],
 		params: named,
 		result: z.object({ text: z.string() }),
+		errors: ["trainer.not_found"],
+		service: "trainers",
+	}),
+	defineMethod({
+		name: "trainer.grant",
+		summary:
+			"Issue the credentials with which a trainer attaches from another machine, and revoke its earlier ones",
+		roles: [],
+		needsToken: true,
+		params: z.strictObject({
+			name: shortName,
+			dataset: shortName.describe(
+				"The only dataset that the trainer may hold. It need not be registered yet",
+			),
+			url: z
+				.string()
+				.max(300)
+				.regex(
+					/^https:\/\/([\w.-]+|\[[\da-fA-F:.]+\])(:[1-9]\d*)?\/?$/,
+					"must have the form https://HOST:PORT",
+				)
+				.refine((url) => URL.canParse(url), "must have a valid host and port")
+				.optional()
+				.describe("Where the trainer reaches the node. By default, the address in trainers.listen"),
+			expiresInDays: z.int().min(1).max(MAX_TOKEN_DAYS).default(90),
+		}),
+		result: z.object({ credentials: trainerCredentials, view: trainerView }),
+		errors: ["trainer.not_found", "trainer.cannot_grant", "trainer.other_dataset"],
+		service: "trainers",
+	}),
+	defineMethod({
+		name: "trainer.revoke",
+		summary: "Revoke a trainer's credentials for other machines, and detach the process that uses them",
+		roles: [],
+		params: named,
+		result: trainerView,
 		errors: ["trainer.not_found"],
 		service: "trainers",
 	}),

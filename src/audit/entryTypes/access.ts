@@ -1,6 +1,6 @@
-/** Entries about the admin RPC. Their actor is the caller, as ../actor.ts describes. */
+/** Entries about the admin RPC and trainers' credentials. Their actor is the caller, as ../actor.ts describes. */
 import { z } from "zod";
-import { count, label } from "./facts.ts";
+import { count, digest, label } from "./facts.ts";
 
 /**
  * The number of calls that the entry covers. Repeated reads and refusals are counted, not logged
@@ -22,7 +22,7 @@ export const accessEntries = {
 		.object({
 			/**
 			 * For a token: `missing`, `unknown`, `expired` or `revoked`. For the dashboard: `link`, `session` or
-			 * `listener`. Otherwise an error code.
+			 * `listener`. For a trainer on another machine: `trainer_unknown` or `trainer_expired`. Otherwise an error code.
 			 */
 			reason: label,
 			calls,
@@ -30,6 +30,17 @@ export const accessEntries = {
 		.describe("Requests without a valid token."),
 	"token.created": token.describe("An access token was issued."),
 	"token.revoked": token.describe("An access token was revoked or replaced."),
+	"trainer.granted": z
+		.object({ trainer: label, dataset: label, tokenId: label, expiresAt: label })
+		.describe("A trainer was issued credentials to attach from another machine."),
+	"trainer.revoked": z
+		.object({ trainer: label, tokenId: label })
+		.describe("A trainer's credentials were revoked or replaced."),
+	"trainer.attached": z
+		.object({ trainer: label, tokenId: label, address: label, hash: digest })
+		.describe(
+			"A process at this address presented valid credentials, stated the approved code's hash, and is about to attach.",
+		),
 	"session.opened": z
 		.object({
 			session: label,

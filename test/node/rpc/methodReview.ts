@@ -25,7 +25,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	{
 		methods: `node.stop federation.create federation.invite federation.join federation.amend federation.leave
 			federation.expel keys.reshare data.paths data.remove trainer.add trainer.remove model.import mlflow.test token.create
-			token.rotate token.revoke session.revoke train.check train.charge peer.test`,
+			token.rotate token.revoke trainer.grant trainer.revoke session.revoke train.check train.charge peer.test`,
 		reveals: { admin: "public" },
 	},
 	{

@@ -28,6 +28,9 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	"approval.raised": ({ id, share }) => `The job now takes ${shareText(share)} of standing approval ${id}`,
 	"approval.settled": ({ id, share }) => `The job took ${shareText(share)} of standing approval ${id}`,
 	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
+	"trainer.granted": ({ trainer, dataset }) => `Credentials of trainer ${trainer} for dataset ${dataset}`,
+	"trainer.revoked": ({ trainer }) => `Credentials of trainer ${trainer}`,
+	"trainer.attached": ({ trainer, address }) => `Trainer ${trainer} from ${address}`,
 	"job.started": ({ participants, recipient }) =>
 		`With ${counted(participants.length, "organization")}${recipient ? ", and a recipient without records" : ""}`,
 	"job.restarted": ({ participant, afterInputs }) =>

@@ -10,7 +10,9 @@ import hashlib
 import http.client
 import json
 import logging
+import math
 import os
+import ssl
 import struct
 import threading
 import time
@@ -20,6 +22,7 @@ from typing import Any, Callable, Sequence
 
 import numpy
 
+from . import remote
 from .answers import Answers, Arrays, Facts
 from .app_process import can_restart, discard_trial, read_record_count
 from .connection import AlthingError, SocketConnection, refusal
@@ -47,6 +50,8 @@ AGAIN_SECONDS = 2
 # What a node that was started again says, or one that is about to be.
 _INTERRUPTIONS = {"node.unreachable", "trainer.not_attached", "trainer.bad_token"}
 _SOCKET = "trainer.sock"
+# No request has the number 0.
+_HEARTBEAT = "progress/0/"
 
 _log = logging.getLogger("althing_node")
 
@@ -76,6 +81,9 @@ def serve(
     Reconnects automatically, however long the node is down. If the job is aborted or fails, the model's current
     method is interrupted by a `BaseException`, and the process waits for another job.
 
+    If `ALTHING_TRAINER_CREDENTIALS` names a file from `althing trainer grant`, and `directory` is not given, the process
+    attaches over TLS to a node on another machine.
+
     Args:
         name: the trainer's name, as given to `althing trainer add`.
         digests: one per record, computed by :func:`digest` over everything that the model reads from it. Pass
@@ -89,7 +97,8 @@ def serve(
 
     Raises:
         AlthingError: the node refused this process (`trainer.bad_token`, `trainer.changed`, `trainer.replaced`), or
-            was not running at startup (`node.unreachable`).
+            was not running at startup (`node.unreachable`). On another machine, also `trainer.bad_credentials`,
+            `trainer.bad_certificate`, and `trainer.unneeded` after `ALTHING_TRAINER_IDLE_MINUTES` without a job.
         Exception: the model's error, if it fails to evaluate every record tested before attaching, or if it
             is at fault in a job without record-level privacy.
     """
@@ -137,9 +146,11 @@ def serve(
     # Jobs that this process has worked for: a node that was started again does not know.
     jobs: set[str] = set()
 
+    process = _RemoteProcess() if remote.is_remote(directory) else None
+
     def attach() -> tuple[_Node, Question | None]:
         answers.require_ready()
-        node = _Node(name, directory)
+        node = _Node(name, directory) if process is None else _RemoteNode(name, process)
         try:
             return node, node.say("attach", {**said, "jobs": sorted(jobs)}, brought)
         except AlthingError as error:
@@ -172,8 +183,9 @@ def serve(
                 # They would otherwise appear in the next job's curves.
                 take_scalars()
                 continue
-            except BaseException:
-                node.give_up(place, traceback.format_exc())
+            except BaseException as error:
+                if process is None or not _may_be_preemption(error):
+                    node.give_up(place, traceback.format_exc())
                 raise
             if facts["kind"] == "finished":
                 _tell_last(node, place)
@@ -192,6 +204,11 @@ def serve(
             node, question = _until_back(attach)
 
 
+def _may_be_preemption(error: BaseException) -> bool:
+    """A scheduler's signal may reach another rank first, or a handler that exits. The node must not count a failure."""
+    return isinstance(error, (KeyboardInterrupt, SystemExit)) or getattr(error, "code", None) == "trainer.rank_failed"
+
+
 def _answer_until(interruption: Interruption, answers: Answers, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
     if hasattr(answers, "answer_until"):
         return answers.answer_until(interruption, facts, arrays)
@@ -199,7 +216,12 @@ def _answer_until(interruption: Interruption, answers: Answers, facts: Facts, ar
 
 
 def local_node(directory: str | os.PathLike[str] | None) -> str | None:
-    """Identifies the node, if it runs on this machine. A shared file system shows its socket on other machines too."""
+    """Identifies the node, if it runs on this machine or there are credentials for it.
+
+    A shared file system shows its socket on other machines too.
+    """
+    if remote.is_remote(directory):
+        return remote.read_credentials().url
     path = find_data_directory(directory) / _SOCKET
     with contextlib.closing(SocketConnection(str(path), WAIT_SECONDS)) as connection:
         try:
@@ -212,6 +234,8 @@ def local_node(directory: str | os.PathLike[str] | None) -> str | None:
 
 def read_approved_folder(name: str, directory: str | os.PathLike[str] | None) -> Path | None:
     """Returns the folder that `althing trainer add` has approved. Nodes of release 0.4.0 and earlier do not record it here."""
+    if remote.is_remote(directory):
+        return remote.find_code_folder()
     try:
         return Path((find_data_directory(directory) / "trainers" / f"{name}.folder").read_text("utf-8"))
     except OSError:
@@ -219,12 +243,15 @@ def read_approved_folder(name: str, directory: str | os.PathLike[str] | None) ->
 
 
 def _until_back(attach: Callable[[], tuple[_Node, Question | None]]) -> tuple[_Node, Question | None]:
+    told = ""
     while True:
         try:
             return attach()
         except AlthingError as error:
             if error.code != "node.unreachable":
                 raise
+            if str(error) != told:
+                _log.warning("Waiting for the node: %s", told := str(error))
             time.sleep(AGAIN_SECONDS)
 
 
@@ -254,7 +281,6 @@ class _Node:
         """Sends a message and returns the node's next request, if any."""
         body = [] if what == "next" else pack(facts, arrays)
         response, answer = self._send(what, body)
-        self._session = response.headers.get("althing-session", self._session)
         if response.status == 204:
             return None
         if response.status != 200:
@@ -278,7 +304,7 @@ class _Node:
 
     def _send(self, what: str, body: list[Any]) -> tuple[http.client.HTTPResponse, bytes]:
         # A connection for each: none has to outlast hours of training.
-        connection = SocketConnection(self._socket, WAIT_SECONDS)
+        connection = self._prepare_connection()
         try:
             connection.putrequest("POST", self._path + what)
             connection.putheader("authorization", f"Bearer {self._token}")
@@ -286,18 +312,93 @@ class _Node:
             connection.putheader("content-length", str(sum(len(piece) for piece in body)))
             connection.endheaders()
             # The node refuses without reading the rest, and its answer says why.
-            with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            with contextlib.suppress(BrokenPipeError, ConnectionResetError, ssl.SSLEOFError), self._transferring(what):
                 for piece in body:
                     for at in range(0, len(piece), SENT_BYTES):
                         connection.send(piece[at : at + SENT_BYTES])
             response = connection.getresponse()
-            return response, response.read()
+            self._session = response.headers.get("althing-session", self._session)
+            with self._transferring(what):
+                return response, response.read()
         except (OSError, http.client.HTTPException) as error:
-            remedy = "If it is not running, start it with `althing start --detach`."
-            message = f"Cannot reach a node at {self._socket} ({error}). {remedy}"
-            raise AlthingError(message, code="node.unreachable") from error
+            raise AlthingError(self._explain(error), code="node.unreachable") from error
         finally:
             connection.close()
+
+    def _prepare_connection(self) -> http.client.HTTPConnection:
+        return SocketConnection(self._socket, WAIT_SECONDS)
+
+    def _transferring(self, what: str) -> contextlib.AbstractContextManager[None]:
+        return contextlib.nullcontext()
+
+    def _explain(self, error: Exception) -> str:
+        remedy = "If it is not running, start it with `althing start --detach`."
+        return f"Cannot reach a node at {self._socket} ({error}). {remedy}"
+
+
+class _RemoteProcess:
+    """What a process on another machine keeps between its attachments."""
+
+    def __init__(self) -> None:
+        # Taken once, because the process keeps running the code that it has loaded.
+        self.code = remote.hash_code(remote.find_code_folder())
+        self.idle_limit_seconds = remote.read_idle_seconds()
+        self.started_at_ms = 1000 * time.time()
+        self.has_attached = False
+
+
+class _RemoteNode(_Node):
+    """The listener of a node on another machine. Each attachment reads the credentials, which may have been renewed."""
+
+    def __init__(self, name: str, process: _RemoteProcess):
+        self._credentials = remote.read_credentials()
+        if self._credentials.trainer != name:
+            raise remote.refuse_credentials(f"is for trainer {self._credentials.trainer}, not {name}")
+        self._process = process
+        self._path = f"/trainers/{name}/"
+        self._session = ""
+        self._token = self._credentials.token
+        self._unneeded_since_seconds = math.inf
+
+    def say(self, what: str, facts: Facts, arrays: Arrays) -> Question | None:
+        process = self._process
+        if what == "attach":
+            self._require_valid_token()
+            stated = {"code": process.code, "startedAtMs": process.started_at_ms, "returns": process.has_attached}
+            facts = {**facts, "process": stated}
+        elif time.monotonic() - self._unneeded_since_seconds >= process.idle_limit_seconds:
+            message = f"No job has needed this trainer for the time in {remote.IDLE_VARIABLE}, so it frees the machine."
+            raise AlthingError(message, code="trainer.unneeded")
+        try:
+            return super().say(what, facts, arrays)
+        finally:
+            process.has_attached |= self._session != ""
+
+    def _require_valid_token(self) -> None:
+        """The node cuts off a large message with a bad token, which would look like a network fault."""
+        response, answer = self._send(_HEARTBEAT, [])
+        if response.status >= 400 and (error := refusal(response.status, answer)).code == "trainer.bad_token":
+            raise error
+
+    def _send(self, what: str, body: list[Any]) -> tuple[http.client.HTTPResponse, bytes]:
+        response, answer = super()._send(what, body)
+        if not what.startswith("progress/"):
+            is_unneeded = "althing-unneeded" in response.headers
+            self._unneeded_since_seconds = min(self._unneeded_since_seconds, time.monotonic()) if is_unneeded else math.inf
+        return response, answer
+
+    def _prepare_connection(self) -> http.client.HTTPConnection:
+        return self._credentials.prepare_connection(WAIT_SECONDS)
+
+    def _transferring(self, what: str) -> contextlib.AbstractContextManager[None]:
+        """A large model may take longer to cross the network than the node tolerates silence."""
+        if what.startswith("progress/") or not self._session:
+            return contextlib.nullcontext()
+        return self.progress(0, None)
+
+    def _explain(self, error: Exception) -> str:
+        remedy = "Check that it runs, and that the firewall allows this connection."
+        return f"Cannot reach a node at {self._credentials.url} ({error}). {remedy}"
 
 
 class _Progress:
