@@ -370,6 +370,11 @@ class Testnet {
 			}`,
 			{ organization: submitter.name, job, name: spec.name, rounds: plannedRounds },
 		);
+		if (!isTreeJob(spec) && spec.training.serverStep !== undefined) {
+			const notice =
+				"Each round of the project takes two here: its training, and then its step and evaluation.";
+			reporter.say("notice", notice, { notice }, "faint");
+		}
 		let latest: ReturnType<typeof coordinatorOf>;
 		let secondsToFirstRound: number | undefined;
 		const inputPhases = new Set<{ from: number; resolve: (round: number) => void }>();

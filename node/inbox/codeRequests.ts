@@ -53,6 +53,6 @@ export async function withCode(
 		return code.request === undefined ? shown : { ...shown, warnings: [...shown.warnings, UNTRIED] };
 	const approve =
 		code.request && `approve the code with \`althing trainer approve ${code.request.slice(0, 12)}\`, and `;
-	const register = `have the operator run \`althing data add ${unregistered} trainer://${code.trainer} --schema FILE\``;
+	const register = `have the operator run \`althing data add ${unregistered} trainer://${code.trainer}\``;
 	return { ...shown, refusal: `${request.refusal}. First ${approve ?? ""}${register}` };
 }

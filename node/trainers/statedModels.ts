@@ -269,7 +269,7 @@ export class StatedModels {
 		if (read === undefined || read.some((one) => one === content)) return undefined;
 
 		const differs = `version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has`;
-		const register = `\`althing data rm ${set}\` and \`althing data add ${set} trainer://${name} --schema FILE\`, which keeps the budget. Then try again`;
+		const register = `\`althing data rm ${set}\` and \`althing data add ${set} trainer://${name}\` with its earlier options, which keeps the budget. Then try again`;
 		return new AlthingError(
 			"data.changed",
 			version.arguments === undefined

@@ -21,7 +21,9 @@ import type {
 	TrainerService,
 	TrainerView,
 } from "../api/jobs/trainers.ts";
+import type { TrialRound } from "../api/jobs/trialRound.ts";
 import { Approvals, type ApprovedTrainer } from "./approvals.ts";
+import { runTrialRound } from "./appTrial.ts";
 import { AttachedJobs, type AttachedJobsOptions } from "./attachedJobs.ts";
 import type { Attached } from "./attachment.ts";
 import { Attachments, withoutBuffers } from "./attachments.ts";
@@ -185,6 +187,26 @@ export class Trainers implements TrainerService {
 		await requireSameSums(ask, parameters, numbers);
 		await requireBoundedMetrics(ask, parameters, numbers, CHECKED_LOSS_BOUND);
 		return found;
+	}
+
+	/**
+	 * Runs a trial round of a Flower app or a FLARE script.
+	 * @throws AlthingError `trainer.other_trainer`, `trainer.away`, `trainer.busy`, `trainer.changed`, or as
+	 *   {@link runTrialRound}
+	 */
+	async try({ name }: { name: string }): Promise<TrialRound> {
+		const { code } = await this.show({ name });
+		return this.jobs.withProcess(name, async (attached, attachments) => {
+			if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);
+			const app = attached.flower ?? attached.flare;
+			if (app === undefined) {
+				const message = `Trainer ${name} is not a Flower app or a FLARE script. Test it with \`althing trainer check ${name}\`.`;
+				throw new AlthingError("trainer.other_trainer", message);
+			}
+			const model = this.jobs.models.modelOf(name, code, attachments)!;
+			const parameters = attachments.parametersOf(name, attached);
+			return runTrialRound(app, model, parameters, (message) => attachments.of(name).ask(message));
+		});
 	}
 
 	/** See {@link Attachments.followJobs}. Code that came with a job is stopped instead. */

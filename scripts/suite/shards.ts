@@ -140,6 +140,17 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python", "namespaces", "flower", "oldflower", "flare", "tensorboard", "bubblewrap"],
 	},
 	{
+		name: "projects",
+		minutes: 2.5,
+		tests: ["daemon/projects/**"],
+		sources: [
+			"testnet/{launch.ts,trainer}",
+			"node/trainers/app*",
+			"sdk/python/src/althing_node/{flare,flower,app_process.py}",
+		],
+		needs: ["python", "namespaces", "flower"],
+	},
+	{
 		name: "r",
 		minutes: 3.5,
 		tests: ["daemon/{r,glmConformance}"],

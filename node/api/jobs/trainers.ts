@@ -5,6 +5,7 @@ import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import type { JobCode } from "../../../src/jobs/traits.ts";
 import type { CallContext } from "../call.ts";
 import { count, type JsonObject, jsonObject, shortName, time } from "../common.ts";
+import type { TrialRound } from "./trialRound.ts";
 
 const remoteAccess = z.object({
 	dataset: shortName,
@@ -110,6 +111,8 @@ export interface TrainerService {
 	list(): Promise<TrainerView[]>;
 	/** Throws `trainer.not_clipped`, `trainer.away`. */
 	check(params: { name: string }): Promise<{ readonly norm: number; readonly largest: number }>;
+	/** Runs a trial round of a Flower app or a FLARE script. */
+	try(params: { name: string }): Promise<TrialRound>;
 	/** Throws `trainer.not_found`, as `remove` does. */
 	show(params: { name: string }): Promise<TrainerView>;
 	remove(params: { name: string }, context?: CallContext): Promise<void>;

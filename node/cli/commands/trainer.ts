@@ -8,6 +8,7 @@ import type { TrainerView } from "../../api/jobs/trainers.ts";
 import { requireNew, unwritable, writeTogether } from "../common/outputFiles.ts";
 import type { Bind } from "../common/session.ts";
 import { fields, figure, printable, shortId, table, timeText } from "../common/text.ts";
+import { formatTrialRound } from "../jobs/trialRoundText.ts";
 import { parseDays } from "./token.ts";
 
 interface GrantOptions {
@@ -82,6 +83,17 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	);
 
 	registerCredentials(trainer, bind);
+
+	bind(
+		trainer
+			.command("try <name>")
+			.description(
+				"train one round with a Flower app or a FLARE script outside any job, and discard the update",
+			),
+		async ({ client, out }, [name = ""]) => {
+			out.result(await (await client()).call("trainer.try", { name }), formatTrialRound);
+		},
+	);
 
 	for (const [verb, done] of [
 		["approve", "Approved"],

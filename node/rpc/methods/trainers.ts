@@ -4,6 +4,7 @@ import { shortName } from "../../api/common.ts";
 import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
 import { STARTING_CALL_MS } from "../../api/jobs/slowStarts.ts";
 import { trainerCredentials, trainerView } from "../../api/jobs/trainers.ts";
+import { trialRound } from "../../api/jobs/trialRound.ts";
 import { ownsData } from "../../api/roles.ts";
 import { defineMethod, type MethodContext } from "../registry.ts";
 import { withPublicRecords, withPublicValues } from "../visibility/publicValues.ts";
@@ -85,6 +86,27 @@ export const trainerMethods = [
 			// The largest observed contribution is that of a single record.
 			return withPublicValues(checked, { largest: checked.norm });
 		},
+	}),
+	defineMethod({
+		name: "trainer.try",
+		summary: "Train one round with a Flower app or a FLARE script outside any job, and discard the update",
+		// Admin only, because the answer depends on the records and has no noise.
+		roles: [],
+		params: named,
+		result: trialRound,
+		errors: [
+			"trainer.not_found",
+			"trainer.away",
+			"trainer.busy",
+			"trainer.other_trainer",
+			"trainer.bad_answer",
+			"trainer.failed",
+			"trainer.silent",
+			"trainer.changed",
+			"learning.not_finite",
+		],
+		timeoutMs: STARTING_CALL_MS,
+		service: "trainers",
 	}),
 	defineMethod({
 		name: "trainer.approve",
