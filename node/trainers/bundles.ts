@@ -22,7 +22,6 @@ import {
 	type VersionStore,
 	type WaitingVersion,
 } from "./bundleVersions.ts";
-import { listFlareFiles, requirePlainFlareJob } from "./flareJob.ts";
 import { type IsolationOptions, testedPython } from "./isolation.ts";
 import { SANDBOXES_FOLDER, Sandbox, type SandboxOptions, unpack } from "./sandbox.ts";
 import { type Asker, StartQueue } from "./startQueue.ts";
@@ -135,10 +134,9 @@ export class Bundles {
 		await this.#inTurn(async () => {
 			// Code that is not there cannot run, whatever the operator's environment puts on Python's path.
 			const files = bundle.files.filter(({ path }) => DECLARATIONS.includes(path));
-			const folder = await unpack(isolation.directory, { files: [...files, ...listFlareFiles(bundle)] });
+			const folder = await unpack(isolation.directory, { files });
 			try {
-				const python = await testedPython(isolation, name, folder);
-				await requirePlainFlareJob(isolation.config, python, name, bundle);
+				await testedPython(isolation, name, folder);
 			} finally {
 				await rm(folder, { recursive: true, force: true });
 			}

@@ -151,7 +151,9 @@ export function requireSame(
 	if (![base, formerBase].flat().includes(model.base))
 		throw new AlthingError(
 			"trainer.other_base",
-			"the frozen parameters and buffers differ from the submitter's; load the same base model",
+			model.loop === "flare"
+				? "the model's types, or the FLARE job's fedprox_mu or server step, differ from the submitter's; start the project with the same job and arguments"
+				: "the frozen parameters and buffers differ from the submitter's; load the same base model",
 		);
 	requireSameAdapter(model.adapter, attached.adapter);
 	if (privacy.mechanism === "none" || !clipsExamples(privacy)) return;

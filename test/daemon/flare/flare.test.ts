@@ -1,4 +1,4 @@
-/** Unchanged scripts for FLARE's Client API on three nodes, compared with FLARE's own FedAvg. */
+/** Unchanged scripts for FLARE's Client API on three nodes, compared with FLARE itself. */
 
 import { type ChildProcess, execFile } from "node:child_process";
 import { once } from "node:events";
@@ -25,14 +25,16 @@ const PLAIN = { PYTHONPATH: SDK, PYTHONDONTWRITEBYTECODE: "1", OMP_NUM_THREADS: 
 const WITH_FLARE = {
 	...PLAIN,
 	PATH: process.env.PATH,
-	PYTHONPATH: [SDK, process.env.ALTHING_FLARE_PACKAGES].filter(Boolean).join(delimiter),
+	PYTHONPATH: [SDK, process.env.ALTHING_FLARE_PACKAGES, process.env.ALTHING_PYTHON_PACKAGES]
+		.filter(Boolean)
+		.join(delimiter),
 };
 const SCHEMA = {
 	name: "digits-v1",
 	label: { kind: "class", column: "digit", classes: [..."0123456789"] },
 	features: { heldBy: "trainer" },
 };
-const canRun = canRunIsolated(WITH_FLARE, "nvflare", "torch", "pytorch_lightning");
+const canRun = canRunIsolated(WITH_FLARE, "nvflare", "torch", "pytorch_lightning", "transformers");
 
 type Tensors = Record<string, number[]>;
 type Metrics = Record<string, number>;
@@ -103,22 +105,54 @@ afterAll(async () => {
 });
 
 describe.skipIf(!canRun)("the FLARE adapter", { timeout: TEST_MS }, () => {
-	it("passes its cases without a node", async () => {
-		const { stderr } = await python(scratch, {}, join(TESTS, "adapter_cases.py"));
+	it.each(["adapter_cases.py", "job_cases.py"])("passes %s without a node", async (file) => {
+		const { stderr } = await python(scratch, {}, join(TESTS, file));
 		expect(stderr).toMatch(/OK\n$/);
 	});
 
-	it("patches a Lightning trainer as FLARE does", async ({ annotate }) => {
-		const folder = join(TESTS, "lightning");
+	it.for([
+		{ folder: "lightning", steps: [10, 10, 10, 0] },
+		{ folder: "huggingface", steps: [12, 12, 12, 12] },
+	])("patches a $folder trainer as FLARE does", async ({ folder, steps }, { annotate }) => {
+		const job = join(TESTS, folder, "job.py");
 		const [flare, own] = await Promise.all([
-			underFlare(folder, [""]),
-			resultOf("althing.json", "local_node.py", folder, `${ROUNDS}`),
+			resultOf("reference.json", "reference.py", job),
+			resultOf("althing.json", "local_node.py", job, `${ROUNDS}`),
 		]);
 
 		expect(distance(own.tensors, flare.tensors)).toBeLessThan(1e-5);
-		expect(own.metrics).toEqual([...near(flare.metrics), { val_loss: null }]);
-		expect(own.steps).toEqual([10, 10, 10, 0]);
+		expect(flare.metrics).toMatchObject(near(own.metrics.slice(0, ROUNDS)));
+		expect(own.metrics.slice(0, ROUNDS).map((one) => Object.keys(one).length)).toEqual([1, 1, 1]);
+		expect(own.steps).toEqual(steps);
 		await annotate(`distance ${distance(own.tensors, flare.tensors)}`);
+	});
+});
+
+describe.skipIf(!canRun)("a FLARE script with several ranks", { timeout: TEST_MS }, () => {
+	const TORCHRUN = ["-m", "torch.distributed.run", "--nproc-per-node=2"];
+	const RANKS = join(TESTS, "ranks");
+
+	async function train(launcher: readonly string[], folder: string, ...args: string[]): Promise<Tensors> {
+		const cwd = await mkdtemp(join(scratch, "ranks-"));
+		await python(cwd, {}, ...launcher, join(TESTS, "local_node.py"), folder, `${ROUNDS}`, ...args);
+		return JSON.parse(await readFile(join(cwd, "althing.json"), "utf8")).tensors;
+	}
+
+	it("trains the same model with two ranks as with one, however they learn of the job's end", async () => {
+		const one = await train([], RANKS, "python3");
+		for (const style of [[], ["broadcast"]])
+			expect(distance(await train(TORCHRUN, RANKS, "python3", ...style), one)).toBeLessThan(1e-6);
+	});
+
+	it("ends all ranks if one fails", async () => {
+		await expect(train(TORCHRUN, RANKS, "python3", "fail")).rejects.toThrow("rank 1 fails");
+	});
+
+	it("gives Lightning's ranks the model, whether Lightning or torchrun starts them", async () => {
+		const folder = join(TESTS, "lightning");
+		const one = await train([], folder, "1");
+		for (const launcher of [[], TORCHRUN])
+			expect(distance(await train(launcher, folder, "2"), one)).toBeLessThan(1e-5);
 	});
 });
 
@@ -186,6 +220,60 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 		const { rounds } = await fleet.node(1).call("job.curve", { job });
 		expect(rounds[0]?.scalars).toMatchObject([{ tag: "train_loss", count: 22 }]);
 		await annotate(JSON.stringify({ largest, althing: history.map(named), flare: flare.metrics }));
+	});
+
+	/** Approves a project everywhere, and returns the function that starts it at a node. */
+	async function addProject(name: string, folder: string, ...jobArguments: string[]) {
+		for (const node of fleet.nodes) await node.call("trainer.add", { name, folder });
+		return (place: number, env: NodeJS.ProcessEnv = {}) =>
+			python(
+				scratch,
+				env,
+				...["-m", "althing_node.flare", name, folder, "--site-name", `site-${place + 1}`],
+				...["--data-dir", fleet.node(place).directory, "--", ...jobArguments],
+			);
+	}
+
+	it.for(["fedopt", "fedprox"])(
+		"matches FLARE with the job.py of %s, although a process fails and restarts",
+		async (recipe, { annotate }) => {
+			const folder = join(TESTS, "recipes");
+			const flare = await resultOf("reference.json", "reference.py", join(folder, "job.py"), recipe);
+			const start = await addProject(recipe, folder, recipe);
+			const others = Promise.all([start(0), start(1)]);
+			const failed = start(2, { FAIL_IN_ROUND: "2" }).catch((error) => error);
+			for (const node of fleet.nodes) await Promise.race([others, register(node, recipe)]);
+
+			const spec = { ...jobOf(recipe, {}), aggregation: { phaseTimeoutMs: 5000 } };
+			const { id: job } = await fleet.node(0).call("job.submit", { spec });
+			await approveFromInbox(fleet.nodes.slice(1), job);
+			expect((await failed).stderr).toContain("ZeroDivisionError");
+			await Promise.all([others, start(2)]);
+			await fleet.node(0).untilCompleted(job);
+
+			// FLARE's saved model keeps the first values of the excluded tensors. The node's does not have them.
+			const shared = Object.entries(flare.tensors).filter(
+				([name]) => recipe === "fedopt" || !/^head/.test(name),
+			);
+			const largest = distance(await weightsOf(job), Object.fromEntries(shared));
+			expect(largest).toBeLessThan(1e-5);
+			await annotate(`distance ${largest}`);
+		},
+	);
+
+	it("starts the ranks that its job's command names", async () => {
+		const folder = join(TESTS, "ranks");
+		const start = await addProject("ranks", folder, "python3 -m torch.distributed.run --nproc_per_node=2");
+		const alone = await addProject("ranks", folder, "python3");
+		const ended = Promise.all([start(0), alone(1), alone(2)]);
+		for (const node of fleet.nodes) await Promise.race([ended, register(node, "ranks")]);
+		const { id: job } = await fleet.node(0).call("job.submit", { spec: jobOf("ranks", {}) });
+		await approveFromInbox(fleet.nodes.slice(1), job);
+		await fleet.node(0).untilCompleted(job);
+
+		expect((await ended)[0].stdout).toContain("rank 1 of 2 has ended");
+		const one = await resultOf("althing.json", "local_node.py", folder, `${ROUNDS}`, "python3");
+		expect(distance(await weightsOf(job), one.tensors)).toBeLessThan(1e-5);
 	});
 
 	it("interrupts a script when its job is aborted, and gives it exactly the rounds of the next job", async () => {

@@ -471,21 +471,14 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		});
 	});
 
-	it("is refused before its review if its FLARE job has a filter that the operator has not waived", async () => {
+	it("does not have its FLARE job run before its review", async () => {
 		const files = {
-			"althing.yaml": "flare: { script: train.py }",
-			"job.py": "raise SystemExit(1)\nfrom nvflare.app_common.filters import ExcludeVars",
+			"althing.yaml": "flare: { script: job.py }",
+			"job.py": "raise SystemExit(1)\nfrom nvflare.recipe import FedAvgRecipe\nFedAvgRecipe()",
 			"sitecustomize.py": "raise SystemExit(1)",
 		};
-		const waiving = (ALTHING_FLARE_WAIVE: string) =>
-			receive({ environment: { PYTHONPATH: `/althing/code:${SDK}`, ALTHING_FLARE_WAIVE } }, files);
-
-		await expect(waiving("lab:ExcludeVars")).rejects.toMatchObject({
-			code: "trainer.bad_bundle",
-			message: expect.stringMatching(/ExcludeVars \(job.py:2\).*"ward:ExcludeVars" to ALTHING_FLARE_WAIVE/s),
-		});
-		expect(bundles.versions.waiting({ name: "ward", code: bundleWith(files).code })).toBeUndefined();
-		await expect(waiving("ward:ExcludeVars")).resolves.toMatchObject({ name: "ward" });
+		const environment = { PYTHONPATH: `/althing/code:${SDK}` };
+		await expect(receive({ environment }, files)).resolves.toMatchObject({ name: "ward" });
 	});
 
 	it("has its requirements checked without being run", async () => {

@@ -32,9 +32,9 @@ VALIDATES = """
 
 
 class Case(unittest.TestCase):
-    def run_script(self, text, asked=None, head=HEAD, files=(), **options):
+    def run_script(self, text, asked=None, head=HEAD, files=(), earlier=None, **options):
         """Returns the node. The script can append to the list `seen`."""
-        self.node, self.seen = LocalNode(asked or requests(3)), []
+        self.node, self.seen = LocalNode(asked or requests(3), earlier), []
         with (
             tempfile.TemporaryDirectory() as name,
             mock.patch("builtins.seen", self.seen, create=True),
@@ -42,7 +42,7 @@ class Case(unittest.TestCase):
             mock.patch.object(sys, "argv", []),
         ):
             for path, source in {"client.py": head + textwrap.dedent(text), "model.py": MODEL, **dict(files)}.items():
-                Path(name, path).parent.mkdir(exist_ok=True)
+                Path(name, path).parent.mkdir(parents=True, exist_ok=True)
                 Path(name, path).write_text(textwrap.dedent(source))
             try:
                 return self.node.run(Path(name), **options)
@@ -76,7 +76,7 @@ class Loops(Case):
         text = LOOP.replace("    flare.send", "    flare.is_evaluate()\n    flare.send")
         with self.assertLogs("althing_node") as logs:
             self.assertEqual(self.run_script(text).answers[-1], {"weight": 0})
-        self.assertIn("changed it in the validate task", logs.output[0])
+        self.assertIn("changed it in the validate task", "".join(logs.output))
         self.assertEqual(self.run_script(text.replace(" + 1", "")).answers[-1], {"weight": 1, "metric:w": 0})
 
     def test_a_request_that_is_repeated_is_not_trained_again(self):
@@ -304,11 +304,10 @@ class Names(Case):
         for line, words in {
             "from nvflare.app_opt.pt.scaffold import PTScaffoldHelper": "PTScaffoldHelper is not supported. The node",
             "from nvflare.apis.executor import Executor": "Executor is not supported. Convert",
-            "from nvflare.app_common.workflows.fedavg import FedAvg": "No server runs",
-            "import nvflare.client.hf": "nvflare.client.hf is not",
+            "from nvflare.app_common.workflows.cyclic import Cyclic": "Cyclic is not supported. The adapter has no",
             "flare.train(print)": "nvflare.client.train is not supported. FLARE has deprecated",
             "flare.ParamsType.WEIGHTS": "ParamsType.WEIGHTS is not",
-            "got = flare.receive(); got.meta['fedprox_mu']": "fedprox_mu.*custom server",
+            "got = flare.receive(); got.meta['fedprox_mu']": "fedprox_mu.*does not send it",
             "from own import inner": "nvflare.app_opt.he.model_encryptor is not",
         }.items():
             files = {
@@ -318,9 +317,7 @@ class Names(Case):
             with self.subTest(line):
                 self.assert_refused_at_start(words, f"{LOOP}{line}", files=files)
         self.assert_refused_at_start("does not import nvflare.client", "print()", head="")
-        self.assert_refused_at_start("rank other than 0", "flare.init(rank=1)")
-        with mock.patch.dict(os.environ, WORLD_SIZE="2"):
-            self.assert_refused_at_start("several ranks", LOOP)
+        self.assert_refused_at_start("rank=1. in a process with another rank", "flare.init(rank=1)")
 
     def test_optional_meta_is_allowed(self):
         self.run_script(LOOP + "    if 'mu' in got.meta: got.meta['mu']\n    seen.append(got.meta['site_name'])")
@@ -350,44 +347,7 @@ class Names(Case):
             self.run_script(textwrap.dedent(text) + LOOP)
         recorded = [call.args for call in log_scalar.call_args_list]
         self.assertEqual(recorded, [("a", 1, 2), ("b/c", 2, None), ("d", 3, 4), ("e", 4, 5), ("f", 5, 6)])
-        self.assertIn("'lr': 0.1", logs.output[0])
-
-
-class Jobs(Case):
-    RECIPE = """
-        import numpy
-        from model import Net
-        from nvflare.recipe import FedAvgRecipe
-        plan = FedAvgRecipe(model=Net(), num_rounds=3, train_script="client.py", train_args="--lr 0.5")
-        raise SystemExit("The job's definition has run.")
-    """
-    FILTER = "    from nvflare.app_common.filters import ExcludeVars"
-
-    def test_settings_come_from_the_jobs_definition(self):
-        node = self.run_script("seen += sys.argv[1:]\n" + LOOP, files={"job.py": self.RECIPE}, model=None)
-        self.assertEqual((node.client.flare["job"]["training"]["rounds"], self.seen), (3, ["--lr", "0.5"]))
-        self.assertEqual(node.parameters.tolist(), [3, 3])
-        for model in ("[[1, 2]]", "numpy.array([[1.0, 2.0]])"):
-            files = {"job.py": self.RECIPE.replace("Net()", model)}
-            node = self.run_script(LOOP.replace("'w'", "'numpy_key'").replace("[0]", "[0, 0]"), files=files, model=None)
-            self.assertEqual(node.parameters.tolist(), [4, 5])
-
-    def test_a_filter_is_refused_unless_it_is_waived(self):
-        files = {"job.py": self.RECIPE + self.FILTER}
-        self.assert_refused_at_start(r"ExcludeVars \(job.py:7\)", LOOP, files=files)
-        self.assertEqual(self.run_script(LOOP, files=files, waived=["ExcludeVars"]).parameters.tolist(), [3, 3])
-
-    def test_the_whole_approved_folder_is_read(self):
-        with tempfile.TemporaryDirectory() as name:
-            for path, text in {
-                "trainers/name.folder": f"{name}/project",
-                "project/jobs/private.py": self.FILTER.strip(),
-                "project/src/client.py": HEAD + LOOP,
-            }.items():
-                Path(name, path).parent.mkdir(parents=True)
-                Path(name, path).write_text(text)
-            with self.assertRaisesRegex(AlthingError, "ExcludeVars .jobs/private.py:1"):
-                LocalNode([]).run(Path(name, "project"), script_path="src/client.py", directory=name)
+        self.assertIn("'lr': 0.1", "".join(logs.output))
 
 
 class Metrics(Case):

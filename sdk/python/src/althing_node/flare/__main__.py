@@ -3,6 +3,7 @@
 import argparse
 import logging
 import os
+import shlex
 import sys
 from pathlib import Path
 
@@ -13,15 +14,25 @@ from .script import Script, serve_script
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="python -m althing_node.flare",
-        description="Runs a script for FLARE's Client API as a trainer, with secure aggregation and no record-level "
-        "privacy. The script's own arguments follow `--`.",
+        description="Runs a project for FLARE's Client API as a trainer, with secure aggregation and no record-level "
+        "privacy. The arguments of the named job or script follow `--`.",
     )
     parser.add_argument("name", help="the trainer's name, as given to `althing trainer add`")
-    parser.add_argument("script", type=Path, help="the script that calls flare.receive() and flare.send()")
+    parser.add_argument(
+        "script",
+        type=Path,
+        help="the project's folder, its job.py, or the script that calls flare.receive() and flare.send()",
+    )
+    parser.add_argument(
+        "--script-args",
+        default="",
+        metavar="TEXT",
+        help="arguments that follow those which the job gives the script, as in --script-args='--data ward.csv'",
+    )
     parser.add_argument(
         "--model",
         metavar="MODULE:CLASS",
-        help="a class or function that returns the first model: a PyTorch module, or a dictionary of arrays "
+        help="a class or function that returns the first model: a PyTorch or Keras model, or a dictionary of arrays "
         "(default: the model in the project's job.py or job configuration)",
     )
     parser.add_argument(
@@ -45,9 +56,9 @@ def main() -> None:
     log.propagate = False
 
     path = Path(os.path.abspath(args.script))
-    folder = Path(os.path.abspath(args.folder or path.parent))
+    folder = Path(os.path.abspath(args.folder or (path if path.is_dir() else path.parent)))
     site = args.site_name or os.environ.get("ALTHING_SITE_NAME") or args.name
-    script = Script(path, folder, given[end + 1 :], args.model, site, args.waive)
+    script = Script(path, folder, given[end + 1 :], args.model, site, args.waive, shlex.split(args.script_args))
     try:
         serve_script(args.name, script, args.data_dir)
     except AlthingError as error:

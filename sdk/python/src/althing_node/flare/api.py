@@ -5,40 +5,43 @@ from __future__ import annotations
 from typing import Any
 
 from .fl_model import AppConstants, ConfigKey, FLMetaKey, FLModel, ParamsType
+from .followers import Follower, find_launched_follower
 from .refusal import unsupported
 from .run import ScriptRun
 
-ONE_PROCESS = "Run the script as one process on one device."
-
-_run: ScriptRun | None = None
+_run: ScriptRun | Follower | None = find_launched_follower()
 
 
-def begin(run: ScriptRun) -> None:
+def begin(run: ScriptRun | Follower) -> None:
     """Makes `run` the one that the script's calls reach."""
     global _run
     _run = run
 
 
-def init(rank: str | int | None = None, config_file: str | None = None) -> ScriptRun | None:
-    if rank not in (None, 0, "0"):
-        raise unsupported("A rank other than 0", ONE_PROCESS)
+def init(rank: str | int | None = None, config_file: str | None = None) -> ScriptRun | Follower | None:
+    """As in FLARE, only rank 0 receives and sends. The launcher's environment says which process that is."""
+    if rank is not None and _run is not None and (str(rank) == "0") != _run.is_leader:
+        raise unsupported(
+            f"flare.init(rank={rank}) in a process with another rank",
+            "Start the ranks with torchrun, and pass each its global rank.",
+        )
     return _run
 
 
 def is_running(ctx: object = None) -> bool:
     """Waits for the next task, and returns False if the job has ended instead."""
-    return _current().wait() is not None
+    return get_run().is_running()
 
 
 def receive(timeout: float | None = None, ctx: object = None) -> FLModel | None:
-    """Returns the global model, or None after the job's end or `timeout` seconds."""
-    return _current().receive(timeout)
+    """Returns the global model, or None after the job's end or `timeout` seconds, and at every rank but 0."""
+    return get_run().receive(timeout)
 
 
 def send(model: FLModel, clear_cache: bool = True, ctx: object = None) -> None:
     if not isinstance(model, FLModel):
         raise TypeError("flare.send() takes an FLModel.")
-    _current().send(model)
+    get_run().send(model)
 
 
 def clear(ctx: object = None) -> None:
@@ -46,11 +49,11 @@ def clear(ctx: object = None) -> None:
 
 
 def shutdown(ctx: object = None) -> None:
-    _current().is_over = True
+    get_run().is_over = True
 
 
 def get_site_name(ctx: object = None) -> str:
-    return _current().site
+    return get_run().site
 
 
 def get_job_id(ctx: object = None) -> str:
@@ -76,16 +79,16 @@ def is_submit_model(ctx: object = None) -> bool:
 
 
 def system_info(ctx: object = None) -> dict[str, Any]:
-    run = _current()
+    run = get_run()
     return _JobFacts({FLMetaKey.SITE_NAME: run.site, **({} if run.job is None else {FLMetaKey.JOB_ID: run.job})})
 
 
 def get_config(ctx: object = None) -> dict[str, Any]:
-    run = _current()
+    run = get_run()
     config = system_info()
     config[ConfigKey.TASK_EXCHANGE] = {
         ConfigKey.TRAIN_WITH_EVAL: False,
-        ConfigKey.EXCHANGE_FORMAT: run.params.exchange_format,
+        ConfigKey.EXCHANGE_FORMAT: run.exchange_format,
         ConfigKey.TRANSFER_TYPE: ParamsType.FULL,
         ConfigKey.TRAIN_TASK_NAME: AppConstants.TASK_TRAIN,
         ConfigKey.EVAL_TASK_NAME: AppConstants.TASK_VALIDATION,
@@ -107,7 +110,7 @@ class _JobFacts(dict[str, Any]):
         return self[key] if key == FLMetaKey.JOB_ID else super().get(key, default)
 
 
-def _current() -> ScriptRun:
+def get_run() -> ScriptRun | Follower:
     if _run is None:
         raise unsupported(
             "Calling the Client API from another process, or while the first model is built,",
@@ -116,8 +119,8 @@ def _current() -> ScriptRun:
     return _run
 
 
-def _with_task() -> ScriptRun:
-    run = _current()
-    if run.job is None:
+def _with_task() -> ScriptRun | Follower:
+    run = get_run()
+    if run.job is None and isinstance(run, ScriptRun):
         run.wait()
     return run

@@ -5,13 +5,16 @@ from __future__ import annotations
 import json
 import logging
 from collections.abc import Callable, Iterable
+from typing import Any
 
 from ..answers import Answers, Arrays, Facts
 from ..apps import LastRound, MetricFilter, metrics_section
 from ..interruption import Interruption
 from ..trainer import digest
 from .exchange import NOT_EVALUATED, Result, Task
-from .fl_model import AppConstants
+from .fl_model import AlgorithmConstants, AppConstants
+from .job.plan import Plan
+from .job.steps import ServerSteps
 from .tensors import ParamsLayout, Vector
 
 # As in FLARE's FedAvg controller.
@@ -29,7 +32,8 @@ class FlareClient(Answers):
         is_late: whether a metric of a `train` task describes the script's local model instead of the received one.
         validates: whether the script tells a `validate` task from a `train` task.
         examples: the number of records, if the operator has stated it.
-        rounds: the rounds of a job that does not set them.
+        plan: the project's job, whose rounds apply if the node's job sets none.
+        steps: present if the job's server does more than average.
     """
 
     def __init__(
@@ -40,10 +44,12 @@ class FlareClient(Answers):
         is_late: Callable[[str], bool],
         validates: bool,
         examples: int | None,
-        rounds: int,
+        plan: Plan,
+        steps: ServerSteps | None,
     ):
         self._params, self._ask, self._validates = params, ask, validates
-        self._is_late = is_late
+        self._is_late, self._steps = is_late, steps
+        self._meta: dict[str, Any] = {} if plan.fedprox_mu is None else {AlgorithmConstants.FEDPROX_MU: plan.fedprox_mu}
         self._examples = {} if examples is None else {"examples": examples}
         self._metric_filter = MetricFilter()
         self._last_round = LastRound()
@@ -51,8 +57,13 @@ class FlareClient(Answers):
         self._weights: dict[str, float] = {}
 
         self.layout = list(params.shapes.items())
-        self.base = digest(json.dumps(["flare", *map(str, params.types.values())]).encode()).hex()
-        training = {"algorithm": "fedavg", "optimizer": "sgd", "rounds": rounds}
+        # The node refuses a process with another hash, and so one whose job has other settings than the submitter's.
+        self.base = digest(
+            json.dumps(["flare", *map(str, params.types.values()), *plan.list_shared_settings()]).encode()
+        ).hex()
+        training: Facts = {"algorithm": "fedavg", "optimizer": "sgd", "rounds": plan.rounds}
+        if steps is not None:
+            training["serverStep"] = {"memory": steps.memory_length}
         section = metrics_section(metrics)
         self.flare = {"job": {"training": {**training, "metrics": section} if section else training}}
 
@@ -70,11 +81,17 @@ class FlareClient(Answers):
         kind, parameters = facts["kind"], arrays.pop("parameters")
         if kind == "finished":
             return {}, {}
+        if self._steps is not None and kind == "step":
+            return {"weight": 0}, self._steps.take(facts, parameters, arrays)
+        if self._steps is not None and kind == "train":
+            if (meta := self._steps.prepare(facts, parameters, arrays)) is None:
+                return {"weight": 0, "idle": True, "stops": True}, {}
+            self._meta = meta
 
         # The final model keeps the last round's number, because scripts index their schedules by it.
         number = facts["config"]["server-round"] - 1
         name = AppConstants.TASK_TRAIN if kind == "train" else AppConstants.TASK_VALIDATION
-        task = Task(name, facts["job"], number, facts["rounds"], parameters, interruption)
+        task = Task(name, facts["job"], number, facts["rounds"], parameters, interruption, self._meta)
         if task.is_training:
             return self._last_round.train_once(facts, parameters, lambda: self._ask_to_train(task, facts["metrics"]))
         return self._ask_to_validate(task, facts["metrics"]), {}

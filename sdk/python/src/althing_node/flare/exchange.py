@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..interruption import Interrupted, Interruption
@@ -28,6 +28,8 @@ class Task:
     parameters: Vector
     interruption: Interruption
     """Requested if the job ends while the task is open."""
+    meta: Mapping[str, Any] = field(default_factory=dict)
+    """What the job adds to the model's `meta`."""
 
     @property
     def is_training(self) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+from collections.abc import Mapping
 from enum import Enum
 from typing import Any
 
@@ -62,12 +64,35 @@ class FLMetaKey:
     SITE_NAME = "site_name"
 
 
+def read_steps(meta: Mapping[str, Any]) -> float | None:
+    """Like FLARE's FedAvg, this takes anything but a positive finite number for absent."""
+    value = meta.get(FLMetaKey.NUM_STEPS_CURRENT_ROUND)
+    try:
+        steps = 0.0 if value is None or isinstance(value, bool) else float(value)
+    except (TypeError, ValueError, OverflowError):
+        return None
+    return steps if 0 < steps < math.inf else None
+
+
+class AlgorithmConstants:
+    FEDPROX_MU = "fedprox_mu"
+
+
 class AppConstants:
+    CONTRIBUTION_ROUND = "current_round"
     CURRENT_ROUND = "current_round"
     NUM_ROUNDS = "num_rounds"
     TASK_TRAIN = "train"
     TASK_VALIDATION = "validate"
     TASK_SUBMIT_MODEL = "submit_model"
+
+
+class ReturnCode:
+    OK = "OK"
+
+
+class ReservedKey:
+    IDENTITY_NAME = "client_name"
 
 
 class ModelName:

@@ -6,12 +6,15 @@ import copy
 from collections.abc import Mapping
 from typing import Any
 
+import torch
 from pytorch_lightning import Callback, LightningModule, Trainer
 from pytorch_lightning.loggers import Logger
 
 from . import api
-from .fl_model import FLMetaKey, FLModel
+from .fl_model import AlgorithmConstants, FLMetaKey, FLModel
+from .followers import Announcements, prepare_launch
 from .refusal import unsupported
+from .run import ScriptRun
 from .tracking import MLflowWriter
 
 
@@ -25,10 +28,14 @@ def patch(
         update_fit_loop: whether `max_epochs` and `max_steps` count for each round.
 
     Raises:
-        AlthingError: `trainer.flare_unsupported` for a trainer with several processes.
+        AlthingError: `trainer.flare_unsupported` for a strategy that trains in copies of this process.
     """
-    if trainer.world_size > 1:
-        raise unsupported("A Lightning Trainer with several devices", api.ONE_PROCESS)
+    if getattr(trainer.strategy, "_start_method", "popen") != "popen":
+        raise unsupported("A Lightning strategy that spawns or forks its ranks", 'Use strategy="ddp".')
+    run = api.get_run()
+    if trainer.world_size > 1 and isinstance(run, ScriptRun) and run.announcements is None:
+        run.announcements = Announcements()
+        prepare_launch(run.site)
     kinds = {type(callback) for callback in trainer.callbacks}
     if _Rounds not in kinds:
         trainer.callbacks.append(_Rounds(load_state_dict_strict, update_fit_loop))
@@ -45,23 +52,44 @@ class _Rounds(Callback):  # type: ignore[misc]
         # The trainer's step at the start of the open round's training.
         self._first_step: int | None = None
         self._limits: tuple[int, int] | None = None
+        self._is_evaluation = False
+        self._fedprox_mu = 0.0
+        # For FedProx, each trained parameter with its value in the received model.
+        self._anchors: list[tuple[torch.Tensor, torch.Tensor]] = []
 
     def on_validation_start(self, trainer: Trainer, module: LightningModule) -> None:
-        self._is_validating = trainer.state.fn == "validate" and self._metrics is None and self._load(module)
+        self._is_validating = trainer.state.fn == "validate" and self._metrics is None and self._load(trainer, module)
 
     def on_validation_end(self, trainer: Trainer, module: LightningModule) -> None:
         if not self._is_validating:
             return
         self._metrics = dict(trainer.callback_metrics)
-        if api.is_evaluate():
+        if self._is_evaluation:
             self._send(FLModel(metrics=self._metrics))
 
     def on_train_start(self, trainer: Trainer, module: LightningModule) -> None:
-        self._first_step = trainer.global_step if self._load(module) else None
+        self._first_step = trainer.global_step if self._load(trainer, module) else None
+        if self._first_step is None or not self._fedprox_mu:
+            return
+        # The term is added to the gradient, so it is missing from a loss that the optimizer evaluates itself.
+        is_plain = module.automatic_optimization and not isinstance(trainer.optimizers[0], torch.optim.LBFGS)
+        if not is_plain or trainer.scaler is not None:
+            raise unsupported(
+                "FedProx with manual optimization, L-BFGS or a gradient scaler",
+                "Add PTFedProxLoss to the loss instead.",
+            )
+        trained = (one for group in trainer.optimizers[0].param_groups for one in group["params"] if one.requires_grad)
+        self._anchors = [(one, one.detach().clone()) for one in trained]
+
+    def on_before_optimizer_step(self, trainer: Trainer, module: LightningModule, optimizer: Any) -> None:
+        for parameter, anchor in self._anchors:
+            pull = self._fedprox_mu * (parameter.detach() - anchor)
+            parameter.grad = pull if parameter.grad is None else parameter.grad.add_(pull)
 
     def on_train_end(self, trainer: Trainer, module: LightningModule) -> None:
         if self._first_step is None:
             return
+        self._anchors = []
         steps = {FLMetaKey.NUM_STEPS_CURRENT_ROUND: trainer.global_step - self._first_step}
         meta = {**steps, **getattr(module, "__fl_meta__", {})}
         self._send(FLModel(params=module.state_dict(), metrics=self._metrics, meta=meta))
@@ -70,11 +98,13 @@ class _Rounds(Callback):  # type: ignore[misc]
         if self._extends_limits:
             self._extend_limits(trainer)
 
-    def _load(self, module: LightningModule) -> bool:
-        """Returns False if the job has ended."""
+    def _load(self, trainer: Trainer, module: LightningModule) -> bool:
+        """Gives every rank the model that rank 0 has received. Returns False if the job has ended."""
         received = api.receive()
+        received, self._is_evaluation = trainer.strategy.broadcast((received, received and api.is_evaluate()), src=0)
         if received is None:
             return False
+        self._fedprox_mu = received.meta.get(AlgorithmConstants.FEDPROX_MU, 0.0)
         if received.params.keys().isdisjoint(module.state_dict()):
             raise unsupported("A first model with none of the module's tensors", "Let --model name the module.")
         module.load_state_dict(received.params, strict=self._is_strict)

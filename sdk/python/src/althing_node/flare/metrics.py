@@ -24,7 +24,7 @@ def metric_names(source: Source) -> set[str]:
             values[name].append(value)
 
     waiting = [value for node in nodes for value in _sent_metrics(node, source.uses_lightning)]
-    keys: set[str | None] = set()
+    keys: set[str | None] = {"eval_loss"} if source.evaluates_with_transformers else set()
     while waiting:
         value = waiting.pop()
         if isinstance(value, ast.Dict):

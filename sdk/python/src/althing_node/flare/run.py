@@ -2,20 +2,41 @@
 
 from __future__ import annotations
 
-import math
+import copy
 from collections.abc import Mapping
+from dataclasses import dataclass
 from typing import Any
 
 from .exchange import Exchange, Result, Task
-from .fl_model import FLMetaKey, FLModel, ParamsType
-from .tensors import ParamsLayout
+from .fl_model import ExchangeFormat, FLMetaKey, FLModel, ParamsType, read_steps
+from .followers import Announcements
+from .job.filters import ResultFilters
+from .local_tensors import LocalTensors
+from .tensors import ParamsLayout, Vector
+
+
+@dataclass(frozen=True)
+class Site:
+    """What stays the same for all runs of a script."""
+
+    name: str
+    params: ParamsLayout
+    filters: ResultFilters
+    local: LocalTensors
+    first_settings: Mapping[str, Any] | None = None
+    """What the job sends in its first round in place of a model."""
 
 
 class ScriptRun:
     """Gives the script the tasks of one job. Another job's task ends the run, so that no state passes between jobs."""
 
-    def __init__(self, exchange: Exchange, params: ParamsLayout, site: str):
-        self._exchange, self.params, self.site = exchange, params, site
+    is_leader = True
+
+    def __init__(self, exchange: Exchange, site: Site, announcements: Announcements | None = None):
+        self._exchange, self._site, self.site = exchange, site, site.name
+        self.exchange_format: ExchangeFormat = site.params.exchange_format
+        self.announcements = announcements
+        """Present if the script has other ranks."""
         self.interruption = exchange.begin_run()
         self._received: tuple[Task, FLModel] | None = None
         self.job: str | None = None
@@ -23,6 +44,12 @@ class ScriptRun:
         self.has_sent = False
         self._trained_rounds: set[int] = set()
         self.is_over = False
+
+    def is_running(self) -> bool:
+        task = self.wait()
+        if self.announcements is not None:
+            self.announcements.post(None if task is None else task.name)
+        return task is not None
 
     def wait(self, timeout_seconds: float | None = None) -> Task | None:
         """Returns the open task, or None after the timeout or if this run gets no more."""
@@ -43,7 +70,8 @@ class ScriptRun:
             return None
         if self._received is None:
             meta = {FLMetaKey.JOB_ID: task.job, FLMetaKey.SITE_NAME: self.site, FLMetaKey.CURRENT_ROUND: task.round}
-            params = self.params.params(task.parameters)
+            meta |= copy.deepcopy(dict(task.meta))
+            params = self._build_params(task)
             self._received = task, FLModel(params=params, current_round=task.round, total_rounds=task.rounds, meta=meta)
         return self._received[1]
 
@@ -60,14 +88,17 @@ class ScriptRun:
             raise RuntimeError("The FLModel has neither params nor metrics.")
 
         task, _ = self._received
-        start = None if model.params_type == ParamsType.DIFF else task.parameters
+        site, local = self._site, self._site.local.read(task)
+        result = site.filters.apply(model, task, {**site.params.split(task.parameters), **local})
         # In a validate task, a change shows that the metrics are those of another model.
-        change = self.params.change(model.params, start) if task.is_training or model.params else None
-        meta = model.meta or {}
-        metrics = model.metrics or meta.get(FLMetaKey.INITIAL_METRICS) or {}
+        change = self._measure_change(result, task) if task.is_training or result.params else None
+        if task.is_training:
+            site.local.keep(task, None if result.params_type == ParamsType.DIFF else model.params)
+        meta = result.meta or {}
+        metrics = result.metrics or meta.get(FLMetaKey.INITIAL_METRICS) or {}
         numbers = {name: _as_number(value) for name, value in metrics.items()}
 
-        self._exchange.reply(task, Result(_steps_in(meta), numbers, change))
+        self._exchange.reply(task, Result(read_steps(meta), numbers, change))
         self._received, self.has_sent = None, True
         if task.is_training:
             self._trained_rounds.add(task.round)
@@ -75,6 +106,18 @@ class ScriptRun:
     def has_state_for(self, task: Task) -> bool:
         """Whether `task` evaluates the final model of a job from which this run has kept several rounds' state."""
         return not task.is_training and task.job == self.job and len(self._trained_rounds) > 1
+
+    def _build_params(self, task: Task) -> dict[str, Any]:
+        params = self._site.params.params(task.parameters, self._site.local.read(task))
+        settings = self._site.first_settings
+        if settings is None or task.round > 0 or not task.is_training:
+            return params
+        # The zeros only give the node the shapes. Any other values are those of a job that continues an earlier one.
+        return {**(params if task.parameters.any() else {}), **copy.deepcopy(settings)}
+
+    def _measure_change(self, result: FLModel, task: Task) -> Vector:
+        start = None if result.params_type == ParamsType.DIFF else task.parameters
+        return self._site.params.change(result.params, start)
 
 
 def _as_number(value: Any) -> float | None:
@@ -84,13 +127,3 @@ def _as_number(value: Any) -> float | None:
         return None if isinstance(number, str | bytes) else float(number)
     except (TypeError, ValueError, RuntimeError, OverflowError):
         return None
-
-
-def _steps_in(meta: Mapping[str, Any]) -> float | None:
-    """Like FLARE's FedAvg, this takes anything but a positive finite number for absent."""
-    value = meta.get(FLMetaKey.NUM_STEPS_CURRENT_ROUND)
-    try:
-        steps = 0.0 if value is None or isinstance(value, bool) else float(value)
-    except (TypeError, ValueError, OverflowError):
-        return None
-    return steps if 0 < steps < math.inf else None

@@ -3,118 +3,185 @@
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import functools
-import importlib
-import inspect
 import logging
-import multiprocessing
-import os
-import runpy
+import shlex
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, cast
+from typing import cast
 
-from ..apps import seed_from_system
-from ..errors import AlthingError
+from ..app_process import read_record_count
+from ..errors import AlthingError, printable
+from ..installation import find_data_directory
 from ..interruption import Interrupted
 from ..trainer import Model, read_approved_folder, serve
-from . import api
 from .client import FlareClient
 from .exchange import NOT_EVALUATED, Exchange
-from .fl_model import FLModel
-from .job.project import review_project
-from .job.review import ModelCall
-from .job.settings import accept_review, choose_settings
-from .job.waivers import read_waivers
+from .execution import STAND_IN, Launch, OwnModules
+from .first_model import build_first_model
+from .fl_model import AlgorithmConstants
+from .followers import Follower
+from .job.plan import Plan, read_plan
+from .job.project import defines_job, load_definition
+from .job.review import Review
+from .job.server import Server
+from .job.steps import ServerSteps
+from .local_tensors import LocalTensors
 from .metric_order import MetricOrder
 from .metrics import metric_names
-from .refusal import unsupported
-from .run import ScriptRun
+from .names import install
+from .ranks import Team, become_torchrun, find_torchrun_options, join_team
+from .refusal import cannot_start
+from .run import ScriptRun, Site
 from .source import Source
 from .tensors import ParamsLayout
-
-_STAND_IN = Path(__file__).with_name("stand_in")
 
 _log = logging.getLogger("althing_node")
 
 
 @dataclass(frozen=True)
 class Script:
+    """What the operator has asked for."""
+
     path: Path
+    """The training script, the Python file that defines the job, or the project's folder."""
     folder: Path
     arguments: Sequence[str]
-    """If there are none, the script gets those of the project's FLARE job."""
+    """For that script or job. If a script has none, it gets those of the job."""
     model: str | None
-    """`module:Class`, or None for that of the project's FLARE job."""
+    """`module:Class`, or None for the job's model."""
     site: str
     waived: Sequence[str] = ()
-    """The parts of that job which the operator does without."""
+    """The parts of the job which the operator does without."""
+    added_arguments: Sequence[str] = ()
+    """These follow the training script's other arguments."""
 
     @property
     def roots(self) -> list[Path]:
         """The folders of its own modules."""
-        return list(dict.fromkeys([self.path.parent, self.folder]))
+        return list(dict.fromkeys([self.path if self.path.is_dir() else self.path.parent, self.folder]))
 
 
 def serve_script(name: str, script: Script, directory: str | None = None) -> None:
     """Runs a script as the trainer `name`, until its job has finished. If it ends earlier, it runs again.
 
     One that has ended after several rounds does not run again just to evaluate the final model. If its job is
-    aborted or fails during a task, it is interrupted, and runs again for the next job.
+    aborted or fails during a task, it is interrupted, and runs again for the next job. A script with several ranks
+    runs only once. If the job's command is torchrun, this process becomes that.
 
     Raises:
         AlthingError: `trainer.flare_unsupported` or `trainer.cannot_start` before it attaches; `trainer.failed` if it
-            ends without a result; and as :func:`althing_node.trainer.serve`.
+            ends without a result; `trainer.rank_failed`; and as :func:`althing_node.trainer.serve`.
         BaseException: whatever the script raises.
     """
-    _require_startable(script)
-    review = review_project(script.path, _find_project(name, script, directory))
-    # The script's own refusals come first, because no waiver lifts them.
-    Source(script.path, script.roots, "").require_supported()
-    accept_review(review, {*script.waived, *read_waivers(name)})
-    settings = choose_settings(review, script.path.name, script.model, script.arguments)
+    if not script.path.is_dir() and (script.path.suffix != ".py" or not script.path.is_file()):
+        raise cannot_start(f"There is no Python file or folder {script.path}.")
+    sys.path[:0] = map(str, [STAND_IN, *script.roots])
+    install()
+    with join_team(name, directory) as team:
+        if team is None or team.is_leader:
+            _lead(name, script, directory, team)
+        elif (shared := team.share(None)) is not None:
+            sys.path[:0] = shared["paths"]
+            Launch(Path(shared["script"]), shared["arguments"]).run(
+                Follower(script.site, shared["job"], team.announcements)
+            )
 
-    roots = list(dict.fromkeys([*script.roots, settings.model.root or script.folder]))
-    source = Source(script.path, roots, settings.model.reference.partition(":")[0])
-    source.require_supported()
-    examples = _record_count()
-    sys.path[:0] = map(str, [_STAND_IN, *roots])
-    own_modules = _OwnModules(roots)
-    params = _first_model(settings.model)
 
-    exchange = Exchange(lambda: serve(name, cast(Model, client), [], directory, answers=client))
+def _lead(name: str, script: Script, directory: str | None, team: Team | None) -> None:
+    own_modules, earlier_paths = OwnModules(), set(sys.path) - set(map(str, script.roots))
+    plan, launch = _read_project(name, script, directory)
+    sys.path.insert(0, str(launch.path.parent))
+    # The job's definition may have added to these.
+    roots = [Path(one) for one in dict.fromkeys(sys.path) if one not in earlier_paths and "site-packages" not in one]
+    source = Source(launch.path, roots, _name_model_module(script, plan))
     metrics, order = metric_names(source), MetricOrder(source.trees)
     if late := sorted(filter(order.is_late, metrics)):
         _log.info("No global model gets %s from a train task, where the script trains first.", ", ".join(late))
-    client = FlareClient(params, exchange.ask, metrics, order.is_late, source.validates, examples, settings.rounds)
+
+    examples = read_record_count()
+    model = build_first_model(plan, script.model, launch, script.site)
+    params = ParamsLayout(model, plan.filters.find_excluded)
+    if params.first_local:
+        _log.info(printable(f"These tensors stay at this organization: {', '.join(params.first_local)}"))
+    steps = None
+    if plan.controller is not None:
+        server, is_own = Server(plan, params, model), bool(plan.own_server_code)
+        steps = ServerSteps(server, is_own, plan.rounds, sorted(metrics), checks_start=script.model is None)
+        _log.info("Every participant takes the steps of %s on the secure mean.", server.name)
+    source.require_known_meta(
+        [*(steps.meta_keys if steps else ()), *([AlgorithmConstants.FEDPROX_MU] if plan.fedprox_mu else ())]
+    )
+
+    exchange = Exchange(lambda: serve(name, cast(Model, client), [], directory, answers=client))
+    client = FlareClient(params, exchange.ask, metrics, order.is_late, source.validates, examples, plan, steps)
+    local = LocalTensors(params.first_local, find_data_directory(directory) / "trainers" / f"{name}.local")
+    site = Site(script.site, params, plan.filters, local, None if script.model else plan.first_settings)
     try:
-        while True:
-            own_modules.forget()
-            _reset_process()
-            run = ScriptRun(exchange, params, script.site)
-            with contextlib.suppress(Interrupted):
-                run.interruption.run(functools.partial(_execute, script, settings.arguments, run))
-            if not (run.has_sent or run.interruption.is_requested or exchange.has_finished):
-                message = f"{script.path.name} ended without calling flare.send(). It must answer each task."
-                raise AlthingError(message, code="trainer.failed")
-            while (task := exchange.wait()) is not None and run.has_state_for(task):
-                # A new run would evaluate without that state, and overwrite what this one has saved.
-                exchange.reply(task, NOT_EVALUATED)
-            if task is None:
-                return
-            _log.info("%s has ended, and runs again for the next task.", script.path.name)
+        if team is None or _start_ranks(team, exchange, launch, roots):
+            announcements = None if team is None else team.announcements
+            while _run_once(exchange, ScriptRun(exchange, site, announcements), launch, own_modules, roots):
+                _log.info("%s has ended, and runs again for the next task.", launch.path.name)
     except BaseException as error:
         exchange.abandon(error)
         raise
 
 
-def _require_startable(script: Script) -> None:
-    if script.path.suffix != ".py" or not script.path.is_file():
-        raise _cannot_start(f"There is no Python file {script.path}.")
-    if os.environ.get("WORLD_SIZE", "1") != "1":
-        raise unsupported("Starting several ranks, as torchrun does,", api.ONE_PROCESS)
+def _start_ranks(team: Team, exchange: Exchange, launch: Launch, roots: Sequence[Path]) -> bool:
+    """The script starts only with the first task, because its ranks could not wait for that in a collective."""
+    task = exchange.wait()
+    stated = {"script": str(launch.path), "arguments": launch.arguments, "paths": list(map(str, roots))}
+    team.share(task and {**stated, "job": task.job})
+    return task is not None
+
+
+def _run_once(exchange: Exchange, run: ScriptRun, launch: Launch, modules: OwnModules, roots: Sequence[Path]) -> bool:
+    """Returns whether another task needs a new run."""
+    modules.forget(roots)
+    with contextlib.suppress(Interrupted):
+        run.interruption.run(functools.partial(launch.run, run))
+    if not (run.has_sent or run.interruption.is_requested or exchange.has_finished):
+        message = f"{launch.path.name} ended without calling flare.send(). It must answer each task."
+        raise AlthingError(message, code="trainer.failed")
+
+    has_ranks = run.announcements is not None
+    if not (has_ranks and run.interruption.is_requested):
+        while (task := exchange.wait()) is not None and run.has_state_for(task):
+            # A new run would evaluate without that state, and overwrite what this one has saved.
+            exchange.reply(task, NOT_EVALUATED)
+        if task is None or not has_ranks:
+            return task is not None
+    # The other ranks may be inside a collective, and a process group cannot be reliably set up twice.
+    message = f"{launch.path.name} has ended or lost its job, and its ranks cannot run it again. Start all ranks again."
+    raise AlthingError(message, code="trainer.rank_failed")
+
+
+def _read_project(name: str, script: Script, directory: str | None) -> tuple[Plan, Launch]:
+    names_job = script.path.is_dir() or defines_job(script.path)
+    if not names_job:
+        # The script's own refusals come first, because no waiver lifts them.
+        Source(script.path, script.roots).require_supported()
+    review, command_line = Review(name, script.waived), sys.argv[1:]
+    folders = _find_project(name, script, directory)
+    # A script with --model has all that plain FedAvg needs.
+    needs_job = names_job or script.model is None
+    definition = load_definition(review, script.path, folders, script.arguments if names_job else [], needs_job)
+    plan = read_plan(review, definition, script.site, names_job or (needs_job and not script.arguments))
+    torchrun_options = find_torchrun_options(review, plan.launcher)
+    review.require_waived()
+    if torchrun_options is not None and not review.is_waived("command"):
+        become_torchrun(torchrun_options, command_line)
+
+    launch = _locate_script(script, plan) if names_job else Launch(script.path, _choose_arguments(script, plan))
+    launch = dataclasses.replace(launch, arguments=[*launch.arguments, *script.added_arguments])
+    if names_job:
+        Source(launch.path, [launch.path.parent, *script.roots]).require_supported()
+    _log.info(printable(f"The script is {shlex.join([str(launch.path), *launch.arguments])}"))
+    _log.info("A job has %d rounds, unless it sets training.rounds.", plan.rounds)
+    return plan, launch
 
 
 def _find_project(name: str, script: Script, directory: str | None) -> list[Path]:
@@ -125,77 +192,34 @@ def _find_project(name: str, script: Script, directory: str | None) -> list[Path
     return [*script.roots, *above[:1]]
 
 
-def _record_count() -> int | None:
-    text = os.environ.get("ALTHING_RECORD_COUNT")
-    if text is not None and not (text.isascii() and text.isdigit()):
-        raise _cannot_start("ALTHING_RECORD_COUNT must be the number of this organization's training records.")
-    return None if text is None else int(text)
+def _locate_script(script: Script, plan: Plan) -> Launch:
+    if not plan.script and plan.folder is not None:
+        # A job in FLARE's attach mode leaves it to the operator to start the script.
+        scripts = [file for file in plan.folder.glob("*.py") if b".receive(" in file.read_bytes()]
+        if len(scripts) == 1:
+            return Launch(scripts[0], [])
+    if not plan.script or plan.folder is None:
+        raise cannot_start(f"{script.path} has no FLARE job with a script for the Client API. Name the script itself.")
+    # A job often has a path of its author's machine, or one within FLARE's workspace. Its end is still right.
+    words = Path(plan.script).parts
+    places = [root.joinpath(*words[start:]) for start in range(len(words)) for root in (plan.folder, script.folder)]
+    found = next((path for path in places if path.is_file()), None)
+    if found is None:
+        raise cannot_start(
+            printable(f"The job's script {plan.script} is not in {plan.folder}. Name the script itself.")
+        )
+    return Launch(found, plan.arguments)
 
 
-def _first_model(call: ModelCall) -> ParamsLayout:
-    reference = call.reference
-    module, _, name = reference.partition(":")
-    if not all(part.isidentifier() for part in [*module.split("."), name]):
-        raise _cannot_start("--model must name a module and a class, such as model:Net.")
-    try:
-        build: Any = getattr(importlib.import_module(module), name, None)
-    except ModuleNotFoundError as error:
-        if not f"{module}.".startswith(f"{error.name}."):
-            raise
-        raise _cannot_start(f"--model names the module {module}, which is not in the script's folder.") from error
-    if not callable(build):
-        raise _cannot_start(f"--model names {name}, which is no class or function of {module}.")
-    try:
-        inspect.signature(build).bind(*call.arguments, **call.keywords)
-    except ValueError:
-        # A compiled function, such as `numpy.array`, may have no signature.
-        pass
-    except TypeError as error:
-        message = f"{reference} needs arguments. Let --model name a function that passes them and returns the model."
-        raise _cannot_start(message) from error
-    return ParamsLayout(build(*call.arguments, **call.keywords))
+def _choose_arguments(script: Script, plan: Plan) -> list[str]:
+    if plan.script is None or Path(plan.script).name == script.path.name:
+        return list(script.arguments or plan.arguments)
+    _log.warning(
+        printable(f"The job is for {plan.script}. It applies to {script.path.name} too, but not its arguments.")
+    )
+    return list(script.arguments)
 
 
-def _execute(script: Script, arguments: Sequence[str], run: ScriptRun) -> None:
-    api.begin(run)
-    sys.argv = [str(script.path), *arguments]
-    try:
-        runpy.run_path(str(script.path), run_name="__main__")
-    except SystemExit as ending:
-        if ending.code not in (None, 0):
-            raise
-    except AttributeError as error:
-        # A loop of fixed length has outlasted the job, and has used the None from `receive` as a model.
-        if not (run.is_over and error.obj is None and error.name in vars(FLModel())):
-            raise
-        _log.info("The job has ended, so %s stops at its flare.receive().", script.path.name)
-
-
-def _reset_process() -> None:
-    """FLARE gives each run a new process. A seed from the first model or an earlier run must not fix the script's."""
-    seed_from_system()
-    # A process may choose its start method only once.
-    multiprocessing.set_start_method(None, force=True)
-
-
-class _OwnModules:
-    """The modules that are imported from the script's folders from now on."""
-
-    def __init__(self, roots: Sequence[Path]):
-        self._roots, self._earlier = roots, set(sys.modules)
-
-    def forget(self) -> None:
-        """Makes the next run import them anew."""
-        for name in list(filter(self._is_own, sys.modules.keys() - self._earlier)):
-            del sys.modules[name]
-
-    def _is_own(self, name: str) -> bool:
-        """A library in a virtual environment within the folder lies deeper than its name says."""
-        module = getattr(sys.modules[name], "__dict__", {})
-        places = {str(root.joinpath(*name.split("."))) for root in self._roots}
-        is_package = not places.isdisjoint(getattr(module.get("__spec__"), "submodule_search_locations", None) or ())
-        return is_package or module.get("__file__") in {f"{place}.py" for place in places}
-
-
-def _cannot_start(message: str) -> AlthingError:
-    return AlthingError(message, code="trainer.cannot_start")
+def _name_model_module(script: Script, plan: Plan) -> str:
+    """A `LightningModule` logs its metrics there."""
+    return script.model.partition(":")[0] if script.model else type(plan.model).__module__

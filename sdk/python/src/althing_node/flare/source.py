@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 
 from .fl_model import FLMetaKey
 from .names import require_known
 from .refusal import unsupported
 
-_CLIENT_MODULES = ("nvflare.client", "nvflare.app_opt.lightning")
+_CLIENT_MODULES = ("nvflare.client", "nvflare.app_opt.lightning", "nvflare.app_opt.hf")
 _KNOWN_META = {FLMetaKey.JOB_ID, FLMetaKey.SITE_NAME, FLMetaKey.CURRENT_ROUND, FLMetaKey.SUBMIT_MODEL_NAME}
 
 
@@ -22,7 +22,7 @@ class Source:
         model_module: the module with the first model.
     """
 
-    def __init__(self, script: Path, roots: Sequence[Path], model_module: str):
+    def __init__(self, script: Path, roots: Sequence[Path], model_module: str = ""):
         self.trees: list[ast.Module] = []
         files = [script, *(file for root in roots for file in _files_of(root, model_module))]
         # The list grows meanwhile.
@@ -34,25 +34,35 @@ class Source:
 
     @property
     def validates(self) -> bool:
-        """Whether the script asks if a task is an evaluation."""
-        calls = (node for tree in self.trees for node in ast.walk(tree) if isinstance(node, ast.Call))
+        """Whether the script asks if a task is an evaluation, or lets a patched `transformers.Trainer` evaluate."""
         is_imported = any(name.endswith(".is_evaluate") for name in self.flare_names)
-        return is_imported or any(last_name(call.func) == "is_evaluate" for call in calls)
+        return is_imported or self._calls("is_evaluate") or self.evaluates_with_transformers
+
+    @property
+    def evaluates_with_transformers(self) -> bool:
+        return any("hf" in name.split(".") for name in self.flare_names) and self._calls("evaluate")
 
     @property
     def uses_lightning(self) -> bool:
         return any(".lightning" in name for name in self.flare_names)
 
+    def _calls(self, name: str) -> bool:
+        calls = (node for tree in self.trees for node in ast.walk(tree) if isinstance(node, ast.Call))
+        return any(last_name(call.func) == name for call in calls)
+
     def require_supported(self) -> None:
-        """Raises `trainer.flare_unsupported` for the first thing that would fail or mislead in a job."""
+        """Raises `trainer.flare_unsupported` for the first name of FLARE that would fail in a job."""
         for name in self.flare_names:
             require_known(name)
         if not any(name.startswith(_CLIENT_MODULES) for name in self.flare_names):
             raise unsupported("A script that does not import nvflare.client", "Name the script that trains at a site.")
-        if unknown := {key for tree in self.trees for key in _required_meta(tree)} - _KNOWN_META:
+
+    def require_known_meta(self, sent_meta: Collection[str]) -> None:
+        """Raises `trainer.flare_unsupported` if the script needs a key of `meta` that the job does not send."""
+        if unknown := {key for tree in self.trees for key in _required_meta(tree)} - {*_KNOWN_META, *sent_meta}:
             raise unsupported(
                 f'Reading meta["{min(unknown)}"] of a received model',
-                "Only a custom server sends it. Make it an argument of the script.",
+                "The project's job does not send it. Make it an argument of the script.",
             )
 
 

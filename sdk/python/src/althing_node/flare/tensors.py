@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import Any, TypeAlias
 
 import numpy
@@ -14,6 +14,7 @@ from .fl_model import ExchangeFormat, NPConstants
 from .refusal import unsupported
 
 Vector: TypeAlias = NDArray[numpy.float32]
+Arrays: TypeAlias = dict[str, NDArray[Any]]
 
 # float32 holds every integer up to this one.
 MAX_INTEGER = 2**24
@@ -25,27 +26,30 @@ class ParamsLayout:
     """The names, shapes and types of the first model. Tied tensors are exchanged under each name, as in FLARE.
 
     Args:
-        first: a PyTorch module, one array, or a dictionary of tensors, arrays or Keras's lists of arrays.
+        first: a PyTorch or Keras model, one array, or a dictionary of tensors, arrays or Keras's lists of arrays.
+        find_local: takes its arrays by name, and returns the names of those that stay at this organization.
 
     Raises:
         AlthingError: `trainer.flare_unsupported` for a model that float32 cannot hold.
     """
 
-    def __init__(self, first: Any):
+    def __init__(self, first: Any, find_local: Callable[[Arrays], Collection[str]] = lambda _: ()):
         params = _params_of(first)
         self._layers = {name: len(value) for name, value in params.items() if _is_layer(value) and value}
-        tensors = _flattened(params)
-        arrays = {name: _array_of(name, value) for name, value in tensors.items()}
+        tensors, arrays = _flattened(params), convert_to_arrays(params)
+        self._types = {name: getattr(tensors[name], "dtype", array.dtype) for name, array in arrays.items()}
+        self._integers = {name for name, array in arrays.items() if array.dtype.kind != "f"}
+        self._tensors = {name for name, value in tensors.items() if _is_tensor(value)}
+        local = set(find_local(arrays))
+        self.first_local = {name: arrays.pop(name).copy() for name in self._types if name in local}
         if not arrays:
-            raise unsupported("An empty first model", "A job needs the model's shapes before its first round.")
+            raise unsupported("A first model without a shared tensor", "A job needs its shapes before the first round.")
         for name, array in arrays.items():
             _require_exchangeable(name, array)
 
         self.shapes = {name: array.shape for name, array in arrays.items()}
-        self.types = {name: getattr(tensors[name], "dtype", array.dtype) for name, array in arrays.items()}
+        self.types = {name: self._types[name] for name in arrays}
         self.initial: Vector = numpy.concatenate([array.ravel() for array in arrays.values()], dtype=numpy.float32)
-        self._integers = {name for name, array in arrays.items() if array.dtype.kind != "f"}
-        self._tensors = {name for name, value in tensors.items() if _is_tensor(value)}
 
     @property
     def exchange_format(self) -> ExchangeFormat:
@@ -53,9 +57,10 @@ class ParamsLayout:
             return ExchangeFormat.PYTORCH
         return ExchangeFormat.KERAS_LAYER_WEIGHTS if self._layers else ExchangeFormat.NUMPY
 
-    def params(self, values: Vector) -> dict[str, Any]:
-        """Returns a copy of the values in the first model's form."""
-        params = {name: self._typed(name, part) for name, part in self._parts(values).items()}
+    def params(self, values: Vector, local: Arrays | None = None) -> dict[str, Any]:
+        """Returns a copy of the shared values and the local tensors, in the first model's form."""
+        parts = {**self.split(values), **self.first_local, **(local or {})}
+        params = {name: self._typed(name, parts[name]) for name in self._types}
         for layer, count in self._layers.items():
             params[layer] = [params.pop(f"{layer}{LAYER_SEPARATOR}{index}") for index in range(count)]
         return params
@@ -69,29 +74,28 @@ class ParamsLayout:
         Raises:
             AlthingError: `trainer.flare_unsupported` if the params do not fit the first model.
         """
-        if not isinstance(params, Mapping) or not params:
-            raise unsupported("A result of training without a dictionary of params", "Send the trained model.")
-        sent = _flattened(params)
+        sent = convert_to_arrays(params)
         if extra := sent.keys() - self.shapes.keys():
             name = min(map(str, extra))
             raise unsupported(f"Sending {name}, which the first model lacks,", "Let --model return every tensor.")
         # FLARE would drop an omitted tensor from the global model. Here, its first value would overwrite the script's.
         if start is not None and (omitted := self.shapes.keys() - sent.keys()):
             name = min(omitted)
-            raise unsupported(f"Sending FULL params without {name}", "Let --model return only the shared tensors.")
+            raise unsupported(
+                f"Sending FULL params without {name}", "To keep it here, name it in the job's exclude_vars."
+            )
 
         change = numpy.zeros(len(self.initial), numpy.float32)
-        parts = self._parts(change)
-        starts: dict[str, Vector] = {} if start is None else self._parts(start)
-        for name, value in sent.items():
-            array = _array_of(name, value)
+        parts = self.split(change)
+        starts: dict[str, Vector] = {} if start is None else self.split(start)
+        for name, array in sent.items():
             if array.shape != self.shapes[name]:
                 raise unsupported(f"Sending {name} in another shape", f"The first model's is {self.shapes[name]}.")
             parts[name][...] = array - starts.get(name, 0)
         return change
 
-    def _parts(self, values: Vector) -> dict[str, Vector]:
-        """Returns a view for each tensor."""
+    def split(self, values: Vector) -> dict[str, Vector]:
+        """Returns a view for each shared tensor."""
         parts, at = {}, 0
         for name, shape in self.shapes.items():
             parts[name] = values[at : at + math.prod(shape)].reshape(shape)
@@ -102,20 +106,37 @@ class ParamsLayout:
         # As in FLARE, a mean of integers may be a fraction, which `load_state_dict` truncates.
         is_fraction = name in self._integers and not numpy.array_equal(part, numpy.trunc(part))
         if name not in self._tensors:
-            return part.astype(numpy.float64 if is_fraction else self.types[name])
+            return part.astype(numpy.float64 if is_fraction else self._types[name])
         tensor = sys.modules["torch"].from_numpy(part.copy())
-        return tensor if is_fraction else tensor.to(self.types[name])
+        return tensor if is_fraction else tensor.to(self._types[name])
+
+
+def convert_to_arrays(params: Any) -> Arrays:
+    """Returns one array for each tensor, which may share its memory.
+
+    Raises:
+        AlthingError: `trainer.flare_unsupported` unless the params are a dictionary of real numbers.
+    """
+    if not isinstance(params, Mapping) or not params:
+        raise unsupported("A result of training without a dictionary of params", "Send the trained model.")
+    return {name: _array_of(name, value) for name, value in _flattened(params).items()}
+
+
+def copy_for_components(arrays: Arrays, uses_tensors: bool) -> dict[str, Any]:
+    """Returns what FLARE gives a job's filters and aggregators: arrays, unless the job asks for PyTorch's tensors."""
+    return {name: sys.modules["torch"].tensor(one) if uses_tensors else one.copy() for name, one in arrays.items()}
 
 
 def _params_of(first: Any) -> Mapping[str, Any]:
     if isinstance(first, numpy.ndarray):
         return {NPConstants.NUMPY_KEY: first}
+    if hasattr(first, "get_weights") and hasattr(first, "layers"):
+        return {layer.name: layer.get_weights() for layer in first.layers}
     params = first.state_dict() if hasattr(first, "state_dict") else first
-    if not isinstance(params, Mapping) or not all(isinstance(name, str) for name in params):
+    if not isinstance(params, Mapping) or not params or not all(isinstance(name, str) for name in params):
         raise unsupported(
-            f"A first model of type {type(first).__name__}",
-            "Let --model name a function that returns a PyTorch module or a dictionary of named arrays. "
-            "For Keras, that is {layer.name: layer.get_weights() for layer in model.layers}.",
+            f"This first model of type {type(first).__name__}",
+            "Let --model name a function that returns a PyTorch module, a Keras model or a dictionary of named arrays.",
         )
     return params
 

@@ -1,6 +1,5 @@
-"""Reads the FLARE job that a project defines, in Python or in configuration files, and runs none of it.
+"""Finds out what a project's FLARE job would do, by running its definition against stand-ins for FLARE's classes.
 
-The node runs plain FedAvg, so whatever else the job would do is refused by name. Only what is known to leave the
-updates and their mean unchanged passes. This guards against losing a filter by accident. It does not replace a review
-of the code, which can do anything once it runs.
+The definition stops where it would start the job. Whatever it has added to the job by then either runs here or is
+refused by name. This guards against losing a filter by accident. It does not replace a review of the code.
 """

@@ -1,47 +1,58 @@
-"""Reviews a job's configuration files, in JSON, HOCON or YAML, and a site's privacy.json."""
+"""Builds a job from its configuration files, in JSON, HOCON or YAML, and reads a site's privacy.json."""
 
 from __future__ import annotations
 
 import importlib
 import re
-import shlex
-from collections.abc import Iterator
-from pathlib import PurePath
+from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 from . import parts
 from .hocon import parse_hocon
-from .review import UNKNOWN, Finding, ModelCall, Review, Setting
+from .jobs import ALL_SITES, DATA_FILTER, RESULT_FILTER, SERVER, Entry, FedJob
+from .persistors import build_component
+from .review import Review
 
-_STANDARD_NAME = re.compile(r"config_fed_\w+\.|privacy\.json")
-_FILTERS = re.compile(r"task_(data|result)_filters")
-_SECTIONS = re.compile(r"\b(workflows|executors)\b")
-_SCOPE = re.compile(r"""\bscope["']?\s*[:=]\s*["']?(?!null\b)\w""")
 # FLARE's own `{name}`, and the `${name}` of HOCON and YAML.
 _VARIABLE = re.compile(r"\$?\{([\w.]+)\}")
-_CLASS_KEYS = ("path", "class_path", "name")
-_SECTION_REASONS = {"workflows": parts.WORKFLOW, "executors": parts.COMPONENT, "components": parts.COMPONENT}
+_MAX_SUBSTITUTIONS = 10
+_FILTERS = {"task_result_filters": RESULT_FILTER, "task_data_filters": DATA_FILTER}
+# These name a class that FedOpt builds later, with the model's parameters.
+_KEPT_AS_WRITTEN = ("optimizer_args", "lr_scheduler_args")
 
 
-def has_standard_name(path: str) -> bool:
-    return _STANDARD_NAME.match(PurePath(path).name) is not None
+def build_job(review: Review, files: Sequence[Path]) -> FedJob:
+    """Returns the job of `config_fed_server.*`, `config_fed_client.*` and `meta.*`. Call it while recording."""
+    job = FedJob()
+    for file in files:
+        document = _read_document(review, file)
+        if file.name.startswith("meta."):
+            job.entries.append(Entry({"scope": document.get("scope")}, SERVER, file.name))
+        else:
+            job.entries += _Configuration(review, file.name, document).list_entries()
+    return job
 
 
-def review_configuration(review: Review, path: str, text: str) -> None:
-    """Adds what one file has. It ignores files that do not configure FLARE."""
-    name = PurePath(path).name
-    if name.startswith("meta.") and "deploy_map" in text and _SCOPE.search(text):
-        review.findings.append(Finding("scope", path, parts.SCOPE))
-    has_sections = _SECTIONS.search(text) and ("nvflare" in text or "format_version" in text)
-    if not (has_standard_name(path) or has_sections or _FILTERS.search(text) or "nvflare.app_common.filters" in text):
-        return
+def review_privacy_policy(review: Review, file: Path) -> None:
+    for scope in _list_items(_read_document(review, file).get("scopes")):
+        for key in _FILTERS:
+            for one in _list_items(scope.get(key)):
+                review.refuse(_name_class(one) or key, file.name, parts.FILTER)
 
+
+def _read_document(review: Review, file: Path) -> dict[str, Any]:
+    """A file that cannot be read is a finding."""
     try:
-        document = _parse_yaml(text) if {".yml", ".yaml"} & {*PurePath(path).suffixes} else parse_hocon(text)
-        _Configuration(review, path, document).review()
-    except (ValueError, RecursionError) as error:
-        cause = error if isinstance(error, ValueError) else "it is nested too deeply"
-        review.findings.append(Finding(name, path, f"It cannot be read, because {cause}."))
+        text = file.read_text("utf-8-sig")
+        document = _parse_yaml(text) if {".yml", ".yaml"} & {*file.suffixes} else parse_hocon(text)
+        if not isinstance(document, dict):
+            raise ValueError("it is not a dictionary")
+        return document
+    except (OSError, ValueError, RecursionError) as error:
+        cause = "it is nested too deeply" if isinstance(error, RecursionError) else error
+        review.refuse(file.name, file.name, f"It cannot be read, because {cause}.")
+        return {}
 
 
 def _parse_yaml(text: str) -> Any:
@@ -56,111 +67,75 @@ def _parse_yaml(text: str) -> Any:
 
 
 class _Configuration:
-    def __init__(self, review: Review, path: str, document: Any):
-        self._review, self._path, self._document = review, path, document
-        self._mappings = list(_walk_mappings(document, set()))
-        # A persistor may name its model by the ID of a component.
-        self._model_ids = {one["model"] for one in self._mappings if isinstance(one.get("model"), str)}
+    def __init__(self, review: Review, place: str, document: dict[str, Any]):
+        self._review, self._place, self._document = review, place, document
+        self._target = SERVER if place.startswith("config_fed_server") else ALL_SITES
 
-    def review(self) -> None:
-        for mapping in self._mappings:
-            for key, value in mapping.items():
-                if _FILTERS.fullmatch(str(key)):
-                    self._review_filters(key, value)
-                elif key in _SECTION_REASONS:
-                    self._review_section(key, value)
-                elif key in parts.REFUSED_OPTIONS:
-                    parts.review_option(self._review, key, self._substitute(value), self._path)
-            # FLARE also builds a class that is nested in the arguments of another.
-            dotted = self._find_class(mapping)
-            if dotted is not None and dotted.startswith("nvflare.") and not parts.is_harmless(dotted):
-                self._refuse(parts.name_part(dotted), parts.explain_part(dotted))
+    def list_entries(self) -> Iterator[Entry]:
+        for key in ("components", "workflows", "executors"):
+            for one in _list_items(self._document.get(key)):
+                yield from self._build_entry(key, one.get("executor", one) if isinstance(one, dict) else one)
+        for key, kind in _FILTERS.items():
+            for chain in _list_items(self._document.get(key)):
+                is_chain = isinstance(chain, dict) and "filters" in chain
+                for one in _list_items(chain["filters"] if is_chain else chain):
+                    yield from self._build_entry(key, one, kind, chain.get("tasks") if is_chain else None)
 
-    def _review_filters(self, key: str, chains: Any) -> None:
-        for chain in _list_items(chains):
-            for one in _list_items(chain.get("filters", chain) if isinstance(chain, dict) else chain):
-                self._refuse(parts.name_part(self._find_class(one) or key), parts.FILTER)
+    def _build_entry(self, key: str, written: Any, kind: str | None = None, tasks: Any = None) -> Iterator[Entry]:
+        name = key
+        try:
+            stated = self._substitute(written)
+            name = _name_class(stated) or key
+            if not self._review.is_waived(name):
+                yield Entry(self._build(stated), self._target, self._place, stated.get("id"), kind, tasks)
+                return
+            cause = ""
+        except Exception as error:
+            cause = f" It cannot be built: {error!r}."
+        self._review.refuse(name, self._place, (parts.FILTER if kind else parts.COMPONENT) + cause)
 
-    def _review_section(self, key: str, entries: Any) -> None:
-        for entry in _list_items(entries):
-            part = entry.get("executor", entry) if isinstance(entry, dict) else entry
-            dotted = self._find_class(part)
-            options = UNKNOWN if dotted is None else part.get("args") or {}
-            if dotted is None or not isinstance(options, dict):
-                self._refuse(key, parts.UNDETERMINED)
-            elif parts.is_harmless(dotted):
-                self._review_options(parts.name_part(dotted), {str(name): one for name, one in options.items()})
-            elif str(part.get("id")) not in self._model_ids:
-                self._refuse(parts.name_part(dotted), parts.explain_part(dotted, _SECTION_REASONS[key]))
+    def _build(self, stated: dict[str, Any]) -> Any:
+        path = stated.get("path") or stated.get("class_path") or f"nvflare.{_name_class(stated)}"
+        options = {
+            name: self._build(one) if name not in _KEPT_AS_WRITTEN and _is_component(one) else one
+            for name, one in (stated.get("args") or {}).items()
+        }
+        return build_component({"path": path, "args": options})
 
-    def _review_options(self, name: str, options: dict[str, Any]) -> None:
-        for option, value in options.items():
-            parts.review_option(self._review, option, self._substitute(value), self._path, name in parts.CONFIGURED)
-            dotted = self._find_class(value) if option in parts.COMPONENT_OPTIONS else None
-            if dotted is not None and not parts.is_harmless(dotted):
-                self._refuse(parts.name_part(dotted), parts.explain_part(f"{option} {dotted}"))
-
-        if name in parts.WORKFLOWS and "num_rounds" in options:
-            self._note("rounds", self._substitute(options["num_rounds"]))
-        if dotted := self._find_class(options.get("model")):
-            keywords = self._substitute(options["model"].get("args") or {})
-            reference = ":".join(dotted.rsplit(".", 1))
-            self._note("model", ModelCall(reference, keywords=keywords) if isinstance(keywords, dict) else UNKNOWN)
-        if isinstance(script := self._substitute(options.get("task_script_path")), str):
-            self._note("arguments", self._substitute(options.get("task_script_args", "")), script)
-        if isinstance(command := self._substitute(options.get("script") or options.get("command")), str):
-            words = shlex.split(command)
-            for index in [index for index, word in enumerate(words) if word.endswith(".py")][:1]:
-                self._note("arguments", shlex.join(words[index + 1 :]), words[index])
-
-    def _find_class(self, part: Any) -> str | None:
-        written = next((part[key] for key in _CLASS_KEYS if key in part), None) if isinstance(part, dict) else None
-        dotted = self._substitute(written)
-        return dotted.partition("#")[0] if isinstance(dotted, str) else None
-
-    def _substitute(self, value: Any) -> Any:
-        """Fills in the file's own variables. Returns `UNKNOWN` for a value with any other, or with a nested object."""
+    def _substitute(self, value: Any, depth: int = 0) -> Any:
+        """Fills in the file's own variables. FLARE's, such as `{SITE_NAME}`, stay."""
         if isinstance(value, dict):
-            if any(isinstance(one, dict) for one in value.values()):
-                return UNKNOWN
-            filled = {key: self._substitute(one) for key, one in value.items()}
-            return UNKNOWN if any(one is UNKNOWN for one in filled.values()) else filled
+            return {key: self._substitute(one, depth) for key, one in value.items()}
+        if isinstance(value, list):
+            return [self._substitute(one, depth) for one in value]
         if not isinstance(value, str):
             return value
-
-        variables = {name: self._look_up(name) for name in _VARIABLE.findall(value)}
-        if any(one is UNKNOWN for one in variables.values()):
-            return UNKNOWN
         if whole := _VARIABLE.fullmatch(value):
-            return variables[whole[1]]
-        return _VARIABLE.sub(lambda match: str(variables[match[1]]), value)
+            return self._look_up(whole, depth)
+        return _VARIABLE.sub(lambda match: str(self._look_up(match, depth)), value)
 
-    def _look_up(self, name: str) -> Any:
-        value = self._document
-        for key in name.split("."):
-            value = value.get(key, UNKNOWN) if isinstance(value, dict) else UNKNOWN
-        is_plain = isinstance(value, int | float) or (isinstance(value, str) and not _VARIABLE.search(value))
-        return value if is_plain else UNKNOWN
+    def _look_up(self, variable: re.Match[str], depth: int) -> Any:
+        if depth > _MAX_SUBSTITUTIONS:
+            raise ValueError(f"{variable[0]} refers to itself")
+        value: Any = self._document
+        for key in variable[1].split("."):
+            if not isinstance(value, dict) or key not in value:
+                return variable[0]
+            value = value[key]
+        return self._substitute(value, depth + 1)
 
-    def _refuse(self, name: str, reason: str) -> None:
-        self._review.findings.append(Finding(name, self._path, reason))
 
-    def _note(self, kind: str, value: Any, script: str | None = None) -> None:
-        self._review.settings.append(Setting(kind, value, self._path, script))
+def _is_component(value: Any) -> bool:
+    is_named = isinstance(value, dict) and isinstance(value.get("path") or value.get("class_path"), str)
+    return is_named and value.get("config_type") != "dict"
+
+
+def _name_class(stated: Any) -> str | None:
+    written = isinstance(stated, dict) and (stated.get("path") or stated.get("class_path") or stated.get("name"))
+    return written.rpartition(".")[2].partition("#")[0] if isinstance(written, str) else None
 
 
 def _list_items(value: Any) -> list[Any]:
     if isinstance(value, list):
         return value
     return [value] if value else []
-
-
-def _walk_mappings(value: Any, seen: set[int]) -> Iterator[dict[Any, Any]]:
-    """Yields each mapping once, although YAML's aliases can repeat it any number of times."""
-    if not isinstance(value, dict | list) or id(value) in seen:
-        return
-    seen.add(id(value))
-    if isinstance(value, dict):
-        yield value
-    for child in value.values() if isinstance(value, dict) else value:
-        yield from _walk_mappings(child, seen)

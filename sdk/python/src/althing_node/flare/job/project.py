@@ -1,141 +1,229 @@
-"""Finds the files that can define a script's FLARE job, and reviews them."""
+"""Finds the definition of a project's FLARE job, and runs it up to the job's start."""
 
 from __future__ import annotations
 
 import ast
-import dataclasses
-import json
+import logging
 import os
 import re
-import warnings
+import runpy
+import sys
+import traceback
 from collections.abc import Iterator, Sequence
-from importlib.util import decode_source
+from dataclasses import dataclass
 from pathlib import Path
 
-from .commands import review_commands
-from .configuration import has_standard_name, review_configuration
-from .modules import Module
-from .python_job import review_modules
-from .review import Finding, ModelCall, Review, Setting
+from ..names import is_client_name
+from ..refusal import cannot_start
+from ..source import Source, last_name
+from . import parts
+from .configuration import build_job, review_privacy_policy
+from .jobs import FedJob, record
+from .review import Review
 
-MAX_FILE_MIB = 16
-_CODE_SUFFIXES = (".py", ".ipynb")
-_CONFIGURATION = re.compile(r"\.(json|conf|hocon|ya?ml)(\.default)?$")
 # Those that the hash of a trainer's folder omits, and installed packages, such as FLARE itself.
 _IGNORED_FOLDERS = {"__pycache__", ".git", ".venv", "venv", ".ipynb_checkpoints", "site-packages"}
-# A notebook's shell commands and magics, with their continuation lines.
-_MAGIC = re.compile(r"^([ \t]*)[!%](?:.*\\\n)*.*", re.MULTILINE)
-_MAY_DEFINE_JOB = re.compile(rb"flare|_filter", re.IGNORECASE)
+_CONFIGURATION = re.compile(r"(config_fed_(server|client)|meta)\.(json|conf|ya?ml)(\.default)?")
+_SCOPE = re.compile(rb"""(?s)(?=.*deploy_map).*\bscope["']?\s*[:=]\s*["']?(?!null\b)\w""")
+_RUNNING = {"execute", "simulator_run"}
+_EXPORTING = {"export", "export_job"}
+_JOB_CLASS = re.compile(r"\w*(Recipe\w*|Job)")
+_MAY_DEFINE_JOB = re.compile(rb"Recipe|Job|\.(execute|simulator_run|export)")
+# In text that is not run: a template of `nvflare job create`, or a part of a job.
+_TEMPLATE = re.compile(r"""nvflare\s+job\s+create\b.*?\s(?:-w|--template)[\s=]+\\?["']?([^\s"'\\]+)""")
+_PLAIN_TEMPLATE = re.compile(r"(.*/)?(sag_(pt|np|tf|gnn)(_(in_proc|cell_pipe|metrics|mlflow|deploy_map))?)/?")
+_UNUSUAL_PART = re.compile(
+    r"add_\w+_filter|filter_type|task_(data|result)_filters|nvflare[\w.]*\.filters|exclude_vars|aggregat(or|ion_\w+) ?="
+    r"|\b(?!FedAvg|NumpyFedAvg)\w+Recipe\(|workflows\.(?!fedavg|scatter_and_gather)|\.fedopt|\.he\b|WithHE"
+    r"|fedprox_mu ?=|scope|SCOPE|class \w+\(\w*(FedAvg|Controller|ScatterAndGather|Aggregator|Filter)\)"
+)
+
+_log = logging.getLogger("althing_node")
 
 
-def review_project(script: Path, folders: Sequence[Path]) -> Review:
-    """Reviews all files in `folders`, and those near the script that belong to its job. All paths are absolute.
+@dataclass(frozen=True)
+class Definition:
+    job: FedJob
+    folder: Path
+    """Where the job's relative paths start."""
 
-    A file that may be a part of the job and cannot be read is a finding, and not an error.
+
+def load_definition(
+    review: Review, named: Path, folders: Sequence[Path], arguments: Sequence[str], is_needed: bool
+) -> Definition | None:
+    """Returns the job of a project, or None if it has none or the operator has waived its file.
+
+    Args:
+        named: the project's folder, the Python file that defines the job, or the training script.
+        folders: the project's folders. All paths are absolute.
+        arguments: the command line of a Python file that defines the job.
+        is_needed: if False, Python files that seem to define plain FedAvg may fail, or be several.
+
+    Raises:
+        AlthingError: `trainer.cannot_start` if the project has several jobs.
     """
-    files = sorted({*(file for folder in folders for file in _list_files(folder)), *_find_neighbors(script)})
-    base = Path(os.path.commonpath([*folders, *(file.parent for file in files)]))
-    review = Review()
-    modules: dict[str, Module] = {}
-    by_name: dict[str, list[Module]] = {}
+    files = sorted({file for folder in folders for file in _list_files(folder)})
     for file in files:
-        path = file.relative_to(base).as_posix()
-        try:
-            if (tree := _read_file(review, file, path)) is not None:
-                modules[path] = Module(path, tree, by_name)
-        except OSError as error:
-            review.findings.append(Finding(file.name, path, f"It cannot be read ({error.strerror})."))
+        if file.name == "privacy.json":
+            review_privacy_policy(review, file)
+        # A definition may copy this file into the job after its export.
+        elif file.stem == "meta" and _CONFIGURATION.fullmatch(file.name) and _SCOPE.match(file.read_bytes()):
+            review.refuse("scope", file.name, parts.SCOPE)
+    if defines_job(named):
+        return _run_file(review, named, arguments)
 
+    configurations = _find_own_configurations(named)
+    if not configurations:
+        candidates = [file for file in _find_job_files(named, files) if not _is_waived(review, file)]
+        is_optional = not is_needed and all(map(_seems_plain, candidates))
+        if len(candidates) > 1 and is_optional:
+            _log.warning(
+                "The project has several jobs for FedAvg. None of them is run, so their settings do not apply."
+            )
+            return None
+        if candidates:
+            return _run_file(review, _choose_one(candidates), arguments, is_optional)
+        servers = [file for file in files if _CONFIGURATION.fullmatch(file.name) and "server" in file.name]
+        configurations = _list_configurations(_choose_one(servers).parent) if servers else []
+        configurations = configurations or [file for file in files if file.name.startswith("config_fed_client.")]
+    if configurations:
+        return _build_configured(review, configurations)
+    _review_unread(review, files)
+    return None
+
+
+def defines_job(file: Path) -> bool:
+    """Whether a Python file builds or starts a FLARE job, as opposed to training at a site. Runs nothing."""
+    calls = _list_calls(file)
+    if calls.isdisjoint(_RUNNING | _EXPORTING) and not any(map(_JOB_CLASS.fullmatch, calls)):
+        return False
     try:
-        review_modules(review, modules.values(), modules.get(script.relative_to(base).as_posix()))
-    except RecursionError:
-        review.findings.append(Finding("project", ".", "Its Python code is nested too deeply to be read."))
-    review.settings = [_locate_model(setting, base, script, list(modules)) for setting in review.settings]
-    return review
+        names = Source(file, [file.parent]).flare_names
+    except (SyntaxError, ValueError):
+        return True
+    return calls.isdisjoint({"receive", "patch"}) and not all(map(is_client_name, names))
+
+
+def _list_calls(file: Path) -> set[str]:
+    if file.suffix != ".py" or not file.is_file() or not _MAY_DEFINE_JOB.search(content := file.read_bytes()):
+        return set()
+    try:
+        nodes = ast.walk(ast.parse(content))
+    except (SyntaxError, ValueError):
+        # Running it will show the error.
+        return set(_RUNNING) if b"nvflare" in content else set()
+    return {last_name(node.func) or "" for node in nodes if isinstance(node, ast.Call)}
 
 
 def _list_files(folder: Path) -> Iterator[Path]:
     for parent, children, names in os.walk(folder):
         children[:] = [name for name in children if name not in _IGNORED_FOLDERS]
-        yield from (Path(parent, name) for name in names if _is_relevant(name))
+        yield from (Path(parent, name) for name in names)
 
 
-def _is_relevant(name: str) -> bool:
-    return name.endswith((*_CODE_SUFFIXES, ".sh")) or _CONFIGURATION.search(name) is not None
+def _find_job_files(named: Path, files: Sequence[Path]) -> list[Path]:
+    """Prefers the files that start a job to those that only build one, and then those that are nearest."""
+    above = [] if named.is_dir() else sorted(named.parent.parent.glob("*.py"))
+    above = [file for file in above if os.access(file, os.R_OK) and _mentions(file, named.parent.name, named.name)]
+    found = [file for file in dict.fromkeys([*files, *above]) if defines_job(file)]
+    found = [file for file in found if _list_calls(file) & (_RUNNING | _EXPORTING)] or found
+    if not named.is_dir():
+        found = [file for file in found if _mentions(file, named.name)] or found
+    return [file for file in found if file.parent in (named, named.parent)] or found
 
 
-def _find_neighbors(script: Path) -> Iterator[Path]:
-    """Yields the job's files above the script, in FLARE's two layouts: `src/client.py` and `app/custom/client.py`."""
-    for app in [folder.parent for folder in script.parents if folder.name == "custom"][:1]:
-        has_meta = any(app.parent.glob("meta.*"))
-        for folder in app.parent.glob("*/config") if has_meta else [app / "config"]:
-            yield from _list_files(folder)
-        yield from (file for file in app.parent.glob("meta.*") if _is_relevant(file.name))
-
-    names = [b"nvflare", os.fsencode(script.parent.name), os.fsencode(script.name)]
-    for file in script.parent.parent.glob("*.py"):
-        is_readable = file.is_file() and os.access(file, os.R_OK) and file.stat().st_size <= MAX_FILE_MIB * 2**20
-        text = file.read_bytes() if is_readable else b""
-        if all(name in text for name in names):
-            yield from (one for one in file.parent.iterdir() if _is_relevant(one.name))
-            return
+def _mentions(file: Path, *words: str) -> bool:
+    return file.is_file() and all(os.fsencode(word) in file.read_bytes() for word in words)
 
 
-def _read_file(review: Review, file: Path, path: str) -> ast.Module | None:
-    """Reviews a configuration file, or returns the syntax of code."""
-    if not file.is_file():
-        return None
-    is_code = path.endswith(_CODE_SUFFIXES)
-    if file.stat().st_size > MAX_FILE_MIB * 2**20:
-        # Any other file of this size holds data.
-        if is_code or has_standard_name(path):
-            review.findings.append(Finding(file.name, path, f"It is larger than {MAX_FILE_MIB} MiB, and is not read."))
-        return None
-
-    content = file.read_bytes()
-    if path.endswith(".sh"):
-        review_commands(review, path, content.decode(errors="replace"))
-        return None
-    if not is_code:
-        review_configuration(review, path, content.decode("utf-8-sig", errors="replace"))
-        return None
-    try:
-        if path.endswith(".ipynb"):
-            return _read_notebook(review, path, content)
-        return _parse_python(decode_source(content))
-    except (SyntaxError, ValueError, LookupError, TypeError, RecursionError, MemoryError):
-        if file.name == "job.py" or _MAY_DEFINE_JOB.search(content):
-            review.findings.append(Finding(file.name, path, "It cannot be parsed by this version of Python."))
-        return None
+def _is_waived(review: Review, file: Path) -> bool:
+    if review.is_waived(file.name):
+        review.refuse(file.name, str(file), "Its filters and its other settings are not read.")
+    return review.is_waived(file.name)
 
 
-def _parse_python(text: str) -> ast.Module:
-    with warnings.catch_warnings():
-        warnings.simplefilter("ignore")
-        return ast.parse(text)
+def _choose_one(files: Sequence[Path]) -> Path:
+    if len(files) > 1:
+        base = os.path.commonpath(files)
+        listed = ", ".join(os.path.relpath(file, base) for file in files)
+        raise cannot_start(
+            f"The project has several FLARE jobs: {listed}. "
+            "Name the one to run, or the script in its folder, in place of the script or the project's folder."
+        )
+    return files[0]
 
 
-def _read_notebook(review: Review, path: str, content: bytes) -> ast.Module:
-    """Joins the code cells. One that is not Python, such as a shell script, is left out unless it imports FLARE."""
-    body: list[ast.stmt] = []
-    for cell in json.loads(content)["cells"]:
-        text = "".join(cell["source"]) if cell["cell_type"] == "code" else ""
-        review_commands(review, path, text)
+def _find_own_configurations(named: Path) -> list[Path]:
+    """Returns those of the app around a script: `app/config` beside `app/custom`, or `config` beside the script."""
+    apps = [folder.parent for folder in named.parents if folder.name == "custom"][:1]
+    return _list_configurations((apps or [named if named.is_dir() else named.parent])[0] / "config")
+
+
+def _list_configurations(folder: Path) -> list[Path]:
+    """Returns one file of each kind. What this app lacks comes from the job's other apps."""
+    job = folder.parent.parent
+    meta = [file for file in sorted(job.glob("meta.*")) if _CONFIGURATION.fullmatch(file.name)]
+    own = sorted(folder.glob("config_fed_*"))
+    others = sorted(job.glob("*/config/config_fed_*")) if meta else []
+    by_kind: dict[str, Path] = {}
+    for file in [*own, *others, *meta]:
+        if _CONFIGURATION.fullmatch(file.name):
+            by_kind.setdefault(file.name.partition(".")[0], file)
+    return list(by_kind.values()) if own or others else []
+
+
+def _build_configured(review: Review, files: Sequence[Path]) -> Definition:
+    client = next((file for file in files if "client" in file.name), files[0])
+    apps = dict.fromkeys(file.parent.parent for file in [client, *files] if file.name.startswith("config"))
+    folders = [app / "custom" if (app / "custom").is_dir() else app for app in apps]
+    sys.path[:0] = map(str, folders)
+    with record() as recording:
+        job = build_job(review, files)
+    for name, place in recording.unknown_calls:
+        review.refuse(name, place, parts.COMPONENT)
+    return Definition(job, folders[0])
+
+
+def _run_file(review: Review, file: Path, arguments: Sequence[str], is_optional: bool = False) -> Definition | None:
+    sys.argv = [str(file), *arguments]
+    sys.path.insert(0, str(file.parent))
+    # Many definitions export the job before they run it, and may add to it in between.
+    with record(ends_at_export=not _list_calls(file) & _RUNNING) as recording:
         try:
-            body += _parse_python(_MAGIC.sub(r"\1pass", text)).body
-        except SyntaxError:
-            if re.search(r"(from|import) nvflare|_filter\(", text):
-                raise
-    return ast.Module(body, [])
+            runpy.run_path(str(file), run_name="__main__")
+        except (Exception, SystemExit) as error:
+            has_failed = not isinstance(error, SystemExit) or error.code not in (None, 0)
+            if has_failed and is_optional:
+                _log.warning("%s has failed with %r, so its settings do not apply.", file.name, error)
+                return None
+            if has_failed:
+                traceback.print_exc()
+                reason = f"It has failed before it started its job, with the {type(error).__name__} above."
+                review.refuse(file.name, file.name, f"{reason} To give it arguments, name it in place of the script.")
+                return None
+
+    for name, place in recording.unknown_calls:
+        review.refuse(name, place, "The adapter does not know what this does to the job.")
+    if len(recording.jobs) != 1:
+        review.refuse(file.name, file.name, f"It has built {len(recording.jobs)} jobs, and has started none.")
+        return None
+    return Definition(recording.jobs[0], file.parent)
 
 
-def _locate_model(setting: Setting, base: Path, script: Path, paths: list[str]) -> Setting:
-    """Adds the folder from which the job imports its model: the job's own, or else the script's."""
-    if not isinstance(setting.value, ModelCall):
-        return setting
-    stem = setting.value.reference.partition(":")[0].replace(".", "/")
-    files = {base / path for path in paths}
-    for root in [(base / setting.place.partition(":")[0]).parent, script.parent]:
-        if files & {root / f"{stem}.py", root / stem / "__init__.py"}:
-            return dataclasses.replace(setting, value=dataclasses.replace(setting.value, root=root))
-    return setting
+def _seems_plain(file: Path) -> bool:
+    """Whether neither a file nor the modules that it imports from its folder mention more than FedAvg."""
+    try:
+        return not any(_UNUSUAL_PART.search(ast.unparse(tree)) for tree in Source(file, [file.parent]).trees)
+    except (SyntaxError, ValueError):
+        return False
+
+
+def _review_unread(review: Review, files: Sequence[Path]) -> None:
+    """A job in a notebook or a shell script is not run, so it must be plain FedAvg."""
+    for file in files:
+        if file.suffix not in (".ipynb", ".sh") or "nvflare" not in (text := file.read_text(errors="replace")):
+            continue
+        templates = _TEMPLATE.findall(text.replace("\\\n", " "))
+        if _UNUSUAL_PART.search(text) or not all(map(_PLAIN_TEMPLATE.fullmatch, templates)):
+            reason = "Its job is not plain FedAvg, and is not read. Define it in job.py, or export it to the project."
+            review.refuse(file.name, file.name, reason)
