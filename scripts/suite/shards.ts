@@ -130,14 +130,25 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "frameworks",
 		minutes: 8,
-		tests: ["daemon/{curves,flare,flower,ownLoop}/**"],
+		tests: ["daemon/{curves,flower,ownLoop}/**"],
 		sources: [
-			"sdk/python/src/althing_node/{flare,flower,apps.py,scalars.py,tensorboard*}",
-			"examples/{flare,flower}-*",
+			"sdk/python/src/althing_node/{flower,apps.py,scalars.py,tensorboard*}",
+			"examples/flower-*",
 			"node/curves",
 			"src/techniques/training/ownLoop",
 		],
-		needs: ["python", "namespaces", "flower", "oldflower", "flare", "tensorboard", "bubblewrap"],
+		needs: ["python", "namespaces", "flower", "oldflower", "tensorboard", "bubblewrap"],
+	},
+	{
+		name: "flare",
+		minutes: 9,
+		tests: ["daemon/flare/**"],
+		sources: [
+			"sdk/python/src/althing_node/{flare,apps.py,dry_run.py,server_memory.py}",
+			"examples/flare-*",
+			"src/techniques/training/ownLoop",
+		],
+		needs: ["python", "namespaces", "flare", "bubblewrap"],
 	},
 	{
 		name: "projects",
