@@ -111,9 +111,12 @@ methods_of <- function(call) {
       list = function() call("trainer.list", list()),
       show = function(name) call("trainer.show", list(name = name)),
       check = function(name) call("trainer.check", list(name = name)),
+      try = function(name) call("trainer.try", list(name = name)),
       approve = function(request) call("trainer.approve", list(request = request)),
       reject = function(request) call("trainer.reject", list(request = request)),
       log = function(name) call("trainer.log", list(name = name)),
+      grant = function(name, dataset, url = NULL, expiresInDays = NULL) call("trainer.grant", list(name = name, dataset = dataset, url = url, expiresInDays = expiresInDays)),
+      revoke = function(name) call("trainer.revoke", list(name = name)),
       remove = function(name) call("trainer.remove", list(name = name))
     ),
     opening = list(

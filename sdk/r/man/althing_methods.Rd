@@ -542,6 +542,10 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer.
     Errors: \code{trainer.not_found}, \code{trainer.away}, \code{trainer.busy}, \code{trainer.not_clipped}, \code{trainer.other_sum}, \code{trainer.bad_answer}, \code{trainer.failed}, \code{trainer.silent}, \code{trainer.changed}.}
+  \item{\code{node$trainer$try(name)}}{Train one round with a Flower app or a FLARE script outside any job, and discard the update.
+    \code{name}: text.
+    Roles: admin.
+    Errors: \code{trainer.not_found}, \code{trainer.away}, \code{trainer.busy}, \code{trainer.other_trainer}, \code{trainer.bad_answer}, \code{trainer.failed}, \code{trainer.silent}, \code{trainer.changed}, \code{learning.not_finite}.}
   \item{\code{node$trainer$approve(request)}}{Approve a version of the code that came with a job, by the ID that the inbox gives it.
     \code{request}: text.
     Roles: admin, privacy_officer.
@@ -551,6 +555,17 @@ error of the class that is named here.
     Roles: admin, privacy_officer.
     Errors: \code{inbox.not_found}.}
   \item{\code{node$trainer$log(name)}}{Show the latest output of the processes that the node started for a trainer.
+    \code{name}: text.
+    Roles: admin.
+    Errors: \code{trainer.not_found}.}
+  \item{\code{node$trainer$grant(name, dataset, url = NULL, expiresInDays = NULL)}}{Issue the credentials with which a trainer attaches from another machine, and revoke its earlier ones.
+    \code{name}: text.
+    \code{dataset}: text.
+    \code{url}: text.
+    \code{expiresInDays}: whole number.
+    Roles: admin.
+    Errors: \code{trainer.not_found}, \code{trainer.cannot_grant}, \code{trainer.other_dataset}.}
+  \item{\code{node$trainer$revoke(name)}}{Revoke a trainer's credentials for other machines, and detach the process that uses them.
     \code{name}: text.
     Roles: admin.
     Errors: \code{trainer.not_found}.}

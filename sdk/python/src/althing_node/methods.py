@@ -2407,6 +2407,14 @@ class TrainerViewStart(TypedDict):
     directory: str
 
 
+class TrainerViewRemote(TypedDict):
+    dataset: str
+    tokenId: str
+    createdAt: str
+    expiresAt: str
+    address: NotRequired[str]
+
+
 class TrainerView(TypedDict):
     name: str
     folder: str
@@ -2416,6 +2424,7 @@ class TrainerView(TypedDict):
     start: NotRequired[TrainerViewStart]
     attached: bool
     loadingSince: NotRequired[str]
+    remote: NotRequired[TrainerViewRemote]
     records: NotRequired[int]
     unit: NotRequired[Literal["record", "person"]]
     model: NotRequired[dict[str, Any]]
@@ -2431,6 +2440,14 @@ class TrainerCheckResult(TypedDict):
     largest: float
 
 
+class TrainerTryResult(TypedDict):
+    seconds: float
+    weight: float
+    metrics: List[str]
+    timeoutSeconds: NotRequired[float]
+    restarts: bool
+
+
 class TrainerApproveResult(TypedDict):
     name: str
     code: str
@@ -2438,6 +2455,21 @@ class TrainerApproveResult(TypedDict):
 
 class TrainerLogResult(TypedDict):
     text: str
+
+
+class TrainerCredentials(TypedDict):
+    version: Literal[1]
+    trainer: str
+    dataset: str
+    url: str
+    token: str
+    certificates: NotRequired[str]
+    serverName: NotRequired[str]
+
+
+class TrainerGrantResult(TypedDict):
+    credentials: TrainerCredentials
+    view: TrainerView
 
 
 class OpeningRequestCapsule(TypedDict):
@@ -4587,6 +4619,14 @@ class TrainerMethods(Group):
         """
         return self._call("trainer.check", {"name": name})
 
+    def try(self, *, name: str) -> TrainerTryResult:
+        """Train one round with a Flower app or a FLARE script outside any job, and discard the update.
+
+        Roles: admin.
+        Errors: trainer.not_found, trainer.away, trainer.busy, trainer.other_trainer, trainer.bad_answer, trainer.failed, trainer.silent, trainer.changed, learning.not_finite.
+        """
+        return self._call("trainer.try", {"name": name})
+
     def approve(self, *, request: str) -> TrainerApproveResult:
         """Approve a version of the code that came with a job, by the ID that the inbox gives it.
 
@@ -4610,6 +4650,22 @@ class TrainerMethods(Group):
         Errors: trainer.not_found.
         """
         return self._call("trainer.log", {"name": name})
+
+    def grant(self, *, name: str, dataset: str, url: str | None = None, expiresInDays: int | None = None) -> TrainerGrantResult:
+        """Issue the credentials with which a trainer attaches from another machine, and revoke its earlier ones.
+
+        Roles: admin.
+        Errors: trainer.not_found, trainer.cannot_grant, trainer.other_dataset.
+        """
+        return self._call("trainer.grant", {"name": name, "dataset": dataset, "url": url, "expiresInDays": expiresInDays})
+
+    def revoke(self, *, name: str) -> TrainerView:
+        """Revoke a trainer's credentials for other machines, and detach the process that uses them.
+
+        Roles: admin.
+        Errors: trainer.not_found.
+        """
+        return self._call("trainer.revoke", {"name": name})
 
     def remove(self, *, name: str) -> DataRemoveResult:
         """Remove a trainer and revoke the approval of its code.
