@@ -12,5 +12,5 @@ export const STARTING_METHODS: ReadonlySet<string> = new Set([
 	"job.submit",
 	"schedule.add",
 	"trainer.check",
-	"trainer.try",
+	"trainer.trial",
 ]);

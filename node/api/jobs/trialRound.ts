@@ -1,4 +1,4 @@
-/** The outcome of `trainer.try`. It depends on the records and has no noise, so only admins get it. */
+/** The outcome of `trainer.trial`. It depends on the records and has no noise, so only admins get it. */
 import { z } from "zod";
 
 export const trialRound = z.object({

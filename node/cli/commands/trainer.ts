@@ -91,7 +91,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 				"train one round with a Flower app or a FLARE script outside any job, and discard the update",
 			),
 		async ({ client, out }, [name = ""]) => {
-			out.result(await (await client()).call("trainer.try", { name }), formatTrialRound);
+			out.result(await (await client()).call("trainer.trial", { name }), formatTrialRound);
 		},
 	);
 

@@ -88,7 +88,7 @@ export const trainerMethods = [
 		},
 	}),
 	defineMethod({
-		name: "trainer.try",
+		name: "trainer.trial",
 		summary: "Train one round with a Flower app or a FLARE script outside any job, and discard the update",
 		// Admin only, because the answer depends on the records and has no noise.
 		roles: [],

@@ -111,7 +111,7 @@ methods_of <- function(call) {
       list = function() call("trainer.list", list()),
       show = function(name) call("trainer.show", list(name = name)),
       check = function(name) call("trainer.check", list(name = name)),
-      try = function(name) call("trainer.try", list(name = name)),
+      trial = function(name) call("trainer.trial", list(name = name)),
       approve = function(request) call("trainer.approve", list(request = request)),
       reject = function(request) call("trainer.reject", list(request = request)),
       log = function(name) call("trainer.log", list(name = name)),

@@ -542,7 +542,7 @@ error of the class that is named here.
     \code{name}: text.
     Roles: admin, data_scientist, privacy_officer.
     Errors: \code{trainer.not_found}, \code{trainer.away}, \code{trainer.busy}, \code{trainer.not_clipped}, \code{trainer.other_sum}, \code{trainer.bad_answer}, \code{trainer.failed}, \code{trainer.silent}, \code{trainer.changed}.}
-  \item{\code{node$trainer$try(name)}}{Train one round with a Flower app or a FLARE script outside any job, and discard the update.
+  \item{\code{node$trainer$trial(name)}}{Train one round with a Flower app or a FLARE script outside any job, and discard the update.
     \code{name}: text.
     Roles: admin.
     Errors: \code{trainer.not_found}, \code{trainer.away}, \code{trainer.busy}, \code{trainer.other_trainer}, \code{trainer.bad_answer}, \code{trainer.failed}, \code{trainer.silent}, \code{trainer.changed}, \code{learning.not_finite}.}

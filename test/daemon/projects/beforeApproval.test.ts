@@ -81,7 +81,7 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 	});
 
 	it("trains a trial round that leaves no state, and then a job without a label", async () => {
-		expect(await first.call("trainer.try", { name: "net" })).toMatchObject({ weight: 8, restarts: true });
+		expect(await first.call("trainer.trial", { name: "net" })).toMatchObject({ weight: 8, restarts: true });
 		await untilAttached(first, "net");
 
 		for (const node of fleet.nodes) await register(node, "net", { records: 1000 });
@@ -104,7 +104,7 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 		["overflows", "--step 1e9", "learning.not_finite"],
 	] as const)("fails its trial round if it %s", async ([name, clientArguments, code]) => {
 		await startApp(first, name, clientArguments);
-		await expect(first.call("trainer.try", { name })).rejects.toMatchObject({ code });
+		await expect(first.call("trainer.trial", { name })).rejects.toMatchObject({ code });
 	});
 
 	it("is refused by a member with other shapes, which the others do not learn", async () => {

@@ -139,7 +139,7 @@ const METHOD_REVIEWS: readonly Review[] = [
 	{ methods: "job.submit train.start", reveals: { admin: "contents", data_scientist: "released" } },
 	// The names of files may come from records.
 	{ methods: "node.doctor", reveals: { admin: "contents", privacy_officer: "public", auditor: "public" } },
-	{ methods: "disk.show disk.free backup.check trainer.try", reveals: { admin: "exact" } },
+	{ methods: "disk.show disk.free backup.check trainer.trial", reveals: { admin: "exact" } },
 	{
 		methods:
 			"data.add data.draft data.extend trainer.log train.continue train.open train.outline train.propose train.choices job.file data.match",

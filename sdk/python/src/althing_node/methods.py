@@ -2440,7 +2440,7 @@ class TrainerCheckResult(TypedDict):
     largest: float
 
 
-class TrainerTryResult(TypedDict):
+class TrainerTrialResult(TypedDict):
     seconds: float
     weight: float
     metrics: List[str]
@@ -4619,13 +4619,13 @@ class TrainerMethods(Group):
         """
         return self._call("trainer.check", {"name": name})
 
-    def try(self, *, name: str) -> TrainerTryResult:
+    def trial(self, *, name: str) -> TrainerTrialResult:
         """Train one round with a Flower app or a FLARE script outside any job, and discard the update.
 
         Roles: admin.
         Errors: trainer.not_found, trainer.away, trainer.busy, trainer.other_trainer, trainer.bad_answer, trainer.failed, trainer.silent, trainer.changed, learning.not_finite.
         """
-        return self._call("trainer.try", {"name": name})
+        return self._call("trainer.trial", {"name": name})
 
     def approve(self, *, request: str) -> TrainerApproveResult:
         """Approve a version of the code that came with a job, by the ID that the inbox gives it.
