@@ -20,10 +20,10 @@ const ATTACH_MS = 600_000;
 
 /**
  * Returns a Python for a file's tests, whose processes end with them.
- * @param flower the folder of Flower's packages
+ * @param flower the folders of Flower's packages
  * @param modules what else the tests import
  */
-export function useFlower(flower: string | undefined, ...modules: string[]) {
+export function useFlower(flower: string | readonly string[] | undefined, ...modules: string[]) {
 	const { PATH, ALTHING_PYTHON_PACKAGES } = process.env;
 	const others = modules.length > 0 ? ALTHING_PYTHON_PACKAGES : undefined;
 	const packages = [join(ROOT, "sdk/python/src"), flower ?? [], others ?? []].flat();

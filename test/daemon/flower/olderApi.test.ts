@@ -49,30 +49,32 @@ function asRounds({ losses_distributed, metrics_distributed, metrics_distributed
 }
 
 describe.skipIf(!canRun).for([
-	{ version: "1.42", flower: current, refused: [], outcome: "OK" },
+	{ version: "1.42", flower: current, ownSteps: [] as string[], outcome: "OK" },
 	// Its LocalDpMod is refused, so the case that measures the noise does not apply.
 	{
 		version: "1.12",
 		flower: older,
-		refused: ["FedAdam of flwr 1.12.0 is not supported"],
+		// It has no bias correction, so it takes its own step, as strategy_cases.py tests.
+		ownSteps: ["FedAdam"],
 		outcome: "OK (skipped=1)",
 	},
 ])(
 	"the older API of flwr $version",
 	{ timeout: TEST_MS },
-	({ flower: { python, scratch }, refused, outcome }) => {
+	({ flower: { python, scratch }, ownSteps, outcome }) => {
 		it("passes its cases without a node", async () => {
 			const { stderr } = await python(scratch(), join(TESTS, "older_cases.py"));
 			expect(stderr.trimEnd().split("\n").at(-1)).toBe(outcome);
 		});
 
-		it("maps each strategy to a job with Flower's result, or refuses it", async () => {
-			const references: { name: string; job?: object; parameters: number[]; refusal?: string }[] = JSON.parse(
+		it("maps each strategy to a job with Flower's result", async () => {
+			const references: { name: string; job: object; parameters: number[] }[] = JSON.parse(
 				(await python(scratch(), REFERENCE)).stdout,
 			);
 			expect(references).toHaveLength(6);
-			expect(references.flatMap(({ refusal }) => refusal?.split(". ")[0] ?? [])).toEqual(refused);
-			for (const { name, job, parameters: expected } of references.filter((one) => one.job)) {
+			for (const { name, job, parameters: expected } of references.filter(
+				(one) => !ownSteps.includes(one.name),
+			)) {
 				// The clients of older_reference.py.
 				const { parameters } = await runFlowerJob(flowerJob(job), (site, { config }, values) => {
 					const factor = site + Number(config["server-round"]) + Number(config["proximal-mu"] ?? 0);

@@ -10,6 +10,7 @@ import builtins
 import contextlib
 import ctypes
 import fcntl
+import gc
 import inspect
 import io
 import logging
@@ -20,6 +21,8 @@ import signal
 import struct
 import sys
 import tempfile
+import threading
+import time
 import traceback
 import warnings
 from collections.abc import Callable
@@ -34,6 +37,8 @@ T = TypeVar("T")
 
 # How long the code may run without a call of `keep_alive`.
 SILENCE_SECONDS = 300
+# How long it may use no processor time. TensorFlow, for one, can wait for threads that the copy does not have.
+IDLE_SECONDS = 10
 
 _WRITING = os.O_WRONLY | os.O_RDWR
 _TRACKERS = ("wandb", "mlflow", "comet_ml", "neptune", "clearml", "aim", "swanlab")
@@ -112,6 +117,8 @@ def _run(function: Callable[[], object]) -> bytes:
 
 
 def _isolate(scratch: str, kept_descriptor: int) -> None:
+    # A collection would copy every page of the original process, and could run its finalizers.
+    gc.freeze()
     signal.signal(signal.SIGALRM, signal.SIG_DFL)
     keep_alive()
     _discard_open_outputs(kept_descriptor)
@@ -122,6 +129,16 @@ def _isolate(scratch: str, kept_descriptor: int) -> None:
     _silence_trackers()
     _Overlay(scratch).install()
     _forbid_native_writes(scratch)
+    threading.Thread(target=_exit_when_idle, daemon=True).start()
+    vars(time)["sleep"] = lambda _: None
+
+
+def _exit_when_idle() -> None:
+    while True:
+        before = time.process_time()
+        threading.Event().wait(IDLE_SECONDS)
+        if time.process_time() - before < 0.01:
+            os._exit(1)
 
 
 def _discard_open_outputs(kept_descriptor: int) -> None:
@@ -180,7 +197,9 @@ class _Overlay:
             event == "open" and args[2] & _WRITING
         )
         paths = self._locate(args[0]) if is_change else None
-        if event in _FORBIDDEN_EVENTS or (paths and not os.path.abspath(os.fsdecode(args[0])).startswith(self._scratch)):
+        if event in _FORBIDDEN_EVENTS or (
+            paths and not os.path.abspath(os.fsdecode(args[0])).startswith(self._scratch)
+        ):
             raise PermissionError(f"{event} is not available in a dry run")
 
     def _locate(self, path: Any) -> tuple[str, str] | None:

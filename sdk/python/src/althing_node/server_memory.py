@@ -108,7 +108,7 @@ def _is_tensor(value: object) -> bool:
 
 
 def _copy_tensors(source: Any, target: Any) -> bool:
-    """Copies a tensor, or a list or dictionary of them, to tensors that an optimizer may hold. Returns whether it has."""
+    """Copies a tensor, or a list or dictionary of them, if the target has tensors that an optimizer may hold."""
 
     def list_items(value: Any) -> list[Any]:
         if isinstance(value, dict):

@@ -7,6 +7,9 @@ import type { LoggedRound } from "../release/serverState.ts";
 export interface AppRequest extends Pick<FlowerChoice, "runConfig"> {
 	readonly kind: "train" | "evaluate" | "step";
 	readonly config: FlowerChoice["trainConfig"];
+	/** A Flower job's configurations and its weight for FedProx, which a strategy needs before any message is sent. */
+	readonly configs?: FlowerChoice;
+	readonly proximalWeight?: number;
 	/** The app's planned rounds. */
 	readonly rounds: number;
 	/** The means of earlier rounds, if the job keeps them. */

@@ -27,6 +27,8 @@ export function appLoop(spec: ResolvedJobSpec, ask: AskApp, server?: ServerState
 	const common = {
 		rounds: serverStep ? training.rounds / 2 : training.rounds,
 		runConfig: flower?.runConfig ?? {},
+		...(flower && { configs: flower }),
+		...(training.algorithm === "fedprox" && { proximalWeight: proximalWeightOf(training) }),
 		...(keepsServerState(spec) && { log }),
 		...(serverStep && { serverStep, arrays: arrays as NonNullable<AppRequest["arrays"]> }),
 	};

@@ -24,7 +24,7 @@ APP = """
 import numpy
 from builtins import seen
 from flwr.app import *
-from flwr.client.mod import secaggplus_mod
+from flwr.client.mod import fixedclipping_mod
 from flwr.clientapp import ClientApp
 from flwr.serverapp import ServerApp
 from flwr.serverapp.strategy import *
@@ -158,11 +158,8 @@ class TestAdapter(unittest.TestCase):
                 "DifferentialPrivacyServerSideFixedClipping(FedAvg(), 1, 1, 3).start(grid, initial)",
                 "",
             ),
-            ("Mine", "type('Mine', (FedAvg,), {})().start(grid, initial)", ""),
-            ("Own", "type('Own', (FedAvg,), {'start': lambda self: grid.get_node_ids()})().start()", ""),
-            ("aggregate_train", "one = FedAvg(); one.aggregate_train = print; one.start(grid, initial)", ""),
+            ("Own.start without", "type('Own', (FedAvg,), {'start': lambda self: None})().start()", ""),
             ("@app.train.. with a strategy from", "import flwr.server; flwr.server.start_server()", ""),
-            ("train_metrics_aggr_fn", "FedAvg(train_metrics_aggr_fn=print).start(grid, initial)", ""),
             ("fraction_train=0", "FedAvg(fraction_train=0).start(grid, initial)", ""),
             ("grid.get_node_ids", "grid.get_node_ids()", ""),
             ("no strategy", "pass", ""),
@@ -175,20 +172,30 @@ class TestAdapter(unittest.TestCase):
                 self.run_app(main, client=client)
         for name, top in [
             ("no @app.train", "client._registered_funcs.clear()"),
-            ("secaggplus_mod", "client.evaluate(mods=[secaggplus_mod])(print)"),
+            ("fixedclipping_mod", "client.evaluate(mods=[fixedclipping_mod])(print)"),
         ]:
             with self.subTest(name), self.assertRaisesRegex(AlthingError, f"{name}.* is not supported"):
                 self.run_app(top=top)
         with self.assertRaisesRegex(AlthingError, "--run-config other"):
             self.run_app(other=1)
 
-    def test_refuses_another_version_and_turns_telemetry_off(self) -> None:
-        with (
-            mock.patch.dict(os.environ, FLWR_TELEMETRY_ENABLED="1"),
-            mock.patch("importlib.metadata.version", lambda _: "1.43.0"),
-        ):
-            with self.assertRaisesRegex(ImportError, r"supports flwr 1\.4 to 1\.42\.x, but 1\.43\.0"):
-                importlib.reload(althing_node.flower)
+    def test_checks_a_flag_that_the_strategy_reads_from_each_reply(self) -> None:
+        own = "lambda self, at, all: FedAvg.aggregate_train(self, at, [m for m in all if m.content['config']['ok']])"
+        main = f"type('Own', (FedAvg,), {{'aggregate_train': {own}}})().start(grid, initial)"
+        with self.assertRaisesRegex(AlthingError, "another value than True for ok"):
+            self.run_app(main)
+
+    def test_warns_about_an_untested_version_and_refuses_one_without_a_needed_name(self) -> None:
+        with mock.patch("importlib.metadata.version", lambda _: "1.99.0"):
+            with self.assertLogs("althing_node", "WARNING") as logs:
+                self.run_app()
+            self.assertIn("flwr 1.99.0 is untested", logs.output[0])
+            with self.assertRaisesRegex(AlthingError, "flwr 1.99.0, which has no ClientApp._registered_funcs"):
+                self.run_app(top="del client._registered_funcs")
+
+    def test_turns_telemetry_off(self) -> None:
+        with mock.patch.dict(os.environ, FLWR_TELEMETRY_ENABLED="1"):
+            importlib.reload(althing_node.flower)
             self.assertEqual(os.environ["FLWR_TELEMETRY_ENABLED"], "0")
 
 

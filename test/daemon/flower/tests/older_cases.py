@@ -15,10 +15,11 @@ from unittest import mock
 import flwr.client
 import numpy
 from althing_node.errors import AlthingError
-from althing_node.flower import RUNS_MESSAGE_API, metrics, server
+from althing_node.flower import server
 from althing_node.flower.configs import parse_configs
 from althing_node.flower.projects import Scripts
 
+NOISES = tuple(map(int, flwr.__version__.split('.')[:2])) > (1, 12)
 HAS_APPS = hasattr(flwr.client, "ClientApp")
 HAS_SERVER_FN = hasattr(flwr.server, "ServerAppComponents")
 HEAD = """
@@ -155,7 +156,11 @@ def main(grid, context):
                 self.assertEqual((node.initial, node.stated["job"]["training"]["rounds"]), ([0, 0], 2))
         if HAS_SERVER_FN:
             self.assertEqual(self.seen.calls, [[(1, 3)]])
-            self.assert_refused("SecAggPlusWorkflow", workflow % "fl.server.workflow.SecAggPlusWorkflow(3, 2)")
+            secure = "app = ClientApp(lambda cid: Mine(), mods=[fl.client.mod.secaggplus_mod])"
+            node = self.run_project(workflow % "fl.server.workflow.SecAggPlusWorkflow(3, 2)", secure)
+            self.assertEqual(node.answers[0][1]["values"].tolist(), [1, 1])
+            own = "type('Own', (fl.server.workflow.SecAggPlusWorkflow,), {'__module__': 'own'})(3, 2)"
+            self.assert_refused("workflow Own", workflow % own)
 
     @unittest.skipUnless(HAS_APPS, "needs apps")
     def test_runs_mods_that_need_no_server(self):
@@ -165,11 +170,11 @@ def main(grid, context):
         self.assertEqual(self.seen.calls, ["get_parameters", "train", "evaluate", "train", "evaluate"])
 
         noising = app % "fl.client.mod.LocalDpMod(0.1, 1e-9, 1.0, 0.1)"
-        if RUNS_MESSAGE_API:
+        if NOISES:
             self.assertAlmostEqual(numpy.linalg.norm(self.run_project(code=noising).answers[0][1]["values"]), 0.1, 5)
         else:
             self.assert_refused("LocalDpMod", "start()", noising)
-        for name in ("secaggplus_mod", "fixedclipping_mod"):
+        for name in ("adaptiveclipping_mod", "fixedclipping_mod"):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
         # Flower's own examples have had both ways to start, and only the app has the mods.
         both = f"{mod}{app % 'mod'}\n{CLIENT}"
@@ -179,7 +184,7 @@ def main(grid, context):
             wrapper = f"DifferentialPrivacy{side}SideFixedClipping"
             self.assert_refused(wrapper, f"start({wrapper}(FedAvg(), 1.0, 1.0, 3))")
 
-    @unittest.skipUnless(RUNS_MESSAGE_API, "the LocalDpMod of flwr 1.12 discards its noise")
+    @unittest.skipUnless(NOISES, "the LocalDpMod of flwr 1.12 discards its noise")
     def test_the_servers_seed_does_not_fix_the_clients_noise(self):
         app = "app = ClientApp(lambda cid: Mine(), mods=[fl.client.mod.LocalDpMod(1.0, 1.0, 1.0, 1e-5)])"
         main = "numpy.random.seed(42)\nstart(FedAvg(evaluate_fn=lambda *_: numpy.random.seed(42)))"
@@ -270,14 +275,22 @@ app = ServerApp(server_fn=server_fn)
 
     def test_refuses_configurations_that_could_differ(self):
         function = "start(FedAvg(on_fit_config_fn=lambda at: {'x': %s}, evaluate_fn=lambda *_: seen.calls.append(1)))"
-        self.assert_refused("on_fit_config_fn", function % "numpy.random.rand()")
-        self.assert_refused("on_fit_config_fn", function % "len(seen.calls)", at_start=False)
+        self.assert_refused("different values for the same round", function % "numpy.random.rand()")
+        self.assert_refused("another configuration", function % "len(seen.calls)", at_start=False)
 
         main = "import os\n" + function % "os.environ['LATER'] if at == 2 else ''"
         with mock.patch.dict(os.environ, LATER="a"):
             submitted = self.run_project(main).stated
         with mock.patch.dict(os.environ, LATER="b"):
             self.assert_refused("than at the submitter", main, node=Node(submitted), at_start=False)
+
+    def test_lets_each_organization_name_its_own_folders(self):
+        main = "import os\nstart(FedAvg(on_fit_config_fn=lambda at: {'path': f\"runs/{os.environ['NOW']}/{at}\"}))"
+        with mock.patch.dict(os.environ, NOW="noon"):
+            submitted = self.run_project(main).stated
+        with mock.patch.dict(os.environ, NOW="night"):
+            self.run_project(main, node=Node(submitted))
+        self.assertEqual(self.seen.configs[2], {"path": "runs/night/2"})
 
     def test_passes_arguments_to_the_named_scripts(self):
         files = {"a.py": f"{HEAD}seen.calls.append(sys.argv[1:])\nstart()"}
@@ -302,10 +315,10 @@ app = ServerApp(server_fn=server_fn)
             ("whole", Node(), [0, 1, 2]),
             ("repeated", Node(requests=[("train", 1), ("train", 1), ("train", 2)]), [0, 1, 2]),
             ("restarted", Node(requests=REQUESTS[2:]), [1, 2]),
-            ("stopped early", Node(requests=REQUESTS[:3], last=1), [0, 1]),
+            ("stopped early", Node(requests=REQUESTS[:3], last=1, trainedRounds=1), [0, 1]),
             ("stopped while left out", Node(requests=REQUESTS[:1], last=1, trainedRounds=1), [0, 1]),
         ]:
-            with self.subTest(name), mock.patch.object(metrics, "log_scalar") as log_scalar:
+            with self.subTest(name), mock.patch("althing_node.flower.metrics.log_scalar") as log_scalar:
                 self.run_project(main, node=node)
                 self.assertEqual(self.seen.history.losses_centralized, [(at, at) for at in rounds])
                 self.assertEqual(self.seen.history.metrics_centralized["twice"], [(at, 2 * at) for at in rounds])
@@ -362,15 +375,22 @@ print("after", file=file, flush=True)
             written = {one.name: one.read_text() for one in Path(folder).iterdir()}
         self.assertEqual(written, {"open": "before after\n", "early": "real\n", "late": "real\n"})
 
-    def test_refuses_a_function_that_is_a_mean_only_of_usual_values(self):
+    def test_leaves_out_a_metric_that_is_no_weighted_mean(self):
         for replies in [
             "[(n, {'acc': min(m['acc'], 10)}) for n, m in replies]",
             "[(n, {'acc': min(m['acc'], 1e6)}) for n, m in replies]",
             "[(n, {'acc': abs(m['acc'])}) for n, m in replies]",
             "[(n, m) for n, m in replies if m['acc']]",
+            "[(1, m) for _, m in replies]",
+            "[max(replies, key=lambda one: one[1]['acc'])]",
+            "[(n, m['acc'].split()) for n, m in replies]",
         ]:
             main = f"def average(replies):\n    return {{'acc': mean({replies}, 'acc')}}\n{AVERAGE}"
-            self.assert_refused("whose acc is no weighted mean", main)
+            with self.subTest(replies), self.assertLogs("althing_node", "WARNING") as logs:
+                node = self.run_project(main, node=Node(history=[[2, {"loss": 1}]], evaluatedWeight=3))
+                self.assertEqual(list(node.stated["job"]["training"]["metrics"]), ["loss"])
+                self.assertEqual(self.seen.history.metrics_distributed, {})
+                self.assertIn("evaluate_metrics_aggregation_fn is not called", logs.output[0])
 
     def test_follows_a_function_that_rounds_checks_or_looks_for_its_key(self):
         helper = "def score():\n    return dict(top=0.25)\n"
@@ -417,41 +437,25 @@ print("after", file=file, flush=True)
                 self.run_project(subclass(*lines))
                 self.assertEqual(self.seen.calls, [(1, 1), (2, 2)])
 
-    def test_refuses_a_subclass_that_does_more(self):
-        for why, *lines in [
-            ("does not call super", "return results[0][1].parameters, {}"),
-            ("reads the single results", "print(len(results))", f"return {SUPER}"),
-            ("changes the arguments", "return super().aggregate_fit(at, results[:2], failures)"),
-            ("returns another model", f"model, rest = {SUPER}", "model = initial", "return model, rest"),
-            ("may return None", "if at > 1:", "    return None, {}", f"return {SUPER}"),
-            ("may return None", "if not results or at > 1:", "    return", f"return {SUPER}"),
-            ("may return None", f"pair = {SUPER}", "if at < 2:", "    return pair"),
-            ("returns another model", SUPER, "return initial, {}"),
-        ]:
-            self.assert_refused(f"Own.aggregate_fit, which {why}", subclass(*lines))
-        reads = (f"model, rest = {SUPER}", "print(rest)", "return model, rest")
-        self.assert_refused("aggregated metrics", subclass(*reads, options="fit_metrics_aggregation_fn=lambda _: {}"))
+    def test_fails_if_a_subclass_leaves_the_mean_unlike_in_its_trial(self):
+        lines = (f"model, rest = {SUPER}", "return (initial if seen.configs else model), rest")
+        self.assert_refused("returned another model in round 1", subclass(*lines), at_start=False)
 
-        changes = (f"model, rest = {SUPER}", "model.tensors[0] = initial.tensors[0]", "return model, rest")
-        self.assert_refused("returns another model", subclass(*changes))
-        hidden = (changes[0], "model.tensors.append(initial.tensors[0])", changes[2])
-        self.assert_refused("returns another model", subclass(*hidden), at_start=False)
-        self.assert_refused("its settings", subclass("self.fraction_fit /= 2", f"return {SUPER}"), at_start=False)
+    def test_seals_the_replies_if_the_trial_cannot_finish(self):
+        lines = (f"pair = {SUPER}", "import os; os.system('true')", "results[0]", "return pair")
+        with self.assertRaisesRegex(AlthingError, "reads the replies themselves"):
+            self.run_project(subclass(*lines))
 
     def test_refuses_by_name_at_the_start(self):
-        function = "start(FedAvg(evaluate_metrics_aggregation_fn=lambda replies: %s))"
         for name, *project in [
             ("FedMedian", "start(FedMedian())"),
             ("DPFedAvgFixed", "start(DPFedAvgFixed(FedAvg(), 3, 1.0))"),
-            ("Own.configure_fit", "start(type('Own', (FedAvg,), {'configure_fit': print})())"),
-            ("Own.aggregate_evaluate", "start(type('Own', (FedAvg,), {'aggregate_evaluate': print})())"),
+            ("fails on invented replies", subclass("return 1 / 0")),
+            ("asks a client itself", subclass("results[0][0].get_properties(None, None)")),
             ("server Own", "start(server=type('Own', (Server,), {})(client_manager=SimpleClientManager()))"),
             ("manager Own", "start(client_manager=type('Own', (SimpleClientManager,), {})())"),
             ("dict as the server's config", "start_server(config={'num_rounds': 3})"),
             ("fraction_fit=0", "start(FedAvg(fraction_fit=0))"),
-            ("whose plain is no weighted mean", function % "{'plain': numpy.mean([m['acc'] for _, m in replies])}"),
-            ("whose best is no weighted mean", function % "{'best': max(m['acc'] for _, m in replies)}"),
-            ("fails on invented replies", function % "replies[0][1]['acc'].split()"),
             ("start_simulation", "from flwr.simulation import start_simulation\nstart_simulation(num_clients=3)"),
             ("start_simulation", "fl.simulation.start_simulation(num_clients=3)"),
             ("no strategy", "pass"),

@@ -15,8 +15,6 @@ from types import SimpleNamespace
 
 import flwr.server.strategy
 import numpy
-from althing_node.errors import AlthingError
-from althing_node.flower.older_api import OlderServer
 from althing_node.flower.strategies import job_sections
 from flwr.client import NumPyClient
 from flwr.common import ndarrays_to_parameters, parameters_to_ndarrays
@@ -85,12 +83,8 @@ def run_strategy(name, **options):
         on_fit_config_fn=lambda at: {"round": at},
         **options,
     )
-    try:
-        OlderServer(None, None, strategy, None)
-    except AlthingError as error:
-        return {"name": name, "refusal": str(error)}
     _, (parameters,) = run_server(strategy, [SimpleClient(node).to_client() for node in range(3)], ROUNDS)
-    return {"name": name, "job": job_sections(strategy, ROUNDS, None), "parameters": parameters.tolist()}
+    return {"name": name, "job": job_sections(strategy, ROUNDS, None, None), "parameters": parameters.tolist()}
 
 
 if len(sys.argv) > 1:

@@ -1,6 +1,7 @@
 """Flower's own results as JSON, from its strategies on a grid in this process.
 
-reference.py FOLDER NODE...   runs an app, and compares its final_model.npz with those in the nodes' folders
+reference.py FOLDER NODE...   runs an app, and compares its final_model.npz with those in the nodes' folders;
+                              a run-config.json in the working folder overrides its run configuration
 reference.py                  runs each supported strategy on three simple clients
 """
 
@@ -43,6 +44,8 @@ class LocalGrid:
 def run_app(folder: str, *nodes: str) -> dict[str, Any]:
     sys.path.insert(0, folder)
     settings = tomllib.loads(Path(folder, "pyproject.toml").read_text())["tool"]["flwr"]["app"]
+    if Path("run-config.json").exists():
+        settings["config"] |= json.loads(Path("run-config.json").read_text())
     client, server = (
         importlib.import_module(settings["components"][name].partition(":")[0]).app
         for name in ("clientapp", "serverapp")
@@ -80,7 +83,7 @@ def run_strategy(name: str, **options: float) -> dict[str, Any]:
     )
     return {
         "name": name,
-        "job": job_sections(chosen, ROUNDS, 60),
+        "job": job_sections(chosen, ROUNDS, 60, None),
         "parameters": result.arrays.to_numpy_ndarrays()[0].tolist(),
     }
 

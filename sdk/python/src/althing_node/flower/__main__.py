@@ -25,6 +25,11 @@ def main() -> None:
         "--run-config", action="append", help="as for `flwr run`; every organization gets the submitter's"
     )
     parser.add_argument("--data-dir", help="the node's data directory (default: ALTHING_DATA_DIR or ~/.althing)")
+    parser.add_argument(
+        "--server-step",
+        action="store_true",
+        help="have the strategy take each step itself, even if its trial shows that the node could",
+    )
     pair = parser.add_argument_group("for a pair of scripts")
     pair.add_argument("--client", help="the script in the folder that calls start_client (default: client.py)")
     pair.add_argument("--server", help="the script in the folder that calls start_server (default: server.py)")
@@ -43,6 +48,7 @@ def main() -> None:
             parse_configs(args.run_config),
             args.data_dir,
             Scripts(args.client, args.server, args.client_args, args.server_args),
+            args.server_step,
         )
     except AlthingError as error:
         sys.exit(f"error: {error}")

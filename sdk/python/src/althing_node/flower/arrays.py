@@ -34,22 +34,35 @@ class ArrayLayout:
         self.shapes = {name: one.shape for name, one in arrays.items()}
         self.types = {name: one.dtype for name, one in arrays.items()}
 
-    def flatten(self, arrays: Named) -> numpy.ndarray:
-        """Returns the arrays as one float64 vector."""
+    def require_same(self, arrays: Named, subject: str) -> None:
+        """Refuses arrays with other names or shapes. `subject` is what has returned them."""
         for name in {*arrays, *self.shapes}:
             if name not in arrays or arrays[name].shape != self.shapes.get(name):
                 raise unsupported(
-                    f"A reply that adds, omits or reshapes the array {name}", "Return the initial arrays."
+                    f"{subject} that adds, omits or reshapes the array {name}", "Return the initial arrays."
                 )
+
+    def flatten(self, arrays: Named) -> numpy.ndarray:
+        """Returns the arrays as one float64 vector."""
+        self.require_same(arrays, "A reply")
         return numpy.concatenate([arrays[name].ravel() for name in self.shapes], dtype=numpy.float64)
+
+    def split(self, values: numpy.ndarray) -> Named:
+        """Returns views of a vector in the arrays' shapes."""
+        ends = numpy.cumsum([math.prod(shape) for shape in self.shapes.values()])
+        parts = zip(self.shapes.items(), numpy.split(values, ends[:-1]), strict=True)
+        return {name: part.reshape(shape) for (name, shape), part in parts}
 
     def unflatten(self, values: numpy.ndarray) -> Named:
         """Returns the arrays in their initial types. As in Flower, a mean of integers may be a fraction."""
-        arrays, at = {}, 0
-        for name, shape in self.shapes.items():
-            part = values[at : at + math.prod(shape)].reshape(shape)
-            at += part.size
+        arrays = {}
+        for name, part in self.split(values).items():
             typed = part.astype(self.types[name])
             is_exact = typed.dtype.kind == "f" or numpy.array_equal(typed, part)
             arrays[name] = typed if is_exact else part.astype(numpy.float64)
         return arrays
+
+
+def round_to_float32(arrays: Named) -> Named:
+    """Returns the arrays with the values that the node would hold, each in its own type."""
+    return {name: one.astype(numpy.float32).astype(one.dtype, copy=False) for name, one in arrays.items()}

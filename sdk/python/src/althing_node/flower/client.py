@@ -1,89 +1,40 @@
-"""Answers the node's requests with a Flower client, and shows each global model to the server's code."""
+"""Answers the node's requests with a Flower client, and passes each round on to the server's code."""
 
 from __future__ import annotations
 
 import json
 import math
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass
-from typing import Any, Protocol
+from dataclasses import replace
+from typing import Any
 
 import numpy
 
 from ..answers import Answers, Arrays, Facts
 from ..apps import LastRound, MetricFilter
 from ..trainer import digest
-from .arrays import ArrayLayout, Named
-from .configs import Config, typed_like
-from .refusals import unsupported
+from .loops import EVALUATE, TRAIN, Ending, Exchange
+from .offers import Job, Offer
+from .sessions import SteppingSession
 from .sides import Sides
-
-
-@dataclass
-class Reply:
-    """A client's reply. `examples` is stated only if it is not the weight, and `arrays` only after training."""
-
-    weight: float
-    metrics: Mapping[str, Any]
-    arrays: Named | None = None
-    examples: float | None = None
-
-
-class Run(Protocol):
-    """One job's use of a project, in either API."""
-
-    def observe(self, server_round: int, arrays: Callable[[], Named]) -> None:
-        """Passes the global model after this round to the server's code. Round 0 is the starting model."""
-
-    def send(self, kind: str, config: Config, arrays: Named) -> Reply:
-        """Has the client `train` or `evaluate`, with the configuration of the node's request."""
-
-    def result(self, arrays: Named, means: dict[int, dict[str, float]]) -> Any:
-        """Returns what Flower's entry point would. `means` has the metrics of each of the node's rounds, from 0."""
-
-
-@dataclass
-class Offer:
-    """What a project states before any job.
-
-    Attributes:
-        agreed: what must be equal at all organizations, besides the arrays' names, shapes and types.
-        configs: the job's `model.flower`, as this process would submit it.
-        job: the sections that follow from the strategy.
-        begin: starts a job, given its run configuration.
-    """
-
-    initial: Named
-    agreed: list[str]
-    configs: dict[str, Config]
-    job: dict[str, Any]
-    begin: Callable[[Config], Run]
-
-
-@dataclass
-class _Job:
-    run: Run
-    planned_rounds: int
-    observed_round: int = -1
-    observed_digest: bytes = b""
 
 
 class FlowerClient(Answers):
     """A project as both the model and the answers of :func:`althing_node.trainer.serve`."""
 
     def __init__(self, offer: Offer, sides: Sides):
-        self._sides = sides
-        self._begin, self._run_config = offer.begin, offer.configs["runConfig"]
-        self._arrays = ArrayLayout(offer.initial)
-        self._parameters = self._arrays.flatten(offer.initial).astype(numpy.float32)
-        self._jobs: dict[str, _Job] = {}
+        self._offer, self._sides = offer, sides
+        self._parameters = offer.layout.flatten(offer.initial).astype(numpy.float32)
+        self._jobs: dict[str, Job] = {}
         self._last_job = ""
         self._filter = MetricFilter()
         self._last_round = LastRound()
         self._finished: Facts = {}
+        self._ending: Ending | None = None
+        # The names in each of this process's replies, by its kind and round.
+        self._names: dict[tuple[str, int], set[str]] = {}
 
-        self.layout = list(self._arrays.shapes.items())
-        self.base = digest(json.dumps([*offer.agreed, *map(str, self._arrays.types.values())]).encode()).hex()
+        self.layout = list(offer.layout.shapes.items())
+        self.base = digest(json.dumps([*offer.agreed, *map(str, offer.layout.types.values())]).encode()).hex()
         self.flower = {"configs": offer.configs, "job": offer.job}
 
     def read(self) -> numpy.ndarray:
@@ -95,64 +46,74 @@ class FlowerClient(Answers):
     def answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
         # `Site` changes sides for the client's own part.
         with self._sides.as_server():
+            if facts["kind"] == "finished":
+                self._parameters, self._finished = arrays["parameters"], facts
+                self._last_job = facts.get("job", self._last_job)
+                self._ending = self._finish()
+                return {}, {}
+            if facts["kind"] == TRAIN:
+                return self._last_round.train_once(facts, arrays["parameters"], lambda: self._answer(facts, arrays))
             return self._answer(facts, arrays)
 
-    def _answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
-        kind, parameters = facts["kind"], arrays.pop("parameters")
-        if kind == "finished":
-            self._finish(facts, parameters)
-            return {}, {}
-        if kind == "train":
-            return self._last_round.train_once(facts, parameters, lambda: self._ask_client(facts, parameters))
-        return self._ask_client(facts, parameters)
-
-    def _ask_client(self, facts: Facts, parameters: numpy.ndarray) -> tuple[Facts, Arrays]:
-        kind, job, server_round = facts["kind"], self._job(facts), facts["config"]["server-round"]
-        self._observe(job, server_round - 1 if kind == "train" else server_round, parameters)
-        reply = job.run.send(kind, facts["config"], self._arrays.unflatten(parameters))
-
-        said = {"weight": reply.weight, **self._filter.select(reply.metrics, facts["metrics"])}
-        # The node applies the charter's minimum to the examples, whatever the strategy weights by.
-        if isinstance(reply.examples, (int, float)) and math.isfinite(reply.examples):
-            said["examples"] = reply.examples
-        return said, {} if reply.arrays is None else {"values": self._arrays.flatten(reply.arrays) - parameters}
-
-    def result(self) -> Any:
+    def read_ending(self) -> Ending:
         """Returns the finished job's `Result` or `History`."""
-        job = self._jobs.get(self._last_job)
         with self._sides.as_server():
-            run = self._begin(self._run_config) if job is None else job.run
-            return run.result(self._arrays.unflatten(self._parameters), dict(self._finished.get("history", [])))
+            return self._ending or self._finish()
 
-    def _finish(self, facts: Facts, parameters: numpy.ndarray) -> None:
-        self._parameters, self._finished = parameters, facts
-        self._last_job = facts.get("job", self._last_job)
-        if (job := self._jobs.get(self._last_job)) is None:
-            return
-        # A job that stops early ends with a model that a round has started from.
-        is_known = _digest_of(parameters) == job.observed_digest
-        self._observe(
-            job, facts.get("trainedRounds", job.observed_round if is_known else job.planned_rounds), parameters
-        )
-
-    def _observe(self, job: _Job, server_round: int, parameters: numpy.ndarray) -> None:
-        """Each model is observed once, although it is both evaluated and trained, and a round may be repeated."""
-        if server_round > job.observed_round:
-            job.run.observe(server_round, lambda: self._arrays.unflatten(parameters))
-            job.observed_round, job.observed_digest = server_round, _digest_of(parameters)
-
-    def _job(self, facts: Facts) -> _Job:
+    def _answer(self, facts: Facts, arrays: Arrays) -> tuple[Facts, Arrays]:
         """Each job has its own state."""
         self._last_job = facts["job"]
         if facts["job"] not in self._jobs:
-            if facts["runConfig"].keys() != self._run_config.keys():
-                raise unsupported(
-                    "A run configuration with other keys than this project's", "Submit the job from this project."
-                )
-            run = self._begin(typed_like(facts["runConfig"], self._run_config))
-            self._jobs[facts["job"]] = _Job(run, facts["rounds"])
-        return self._jobs[facts["job"]]
+            self._jobs[facts["job"]] = self._offer.begin(facts, arrays["parameters"])
+        job = self._jobs[facts["job"]]
+        job.require_config(facts)
 
+        session = job.session
+        exchange = session.find_exchange(facts, arrays)
+        said, answered = ({"weight": 0}, {}) if exchange is None else self._ask_client(job, exchange, facts)
+        if isinstance(session, SteppingSession):
+            if facts["kind"] == "step":
+                return said, session.read_step(arrays["parameters"])
+            if facts["kind"] == TRAIN and exchange is None:
+                return {"idle": True, "stops": session.has_ended}, {}
+        return said, answered
 
-def _digest_of(parameters: numpy.ndarray) -> bytes:
-    return digest(numpy.ascontiguousarray(parameters).data.cast("B"))
+    def _ask_client(self, job: Job, exchange: Exchange, facts: Facts) -> tuple[Facts, Arrays]:
+        if exchange.kind == EVALUATE and not self._offer.can_evaluate:
+            return {"weight": 0}, {}
+        reply, metrics = job.ask_client(exchange), self._offer.metrics
+        terms = metrics.rename(exchange.kind, reply.metrics)
+        if exchange.kind == EVALUATE and metrics.loss_name is not None and reply.weight > 0:
+            terms[metrics.loss_name] = reply.loss
+        self._names[exchange.kind, exchange.number] = set(terms)
+
+        said = {"weight": reply.weight, **self._filter.select(terms, facts["metrics"])}
+        # The node applies the charter's minimum to the examples, whatever the strategy weights by.
+        if isinstance(reply.examples, (int, float)) and math.isfinite(reply.examples):
+            said["examples"] = reply.examples
+        if reply.arrays is None:
+            return said, {}
+        layout = self._offer.layout
+        return said, {"values": layout.flatten(reply.arrays) - layout.flatten(exchange.read_arrays())}
+
+    def _finish(self) -> Ending:
+        job = self._jobs.get(self._last_job) or self._offer.begin_late()
+        ending, answered = job.session.finish(self._finished, self._parameters)
+
+        missed: dict[tuple[str, int], dict[str, Any]] = {}
+        for node_round, means in [] if isinstance(job.session, SteppingSession) else self._finished.get("history", []):
+            for name, value in means.items():
+                if (key := self._find_exchange(name, node_round)) and key not in answered:
+                    missed.setdefault(key, {})[self._offer.metrics.own_names.get(name, name)] = float(value)
+        model = self._offer.layout.unflatten(self._parameters)
+        return replace(ending, result=job.server.complete(ending, model, missed))
+
+    def _find_exchange(self, name: str, node_round: int) -> tuple[str, int] | None:
+        """Returns the exchange that a mean is from. A round of the node evaluates the model that it starts from."""
+        metrics = self._offer.metrics
+        for kind, number in ((EVALUATE, node_round), (TRAIN, node_round + 1)):
+            seen = (names for (other, _), names in self._names.items() if other == kind)
+            is_own = name in metrics.means[kind] or (kind == EVALUATE and name == metrics.loss_name)
+            if number > 0 and (is_own or any(name in names for names in seen)):
+                return kind, number
+        return None

@@ -10,18 +10,20 @@ import math
 import numbers
 import random
 import sys
-from collections.abc import Callable, Collection, Container, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from ..apps import parse_own_sources
+from ..dry_run import DryRunError, try_apart
 from ..scalars import log_scalar
-from .refusals import unsupported
-from .trial import try_apart
 
 # For each metric that an aggregation function returns: the key in a reply, and a factor.
 Means = dict[str, tuple[str, float]]
 Aggregate = Callable[[list[tuple[int, Any]]], Any]
+
+TRAIN_PREFIX = "train_"
 
 _WEIGHTS = (3, 170, 41)
 # The size of each reply's values. The others show a function that caps values, or leaves some out.
@@ -40,10 +42,10 @@ def own_sources(folder: Path, scripts: Iterable[Path]) -> list[ast.Module]:
     return parse_own_sources(folder, [*scripts, *(file for file in files if isinstance(file, str))])
 
 
-def keys_beside(sources: list[ast.Module], weight_key: str) -> set[str]:
-    """Returns the keys that the source writes beside `weight_key` in a dictionary."""
+def keys_beside(sources: list[ast.Module], weight_key: str) -> list[set[str]]:
+    """Returns the other keys of each dictionary in the source that has `weight_key`."""
     found = [_texts(node.keys) for source in sources for node in ast.walk(source) if isinstance(node, ast.Dict)]
-    return {key for keys in found if weight_key in keys for key in keys} - {weight_key}
+    return [keys - {weight_key} for keys in found if weight_key in keys]
 
 
 def keys_within(sources: list[ast.Module], function: str) -> set[str]:
@@ -75,28 +77,84 @@ def keys_reached(sources: list[ast.Module], function: str) -> set[str]:
     return keys.union(*(keys_within(sources, name) for name in reached))
 
 
-def probe_means(option: str, aggregate: Aggregate, keys: Collection[str], possible: Collection[str]) -> Means:
-    """Calls an aggregation function with invented replies, and returns which means it computes.
+@dataclass
+class JobMetrics:
+    """How the metrics in the clients' replies become those of a job, which has one name for each.
 
-    Args:
-        option: the strategy's name for the function.
-        aggregate: takes the number of examples and the metrics of each reply.
-        keys: the metrics in each reply. Any other is invented when the function asks for it.
-        possible: the keys for which `key in metrics` holds.
-
-    Raises:
-        AlthingError: `trainer.flower_unsupported` if it fails, or returns anything but weighted means.
+    Attributes:
+        keys: by kind, the metrics that the client's source writes into its replies.
+        possible: by kind, those that it may also write.
+        means: by kind and by the job's name, a reply's key and a factor.
+        own_names: by the job's name, what the strategy's function calls that mean.
+        prefix: what the job's name for any other metric of training starts with.
+        loss_name: the job's name for the loss that the older API returns apart from the metrics.
+        inexact: the kinds whose function computes something else than weighted means.
+        failing: those of them whose function fails on invented replies.
     """
-    advice = "Secure aggregation reveals only the mean of each metric, weighted by the number of examples."
-    found, error = try_apart(lambda: _means_in(aggregate, keys, possible))
-    if error is not None:
-        raise unsupported(f"{option}, which fails on invented replies with {error},", advice)
-    for name, mean in found.items():
-        if mean is None:
-            raise unsupported(f"{option}, whose {name} is no weighted mean,", advice)
 
-    _log.info("%s gives weighted means. The node computes those, unrounded, and does not call it.", option)
-    return {name: (key, factor) for name, (key, factor) in found.items()}
+    keys: Mapping[str, set[str]]
+    possible: Mapping[str, set[str]]
+    prefix: str = ""
+    loss_name: str | None = None
+    means: dict[str, Means] = field(default_factory=lambda: {"train": {}, "evaluate": {}})
+    own_names: dict[str, str] = field(default_factory=dict)
+    inexact: set[str] = field(default_factory=set)
+    failing: set[str] = field(default_factory=set)
+
+    def probe(self, kind: str, option: str, aggregate: Aggregate) -> Means:
+        """Calls a function for metrics with invented replies, and returns the weighted means among its results.
+
+        Args:
+            option: the strategy's name for the function.
+            aggregate: takes the number of examples and the metrics of each reply.
+        """
+        advice = "Secure aggregation reveals only the mean of each metric, weighted by the number of examples."
+        try:
+            found = try_apart(lambda: _means_in(aggregate, self.keys[kind], self.possible[kind]))
+        except DryRunError as error:
+            _log.warning("%s is not called, because it fails on invented replies with %s. %s", option, error, advice)
+            self.inexact.add(kind)
+            self.failing.add(kind)
+            return {}
+
+        if others := [name for name, mean in found.items() if mean is None]:
+            _log.warning("%s is not called, and the results lack its %s. %s", option, ", ".join(others), advice)
+            self.inexact.add(kind)
+        return {name: mean for name, mean in found.items() if mean is not None}
+
+    def add_keys(self, kind: str, keys: Iterable[str]) -> None:
+        """Has the job sum these keys of a reply too, because the strategy reads them."""
+        for key in sorted({*keys} - {key for key, _ in self.means[kind].values()}):
+            prefix = TRAIN_PREFIX if kind == "train" else "eval_"
+            name = prefix + key.removeprefix(prefix) if kind == "train" and self.prefix else key
+            while name in self._list_taken():
+                name = prefix + name
+            self.means[kind][name] = key, 1
+
+    def rename(self, kind: str, metrics: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns one reply's terms of the means, and its other metrics, which a job may name too."""
+        means, prefix, taken = self.means[kind], self.prefix if kind == "train" else "", self._list_taken()
+        used = {key for key, _ in means.values()}
+        others = {prefix + key.removeprefix(prefix): value for key, value in metrics.items() if key not in used}
+        terms = {name: _plain(metrics[key], factor) for name, (key, factor) in means.items() if key in metrics}
+        return {name: _plain(value) for name, value in others.items() if name not in taken} | terms
+
+    def restore_keys(self, kind: str, means: Mapping[str, float]) -> dict[str, float]:
+        """Returns the job's means under the keys of a reply."""
+        keys = {name: self.means[kind].get(name, (name, 1)) for name in means if name != self.loss_name}
+        return {key: means[name] / factor for name, (key, factor) in keys.items()}
+
+    def read_loss(self, kind: str, means: Mapping[str, float], metrics: MeanMetrics) -> float:
+        metrics.has_gaps |= kind == "evaluate" and self.loss_name is not None and self.loss_name not in means
+        return means.get(self.loss_name or "", math.nan)
+
+    def compute_outputs(self, kind: str, metrics: Mapping[str, float]) -> dict[str, float]:
+        """Returns the weighted means among the results of the strategy's function, given a reply with all means."""
+        means = [(name, *mean) for name, mean in self.means[kind].items() if name in self.own_names]
+        return {self.own_names[name]: factor * metrics[key] for name, key, factor in means if key in metrics}
+
+    def _list_taken(self) -> set[str | None]:
+        return {self.loss_name, *self.means["train"], *self.means["evaluate"]}
 
 
 def _means_in(aggregate: Aggregate, keys: Collection[str], possible: Collection[str]) -> dict[str, Any]:
@@ -115,7 +173,7 @@ def _matches(
 ) -> dict[str, set[tuple[str, float]]]:
     """Returns, for each metric that the function gives, the keys and factors of the means that equal it."""
     replies = [
-        (weight, _Invented(weight, scale, keys, possible)) for weight, scale in zip(_WEIGHTS, scales, strict=True)
+        (weight, InventedMetrics(weight, scale, keys, possible)) for weight, scale in zip(_WEIGHTS, scales, strict=True)
     ]
     found = dict(aggregate(list(replies)))
 
@@ -128,19 +186,6 @@ def _matches(
     return {name: {mean for mean in means if is_mean(value, *mean)} for name, value in found.items()}
 
 
-def renamed(metrics: Mapping[str, Any], means: Means, taken: Container[str], prefix: str = "") -> dict[str, Any]:
-    """Returns one reply's terms of the means, and its other metrics, which a job may name too.
-
-    Args:
-        taken: the names of the means of both kinds of reply.
-        prefix: for each other metric that does not start with it.
-    """
-    used = {key for key, _ in means.values()}
-    others = {prefix + key.removeprefix(prefix): value for key, value in metrics.items() if key not in used}
-    terms = {name: _plain(metrics[key], factor) for name, (key, factor) in means.items() if key in metrics}
-    return {name: _plain(value) for name, value in others.items() if name not in taken} | terms
-
-
 def log_evaluation(server_round: int, metrics: Mapping[str, Any]) -> None:
     """Adds the numbers that `evaluate_fn` returned to this organization's own curves."""
     for name, value in metrics.items():
@@ -148,33 +193,42 @@ def log_evaluation(server_round: int, metrics: Mapping[str, Any]) -> None:
             log_scalar(f"evaluate_fn/{name}", float(value), server_round)
 
 
-class ServerEvaluation:
-    """Runs the server's evaluation until it first fails, as it does where it needs a file that only the server had."""
+class MeanMetrics(dict[str, float]):
+    """The means in a reply. One that the job does not sum reads as NaN, and sets `has_gaps`."""
 
-    def __init__(self) -> None:
-        self._has_failed = False
+    has_gaps = False
 
-    def attempt(self, evaluate: Callable[[], None]) -> None:
-        if self._has_failed:
-            return
-        try:
-            evaluate()
-        except Exception:
-            self._has_failed = True
-            _log.exception("The server's evaluate_fn has failed here. The job goes on, and does not call it again.")
+    def __missing__(self, key: str) -> float:
+        self.has_gaps = True
+        return math.nan
 
 
-class _Invented(dict[str, float]):
-    """One reply's metrics, from 0 to `scale`. It has every key that is read, but admits only to the `possible` ones."""
+class InventedMetrics(dict[str, float]):
+    """One reply's metrics, from 0 to `scale`. It has every key that is read, but admits only to the `possible` ones.
 
-    def __init__(self, seed: int, scale: float, keys: Iterable[str], possible: Collection[str]):
+    Args:
+        read: gains each key that is read.
+    """
+
+    def __init__(
+        self, seed: int, scale: float, keys: Iterable[str], possible: Collection[str], read: set[str] | None = None
+    ):
         self._seed, self._scale, self._possible = seed, scale, possible
+        self._read = set() if read is None else read
         for key in sorted(keys):
             self.__missing__(key)
 
+    def __getitem__(self, key: str) -> float:
+        self._read.add(key)
+        return super().__getitem__(key)
+
+    def items(self) -> Any:
+        self._read.update(self)
+        return super().items()
+
     def __missing__(self, key: str) -> float:
         self[key] = self._scale * random.Random(f"{self._seed} {key}").uniform(0.05, 0.95)
-        return self[key]
+        return super().__getitem__(key)
 
     def __contains__(self, key: object) -> bool:
         # If the source shows no key at all, the client computes them.

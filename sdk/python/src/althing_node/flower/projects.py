@@ -19,7 +19,6 @@ import flwr.server
 from ..errors import AlthingError
 from .configs import Config, flattened, parse_toml, typed_like
 from .refusals import refuse_simulation, unsupported
-from .strategies import require_supported
 from .versions import new_context
 
 # The keys of a pair's run configuration. The node configuration may have the first too, for this organization's own.
@@ -180,10 +179,4 @@ class _NoGrid:
     """Refuses a `ServerApp` that talks to nodes itself, since no organization's reply is ever visible alone."""
 
     def __getattr__(self, name: str) -> NoReturn:
-        # A strategy with its own `start` is best refused by its name.
-        frame: Any = sys._getframe(1)
-        while frame is not None:
-            if hasattr(type(caller := frame.f_locals.get("self")), "aggregate_train"):
-                require_supported(caller)
-            frame = frame.f_back
         raise unsupported(f"A ServerApp that uses grid.{name}", "Only a strategy's `start` may use the grid.")

@@ -1,70 +1,65 @@
-"""Calls `on_fit_config_fn` and `on_evaluate_config_fn` at each organization, and checks that all get the same."""
+"""States a strategy's configurations in a job, and checks that every organization plans the same."""
 
 from __future__ import annotations
 
-import contextlib
-import io
 from collections.abc import Callable
 
-from ..errors import AlthingError
 from ..trainer import digest
 from .configs import Config, fits_a_job
 from .refusals import unsupported
 
 # In a job's trainConfig and evaluateConfig: the hash of the submitter's configurations for all planned rounds.
 HASH_KEY = "all-rounds-sha256"
+# The node adds these to the job's configuration.
+ADDED_KEYS = ("server-round", "proximal-mu")
 # As in the node's flowerConfig.ts, less the hash and with room for characters that count twice there.
 _MAX_KEYS, _MAX_KEY_LENGTH, _MAX_TEXT_LENGTH = 255, 128, 2048
 
 
-class RoundConfigs:
-    """The configurations of one of the two functions.
+def hash_configs(configs: list[Config]) -> str:
+    return digest(*map(_hash_config, configs)).hex()
 
-    It must depend on nothing but the round and the job. Otherwise it would give other values after a restart, and at an
-    organization that missed a round.
 
-    Raises:
-        AlthingError: `trainer.flower_unsupported` if two calls for one round differ.
+def show_config(config: Config) -> Config:
+    """Returns the values that a job can hold, for those who approve it."""
+    shown = [(key, value) for key, value in config.items() if _can_be_shown(key, value)]
+    return dict(shown[:_MAX_KEYS])
+
+
+def require_same_configs(
+    kind: str, configs: list[Config], state: Callable[[list[Config]], Config], asked: Config
+) -> None:
+    """Refuses a job whose submitter has planned other configurations.
+
+    Folders in paths may differ, because each organization names its own after the time or its home folder.
+
+    Args:
+        configs: this process's, for each round.
+        state: returns what a job holds of them.
+        asked: the job's.
     """
+    folders: dict[str, str] = {}
+    for key, own in (configs or [{}])[0].items():
+        if _is_path(own) and _is_path(asked.get(key)) and own.count("/") == asked[key].count("/"):
+            folders |= zip(own.split("/")[:-1], asked[key].split("/")[:-1], strict=True)
 
-    def __init__(self, option: str, function: Callable[[int], Config] | None, rounds: int):
-        self._option = option
-        self._function = function or (lambda _: {})
-        with contextlib.redirect_stdout(io.StringIO()):
-            first, second = ([dict(self._function(1 + at)) for at in range(rounds)] for _ in range(2))
-        self._planned = list(map(_hash_of, first))
-        if self._planned != list(map(_hash_of, second)):
-            raise self._unsteady()
+    def translate(value: object) -> object:
+        return "/".join(folders.get(part, part) for part in str(value).split("/")) if _is_path(value) else value
 
-        self._hash = digest(*self._planned).hex()
-        # For those who approve the job. The clients get the function's own values.
-        shown = [(key, value) for key, value in (first or [{}])[0].items() if _can_be_shown(key, value)]
-        self.stated: Config = {**dict(shown[:_MAX_KEYS]), HASH_KEY: self._hash} if function else {}
-
-    def of_request(self, asked: Config) -> Config:
-        """Returns the client's configuration for a request of the node, which has the job's own."""
-        server_round = asked["server-round"]
-        added = ("server-round", "proximal-mu")
-        stated, wanted = ({key: one[key] for key in one if key not in added} for one in (self.stated, asked))
-        if stated != wanted:
-            raise unsupported(
-                f"{self._option}, which gives other values here than at the submitter,",
-                "Let it depend only on the round, and on the run configuration or the server's arguments.",
-            )
-
-        config = dict(self._function(server_round))
-        if server_round <= len(self._planned) and _hash_of(config) != self._planned[server_round - 1]:
-            raise self._unsteady()
-        return config
-
-    def _unsteady(self) -> AlthingError:
-        return unsupported(
-            f"{self._option}, which gives different values for the same round,",
-            "Every organization calls it, so it must not use a clock, random numbers or earlier results.",
-        )
+    for own in (configs, [{key: translate(value) for key, value in one.items()} for one in configs]):
+        if state(own).get(HASH_KEY) == asked.get(HASH_KEY):
+            return
+    raise unsupported(
+        f"A configuration of {kind} messages, which has other values here than at the submitter,",
+        "Let it depend only on the round, and on the run configuration or the server's arguments.",
+    )
 
 
-def _hash_of(config: Config) -> bytes:
+def _is_path(value: object) -> bool:
+    return isinstance(value, str) and "/" in value
+
+
+def _hash_config(config: Config) -> bytes:
     # A whole float of the submitter's run configuration can be an integer here, and NumPy's have another `repr`.
     plain = {
         key: (int(one) if one.is_integer() else float(one)) if isinstance(one, float) else one

@@ -15,14 +15,11 @@ from ..errors import AlthingError
 from .configs import Config
 from .refusals import unsupported
 from .sides import Sides
-from .versions import converter, new_context, new_message
+from .versions import converter, new_context, new_message, require_names
 
-_SECURE = "The node aggregates securely itself, so remove it."
 _CLIPPING = "It needs a server that adds noise. For differential privacy, use althing_node.torch.train."
 # These expect messages that only their own server sends. Any other mod runs.
 _REFUSED_MODS = {
-    "secagg_mod": _SECURE,
-    "secaggplus_mod": _SECURE,
     "fixedclipping_mod": _CLIPPING,
     "adaptiveclipping_mod": _CLIPPING,
 }
@@ -52,6 +49,8 @@ class Site:
     server_sources: list[ast.Module]
 
     def __post_init__(self) -> None:
+        if self.is_app:
+            require_names(self.client, ("_call",), "ClientApp")
         if not self.is_app and (mods := _find_app_mods(self.sources)):
             raise unsupported(
                 f"start_client beside a ClientApp with the mods {mods}",

@@ -5,15 +5,20 @@ from __future__ import annotations
 import logging
 from typing import Any
 
-from .refusals import unsupported
-from .subclasses import require_only_observing
+import numpy
+from flwr.common import Parameters, ndarrays_to_parameters
 
-SUPPORTED = ("FedAvg", "FedAvgM", "FedProx", "FedAdam", "FedYogi", "FedAdagrad")
+from .arrays import Named
+from .refusals import unsupported
+
+# The strategies whose steps the node has.
+KNOWN = ("FedAvg", "FedAvgM", "FedProx", "FedAdam", "FedYogi", "FedAdagrad")
 ADAPTIVE = {"FedAdam": "adam", "FedYogi": "yogi", "FedAdagrad": "adagrad"}
+_AVERAGING = {"algorithm": "fedavg", "optimizer": "sgd"}
 MAX_TIMEOUT_SECONDS = 86_400
 # Flower's default for each of the minimum numbers of nodes. No secure sum has fewer.
 MIN_NODES = 2
-_MINIMUMS = (
+MINIMUMS = (
     *("min_train_nodes", "min_evaluate_nodes", "min_available_nodes"),
     *("min_fit_clients", "min_evaluate_clients", "min_available_clients"),
 )
@@ -21,32 +26,29 @@ _MINIMUMS = (
 _log = logging.getLogger("althing_node")
 
 
-def job_sections(strategy: Any, rounds: int, timeout_seconds: float | None) -> dict[str, Any]:
+def job_sections(strategy: Any, rounds: int, timeout_seconds: float | None, memory: int | None) -> dict[str, Any]:
     """Returns `training` and perhaps `aggregation` and `selection`, and logs the options that the job replaces.
 
-    Raises:
-        AlthingError: `trainer.flower_unsupported`, naming the strategy or option.
+    Args:
+        memory: how many values the strategy keeps if it takes the step itself, and None if the node does.
     """
-    require_supported(strategy)
-    fraction_name = "fraction_fit" if _is_older(strategy) else "fraction_train"
-    fraction = getattr(strategy, fraction_name)
-    if fraction <= 0:
-        raise unsupported(f"{fraction_name}=0", "A job trains in every round.")
-
-    if 0 < strategy.fraction_evaluate < 1:
+    fraction_name = "fraction_fit" if hasattr(strategy, "aggregate_fit") else "fraction_train"
+    fraction = getattr(strategy, fraction_name, 1)
+    if 0 < getattr(strategy, "fraction_evaluate", 1) < 1:
         _log.warning(
             "fraction_evaluate=%s: every organization that takes part in a round evaluates.", strategy.fraction_evaluate
         )
-    replaced = [option for option in _MINIMUMS if getattr(strategy, option, 0) > MIN_NODES]
+    replaced = [option for option in MINIMUMS if getattr(strategy, option, 0) > MIN_NODES]
     for option in replaced + ([] if getattr(strategy, "accept_failures", True) else ["accept_failures"]):
         _log.warning(
             "%s=%s: the job's aggregation.minimumSurvivors applies instead.", option, getattr(strategy, option)
         )
 
-    sections: dict[str, Any] = {"training": {"rounds": rounds, **server_step(strategy)}}
+    step = server_step(strategy) if memory is None else {**_AVERAGING, "serverStep": {"memory": memory}}
+    sections: dict[str, Any] = {"training": {"rounds": rounds, **step}}
     if timeout_seconds is not None:
         sections["aggregation"] = {"contributionTimeoutMs": round(1000 * min(timeout_seconds, MAX_TIMEOUT_SECONDS))}
-    if fraction < 1:
+    if 0 < fraction < 1:
         _log.warning(
             "%s=%s: each organization is selected with this probability, if enough remain for a sum.",
             fraction_name,
@@ -62,28 +64,47 @@ def flower_class(strategy: object) -> Any:
     return next((kind for kind in kinds if kind.__module__.startswith("flwr.")), object)
 
 
-def require_supported(strategy: object) -> None:
-    """Refuses code that would take part in the aggregation too, because the node does not run it."""
-    advice = f"The node takes the strategy's steps itself, and knows {', '.join(SUPPORTED)}."
-    base = flower_class(strategy)
-    if base.__name__ not in SUPPORTED:
-        raise unsupported(f"The strategy {type(strategy).__name__}", advice)
-    for name in vars(strategy):
-        if callable(getattr(base, name, None)):
-            raise unsupported(f"A strategy with its own {name}", advice)
+def refuse_privacy_wrapper(strategy: object) -> None:
+    """Refuses Flower's wrappers for central differential privacy, and strategies that train no client."""
+    if flower_class(strategy).__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
+        raise unsupported(
+            f"The strategy {type(strategy).__name__}",
+            "Its privacy rests on a server that adds secret noise, and here every member sees the exact mean. "
+            "For differential privacy, use althing_node.torch.train, or LocalDpMod in the client.",
+        )
+    for option in ("fraction_fit", "fraction_train"):
+        if getattr(strategy, option, 1) <= 0:
+            raise unsupported(f"{option}=0", "A job trains in every round.")
 
-    if type(strategy) is base:
+
+def adopt_initial(strategy: object, own: Named, initial: Named) -> None:
+    """Replaces the copies of this process's initial model in a strategy's attributes with the job's."""
+    if initial is own:
         return
-    if not _is_older(strategy):
-        saving = "To save models, use evaluate_fn, or training.keep in the job."
-        raise unsupported(f"The strategy {type(strategy).__name__}", f"{advice} {saving}")
-    require_only_observing(strategy, base)
+
+    def is_own(arrays: Any) -> bool:
+        return len(arrays) == len(own) and all(map(numpy.array_equal, arrays, own.values()))
+
+    copies = [one.copy() for one in initial.values()]
+    for name, value in list(vars(strategy).items()):
+        if isinstance(value, Parameters) and value.tensors == ndarrays_to_parameters(list(own.values())).tensors:
+            setattr(strategy, name, ndarrays_to_parameters(copies))
+        elif isinstance(value, list) and is_own(value):
+            setattr(strategy, name, [one.copy() for one in copies])
+        elif isinstance(value, dict) and is_own(list(value.values())):
+            setattr(strategy, name, dict(zip(value, copies, strict=False)))
+        elif hasattr(value, "to_numpy_ndarrays") and is_own(value.to_numpy_ndarrays()):
+            value.update(zip(list(value), type(value)(copies).values(), strict=False))
+        elif hasattr(value, "named_parameters"):
+            tensors = list(value.state_dict().values())
+            for tensor, array in zip(tensors, copies, strict=True) if is_own([t.cpu() for t in tensors]) else ():
+                tensor.copy_(tensor.new_tensor(array))
 
 
 def server_step(strategy: Any) -> dict[str, Any]:
     """Returns the keys of `training` that say how the mean update changes the global model."""
     name = flower_class(strategy).__name__
-    usual = {"algorithm": "fedavg", "optimizer": "sgd"}
+    usual = dict(_AVERAGING)
     if name == "FedProx" and strategy.proximal_mu != 0:
         return {**usual, "algorithm": "fedprox", "proximalWeight": strategy.proximal_mu}
     if name == "FedAvgM":
@@ -98,5 +119,21 @@ def server_step(strategy: Any) -> dict[str, Any]:
     return {**usual, **keys, "optimizer": ADAPTIVE[name], **decay}
 
 
-def _is_older(strategy: object) -> bool:
-    return hasattr(flower_class(strategy), "aggregate_fit")
+def compute_node_step(step: dict[str, Any], server_round: int, update: Any, moments: Any) -> Any:
+    """Returns the change of the model, as `asInFlower` in the node's loopRound.ts has it. Updates `moments`."""
+    rule, rate, momentum = step["optimizer"], step.get("serverLearningRate", 1), step.get("momentum", 0)
+    mean, squares = moments
+    if rule == "sgd":
+        mean[:] = momentum * mean + update
+        return rate * mean
+
+    decay = step.get("secondMomentDecay", 0)
+    mean[:] = momentum * mean + (1 - momentum) * update
+    if rule == "adam":
+        squares[:] = decay * squares + (1 - decay) * update**2
+        rate *= numpy.sqrt(1 - decay ** (server_round + 1)) / (1 - momentum ** (server_round + 1))
+    elif rule == "yogi":
+        squares -= (1 - decay) * numpy.sign(squares - update**2) * update**2
+    else:
+        squares += update**2
+    return rate * mean / (numpy.sqrt(squares) + step["optimizerEpsilon"])

@@ -1,73 +1,280 @@
-"""Calls a project's function with invented values, which must not end up among its real results."""
+"""Runs a strategy's loop on invented replies, in a dry run, and records what it does."""
 
 from __future__ import annotations
 
-import builtins
 import contextlib
-import fcntl
-import io
-import json
-import logging
-import os
-import sys
-from collections.abc import Callable
-from typing import Any
+import math
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
 
-_WRITING = os.O_WRONLY | os.O_RDWR
+import numpy
+
+from ..dry_run import describe_error, keep_alive, try_apart
+from ..errors import AlthingError
+from ..server_memory import Memory, Outline, fingerprint, split_value
+from .arrays import ArrayLayout, Named, round_to_float32
+from .invention import Crowd, Sample, add, equal_but_for_rounding, invent_update, subtract, take_sample
+from .loops import (
+    TRAIN,
+    Aggregate,
+    Aggregated,
+    Call,
+    Exchange,
+    Instruction,
+    Reply,
+    Script,
+    Server,
+    Setting,
+    play_to_end,
+    split_reply,
+)
+from .metrics import InventedMetrics, JobMetrics
+from .strategies import adopt_initial, server_step
+
+T = TypeVar("T")
+
+# An exchange's kind and round.
+Key = tuple[str, int]
+END: Key = ("end", 0)
 
 
-def try_apart(function: Callable[[], Any]) -> tuple[Any, str | None]:
-    """Calls a function in a copy of this process, and discards what it prints, logs or writes.
+@dataclass(frozen=True)
+class Scenario:
+    """Invented clients, the size of their mean update, and how their metrics develop.
 
-    Returns:
-        Its result as JSON gives it back, and None; or None and its error.
+    Attributes:
+        levels: the metrics' size in the first round, and from the middle of the job on. After that they barely move.
+        metric_outlier: the factor on the first client's metrics.
     """
-    reading, writing = os.pipe()
-    if (child := os.fork()) == 0:
+
+    crowd: Crowd
+    scale: float
+    levels: tuple[float, float]
+    metric_outlier: float = 1
+
+    def find_level(self, number: int, rounds: int) -> float:
+        first, last = self.levels
+        progress = min(1, max(0, number - 1) / max(1, rounds // 2 - 1))
+        drift = 1 + 1e-4 * number
+        return float(first * (last / first) ** progress * (drift if last >= first else 1 / drift))
+
+
+SCENARIOS = (
+    # The outlier has one example, which shows a strategy that leaves out small clients.
+    Scenario(Crowd((1, 170, 41, 88, 600), 3000), 0.01, (0.6, 1e-9)),
+    # So many clients show a rule that trims a twentieth of them, or those three deviations away.
+    Scenario(Crowd(tuple(20 + 37 * place**2 % 491 for place in range(1, 25)), 100), 1, (0.5, 2000)),
+    # These show bounds on an update's norm, a client's weight or its loss.
+    Scenario(Crowd((3_000_000, 700_000, 11_000_000), 30), 1e4, (0.6, 0.6), 1e4),
+)
+
+
+@dataclass
+class Handover:
+    """What a process that has missed all rounds up to `number` gets from the node."""
+
+    number: int
+    model: Named
+    attributes: dict[str, tuple[Outline, numpy.ndarray]]
+
+
+@dataclass
+class Trial:
+    """One run of the loop.
+
+    Attributes:
+        tried: the rounds whose training gets replies. The others are skipped, as by a member that misses them.
+        copies: how many equal replies hold the weighted mean, or None for the scenario's own clients.
+        is_plan: nothing gets replies, so the loop shows only its configurations.
+        is_mirror: the node takes the step, and the strategy must return the model that it gets.
+        watched: a round after which the run makes a `Handover`. It also records which attributes the steps change.
+        resumed: the run starts as a process that gets this.
+    """
+
+    server: Server
+    own_initial: Named
+    setting: Setting
+    metrics: JobMetrics
+    scenario: Scenario = SCENARIOS[0]
+    tried: Collection[int] = ()
+    copies: int | None = 1
+    is_sealed: bool = False
+    is_plan: bool = False
+    is_mirror: bool = False
+    watched: int | None = None
+    resumed: Handover | None = None
+
+    def run(self) -> Trace:
+        """Raises `AlthingError` for a refusal, and `DryRunError` if the copy of the process crashes or hangs."""
+        return try_apart(lambda: _Recorder(self).record())
+
+
+@dataclass
+class Trace:
+    """What a loop has done.
+
+    Attributes:
+        models: the model in each exchange next to a tried round, and at the end.
+        updates: the mean update of each tried round.
+        aggregated: the metrics that the strategy made of each exchange's replies.
+        read: by kind, the metrics that it has asked for.
+        keeps_model: in a mirror run, whether it has always gone on with the model that it got.
+        changed: in a watched run, the attributes that its steps change, each with its outline. That is None for an
+            attribute whose size varies.
+        error: the exception that has ended the loop.
+    """
+
+    instructions: list[tuple[Key, Instruction]] = field(default_factory=list)
+    models: dict[Key, Sample] = field(default_factory=dict)
+    updates: dict[int, Sample] = field(default_factory=dict)
+    aggregated: dict[Key, dict[str, Any]] = field(default_factory=dict)
+    read: dict[str, set[str]] = field(default_factory=dict)
+    flags: set[str] = field(default_factory=set)
+    keeps_model: bool = True
+    keeps_settings: bool = True
+    changed: dict[str, Outline | None] = field(default_factory=dict)
+    handover: Handover | None = None
+    has_stopped: bool = False
+    error: str | None = None
+
+
+class _Recorder(Script):
+    def __init__(self, trial: Trial):
+        self._trial, self._trace, self._strategy = trial, Trace(), trial.server.strategy
+        self.is_sealed, self.flags = trial.is_sealed, self._trace.flags
+        self._layout = ArrayLayout(trial.setting.initial)
+        self._key: Key = END
+        self._has_replies = False
+        # In the latest tried round: the model that was sent, the replies' mean, and what the strategy made of it.
+        self._sent = self._mean = self._model = trial.setting.initial
+        self._shapes: dict[str, list[object]] = {}
+
+    def record(self) -> Trace:
+        trial, trace = self._trial, self._trace
+        adopt_initial(self._strategy, trial.own_initial, trial.setting.initial)
+        step = server_step(self._strategy)
         try:
-            with open(writing, "w", encoding="utf-8") as pipe:
-                _discard_writes(writing)
-                pipe.write(_outcome_of(function))
+            ending = play_to_end(trial.server, self, trial.setting)
+        except AlthingError:
+            raise
+        except Exception as error:
+            trace.error = describe_error(error)
+            return trace
+
+        self._note_model(END, ending.model or self._model)
+        trace.has_stopped = ending.stop is not None
+        trace.keeps_settings &= server_step(self._strategy) == step
+        for name in trace.changed:
+            if any(shapes != self._shapes[name][0] for shapes in self._shapes[name]):
+                trace.changed[name] = None
+        return trace
+
+    def answer(self, exchange: Exchange) -> list[Reply]:
+        keep_alive()
+        trial, kind, number = self._trial, exchange.kind, exchange.number
+        self._key = kind, number
+        self._trace.instructions.append((self._key, exchange.instruction))
+        if number in trial.tried or (kind == TRAIN and number - 1 in trial.tried):
+            self._note_model(self._key, exchange.read_arrays())
+
+        is_missed = number not in trial.tried or (trial.resumed is not None and number <= trial.resumed.number)
+        self._has_replies = not trial.is_plan and not (kind == TRAIN and is_missed)
+        return self._invent_replies(exchange) if self._has_replies else []
+
+    def aggregate(self, kind: str, call: Call) -> Aggregate:
+        trial, number = self._trial, self._key[1]
+        if not self._has_replies:
+            return self._resume() if kind == TRAIN and trial.resumed and number == trial.resumed.number else Aggregate()
+
+        before = self._take_fingerprints() if kind == TRAIN else {}
+        with trial.server.using_means(kind, {} if kind in trial.metrics.failing else None):
+            result = self._aggregate_models(call) if kind == TRAIN else call(None)
+        self._trace.aggregated[self._key] = {
+            name: float(value) for name, value in (result.metrics or {}).items() if isinstance(value, (int, float))
+        }
+        if kind == TRAIN and result.model is not None:
+            self._layout.require_same(result.model, "A strategy")
+            result.model = self._model = round_to_float32(result.model)
+        if kind == TRAIN and trial.watched is not None:
+            self._watch(before, number == trial.watched)
+        return result
+
+    def evaluate(self, number: int, call: Callable[[], T], invent: Callable[[Mapping[str, Any]], T]) -> T | None:
+        if self._trial.is_plan:
+            return None
+        level = self._trial.scenario.find_level(number, self._trial.setting.rounds)
+        return invent(InventedMetrics(0, level, ("loss", "accuracy"), ()))
+
+    def _aggregate_models(self, call: Call) -> Aggregate:
+        trial = self._trial
+        if not trial.is_sealed and not trial.is_mirror:
+            return call(None)
+
+        step = server_step(self._strategy)
+        try:
+            with trial.server.replacing_base(not trial.is_mirror, interrupts=trial.is_sealed):
+                return call(None)
+        except Aggregated as aggregated:
+            # What follows the mean cannot be tried, so each real round checks that it leaves the mean alone.
+            return Aggregate(trial.server.read_aggregate(TRAIN, aggregated.result).model)
         finally:
-            os._exit(0)
+            self._trace.keeps_settings &= server_step(self._strategy) == step
 
-    os.close(writing)
-    with open(reading, encoding="utf-8") as pipe:
-        outcome = pipe.read()
-    os.waitpid(child, 0)
-    result, error = json.loads(outcome) if outcome else (None, "an exit")
-    return result, error
+    def _invent_replies(self, exchange: Exchange) -> list[Reply]:
+        trial, kind, number = self._trial, exchange.kind, exchange.number
+        scenario = trial.scenario
+        crowd = Crowd(scenario.crowd.weights[: max(3, exchange.receivers)], scenario.crowd.outlier)
+        level = scenario.find_level(number, trial.setting.rounds)
 
+        def build(weight: int, factor: float, arrays: Named | None) -> Reply:
+            read = self._trace.read.setdefault(kind, set())
+            metrics = InventedMetrics(0, level * factor, trial.metrics.keys[kind], trial.metrics.possible[kind], read)
+            return Reply(weight, metrics, arrays, loss=level * factor)
 
-def _outcome_of(function: Callable[[], Any]) -> str:
-    try:
-        with contextlib.redirect_stdout(io.StringIO()):
-            return json.dumps([function(), None])
-    except Exception as error:
-        return json.dumps([None, repr(error)])
+        update: Named = {}
+        if kind == TRAIN:
+            self._sent = exchange.read_arrays()
+            update = invent_update(self._sent, trial.setting.initial, scenario.scale, number)
+            self._mean = add(self._sent, update)
+            self._trace.updates[number] = subtract(take_sample(self._mean), take_sample(self._sent))
+        if trial.copies is not None:
+            return split_reply(build(sum(crowd.weights), 1, self._mean if update else None), trial.copies)
 
+        models = crowd.spread(self._mean, update, number) if update else [None] * len(crowd.weights)
+        factors = crowd.spread_metric(number, scenario.metric_outlier)
+        replies = [build(*one) for one in zip(crowd.weights, factors, models, strict=True)]
+        # A strategy that insists on more replies gets each several times.
+        parts = math.ceil(min(trial.server.minimum, exchange.receivers) / len(replies))
+        return [part for one in replies for part in split_reply(one, parts)]
 
-def _discard_writes(kept_descriptor: int) -> None:
-    """Sends this process's output nowhere: that to files and sockets which are open, and to files which it opens."""
-    nowhere = os.open(os.devnull, os.O_RDWR)
-    for descriptor in {*map(int, os.listdir("/dev/fd"))} - {kept_descriptor, nowhere}:
-        # The listing's own descriptor is closed by now.
-        with contextlib.suppress(OSError):
-            if fcntl.fcntl(descriptor, fcntl.F_GETFL) & _WRITING:
-                os.dup2(nowhere, descriptor)
-    # A handler may rotate its file, or open it with the `open` that it has kept.
-    logging.disable(sys.maxsize)
+    def _note_model(self, key: Key, model: Named) -> None:
+        self._layout.require_same(model, "A strategy")
+        self._trace.models[key] = take_sample(model)
+        if self._trial.is_mirror:
+            self._trace.keeps_model &= equal_but_for_rounding(model, self._mean, self._sent)
 
-    real_open, real_os_open = open, os.open
+    def _take_fingerprints(self) -> dict[str, bytes]:
+        if self._trial.watched is None:
+            return {}
+        splits = {name: split_value(value) for name, value in vars(self._strategy).items()}
+        return {name: fingerprint(*split) for name, split in splits.items() if split is not None}
 
-    def open_unless_writing(file: Any, mode: str = "r", *args: Any, **options: Any) -> Any:
-        is_real = isinstance(file, int) or not {*"wax+"} & {*mode}
-        return real_open(file if is_real else os.devnull, mode.replace("x", "w"), *args, **options)
+    def _watch(self, before: dict[str, bytes], hands_over: bool) -> None:
+        changed, attributes = self._trace.changed, {}
+        for name, value in vars(self._strategy).items():
+            split = split_value(value)
+            self._shapes.setdefault(name, [None] * (len(self._trace.updates) - 1)).append(split and split[0].shapes)
+            if split is not None and (name in changed or fingerprint(*split) != before.get(name)):
+                changed[name] = split[0]
+                with contextlib.suppress(AlthingError):
+                    attributes[name] = split[0], Memory({name: split[0]}).pack(self._strategy)
+        if hands_over:
+            self._trace.handover = Handover(self._key[1], self._model, attributes)
 
-    def os_open_unless_writing(path: Any, flags: int, *args: Any, **options: Any) -> int:
-        # `tempfile` removes what it creates.
-        is_real = not flags & _WRITING or flags & os.O_EXCL
-        return real_os_open(path if is_real else os.devnull, flags, *args, **options)
-
-    vars(builtins)["open"] = vars(io)["open"] = open_unless_writing
-    vars(os)["open"] = os_open_unless_writing
+    def _resume(self) -> Aggregate:
+        assert self._trial.resumed is not None
+        for name, (outline, values) in self._trial.resumed.attributes.items():
+            Memory({name: outline}).restore(self._strategy, values)
+        self._model = self._trial.resumed.model
+        return Aggregate(self._model)

@@ -4,8 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import importlib.metadata
 import importlib.util
 import inspect
+import logging
+import operator
+import re
 import sys
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -16,7 +20,15 @@ import flwr.common
 import flwr.server
 
 from .configs import Config
+from .refusals import unsupported
 
+# The oldest and the newest release that the tests run.
+TESTED_VERSIONS = ((1, 4), (1, 42))
+# What the adapter needs of every version.
+_NEEDED_NAMES = (
+    *("client.Client", "client.NumPyClient", "common.FitIns", "common.ndarrays_to_parameters"),
+    *("server.History", "server.ServerConfig", "server.SimpleClientManager", "server.strategy.FedAvg"),
+)
 RUN_ID = 1
 _MESSAGE_TTL_SECONDS = 86_400
 _CONVERTERS = (
@@ -24,6 +36,35 @@ _CONVERTERS = (
     "flwr.common.recorddict_compat",
     "flwr.common.recordset_compat",
 )
+
+
+def check_installation() -> None:
+    """Refuses a Flower that lacks a name which the adapter needs, and warns about an untested version."""
+    version = read_version()
+    oldest, newest = (".".join(map(str, one)) for one in TESTED_VERSIONS)
+    require_names(flwr, _NEEDED_NAMES, "flwr")
+    if not TESTED_VERSIONS[0] <= tuple(map(int, re.findall(r"\d+", version)[:2])) <= TESTED_VERSIONS[1]:
+        logging.getLogger("althing_node").warning(
+            "flwr %s is untested. Althing is tested with %s to %s, and tries this version.", version, oldest, newest
+        )
+
+
+def require_names(owner: object, paths: tuple[str, ...], what: str) -> None:
+    """Refuses this version of Flower unless `owner`, which the message calls `what`, has these attributes."""
+    for path in paths:
+        try:
+            operator.attrgetter(path)(owner)
+        except AttributeError:
+            oldest, newest = (".".join(map(str, one)) for one in TESTED_VERSIONS)
+            advice = f"Install a version from {oldest} to {newest}."
+            raise unsupported(f"flwr {read_version()}, which has no {what}.{path},", advice) from None
+
+
+def read_version() -> str:
+    try:
+        return importlib.metadata.version("flwr")
+    except importlib.metadata.PackageNotFoundError:
+        return str(flwr.__version__)
 
 
 def new_context(node_id: int, node_config: Config, run_config: Config) -> Any:
@@ -80,6 +121,8 @@ def replaced(functions: dict[str, Callable[..., Any]]) -> Iterator[None]:
     """Replaces Flower's functions of these names, in each module from which a project can import them."""
     # Newer versions define this one on first use.
     _ = flwr.client.start_client, getattr(flwr.server, "ServerApp", None)
+    with contextlib.suppress(ImportError):
+        importlib.import_module("flwr.client.mod")
     with contextlib.ExitStack() as stack:
         if "flwr.simulation" not in sys.modules and (spec := importlib.util.find_spec("flwr.simulation")):
             # It takes seconds to import, and has nothing else that can work here. Its modules can still be imported.
