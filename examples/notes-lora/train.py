@@ -1,33 +1,27 @@
-"""Classifies triage notes as routine or urgent with a small language model, fine-tuned with LoRA."""
-
-import zlib
+"""Fine-tunes DistilGPT2 on triage notes with LoRA and differential privacy."""
 
 import althing_node.transformers as althing
-import numpy
-import pandas
+from notes import read_notes
 from peft import LoraConfig, get_peft_model
-from transformers import AutoModelForSequenceClassification, AutoTokenizer, Trainer, TrainingArguments
+from transformers import (
+    AutoModelForCausalLM,
+    AutoTokenizer,
+    DataCollatorForLanguageModeling,
+    Trainer,
+    TrainingArguments,
+)
 
-BASE = "sentence-transformers/all-MiniLM-L6-v2"
-KINDS = ["routine", "urgent"]
+BASE = "distilbert/distilgpt2"
 
-table = pandas.read_csv("notes.csv", dtype=str, keep_default_na=False)
 tokenizer = AutoTokenizer.from_pretrained(BASE)
-records = [
-    {**tokenizer(note), "labels": KINDS.index(urgency)} for note, urgency in zip(table["note"], table["urgency"])
-]
-# Each record decides its own side. A split by position would let one record move others, and void the guarantee.
-is_test = [zlib.crc32(note.encode()) % 5 == 0 for note in table["note"]]
+tokenizer.pad_token = tokenizer.eos_token
+training_notes, _ = read_notes("notes.csv")
 
-model = AutoModelForSequenceClassification.from_pretrained(BASE, num_labels=len(KINDS))
+lora = LoraConfig(task_type="CAUSAL_LM", r=4, lora_alpha=16, target_modules=["c_attn"], fan_in_fan_out=True)
 trainer = Trainer(
-    get_peft_model(model, LoraConfig(task_type="SEQ_CLS", r=4)),
-    TrainingArguments("trained", learning_rate=1e-3, num_train_epochs=1, save_strategy="no", report_to="none"),
-    train_dataset=[record for record, held in zip(records, is_test) if not held],
-    eval_dataset=[record for record, held in zip(records, is_test) if held],
-    processing_class=tokenizer,
-    compute_metrics=lambda found: {"accuracy": numpy.mean(found.predictions.argmax(1) == found.label_ids)},
+    get_peft_model(AutoModelForCausalLM.from_pretrained(BASE), lora),
+    TrainingArguments("trained", per_device_train_batch_size=8, save_strategy="no", report_to="none"),
+    train_dataset=[tokenizer(note) for note in training_notes],
+    data_collator=DataCollatorForLanguageModeling(tokenizer, mlm=False),
 )
 althing.train("notes-lora", trainer)
-
-print(f"{trainer.evaluate()['eval_accuracy']:.1%} accuracy on {sum(is_test)} test notes")

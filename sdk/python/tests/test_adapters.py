@@ -75,7 +75,10 @@ class TestAdapters(unittest.TestCase):
             "modules_to_save": (build_gpt2, lora(modules_to_save=["ln_f", "lm_head"])),
             "tied modules_to_save": (build_gpt2, lora(modules_to_save=["wte"], ensure_weight_tying=True)),
             "DoRA and biases": (build_gpt2, lora(use_dora=True, bias="all")),
-            "patterns": (build_gpt2, lora(rank_pattern={"h.1.attn.c_attn": 3}, alpha_pattern={"c_attn": 3}, use_rslora=True)),
+            "patterns": (
+                build_gpt2,
+                lora(rank_pattern={"h.1.attn.c_attn": 3}, alpha_pattern={"c_attn": 3}, use_rslora=True),
+            ),
             "embedding": (build_gpt2, lora(target_modules=r".*\.(wte|c_fc)")),
             "PiSSA": (build_classifier, lora(target_modules=["q_lin"], init_lora_weights="pissa")),
             "trainable tokens": (build_gpt2, lora(trainable_token_indices=[3, 4])),
@@ -87,7 +90,9 @@ class TestAdapters(unittest.TestCase):
         for name, (build, config) in cases.items():
             for adapter in ("default", "wards"):
                 with self.subTest(name, adapter=adapter):
-                    self.assert_rebuilds(build(), lambda base, c=config, a=adapter: peft.get_peft_model(base, copy.deepcopy(c), a))
+                    self.assert_rebuilds(
+                        build(), lambda base, c=config, a=adapter: peft.get_peft_model(base, copy.deepcopy(c), a)
+                    )
 
     def test_other_ways_to_hold_an_adapter(self):
         def add_natively(base):
@@ -141,7 +146,10 @@ class TestAdapters(unittest.TestCase):
         for model, reason in [
             (frozen, "is not a trainable parameter"),
             (peft.get_peft_model(build_gpt2(), encoded), "further layers"),
-            (peft.get_peft_model(build_gpt2(), lora(alpha_pattern={"h.0.attn.c_attn": 2, "c_attn": 4})), "several entries"),
+            (
+                peft.get_peft_model(build_gpt2(), lora(alpha_pattern={"h.0.attn.c_attn": 2, "c_attn": 4})),
+                "several entries",
+            ),
         ]:
             with self.subTest(reason), self.assertWarnsRegex(UserWarning, f"{reason}.*load_weights"):
                 self.assertIsNone(describe_adapter(model))

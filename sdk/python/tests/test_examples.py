@@ -50,7 +50,7 @@ def stop(_name, *given, **_):
 def stand_ins():
     """Replaces the node and the language models, which choose no records."""
     sdk, transformers = mock.MagicMock(), mock.MagicMock()
-    transformers.AutoTokenizer.from_pretrained.return_value = lambda text, **_: {"text": text}
+    transformers.AutoTokenizer.from_pretrained.return_value.side_effect = lambda text, **_: {"text": text}
     transformers.Trainer = lambda *_, train_dataset, **__: mock.Mock(records=train_dataset)
     modules = {"althing_node": sdk, "transformers": transformers, "peft": mock.MagicMock()}
     for name in ("torch", "sklearn", "transformers", "testing"):
@@ -76,6 +76,12 @@ def handed(work, *given):
 def of_script(path, text):
     code = compile(path.read_text(), path, "exec")
     return handed(exec, code, {"open": lambda *_, **__: io.StringIO(text)})
+
+
+def of_notes(path, text):
+    names = runpy.run_path(str(path.with_name("notes.py")), {"open": lambda *_, **__: io.StringIO(text)})
+    with mock.patch.dict(sys.modules, notes=mock.Mock(read_notes=names["read_notes"])):
+        return of_script(path, text)
 
 
 def of_flower_app(path, text):
@@ -111,7 +117,7 @@ class TestExamples(unittest.TestCase):
             "examples/glosses-lora/train.py": (of_script, texts("gloss,kind", "act")),
             "examples/letters-pytorch/train.py": (of_script, shipped("letter-recognition")),
             "examples/mail-sklearn/train.py": (of_script, shipped("spambase")),
-            "examples/notes-lora/train.py": (of_script, texts("note,urgency", "urgent")),
+            "examples/notes-lora/train.py": (of_notes, texts("note,urgency", "urgent")),
             "examples/flower-pytorch/pyproject.toml": (of_flower_app, digits),
             "examples/flower-sklearn/pyproject.toml": (of_flower_app, digits),
             "sdk/python/examples/lora.ipynb": (of_notebook, digits),
@@ -120,6 +126,7 @@ class TestExamples(unittest.TestCase):
         patterns = ["examples/*/train.py", "examples/*/pyproject.toml", "sdk/python/examples/*.ipynb"]
         # These hand the node whole files or folders.
         others = {ROOT / "sdk/python/examples/budgets.ipynb", ROOT / "examples/resnet-timm/train.py"}
+        others.add(ROOT / "examples/volumes-monai/train.py")
         every = {path for pattern in patterns for path in ROOT.glob(pattern)}
         self.assertEqual({ROOT / name for name in examples}, every - others)
         self.replace_modules(stand_ins())

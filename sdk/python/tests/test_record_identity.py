@@ -76,7 +76,9 @@ class TestRecordIdentity(unittest.TestCase):
         digests, _ = record_hashes(Jittered(random.Random(5).random))
         draws = random.Random(5)
         values = [numpy.float32(index + draws.random()) for index in range(COUNT)]
-        self.assertEqual(list(digests.former), [digest(one.tobytes(), b"%d" % (at % 2)) for at, one in enumerate(values)])
+        self.assertEqual(
+            list(digests.former), [digest(one.tobytes(), b"%d" % (at % 2)) for at, one in enumerate(values)]
+        )
 
     def test_steady_sums_repeat_and_others_do_not(self):
         trained = training.TorchModel(torch.nn.Linear(1, 2), Jittered(build_draw()), losses)

@@ -67,7 +67,9 @@ def _find_active_adapter(owner: Any) -> str:
 
 def _require_unordered_patterns(owner: nn.Module, config: Any) -> None:
     """PEFT takes the first pattern that matches a layer, but a signed job does not keep their order."""
-    layers = [name.removeprefix("base_model.model.") for name, one in owner.named_modules() if hasattr(one, "base_layer")]
+    layers = [
+        name.removeprefix("base_model.model.") for name, one in owner.named_modules() if hasattr(one, "base_layer")
+    ]
     for key in ("rank_pattern", "alpha_pattern"):
         patterns = getattr(config, key, None) or {}
         for layer in layers:

@@ -41,8 +41,8 @@ def require_evaluation_records(evaluation_records: Any, records: Any) -> None:
     require_dataset(evaluation_records)
     if len(evaluation_records) != len(records):
         raise ValueError(
-            f"`evaluation_records` has {len(evaluation_records)} items, and `records` has {len(records)}. The node holds "
-            "out the test set itself, so build both from the same list of records, and change only the transforms."
+            f"`evaluation_records` has {len(evaluation_records)} items, and `records` has {len(records)}. The node "
+            "holds out the test set, so build both from the same list of records, and change only the transforms."
         )
 
 
