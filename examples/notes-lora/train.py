@@ -21,7 +21,7 @@ lora = LoraConfig(task_type="CAUSAL_LM", r=4, lora_alpha=16, target_modules=["c_
 trainer = Trainer(
     get_peft_model(AutoModelForCausalLM.from_pretrained(BASE), lora),
     TrainingArguments("trained", per_device_train_batch_size=8, save_strategy="no", report_to="none"),
-    train_dataset=[tokenizer(note) for note in training_notes],
+    train_dataset=[dict(tokenizer(note)) for note in training_notes],
     data_collator=DataCollatorForLanguageModeling(tokenizer, mlm=False),
 )
 althing.train("notes-lora", trainer)

@@ -5,15 +5,13 @@ import { promisify } from "node:util";
 import { builtProgram } from "../../../scripts/builtPackage.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
-const { ALTHING_PYTHON_PACKAGES, ALTHING_MONAI_PACKAGES } = process.env;
 
 export const EXAMPLES = join(ROOT, "examples");
 export const HELPERS = join(import.meta.dirname, "tests");
 export const PACKAGES = [
 	join(ROOT, "sdk/python/src"),
-	ALTHING_PYTHON_PACKAGES,
-	ALTHING_MONAI_PACKAGES,
-].filter((folder) => folder !== undefined);
+	...(process.env.ALTHING_PYTHON_PACKAGES?.split(delimiter) ?? []),
+];
 export const ENV = {
 	...process.env,
 	PYTHONPATH: PACKAGES.join(delimiter),
