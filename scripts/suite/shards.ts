@@ -128,6 +128,29 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python", "namespaces", "flower", "bubblewrap"],
 	},
 	{
+		name: "lora",
+		minutes: 8,
+		tests: ["daemon/examples/languageModel"],
+		sources: [
+			"examples/notes-lora",
+			"sdk/python/src/althing_node/{torch,transformers.py}",
+			"src/learning/formats/peftAdapter.ts",
+		],
+		needs: ["python"],
+	},
+	{
+		name: "monai",
+		minutes: 4,
+		tests: ["daemon/examples/{oneNode,volumes}"],
+		sources: [
+			"examples/volumes-monai",
+			"sdk/python/src/althing_node/torch",
+			"node/trainers",
+			"test/daemon/examples",
+		],
+		needs: ["python", "bubblewrap"],
+	},
+	{
 		name: "frameworks",
 		minutes: 8,
 		tests: ["daemon/{curves,flower,ownLoop}/**"],
