@@ -223,14 +223,14 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 	});
 
 	/** Approves a project everywhere, and returns the function that starts it at a node. */
-	async function addProject(name: string, folder: string, ...jobArguments: string[]) {
+	async function addProject(name: string, folder: string) {
 		for (const node of fleet.nodes) await node.call("trainer.add", { name, folder });
-		return (place: number, env: NodeJS.ProcessEnv = {}) =>
+		return (place: number, jobArgument: string, env: NodeJS.ProcessEnv = {}) =>
 			python(
 				scratch,
 				env,
 				...["-m", "althing_node.flare", name, folder, "--site-name", `site-${place + 1}`],
-				...["--data-dir", fleet.node(place).directory, "--", ...jobArguments],
+				...["--data-dir", fleet.node(place).directory, "--", jobArgument],
 			);
 	}
 
@@ -239,16 +239,16 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 		async (recipe, { annotate }) => {
 			const folder = join(TESTS, "recipes");
 			const flare = await resultOf("reference.json", "reference.py", join(folder, "job.py"), recipe);
-			const start = await addProject(recipe, folder, recipe);
-			const others = Promise.all([start(0), start(1)]);
-			const failed = start(2, { FAIL_IN_ROUND: "2" }).catch((error) => error);
+			const start = await addProject(recipe, folder);
+			const others = Promise.all([start(0, recipe), start(1, recipe)]);
+			const failed = start(2, recipe, { FAIL_IN_ROUND: "2" }).catch((error) => error);
 			for (const node of fleet.nodes) await Promise.race([others, register(node, recipe)]);
 
 			const spec = { ...jobOf(recipe, {}), aggregation: { phaseTimeoutMs: 5000 } };
 			const { id: job } = await fleet.node(0).call("job.submit", { spec });
 			await approveFromInbox(fleet.nodes.slice(1), job);
 			expect((await failed).stderr).toContain("ZeroDivisionError");
-			await Promise.all([others, start(2)]);
+			await Promise.all([others, start(2, recipe)]);
 			await fleet.node(0).untilCompleted(job);
 
 			// FLARE's saved model keeps the first values of the excluded tensors. The node's does not have them.
@@ -263,15 +263,15 @@ describe.skipIf(!canRun)("a FLARE script on three nodes", { timeout: TEST_MS }, 
 
 	it("starts the ranks that its job's command names", async () => {
 		const folder = join(TESTS, "ranks");
-		const start = await addProject("ranks", folder, "python3 -m torch.distributed.run --nproc_per_node=2");
-		const alone = await addProject("ranks", folder, "python3");
-		const ended = Promise.all([start(0), alone(1), alone(2)]);
+		const start = await addProject("ranks", folder);
+		const commands = ["python3 -m torch.distributed.run --nproc_per_node=2", "python3", "python3"];
+		const ended = Promise.all(commands.map((command, place) => start(place, command)));
 		for (const node of fleet.nodes) await Promise.race([ended, register(node, "ranks")]);
 		const { id: job } = await fleet.node(0).call("job.submit", { spec: jobOf("ranks", {}) });
 		await approveFromInbox(fleet.nodes.slice(1), job);
 		await fleet.node(0).untilCompleted(job);
 
-		expect((await ended)[0].stdout).toContain("rank 1 of 2 has ended");
+		expect((await ended)[0]!.stdout).toContain("rank 1 of 2 has ended");
 		const one = await resultOf("althing.json", "local_node.py", folder, `${ROUNDS}`, "python3");
 		expect(distance(await weightsOf(job), one.tensors)).toBeLessThan(1e-5);
 	});

@@ -20,5 +20,5 @@ if __name__ == "__main__":
         recipe = FedOptRecipe(**common, optimizer_args=optimizer, lr_scheduler_args=schedule)
     else:
         recipe = FedProxRecipe(**common, fedprox_mu=2)
-        recipe.add_client_output_filter(ExcludeVars("^head"))
+        recipe.add_client_output_filter(ExcludeVars(["head.weight", "head.bias"]), tasks=["train"])
     recipe.execute(SimEnv(num_clients=3, workspace_root=str(Path("workspace").absolute())))
