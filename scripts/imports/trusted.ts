@@ -226,7 +226,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 			...under(
 				"sdk/python/src/althing_node/",
 				"answers.py apps.py dense.py generators.py interruption.py isolation.py packed_digests.py persons.py",
-				"sandbox.py sklearn.py step_seeds.py trainer.py transformers.py uncapped.py xgboost.py torch/ flare/ flower/",
+				"remote.py sandbox.py sklearn.py step_seeds.py trainer.py transformers.py uncapped.py xgboost.py torch/ flare/ flower/",
 			),
 			...under(
 				"sdk/r/R/",

@@ -98,7 +98,8 @@ def read_credentials() -> Credentials:
 def _parse_credentials(content: bytes) -> Credentials:
     fields = json.loads(content)
     trainer, url, token = fields["trainer"], fields["url"], fields["token"]
-    if fields["version"] != 1 or not all(isinstance(text, str) and text.isprintable() for text in (trainer, url, token)):
+    is_text = all(isinstance(text, str) and text.isprintable() for text in (trainer, url, token))
+    if fields["version"] != 1 or not is_text:
         raise ValueError
     address = urlsplit(url)
     if address.scheme != "https" or not address.hostname or address.port == 0 or not token.isascii():
