@@ -32,6 +32,12 @@ network:
 # outbound:
 #   certificateAuthorities: [/etc/althing/hospital-ca.pem]
 
+# Trainers on other machines of your organization, such as a Slurm cluster. Off by default.
+# trainers:
+#   listen:
+#     host: 10.1.2.2 # an address in your internal network
+#     port: 7422 # always TLS; without `tls`, the node generates a certificate
+
 rpc:
   http: # off by default: the node listens only on the Unix socket in the data directory
     host: 127.0.0.1 # any address other than loopback requires tls
@@ -39,12 +45,6 @@ rpc:
     # tls:
     #   certificate: /etc/althing/tls/fullchain.pem
     #   key: /etc/althing/tls/privkey.pem
-
-# Trainers on other machines of your organization, such as a Slurm cluster. Off by default.
-# trainers:
-#   listen:
-#     host: 10.1.2.2 # an address in your internal network
-#     port: 7422 # always TLS; without `tls`, the node generates a certificate
 
 log:
   level: info # fatal, error, warn, info, debug, trace, silent

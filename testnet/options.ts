@@ -9,8 +9,8 @@ import type { FormatFlags } from "../node/cli/data/formatOptions.ts";
 import { MAX_ROWS_ABOVE } from "../node/data/files/header.ts";
 import { catalog } from "../src/data/catalog.ts";
 import { normalText } from "../src/data/features/text.ts";
+import { APP_FLAGS, APP_USAGE, type AppOptions, readAppOptions } from "./appOptions.ts";
 import { isNodeAttack, type NodeAttack, nodeAttacks } from "./attacks/nodeAttacks.ts";
-import { APP_FLAGS, APP_USAGE, type AppOptions, readAppOptions } from "./trainer/appOptions.ts";
 
 export const MIN_NODES = 2;
 export const MAX_NODES = 20;

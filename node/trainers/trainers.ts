@@ -194,7 +194,7 @@ export class Trainers implements TrainerService {
 	 * @throws AlthingError `trainer.other_trainer`, `trainer.away`, `trainer.busy`, `trainer.changed`, or as
 	 *   {@link runTrialRound}
 	 */
-	async try({ name }: { name: string }): Promise<TrialRound> {
+	async trial({ name }: { name: string }): Promise<TrialRound> {
 		const { code } = await this.show({ name });
 		return this.jobs.withProcess(name, async (attached, attachments) => {
 			if (attachments === this.#attachments) await this.#approvals.requireSameCode(name);

@@ -52,6 +52,7 @@ export const LAYERS: Readonly<Record<string, readonly (readonly string[])[]>> = 
 export const SHARED_WITH_WEB: readonly string[] = [
 	"node/api/eventTypes.ts",
 	"node/api/roles.ts",
+	"node/federation/reachable.ts",
 	"node/federation/rules/terms.ts",
 	"node/network/diagnosis/failureText.ts",
 	"node/rpc/addDataset.ts",

@@ -2,8 +2,8 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname, join, resolve, sep } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
+import type { AppOptions, Framework } from "../appOptions.ts";
 import { DEFAULT_NODES, MIN_NODES } from "../options.ts";
-import type { AppOptions, Framework } from "./appOptions.ts";
 import { findInterpreter, nameAfterFolder } from "./trainerFolder.ts";
 
 /** The smallest federation in which a sum hides each update from the other participants. */

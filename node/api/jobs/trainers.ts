@@ -112,7 +112,7 @@ export interface TrainerService {
 	/** Throws `trainer.not_clipped`, `trainer.away`. */
 	check(params: { name: string }): Promise<{ readonly norm: number; readonly largest: number }>;
 	/** Runs a trial round of a Flower app or a FLARE script. */
-	try(params: { name: string }): Promise<TrialRound>;
+	trial(params: { name: string }): Promise<TrialRound>;
 	/** Throws `trainer.not_found`, as `remove` does. */
 	show(params: { name: string }): Promise<TrainerView>;
 	remove(params: { name: string }, context?: CallContext): Promise<void>;

@@ -1,6 +1,6 @@
 /** The options of `testnet --flower` and `testnet --flare`. An app is a Flower project or a FLARE project. */
 import { existsSync } from "node:fs";
-import { AlthingError } from "../../crypto/error.ts";
+import { AlthingError } from "../crypto/error.ts";
 
 export type Framework = "flower" | "flare";
 
