@@ -1,6 +1,6 @@
 /** Gives a job the schema that the other members publish, if its submitter has no records of the dataset. */
 import { AlthingError, hasCode } from "../../crypto/error.ts";
-import type { Charter } from "../../protocols/federation/index.ts";
+import { type Charter, listMembersWithRecords } from "../../protocols/federation/index.ts";
 import { isMapping } from "../../src/yaml/schemaForms.ts";
 import type { JsonObject } from "../api/common.ts";
 import { describeSchemaSource, resolveSchema } from "../data/offers/datasetSchema.ts";
@@ -16,7 +16,7 @@ const TECHNIQUES: readonly unknown[] = ["study", "query", "federated_learning", 
  */
 export function withPublishedSchema(
 	job: JsonObject,
-	{ members }: Charter,
+	charter: Charter,
 	{ self, datasets, offersOf }: Pick<JobsOptions, "self" | "datasets" | "offersOf">,
 ): { readonly job: JsonObject; readonly notes: string[] } {
 	const { technique, data, model, waitFor } = job;
@@ -33,7 +33,8 @@ export function withPublishedSchema(
 		return { job, notes: [source, ...omitted] };
 	}
 
-	const known = { own: undefined, others: members.filter(({ peer }) => peer !== self.peer), offersOf };
+	const others = listMembersWithRecords(charter).filter(({ peer }) => peer !== self.peer);
+	const known = { own: undefined, others, offersOf };
 	try {
 		const found = resolveSchema(set, known, Array.isArray(waitFor) ? waitFor : []);
 		return {

@@ -81,6 +81,8 @@ export interface JobTraits {
 	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
 	bringsRecords?(peer: string): boolean;
+	/** Whether a participant that brings no records can still compute or receive the result. Otherwise it only looks on. */
+	readonly othersCompute?: boolean;
 	/** Whether the node learns the number of records only in training, and applies the charter's minimum then. */
 	readonly countsRecordsLate?: boolean;
 	/** Whether each member names a file when it approves the job, instead of having the dataset registered. */

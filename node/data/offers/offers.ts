@@ -3,7 +3,7 @@
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { CharterChain } from "../../../protocols/federation/index.ts";
+import { type CharterChain, listMembersWithRecords } from "../../../protocols/federation/index.ts";
 import { OfferExchange, type OffersChanged } from "../../../protocols/offers/exchange.ts";
 import { decodeOfferMessage, type OfferMessage } from "../../../protocols/offers/messages.ts";
 import { encodeOffers, type OfferList, withoutDescriptions } from "../../../protocols/offers/offerList.ts";
@@ -158,10 +158,12 @@ export class Offers implements OfferService {
 	/** @throws AlthingError `federation.ambiguous_member`, or as {@link resolveSchema} */
 	resolve({ name, waitFor }: SchemaRequest): FoundSchema {
 		const { self, datasets } = this.#options;
-		const roster = this.#chain === undefined ? [] : rosterOf(this.#chain.head);
+		const head = this.#chain?.head;
+		const [roster, contributors] =
+			head === undefined ? [[], []] : [rosterOf(head), listMembersWithRecords(head)];
 		const known = {
 			own: datasets.get(name)?.description,
-			others: roster.filter(({ peer }) => peer !== self),
+			others: contributors.filter(({ peer }) => peer !== self),
 			offersOf: (peer: PeerId) => this.offersOf(peer),
 		};
 		const required = Array.isArray(waitFor) ? waitFor.map((text) => peerNamed(roster, text)) : [];

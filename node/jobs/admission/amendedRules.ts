@@ -9,11 +9,12 @@ import {
 	corruptionOf,
 	enlarges,
 	listMembersWithRecords,
+	memberOf,
 } from "../../../protocols/federation/index.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
-import { traitsOf } from "../../../src/catalog/techniques.ts";
+import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
 import { floorViolation } from "./charterFloor.ts";
-import { listBystanders } from "./recipient.ts";
+import { listAskedMembers, listBystanders } from "./recipient.ts";
 
 /** Rules that determine a job's agreement and plan, which cannot change afterward. */
 const PLANNED_RULES = ["assumedCorruptFraction", "minimumCohort", "minimumSurvivorFraction"] as const;
@@ -64,6 +65,16 @@ export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 		throw new AlthingError(
 			"job.rules_changed",
 			`the job was proposed while the charter marked ${leftOut.organization} as a member without records, and would leave it out. Submit it again`,
+			{ rule: "membersWithoutRecords" },
+		);
+
+	// A marked member could otherwise count toward the quorum and the minimum of a sum, to which it adds nothing.
+	const asked = listAskedMembers(job.spec, job.charter);
+	const counted = listBystanders(job.spec, current).find((peer) => asked.includes(peer));
+	if (counted !== undefined && !techniqueOf(job.spec).alone)
+		throw new AlthingError(
+			"job.rules_changed",
+			`the job was proposed before the charter marked ${memberOf(current, counted)!.organization} as a member without records, and would count it. Submit it again`,
 			{ rule: "membersWithoutRecords" },
 		);
 

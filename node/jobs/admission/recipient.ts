@@ -23,7 +23,7 @@ type Named = Pick<Specification, "recipient">;
 
 /**
  * Returns the members that are asked to take part in a job: all but its recipient and those that the charter marks. A marked
- * member is still asked if the job needs none of its records, as when it only computes under MPC.
+ * member is still asked if it can compute under MPC without records.
  */
 export function listAskedMembers(spec: Specification, charter: Charter): PeerId[] {
 	const unasked = new Set([spec.recipient, ...listBystanders(spec, charter)]);
@@ -32,7 +32,7 @@ export function listAskedMembers(spec: Specification, charter: Charter): PeerId[
 
 /** Returns the marked members that have no role in a job. They are not told of it. */
 export function listBystanders(spec: Specification, charter: Charter): PeerId[] {
-	return listMembersWithoutRecords(charter).flatMap(({ peer }) => (needsRecordsOf(peer, spec) ? peer : []));
+	return listMembersWithoutRecords(charter).flatMap(({ peer }) => (hasRole(peer, spec) ? [] : peer));
 }
 
 /** Returns the members that a job's views list: those that are asked, and its recipient. */
@@ -47,11 +47,16 @@ export function listJobMembers({
 	return charter.members.filter(({ peer }) => !bystanders.includes(peer));
 }
 
+/** Whether a member without records receives the result of a job or computes it. Merely accepting the job is not a role. */
+function hasRole(peer: PeerId, spec: Specification): boolean {
+	return peer === spec.recipient || (traitsOf(spec).othersCompute === true && !needsRecordsOf(peer, spec));
+}
+
 function needsRecordsOf(peer: PeerId, spec: Specification): boolean {
 	return traitsOf(spec).bringsRecords?.(peer) ?? true;
 }
 
-/** Returns why a member must not take part in a job, if this charter marks it and the job would use its records. */
+/** Returns why a member must not take part in a job, if this charter marks it and it has no role without records. */
 export function refuseMarkedMember(
 	spec: Specification,
 	charter: Charter,
@@ -59,11 +64,10 @@ export function refuseMarkedMember(
 ): AlthingError | undefined {
 	if (techniqueOf(spec).alone || !listBystanders(spec, charter).includes(peer)) return undefined;
 	const { organization } = memberOf(charter, peer)!;
-	return new AlthingError(
-		"job.needs_records",
-		`The job needs records of ${organization}, which the charter marks as a member without records. Have a member with records submit a job that does not need them, or remove the mark with ${formatUnmarkCommand(organization)}.`,
-		{ rule: "membersWithoutRecords" },
-	);
+	const message = needsRecordsOf(peer, spec)
+		? `The job needs records of ${organization}, which the charter marks as a member without records. Have a member with records submit a job that does not need them, or remove the mark with ${formatUnmarkCommand(organization)}.`
+		: `The charter marks ${organization} as a member without records, so it has no part in this job. Have one of the members in data.from submit it.`;
+	return new AlthingError("job.needs_records", message, { rule: "membersWithoutRecords" });
 }
 
 /**
@@ -82,8 +86,8 @@ export function requireNoneNamed(spec: Specification, charter: Charter): void {
 	for (const peer of listBystanders(spec, charter)) {
 		const [key] = Object.entries(lists).find(([, named]) => named.includes(peer)) ?? [];
 		if (key === undefined) continue;
-		const remedy =
-			key === "results.to" ? "List the members with records in data.from." : "Remove it from the list.";
+		const canReceive = key === "results.to" && traitsOf(spec).othersCompute;
+		const remedy = canReceive ? "List the members with records in data.from." : "Remove it from the list.";
 		throw new AlthingError(
 			"job.invalid",
 			`${key} names ${memberOf(charter, peer)!.organization}, which the charter marks as a member without records. ${remedy}`,

@@ -4,7 +4,7 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import type { Charter } from "../../../protocols/federation/index.ts";
+import { type Charter, listMembersWithRecords } from "../../../protocols/federation/index.ts";
 import { thresholdOf } from "../../../protocols/threshold/plan.ts";
 import { lackedBy } from "../../../protocols/version.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
@@ -61,24 +61,22 @@ export function outdatedMembers(
 	});
 }
 
-/** Returns the test of whether no member is known to lack a capability. */
-export function supportAmong(
-	{ members }: Charter,
-	{ versions }: Known,
-): (capability: JobCapability) => boolean {
+/** Returns the test of whether no member with records is known to lack a capability. */
+export function supportAmong(charter: Charter, { versions }: Known): (capability: JobCapability) => boolean {
+	const members = listMembersWithRecords(charter);
 	return (capability) =>
 		members.every(({ peer }) => knownToLack(versions?.of(peer), [capability]).length === 0);
 }
 
 /** Returns the notices for the submitter of a job that has older guards because of what members announce. */
-export function olderGuardNotices(spec: Specification, { members }: Charter, { versions }: Known): string[] {
+export function olderGuardNotices(spec: Specification, charter: Charter, { versions }: Known): string[] {
 	const older = techniqueOf(spec).olderGuards?.(spec);
 	if (older === undefined) return [];
 
 	const { capability, loss, remedy } = older;
-	const names = members
+	const names = listMembersWithRecords(charter)
 		.filter(({ peer }) => knownToLack(versions?.of(peer), [capability]).length > 0)
-		.map(({ peer }) => distinctName(members, peer));
+		.map(({ peer }) => distinctName(charter.members, peer));
 	return [
 		loss,
 		`The newest guards need the capability \`${capability}\`, which ${names.join(", ")} did not announce. To require them, ${remedy}.`,

@@ -63,6 +63,7 @@ export const secureMpc: Technique<MpcJob, ResolvedMpcJob, MpcPlan> = {
 			safeguards: ["secure_mpc"],
 			isQuery: !TRAINING_PROGRAMS.has(program.name),
 			bringsRecords: (peer) => data.from?.includes(peer) ?? true,
+			othersCompute: true,
 			promise: privacy.mechanism === "none" ? undefined : guaranteeOf(privacy, contributionBoundsOf(privacy)),
 			columns: () => (readsAllFeatures(spec) ? undefined : namedColumns(program)),
 			isExact: privacy.mechanism === "none",

@@ -8,9 +8,12 @@ import { requireAmendedRules } from "../../../node/jobs/admission/amendedRules.t
 import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
 import { deriveStartElectorate } from "../../../node/jobs/admission/recipient.ts";
 import { countUsuallyNeeded } from "../../../node/jobs/admission/sumProtection.ts";
+import { supportAmong } from "../../../node/jobs/admission/upgrades.ts";
+import { withPublishedSchema } from "../../../node/jobs/publishedSchema.ts";
 import { quorum } from "../../../protocols/decision/index.ts";
 import { approvalsNeededFor, electorateOf } from "../../../protocols/federation/index.ts";
 import { SPOKEN } from "../../../protocols/version.ts";
+import { catalog } from "../../../src/data/catalog.ts";
 import { digitsJob } from "../../src/techniques/training/federation.ts";
 import { charterOf } from "../jobs/oneNode.ts";
 
@@ -101,11 +104,40 @@ it("admits only jobs in which two quorums share an honest member and a sum hides
 		}
 });
 
-it("refuses a job that names the earlier version in order to leave an unmarked member out", () => {
-	expect(() => requireAmendedRules({ spec: job, charter: makeCharter(4, 1) }, makeCharter(4, 0))).toThrow(
-		expect.objectContaining({ code: "job.rules_changed", facts: { rule: "membersWithoutRecords" } }),
+// Spec: AGR-14
+it("refuses a job that names the earlier version in order to leave a member out, or to count a marked one", () => {
+	const [marked, unmarked] = [makeCharter(4, 1), makeCharter(4, 0)];
+	const changed = expect.objectContaining({
+		code: "job.rules_changed",
+		facts: { rule: "membersWithoutRecords" },
+	});
+	expect(() => requireAmendedRules({ spec: job, charter: marked }, unmarked)).toThrow(changed);
+	// Two hospitals and the centre are a quorum of the earlier version, and their sum has two contributions.
+	expect(() => requireAmendedRules({ spec: job, charter: unmarked }, marked)).toThrow(changed);
+
+	const received = { ...job, recipient: keys[0]!.peer };
+	expect(() => requireAmendedRules({ spec: received, charter: unmarked }, marked)).not.toThrow();
+});
+
+it("does not weaken the hospitals' jobs for what a marked member announces", () => {
+	const announceNothing = (place: number) => ({
+		versions: { of: (peer: string) => (peer === keys[place]!.peer ? { capabilities: [] } : SPOKEN) },
+	});
+	expect(supportAmong(makeCharter(4, 1), announceNothing(0))("true-centres")).toBe(true);
+	expect(supportAmong(makeCharter(4, 1), announceNothing(1))("true-centres")).toBe(false);
+});
+
+it("ignores the schema that another marked member publishes", () => {
+	const [shared, stale] = ["digits-8x8", "spambase"].map((name) => catalog.get(name)!.description);
+	const options = {
+		self: keys[0]!,
+		datasets: { get: () => undefined },
+		offersOf: (peer: string) => new Map([["ward", peer === keys[1]!.peer ? stale : shared]]),
+	};
+	const { notes } = withPublishedSchema(
+		{ technique: "query", data: { set: "ward" } },
+		makeCharter(5, 2),
+		options as never,
 	);
-	expect(() =>
-		requireAmendedRules({ spec: job, charter: makeCharter(4, 0) }, makeCharter(4, 1)),
-	).not.toThrow();
+	expect(notes[0]).toContain("published by M2, M3, M4");
 });

@@ -1,7 +1,7 @@
 /** Hospitals beside members that the charter marks as holding no records. The hospitals are the first nodes. */
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ComputingNodes } from "./computingNodes.ts";
-import { QUERY, ROWS, STUDY, schema, TRAINING, WAIT, writeTable } from "./wardJobs.ts";
+import { QUERY, REGRESSION, ROWS, STUDY, schema, TRAINING, WAIT, writeTable } from "./wardJobs.ts";
 
 const CENTRES = ["Institute", "Sponsor"];
 const OF_TWO = { minimumCohort: 2, sumsOfTwo: true };
@@ -12,19 +12,27 @@ interface Layout {
 	readonly rules?: object;
 	/** Whether the centres have registered the dataset too. */
 	readonly areStocked?: boolean;
+	/** Whether the hospitals' tables have a key column. */
+	readonly hasKeys?: boolean;
 }
 
-async function openFederation({ hospitals, centres, rules, areStocked }: Layout) {
+/** Neighboring hospitals have half of their patients in common. */
+function addKeys(site: number) {
+	const lines = writeTable(site).split("\n");
+	const keyed = lines.map((line, at) => `${line},${at === 0 ? "id" : `patient${at + (site * ROWS) / 2}`}`);
+	return { schema: { ...schema, key: "id" }, csv: keyed.join("\n") };
+}
+
+async function openFederation({ hospitals, centres, rules, areStocked, hasKeys }: Layout) {
 	const marked = CENTRES.slice(0, centres);
 	const files = [
 		...Array.from({ length: hospitals }, (_, site) => ({
-			schema,
-			csv: writeTable(site),
+			...(hasKeys ? addKeys(site) : { schema, csv: writeTable(site) }),
 			organization: `H${site}`,
 		})),
 		...marked.map((organization) => ({ schema, organization, ...(areStocked && { csv: writeTable(9) }) })),
 	];
-	const techniques = ["study", "query", "federated_learning", "secure_mpc"];
+	const techniques = ["study", "query", "federated_learning", "secure_mpc", "psi"];
 	const marks = centres > 0 && { membersWithoutRecords: marked };
 	const all = await ComputingNodes.withFiles("ward", files, { techniques }, { ...marks, ...rules });
 	onTestFinished(async () => {
@@ -127,6 +135,35 @@ describe("members that the charter marks as holding no records", { tags: ["slow"
 			code: "job.invalid",
 			facts: { key: "data.from" },
 		});
+	});
+
+	it("are neither asked nor awaited when hospitals compare their keys", async () => {
+		const layout = { hospitals: 2, centres: 2, rules: OF_TWO, hasKeys: true };
+		const { all, submit, reach } = await openFederation(layout);
+		const data = { set: "ward", maximumRecords: 2 * ROWS };
+		const open = { name: "common", technique: "psi", data, privacy: { mechanism: "none" } };
+		const named = { ...open, data: { ...data, from: ["H0", "H1"] } };
+		all.isolate(2, 3);
+
+		for (const spec of [open, named]) {
+			const { answer, participants } = await reach("completed", await submit(0, spec), 0);
+			expect(answer).toMatchObject({ matches: ROWS / 2 });
+			expect(participants).toHaveLength(2);
+		}
+		await expect(submit(2, named)).rejects.toMatchObject({
+			code: "job.needs_records",
+			message: expect.stringContaining("has no part in this job"),
+		});
+	});
+
+	it("do not hold up a study of which a hospital holds one analysis", async () => {
+		const { all, jobsAt, submit, reach } = await openFederation({ hospitals: 3, centres: 2 });
+		all.isolate(3, 4);
+		const job = await submit(1, { ...STUDY, analyses: [REGRESSION, { ...REGRESSION, where: "age <> 101" }] });
+		await vi.waitUntil(async () => (await jobsAt(1).show({ job })).partialAnswer, WAIT);
+
+		await jobsAt(0).approve({ job });
+		expect((await reach("completed", job, 1)).coverage?.warnings).toEqual([]);
 	});
 
 	it("stop contributing to a job that was running when they were marked", async () => {
