@@ -27,7 +27,7 @@ import traceback
 import warnings
 from collections.abc import Callable
 from stat import S_ISREG
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 from unittest import mock
 
 from .apps import seed_from_system
@@ -91,7 +91,7 @@ def try_apart(function: Callable[[], T]) -> T:
     result, error = pickle.loads(outcome) if outcome else (None, DryRunError("a crash, or no progress"))
     if error is not None:
         raise error
-    return result  # type: ignore[no-any-return]
+    return cast(T, result)
 
 
 def keep_alive() -> None:

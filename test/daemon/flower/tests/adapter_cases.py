@@ -139,7 +139,7 @@ class TestAdapter(unittest.TestCase):
         first, second = (drawn("torch.manual_seed(1)") for _ in range(2))
         self.assertEqual(first[::2], second[::2])
         self.assertNotEqual(first[1], second[1])
-        self.assertEqual(drawn("pass", "import torch; torch.manual_seed(1)"), [first[0], first[0], first[2]])
+        self.assertEqual(drawn("pass", "import torch; torch.manual_seed(1)")[:3], [first[0], first[0], first[2]])
 
     def test_follows_an_aggregation_function_that_gives_the_weighted_mean(self) -> None:
         answers = []

@@ -61,7 +61,7 @@ def intercept_starts(serve: Callable[..., Any]) -> Iterator[None]:
         vars(call)["is_intercepted"] = True
         return call
 
-    def prepare_subclass(kind: Any, **_: Any) -> None:
+    def prepare_subclass(kind: Any, /, **_: Any) -> None:
         if not hasattr(kind.start, "is_intercepted"):
             kind.start = intercept(kind.start)
 
@@ -292,8 +292,10 @@ class _Metrics(MetricRecord):  # type: ignore[misc]
     """A reply's metrics. Its source decides what a missing key reads as."""
 
     def __init__(self, reply: Reply, weight_key: str):
-        super().__init__({**{key: dict.get(reply.metrics, key) for key in reply.metrics}, weight_key: reply.weight})
-        vars(self)["_source"] = reply.metrics
+        # Listing keys and values does not count as reading them.
+        values = dict(zip(reply.metrics, reply.metrics.values(), strict=True))
+        super().__init__({**values, weight_key: reply.weight})
+        self.__dict__["_source"] = reply.metrics
 
     def __getitem__(self, key: str) -> Any:
         return super().__getitem__(key) if key in self else vars(self)["_source"][key]
@@ -307,7 +309,7 @@ class _Flags(ConfigRecord):  # type: ignore[misc]
 
     def __init__(self, read: set[str]):
         super().__init__()
-        vars(self)["_read"] = read
+        self.__dict__["_read"] = read
 
     def __getitem__(self, key: str) -> bool:
         vars(self)["_read"].add(key)

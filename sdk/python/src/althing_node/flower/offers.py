@@ -74,7 +74,7 @@ class Offer:
         for kind in (TRAIN, EVALUATE)[: 1 + self.can_evaluate]:
             self.configs[f"{kind}Config"] = server.state_config(kind, _list_configs(plan, kind, server.rounds))
 
-        memory = verdict.memory and verdict.memory.size
+        memory = None if verdict.memory is None else verdict.memory.size
         self.job = job_sections(server.strategy, server.rounds, server.timeout_seconds, memory)
         if names := self._name_metrics():
             self.job["training"]["metrics"] = metrics_section(names[:MAX_METRICS])

@@ -307,12 +307,12 @@ class WatchingSession(Session):
 
             entry = logged.get(number - (kind == TRAIN))
             if kind == EVALUATE:
-                self._send(_Turn(entry and self._read_reply(kind, entry)))
+                self._send(_Turn(self._read_reply(kind, entry) if entry else None))
             elif number < last:
                 self._send(_Turn(is_missed=True))
             else:
                 model = read_model()
-                reply = entry and self._read_reply(kind, entry, model)
+                reply = self._read_reply(kind, entry, model) if entry else None
                 self._send(_Turn(reply or self._build_reply(kind, 1, {}, model), bool(reply), model))
 
     def _aggregate_models(self, call: Call, reply: Reply) -> Aggregate:
