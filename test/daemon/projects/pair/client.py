@@ -2,6 +2,7 @@
 
 import argparse
 from pathlib import Path
+from typing import Any
 
 import flwr
 import numpy
@@ -14,20 +15,20 @@ args = parser.parse_args()
 factor = float(Path("factor.txt").read_text()) if Path("factor.txt").exists() else 1
 
 
-class Site(flwr.client.NumPyClient):
+class Site(flwr.client.NumPyClient):  # type: ignore[misc]
     fits = 0
 
-    def get_parameters(self, config):
+    def get_parameters(self, config: Any) -> list[Any]:
         return [numpy.zeros(args.size)]
 
-    def fit(self, parameters, config):
+    def fit(self, parameters: list[Any], config: Any) -> tuple[list[Any], int, dict[str, float]]:
         if args.fails:
             raise KeyError("no such column")
         self.fits += 1
         Path("fits.txt").write_text(str(self.fits))
         return [parameters[0] + factor * args.step], 8, {}
 
-    def evaluate(self, parameters, config):
+    def evaluate(self, parameters: list[Any], config: Any) -> tuple[float, int, dict[str, float]]:
         return float(parameters[0][0]), 2, {}
 
 

@@ -10,14 +10,14 @@ torch.manual_seed(0)
 model = torch.nn.Linear(2, 2)
 inputs = torch.randn(600, 2, generator=torch.Generator().manual_seed(int(os.environ.get("SITE", "0"))))
 stops = "SLURM_JOB_ID" in os.environ and int(os.environ.get("SLURM_RESTART_COUNT", "0")) < 2
-seen_models = set()
+seen_models: set[float] = set()
 
 
-class Records(torch.utils.data.Dataset):
-    def __len__(self):
+class Records(torch.utils.data.Dataset):  # type: ignore[misc]
+    def __len__(self) -> int:
         return len(inputs)
 
-    def __getitem__(self, index):
+    def __getitem__(self, index: int) -> tuple[torch.Tensor, torch.Tensor]:
         seen_models.add(model.bias[0].item())
         if stops and len(seen_models) > 3:
             print(f"in mid-round after {os.environ.get('SLURM_RESTART_COUNT', '0')} restarts")
@@ -25,7 +25,7 @@ class Records(torch.utils.data.Dataset):
         return inputs[index], (inputs[index, 0] > 0).long()
 
 
-def losses(model, batch):
+def losses(model: torch.nn.Module, batch: list[torch.Tensor]) -> torch.Tensor:
     return torch.nn.functional.cross_entropy(model(batch[0]), batch[1], reduction="none")
 
 

@@ -78,7 +78,8 @@ def _refuse_ambiguous_numerals(name: str, values: Any, words: Mapping[str, Seque
     for numeral, level in (("1", "no"), ("0", "yes")):
         if numeral in words[level] and values.astype(str).str.strip().isin([numeral, f"{numeral}.0"]).any():
             raise ValueError(
-                f"The schema of {name!r} codes {level} as {numeral}, whereas a fit codes no as 0 and yes as 1. To avoid confusion, pass 'no' and 'yes'."
+                f"The schema of {name!r} codes {level} as {numeral}, whereas a fit codes no as 0 and yes as 1. "
+                "To avoid confusion, pass 'no' and 'yes'."
             )
 
 
