@@ -114,6 +114,10 @@ class TestRecordIdentity(unittest.TestCase):
             with self.subTest(ids), self.assertRaisesRegex(ValueError, error):
                 record_hashes(records, ids)
 
+    def test_a_text_that_quotes_an_address_has_the_digest_of_earlier_releases(self):
+        text = numpy.str_("segmentation fault at 0x7f00")
+        self.assertEqual(list(record_hashes([text])[0]), [digest(repr(text).encode())])
+
     def test_an_image_is_known_by_its_pixels(self):
         try:
             from PIL import Image

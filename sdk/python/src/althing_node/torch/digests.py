@@ -132,8 +132,8 @@ def _parts(item: Any) -> list[bytes]:
             return [repr(item).encode()]
         return [part for one in item for part in _parts(one)]
     text = repr(item)
-    # A PIL image prints its address, which differs at every start.
-    if " at 0x" in text and hasattr(item, "__array_interface__"):
+    # A PIL image prints its address, which differs at every start. A NumPy string may only quote one.
+    if " at 0x" in text and hasattr(item, "__array_interface__") and not isinstance(item, numpy.generic):
         return [numpy.asarray(item).tobytes()]
     return [text.encode()]
 
