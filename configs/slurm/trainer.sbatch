@@ -29,7 +29,7 @@ export ALTHING_TRAINER_CREDENTIALS ALTHING_TRAINER_FOLDER
 export ALTHING_TRAINER_IDLE_MINUTES="${ALTHING_TRAINER_IDLE_MINUTES:-30}"
 export PYTHONUNBUFFERED=1
 # The approved hash does not cover bytecode, which could run in place of the source. `althing trainer add` removes it too.
-find "$ALTHING_TRAINER_FOLDER" \( -name .venv -o -name venv \) -prune -o -type d -name __pycache__ -prune -exec rm -r {} +
+find "$ALTHING_TRAINER_FOLDER" \( -name .venv -o -name venv \) -prune -o -type d -name __pycache__ -prune -exec rm -rf {} +
 
 command=("${PYTHON:-python3}")
 ranks_per_node="${RANKS_PER_NODE:-1}"
