@@ -9,6 +9,7 @@ import type { TrainerMessage } from "../../../src/techniques/training/local/trai
 import type { Caller } from "../../api/call.ts";
 import type { GrantRequest, RemoteAccess, TrainerCredentials } from "../../api/jobs/trainers.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
+import { NO_TIME_LIMIT_MS } from "../../api/untimedMethods.ts";
 import type { TrainersConfig } from "../../config/trainers.ts";
 import type { Logger } from "../../logging/logger.ts";
 import type { Approvals } from "../approvals.ts";
@@ -55,6 +56,8 @@ export class RemoteTrainers {
 	readonly #inTurn = oneAtATime();
 	/** By trainer: when its latest process started. */
 	readonly #startedAtMs = new Map<string, number>();
+	/** By trainer: ends the requests that are in progress when its token expires. */
+	readonly #expiries = new Map<string, NodeJS.Timeout>();
 
 	constructor(grants: Grants, approvals: Approvals, attachments: Attachments, options: RemoteOptions) {
 		const { remote, directory, log } = options;
@@ -92,6 +95,7 @@ export class RemoteTrainers {
 	}
 
 	async stop(): Promise<void> {
+		for (const timer of this.#expiries.values()) clearTimeout(timer);
 		await this.#listener?.stop();
 	}
 
@@ -149,6 +153,12 @@ export class RemoteTrainers {
 		const grant = this.grants.get(name);
 		if (grant === undefined) return;
 		await this.grants.revoke(grant, caller);
+		this.#cutOff(name);
+	}
+
+	#cutOff(name: string): void {
+		clearTimeout(this.#expiries.get(name));
+		this.#expiries.delete(name);
 		this.#listener?.disconnect(name);
 		this.#attachments.of(name).dismissRemote();
 	}
@@ -157,6 +167,13 @@ export class RemoteTrainers {
 		const grant = this.grants.authenticate(name, token);
 		if (typeof grant !== "string") {
 			this.#listener?.admit(socket, name);
+			// Each request sets the timer anew, so a process that is still there never meets the longest delay.
+			const remainingMs = Math.min(Date.parse(grant.expiresAt) - Date.now(), NO_TIME_LIMIT_MS);
+			clearTimeout(this.#expiries.get(name));
+			this.#expiries.set(
+				name,
+				setTimeout(() => this.#cutOff(name), remainingMs),
+			);
 			return;
 		}
 

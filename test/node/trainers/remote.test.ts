@@ -6,6 +6,7 @@ import { request } from "node:http";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { CallContext } from "../../../node/api/call.ts";
@@ -190,6 +191,22 @@ describe("credentials", () => {
 		expect((await createProcess().attach()).code).toBe("trainer.bad_token");
 		expect(refusals).toEqual(["trainer_expired"]);
 	});
+
+	it("end their process and its requests when they expire", async () => {
+		fakeClock();
+		vi.setSystemTime(Date.parse((await show()).remote!.expiresAt) - 5000);
+		await createProcess().attach();
+		const upload = createProcess().begin("attach", 1000).setHeader("expect", "100-continue");
+		const cut = once(upload, "error");
+		upload.flushHeaders();
+		await once(upload, "continue");
+
+		vi.advanceTimersByTime(4999);
+		expect((await show()).attached).toBe(true);
+		vi.advanceTimersByTime(1);
+		expect((await show()).attached).toBe(false);
+		await cut;
+	});
 });
 
 describe("the listener", () => {
@@ -217,6 +234,34 @@ describe("the listener", () => {
 		upload.on("error", () => {}).flushHeaders();
 		const [response] = await once(upload, "response");
 		expect([response.resume().statusCode, response.headers.connection]).toEqual([422, "close"]);
+	});
+
+	it("refuses malformed and oversized requests, and keeps serving", async () => {
+		const { certificates: ca, serverName: servername, token } = credentials;
+		const post = (path: string, ...headers: string[]) =>
+			[`POST ${path} HTTP/1.1`, "host: node", `authorization: Bearer ${token}`, ...headers, "\r\n"].join(
+				"\r\n",
+			);
+		const attach = "/trainers/ward/attach";
+		for (const [text, status] of [
+			["\0\xff no HTTP\r\n\r\n", 400],
+			[post(attach, `padding: ${"a".repeat(20_000)}`), 431],
+			[post(attach, "content-length: -1"), 400],
+			[post(attach, `content-length: ${2 ** 40}`), 413],
+			[post(attach, "transfer-encoding: chunked"), 413],
+			[`${post(attach, "content-length: 9")}not valid`, 422],
+			[post("/trainers/ward/answer/NaN", "content-length: 0"), 422],
+			[post("/trainers/ward/remove"), 404],
+			[post("/trainers/../ward/attach"), 422],
+			[post("/trainers/__proto__/attach"), 422],
+		] as const) {
+			const socket = connectTls({ ...LOOPBACK, port: getPort(), ca, servername });
+			socket.write(text);
+			const reply = (await buffer(socket)).toString();
+			expect(reply, text.slice(0, 40)).toMatch(`HTTP/1.1 ${status}`);
+			expect(reply).not.toContain(token);
+		}
+		expect((await createProcess().attach()).status).toBe(204);
 	});
 
 	it("limits the number and the duration of connections without a token", async () => {
