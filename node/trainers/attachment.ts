@@ -79,20 +79,27 @@ export interface OwnedMessage extends TrainerMessage {
 }
 
 interface OpenRequest extends Question {
+	/** The process that it was made for. */
+	readonly recipient: Attached;
 	readonly settle: PromiseWithResolvers<TrainerMessage>;
 	silence: NodeJS.Timeout;
 }
 
 /** Whether a process has the same records and model as an earlier one, and so can answer its requests. */
 export function canTakeOver(later: Attached, earlier: Attached): boolean {
-	const listModel = ({ base, layout, buffers }: Attached) => [base, layout, buffers];
+	const listModel = ({ base, layout, buffers, adapter }: Attached) => [
+		base,
+		layout,
+		buffers,
+		adapter?.config,
+	];
 	return later.records.equals(earlier.records) && isDeepStrictEqual(listModel(later), listModel(earlier));
 }
 
 export class Attachment {
 	readonly #name: string;
 	#attached: Attached | undefined;
-	/** Whether the latest process was on another machine. */
+	/** Whether the latest process was on another machine, and has reported no failure. */
 	#isRemote = false;
 	/** Detaches such a process when it stops polling, because a machine that fails closes no connection. */
 	#lapse: NodeJS.Timeout | undefined;
@@ -152,8 +159,8 @@ export class Attachment {
 	attach(attached: Attached): void {
 		this.#waiting?.(undefined);
 		// The open request's record indices or parameters would mean something else to this process.
-		if (this.#attached !== undefined && !canTakeOver(attached, this.#attached)) {
-			this.#open?.settle.reject(this.#isRemote ? this.#gone() : this.#otherRecords());
+		if (this.#open !== undefined && !canTakeOver(attached, this.#open.recipient)) {
+			this.#open.settle.reject(this.#isRemote ? this.#gone() : this.#otherRecords());
 			this.#open = undefined;
 		}
 		this.#attached = attached;
@@ -173,7 +180,7 @@ export class Attachment {
 	async next(session: string, waitMs: number): Promise<Question | undefined> {
 		this.#require(session);
 		this.#lapse?.refresh();
-		if (this.#open !== undefined) return this.#open;
+		if (this.#open !== undefined || waitMs === 0) return this.#open;
 		this.#waiting?.(undefined);
 		const { promise, resolve } = Promise.withResolvers<Question | undefined>();
 		const timer = setTimeout(() => resolve(undefined), waitMs);
@@ -276,6 +283,8 @@ export class Attachment {
 		this.#require(session);
 		this.#attached = undefined;
 		if (this.#open?.id !== id) return;
+		// The round's later requests must not end as after a preemption, which would reveal a failure that zeros hide.
+		this.#isRemote = false;
 		const message = `the process of trainer ${this.#name} exited with an error; see its output`;
 		const facts = { trainer: this.#name };
 		this.#open.settle.reject(
@@ -329,6 +338,7 @@ export class Attachment {
 		const question = {
 			id: ++this.#lastId,
 			message,
+			recipient: this.#attached,
 			settle,
 			writers: 0,
 			silence: setTimeout(() => this.#silent(), SILENCE_MS),

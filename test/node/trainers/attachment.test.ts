@@ -182,6 +182,31 @@ describe("an attached process", async () => {
 		expect((await resumed).facts).toEqual({ steps: 1 });
 	});
 
+	it("is not taken for preempted after it has reported an error from another machine", async () => {
+		const attachment = new Attachment("ward");
+		attachment.attach({ session: "first", ...about, address: "10.0.0.2" });
+		const answer = attachment.ask(message);
+		attachment.failed("first", (await attachment.next("first", 1000))!.id);
+		await expect(answer).rejects.toMatchObject({ code: "trainer.failed" });
+		// Zeros replace the round's other answers too. With `trainer.left`, other participants would see the failure.
+		await expect(attachment.ask(message)).rejects.toMatchObject({ code: "trainer.away" });
+		attachment.close();
+	});
+
+	it("does not take over a request with other adapter settings, also after the first process has ended", async () => {
+		const adapter = (alpha: number) => ({ config: { lora_alpha: alpha }, tensors: [], buffers: [] });
+		for (const hasEnded of [false, true]) {
+			const attachment = new Attachment("ward");
+			attachment.attach({ session: "first", ...about, adapter: adapter(8) });
+			const answer = attachment.ask(message).catch((error) => error.code);
+			const asked = await attachment.next("first", 1000);
+			if (hasEnded) attachment.failed("first", asked!.id - 1);
+			attachment.attach({ session: "second", ...about, adapter: adapter(16) });
+			expect(await attachment.next("second", 1)).toBeUndefined();
+			expect(await answer).toBe("trainer.other_records");
+		}
+	});
+
 	it("is not asked again what it has just answered", async () => {
 		const attachment = new Attachment("ward");
 		attachment.attach({ session: "first", ...about });
