@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promis
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { AlthingError } from "../../crypto/error.ts";
 import type { RecordFile } from "../../testnet/dataSlices.ts";
 import type { Organization } from "../../testnet/organizations.ts";
@@ -195,6 +195,16 @@ describe("the trainer's script", () => {
 		const command = [process.execPath, "--eval", "console.log(process.env.ALTHING_RECORDS)"];
 		new Script({ organization, command, folder, records: "/north/wards.csv" }, failure.resolve).start(1);
 		expect((await failure.promise).message).toContain("/north/wards.csv");
+	});
+
+	it("does not get the user's credentials for a real node", async () => {
+		vi.stubEnv("ALTHING_TRAINER_CREDENTIALS", "wards.credentials");
+		onTestFinished(() => void vi.unstubAllEnvs());
+		const organization = { name: "North Clinic", home: folder, dataDirectory: folder } as Organization;
+		const failure = Promise.withResolvers<AlthingError>();
+		const command = [process.execPath, "--print", "'has: ' + ('ALTHING_TRAINER_CREDENTIALS' in process.env)"];
+		new Script({ organization, command, folder }, failure.resolve).start(1);
+		expect((await failure.promise).message).toContain("has: false");
 	});
 
 	it.each([

@@ -136,6 +136,8 @@ export class Script {
 			env: {
 				OMP_NUM_THREADS: threads,
 				...process.env,
+				// With these, the script would attach to a real node, and replace the trainer there.
+				ALTHING_TRAINER_CREDENTIALS: undefined,
 				ALTHING_DATA_DIR: organization.dataDirectory,
 				ALTHING_RECORDS: records,
 				PYTHONPATH: (existsSync(PACKAGE) ? [PACKAGE, ...others] : others).join(delimiter),
