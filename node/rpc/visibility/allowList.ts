@@ -35,7 +35,7 @@ const DATASET = `name path description ~rows ~heldOutRows ~rowsUnit ~persons ~he
 const FORMAT = "decimal dateFormat missingValues";
 const DIFFERENCES = "differences{ part expected found }";
 const TRAINER =
-	"name folder bundle code addedAt start{ command directory } attached loadingSince remote{ dataset tokenId createdAt expiresAt } ~records unit *model *learningRateFactors";
+	"name folder bundle code addedAt start{ command directory } attached loadingSince remote{ dataset tokenId createdAt expiresAt address } ~records unit *model *learningRateFactors";
 const ACCOUNT = `account kind parent sharedBy ${COST} composition children unit sitesPerPerson requiredUnit
 	byUnit{ unit epsilon } epsilonSpent method epsilonDelegated epsilonRemaining epsilonLifetime exactResults
 	period{ number startedAt endsAt } delegated frozen expiresAt analysts{ analyst name epsilon epsilonSpent }

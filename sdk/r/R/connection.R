@@ -2,7 +2,7 @@
 PASS_METHODS <- c("data.extend", "data.match", "job.file", "query.ask", "query.release", "train.continue", "train.start")
 PASS_SECONDS <- 86430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
-STARTING_METHODS <- c("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
+STARTING_METHODS <- c("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check", "trainer.trial")
 STARTING_SECONDS <- 90150
 # These may read the node's whole journal or audit log, and have no time limit.
 UNTIMED_METHODS <- c(

@@ -12,7 +12,7 @@ const EVENTS = {
 	Jobs: ["job", "approval", "code", "schedule", "release", "model"],
 	"Budgets and data": ["budget", "data"],
 	Federation: ["charter", "key", "peer", "messages"],
-	Access: ["token", "session", "auth", "rpc.refused"],
+	Access: ["token", "session", "auth", "trainer", "rpc.refused"],
 	Compliance: ["compliance", "attestation", "observed", "processing", "request", "erasure", "report"],
 	Node: ["node", "store", "backup", "log", "egress", "alert"],
 } satisfies Kinds;

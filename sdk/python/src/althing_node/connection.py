@@ -26,7 +26,16 @@ from .study.calls import StudyCalls
 PASS_METHODS = ("data.extend", "data.match", "job.file", "query.ask", "query.release", "train.continue", "train.start")
 PASS_SECONDS = 86_430
 # These may wait for a trainer's code to load, for up to the node's `bundles.startMinutes`.
-STARTING_METHODS = ("job.approve", "job.check", "job.keys", "job.plan", "job.submit", "schedule.add", "trainer.check")
+STARTING_METHODS = (
+    "job.approve",
+    "job.check",
+    "job.keys",
+    "job.plan",
+    "job.submit",
+    "schedule.add",
+    "trainer.check",
+    "trainer.trial",
+)
 STARTING_SECONDS = 90_150
 # These may read the node's whole journal or audit log, and have no time limit.
 UNTIMED_METHODS = (
