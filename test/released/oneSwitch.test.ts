@@ -50,6 +50,8 @@ function listKeys(schema: unknown, path = ""): string[] {
 /** The keys of a survival model, those of the label that they become in a schema, those of a proposed training, and the mark of an evaluation of boosted splines. */
 const FEATURE_KEY =
 	/^data\.(time|event|horizons)$|\.label\.(event|horizons)$|^followedBy\.(event|horizons|ranges)|^evaluation\.testedFit$|^recipient$/;
+/** The keys of a PEFT adapter, and of an app that takes the server's step. */
+const TRAINER_KEY = /^(model\.adapter|training\.serverStep)\b/;
 /** The keys of a study that validates a model. */
 const VALIDATION_KEY =
 	/^(predictions|takesFile)\b|^analyses\.(score|scoreType|outcome|coefficients|horizons|thresholds|sites)\b/;
@@ -109,7 +111,8 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 		expect(
 			added.filter(
 				(key) =>
-					!["edition", ...METHOD_KEYS].includes(key) && !FEATURE_KEY.test(key) && !VALIDATION_KEY.test(key),
+					!["edition", ...METHOD_KEYS].includes(key) &&
+					![FEATURE_KEY, TRAINER_KEY, VALIDATION_KEY].some((pattern) => pattern.test(key)),
 			),
 			advice,
 		).toEqual([]);

@@ -41,7 +41,7 @@ async function open(thresholdMiB = 1): Promise<void> {
 		},
 		() => [],
 		{ batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB },
-		() => ({ jobs: { survey } }) as unknown as Trainers,
+		() => ({ jobs: { survey, requireGranted() {} } }) as unknown as Trainers,
 	);
 }
 

@@ -8,7 +8,7 @@ const peers = ["a", "b", "c"];
 const job = {
 	spec: digitsJob({ privacy: { mechanism: "none" } }),
 	agreement: { isOpen: true },
-	charter: { members: peers.map((peer) => ({ peer, organization: peer.toUpperCase() })) },
+	charter: { rules: {}, members: peers.map((peer) => ({ peer, organization: peer.toUpperCase() })) },
 	askedMembers: peers,
 	participants: peers,
 	isInvolved: true,

@@ -51,7 +51,8 @@ it("has the server wait as long as the code may load", () => {
 
 it.each(["python/src/althing_node/connection.py", "r/R/connection.R"])("has %s wait longer", async (path) => {
 	const text = await readFile(join(import.meta.dirname, "../../../sdk", path), "utf8");
-	expect(JSON.parse(`[${/STARTING_METHODS .*\((.*)\)/.exec(text)![1]}]`)).toEqual([...STARTING_METHODS]);
+	const listed = /STARTING_METHODS .*?\(([^)]*)\)/.exec(text)![1]!;
+	expect(listed.match(/[\w.]+/g)).toEqual([...STARTING_METHODS]);
 	const seconds = Number(/STARTING_SECONDS \S+ ([\d_]+)/.exec(text)![1]!.replace("_", ""));
 	expect(1000 * seconds).toBeGreaterThan(STARTING_CALL_MS);
 });

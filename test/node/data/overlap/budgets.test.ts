@@ -75,7 +75,7 @@ async function open(directory = join(folder, "node")): Promise<void> {
 		(name, dealt) => budgets.openAccount(name, dealt),
 		() => [],
 		{ batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 },
-		() => ({ jobs: { survey } }) as unknown as Trainers,
+		() => ({ jobs: { survey, requireGranted() {} } }) as unknown as Trainers,
 	);
 }
 

@@ -27,7 +27,7 @@ async function findStatus({ terms, answers = {}, away = [], awaitsAgreement = fa
 		request: async (peer: string) => ({ body: encodeCanonical([answers[peer] ?? null]) }),
 	};
 	const spec = digitsJob({ privacy: { mechanism: "none" } });
-	const charter = { members: PEERS.map((peer) => ({ peer, organization: peer.toUpperCase() })) };
+	const charter = { rules: {}, members: PEERS.map((peer) => ({ peer, organization: peer.toUpperCase() })) };
 	const sums = [{ electorate: { members: PEERS, corruption: 0 }, minimumSurvivors: 3, ...terms }];
 	const start = { participants: PEERS.map((peer) => ({ response: { peer } })) };
 	const run = {
@@ -48,6 +48,7 @@ async function findStatus({ terms, answers = {}, away = [], awaitsAgreement = fa
 		run,
 		outOfReach,
 		awaitsAgreement,
+		askedMembers: PEERS,
 		participants: PEERS,
 		isInvolved: true,
 		departed: [],
