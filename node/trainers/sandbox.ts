@@ -10,10 +10,12 @@ import { AlthingError } from "../../crypto/error.ts";
 import { sha256 } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import type { JobCode } from "../../src/jobs/traits.ts";
+import type { AppRequest } from "../../src/techniques/training/local/appMessages.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 import type { LastWords } from "../api/jobs/codeFailure.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { TRAINERS_FOLDER } from "./approvals.ts";
+import type { Question } from "./attachment.ts";
 import { Attachments } from "./attachments.ts";
 import { type Bundle, visibleText } from "./bundle.ts";
 import { entryOf } from "./entry.ts";
@@ -91,8 +93,10 @@ export class Sandbox extends Attachments {
 	#restart: NodeJS.Timeout | undefined;
 	#restartMs = RESTART_MS.first;
 	#isFinishing = false;
-	/** The size of the model that the process last attached with. No answer has more values. */
+	/** The size of the model that the process last attached with. */
 	#modelBytes = 0;
+	/** The size of the server code's memory, which the job states. No answer has more than that and the model. */
+	#serverMemoryBytes = 0;
 
 	constructor(options: SandboxOptions) {
 		const [token, closed] = [toHex(randomBytes(32)), new AbortController()];
@@ -131,6 +135,14 @@ export class Sandbox extends Attachments {
 		const session = await super.attach(name, message);
 		this.#modelBytes = message.arrays.parameters!.byteLength;
 		return session;
+	}
+
+	override async next(name: string, session: string, waitMs: number): Promise<Question | undefined> {
+		const question = await super.next(name, session, waitMs);
+		const { serverStep }: Partial<AppRequest> = question?.message.facts ?? {};
+		if (serverStep !== undefined)
+			this.#serverMemoryBytes = Float32Array.BYTES_PER_ELEMENT * serverStep.memory;
+		return question;
 	}
 
 	/** The code can put records in any text, and not only admins read errors, so the text goes to the trainer's log. */
@@ -205,7 +217,7 @@ export class Sandbox extends Attachments {
 		const server = new TrainerServer(join(folder, TRAINER_SOCKET), this, attachBytes, {
 			connections: MAX_CONNECTIONS,
 			uploadMs: UPLOAD_MS,
-			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes,
+			answerBytes: () => MAX_HEADER_BYTES + this.#modelBytes + this.#serverMemoryBytes,
 		});
 		let isolation: Isolation | undefined;
 		const remove = async (mayLiveOn = false) => {

@@ -106,10 +106,11 @@ function approve(files?: Record<string, string>) {
 }
 
 /** Starts a job's process, and returns a function that evaluates Python in it. */
-async function started(jobId: string) {
+async function started(jobId: string, facts: object = {}) {
 	const sandbox = bundles.sandboxFor(jobId, bundles.latest("ward")!);
 	await sandbox.require("ward");
-	return async (run: string) => (await sandbox.of("ward").ask({ facts: { run }, arrays: {} })).facts.result;
+	return async (run: string) =>
+		(await sandbox.of("ward").ask({ facts: { ...facts, run }, arrays: {} })).facts.result;
 }
 
 /** A container command with the given faults. Bubblewrap stands in for the engine. */
@@ -356,6 +357,16 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		expect(await send(2 ** 22 + 4)).toBe(200);
 		// The node may close the connection before the process has sent everything.
 		expect([413, "node.unreachable"]).toContain(await send(2 ** 22 + 5));
+	});
+
+	it("can also answer with the memory of its job's server step", async () => {
+		await open();
+		await approve();
+		const run = await started("one", { serverStep: { memory: 3 } });
+
+		const send = (sizeBytes: number) => run(`node._send("answer/0", [bytes(${sizeBytes})])[0].status`);
+		expect(await send(2 ** 22 + 16)).toBe(200);
+		expect([413, "node.unreachable"]).toContain(await send(2 ** 22 + 17));
 	});
 
 	it("leaves no output after an erasure, even if its job has just ended", async () => {
