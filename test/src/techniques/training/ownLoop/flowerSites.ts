@@ -51,6 +51,7 @@ export function flowerJob(sections: object = {}): ResolvedJobSpec {
 export async function runFlowerJob(
 	spec: ResolvedJobSpec,
 	reply: (site: number, request: AppRequest, parameters: Float32Array) => LoopReply,
+	tamper: (round: number, sum: Uint32Array) => void = () => {},
 ) {
 	const plan = planTraining(spec, { participants: 3, corruption: 0, minimumSurvivors: 3 });
 	let state = initialState(spec, plan, "job", new Uint8Array(32), new Float32Array(3));
@@ -67,6 +68,7 @@ export async function runFlowerJob(
 			),
 		);
 		for (const vector of others) addWide(sum!, vector);
+		tamper(round, sum!);
 		const applied = applyLoopRound({ spec, plan }, state, { round, sum: sum! });
 		metrics.push(applied.metrics);
 		state = decodeGlobalState(encodeGlobalState(applied.state), 3);

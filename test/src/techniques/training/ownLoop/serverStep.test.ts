@@ -1,7 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { AlthingError } from "../../../../../crypto/error.ts";
 import { withStrategy } from "../../../../../node/trainers/apps.ts";
 import { capabilitiesOf } from "../../../../../src/catalog/techniques.ts";
 import type { AppRequest } from "../../../../../src/techniques/training/local/appMessages.ts";
+import { loopRing } from "../../../../../src/techniques/training/ownLoop/loopRound.ts";
 import { flowerJob, runFlowerJob } from "./flowerSites.ts";
 
 const TRAINING = { algorithm: "fedavg", rounds: 4, serverStep: { memory: 2 }, metrics: { loss: [0, 9] } };
@@ -71,6 +73,22 @@ describe("a job whose app takes the server's step", () => {
 		const { best } = await runFlowerJob(stepJob({ keep: { best: true } }), answerWith());
 		expect(best).toMatchObject({ rounds: 2, parameters: Float32Array.of(2.75, 1e-30, -2) });
 	});
+
+	it.for([0, 1])(
+		"keeps a valid state or fails the job, whatever a member adds in round %i",
+		async (round) => {
+			const spec = stepJob();
+			for (let place = 0; place < 2 * loopRing(spec, 3).length; place += 5) {
+				const tamper = (at: number, sum: Uint32Array) => {
+					if (at === round) sum[place]! += place % 4 < 2 ? 2 ** 31 : -3;
+				};
+				await runFlowerJob(spec, answerWith(), tamper).then(
+					({ parameters }) => expect(parameters.every(Number.isFinite)).toBe(true),
+					(error: unknown) => expect(error).toBeInstanceOf(AlthingError),
+				);
+			}
+		},
+	);
 
 	it.for([{ rounds: 3 }, { momentum: 0.5 }, { optimizer: "adam" }, { patience: 2 }])("refuses %o", (keys) => {
 		expect(() => stepJob(keys)).toThrow(Object.keys(keys)[0]);
