@@ -53,6 +53,9 @@ class Own(ModelAggregator):
         updates = numpy.array([one.params["w"] for one in self.results])
         steps = [one.meta["NUM_STEPS_CURRENT_ROUND"] for one in self.results]
         mean, round = numpy.average(updates, 0, steps), self.results[0].current_round
+        norms, metrics = numpy.linalg.norm(updates, axis=1), numpy.array([one.metrics["w"] for one in self.results])
+        def keep(kept, otherwise):
+            return numpy.average(updates, 0, kept * steps) if kept.any() else otherwise
         RULE
         return FLModel(self.results[0].params_type, {"w": mean})
 build(aggregator=Own(), params_transfer_type="DIFF", num_rounds=9)
@@ -156,6 +159,9 @@ class Settings(JobCase):
             self.run_job("build(model=None, initial_ckpt='first.npy')", script).parameters.tolist(), [8, 9]
         )
         self.assert_refused("initial_ckpt.*no absent.npy", "build(initial_ckpt='absent.npy')")
+        self.assertEqual(
+            self.run_job("build(initial_ckpt='absent.npy')", model="model:Net").parameters.tolist(), [3, 3]
+        )
 
     def test_settings_in_place_of_a_first_model(self):
         script = """
@@ -262,6 +268,35 @@ class Configurations(JobCase):
         }.items():
             self.assert_refused(f"--waive={name} ", None, files=self.configure(SERVER.replace(old, new)))
 
+    def test_each_site_gets_its_own_app(self):
+        def configure(arguments, filters):
+            runner = {
+                "name": "ClientAPIExecutor",
+                "args": {"task_script_path": "client.py", "task_script_args": arguments},
+            }
+            return json.dumps({"executors": [{"executor": runner}], "task_result_filters": filters})
+
+        excludes = [{"tasks": ["train"], "filters": [{"path": EXCLUDE, "args": {"exclude_vars": ["head"]}}]}]
+        files = {
+            "meta.json": json.dumps({"deploy_map": {"main": ["server"], "a": ["site-1"], "b": ["site-2"]}}),
+            "main/config/config_fed_server.conf": SERVER,
+            "a/config/config_fed_client.json": configure("-a", []),
+            "b/config/config_fed_client.json": configure("-b", excludes),
+            **{f"{app}/custom/client.py": f"{HEAD}seen += ['{app}', *sys.argv[1:]]\n{LOOP}" for app in "ab"},
+            "model.py": TWO_TENSORS,
+        }
+        node = self.run_job(None, files=files, script_path="")
+        self.assertEqual((node.client.layout, self.seen), ([("w", (2,))], ["b", "-b"]))
+        self.assert_refused("apps a, b.*ward has none", None, files=files, script_path="", site="ward")
+
+    def test_sites_differ_in_a_list_of_excluded_tensors(self):
+        job = """
+            plan = build()
+            plan.add_client_output_filter(ExcludeVars(["head"]), clients=["a"])
+            plan.add_client_output_filter(ExcludeVars(["w"]), clients=["b"])
+        """
+        self.assert_refused("sites a, b differ", job, files={"model.py": TWO_TENSORS})
+
     def test_the_apps_of_an_exported_job_are_read(self):
         files = {
             "job/meta.json": json.dumps({"scope": "private"}),
@@ -355,8 +390,96 @@ class ServerCode(JobCase):
             "mean = numpy.average(updates, 0, [one.meta.get('rows', n) for one, n in zip(self.results, steps)])",
             "mean = numpy.average(updates, 0, [one.metrics['w'] * n for one, n in zip(self.results, steps)])",
             "mean = numpy.median(updates, 0) if round == 8 else mean",
+            "mean = numpy.average(updates, 0, numpy.minimum(steps, 5000))",
+            "mean = numpy.average(updates / numpy.maximum(1, norms / 1000)[:, None], 0, steps)",
+            "mean = keep(norms < 0.1, 0 * mean)",
+            "mean = keep(norms < 500, mean)",
+            "mean = keep(metrics >= 0.6, mean)",
+            "mean = keep(metrics >= 0.05, mean)",
+            "mean = keep(metrics < 2, mean)",
+            "mean = numpy.dot(steps, updates) / numpy.maximum(1e-9, numpy.dot(steps, updates != 0))",
         ]:
             self.assert_refused("Own, which needs individual updates", AGGREGATOR.replace("RULE", rule))
+
+    def test_weights_by_name_are_refused_at_the_site_that_has_one(self):
+        weights = "[{'ward': 2}.get(one.meta['client_name'], 1) * n for one, n in zip(self.results, steps)]"
+        job = AGGREGATOR.replace("RULE", f"mean = numpy.average(updates, 0, {weights})")
+        self.assert_refused("Own, which needs individual updates", job, site="ward")
+
+    def test_options_that_a_subclass_assigns_count_too(self):
+        job = """
+            class Own(FedAvg):
+                def __init__(self):
+                    super().__init__(model=Net())
+                    FIRST
+                def _aggregate_one_result(self, result):
+                    LATER
+                    super()._aggregate_one_result(result)
+            control(Own())
+        """
+
+        def assign(first="pass", later="pass"):
+            return job.replace("FIRST", first).replace("LATER", later)
+
+        node = self.run_job(assign("self.exclude_vars = 'head'"), ADDS_ONE, {"model.py": TWO_TENSORS})
+        self.assertEqual(node.client.layout, [("w", (2,))])
+        self.assert_refused("--waive=aggregation_weights", assign("self.aggregation_weights = {'a': 2}"))
+        by_metric = "self.aggregation_weights = {result.meta['client_name']: result.metrics['w']}"
+        self.assert_refused("needs individual updates", assign(later=by_metric))
+
+    def test_a_restarted_controller_sends_the_same_meta(self):
+        script = LOOP + "    seen.append(got.meta['rate'])"
+        job = (
+            CONTROLLER.replace("0.5**round", "self.rate").replace("local = F", "self.rate = F").replace("), 0", "), 1")
+        )
+        for rule, rates in {
+            "self.rate /= 2": [2**-5, 2**-6],
+            "self.rate /= 10 if round == 4 else 1": [0.1, 0.1],
+            "self.rate /= 2 if model.metrics['w'] > 0.9 else 1": [2**-4, 2**-5],
+        }.items():
+            with self.subTest(rule):
+                own = job.replace("RULE", rule).replace("num_rounds=3", "num_rounds=7")
+                first = self.run_job(own, script, asked=requests(7, trained=5))
+                self.run_job(own, script, asked=requests(7)[5:], earlier=first)
+                numpy.testing.assert_allclose(self.seen, rates)
+
+    def test_counts_and_timings_are_harmless(self):
+        rule = "import time; self.sites, self.ended = len(steps), time.perf_counter(); "
+        job = AGGREGATOR.replace("RULE", rule + "mean = self.velocity = 0.5 * self.velocity + mean")
+        job = job.replace('{"w": mean})', '{"w": mean}, meta={"contributors": len(steps)})')
+        self.assertEqual(self.run_job(job).parameters.tolist(), [1 + 1.5 + 1.75] * 2)
+        script = LOOP + "    seen.append(got.meta.get('contributors'))"
+        self.assert_refused("needs individual updates", job, script=script)
+
+    def test_a_controller_has_its_rounds_under_any_name(self):
+        job = """
+            from nvflare.app_common.workflows.model_controller import ModelController
+            class Own(ModelController):
+                model, NAME = Net(), 8
+                def run(self):
+                    model = self.load_model()
+                    for _ in range(self.NAME):
+                        model = BaseFedAvg.aggregate_fn(self.send_model_and_wait(data=model))
+                        self.save_model(model)
+            control(Own())
+        """
+        self.assertEqual(self.run_job(job.replace("NAME", "_n_rounds")).training["rounds"], 8)
+        self.assert_refused("--waive=num_rounds", job.replace("NAME", "epochs"))
+
+    def test_patience_survives_a_restart(self):
+        rule = "self.waited = self.waited + 1 if model.metrics['w'] > self.best else 0; "
+        rule += "self.best = min(self.best, model.metrics['w'])\n            if self.waited == 4: break"
+        job = CONTROLLER.replace("RULE", rule).replace("num_rounds=3", "num_rounds=12")
+        job = job.replace("    def run", "    best, waited = 1e9, 0\n    def run")
+        first = self.run_job(job, asked=requests(12, trained=3))
+        self.assertEqual(self.run_job(job, asked=requests(12)[3:], earlier=first).parameters.tolist(), [5, 5])
+
+    def test_the_last_step_is_never_lost(self):
+        job = CONTROLLER.replace("self.update_model(model, self.aggregate(results))", "self.aggregate(results)")
+        self.assert_refused("does not pass its last model to save_model", job.replace("RULE", "pass"))
+        self.assertEqual(self.run_job(job.replace("RULE", "self.save_model(model)")).parameters.tolist(), [3, 3])
+        saves = job.replace("    def run", "    def save_model(self, model, name): ...\n    def run")
+        self.assertEqual(self.run_job(saves.replace("RULE", "self.save_model(model, 'a')")).parameters.tolist(), [3, 3])
 
     def test_a_median_that_is_assigned_is_refused_too(self):
         job = """
@@ -393,9 +516,10 @@ class ServerCode(JobCase):
             "local += 1; model.params['w'] *= local": "a restarted process could not repeat",
             "self.send_model_and_wait('validate', model)": "task validate of Own",
             "self.send_model_and_wait(data=model, targets=['site-1'])": "to only some sites",
+            "local += 1\n            if local == 3: model.params['w'] *= 2": "could not repeat",
             "results[1]": "fails on invented results with IndexError",
         }.items():
-            self.assert_refused(words, CONTROLLER.replace("RULE", rule))
+            self.assert_refused(words, CONTROLLER.replace("RULE", rule).replace("num_rounds=3", "num_rounds=6"))
 
     def test_fedopt_is_pytorchs_optimizer_across_a_restart(self):
         model = "import torch\ndef Net():\n    torch.manual_seed(0)\n    return torch.nn.BatchNorm1d(2)\n"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import dataclasses
 import functools
@@ -29,6 +30,7 @@ from .job.project import defines_job, load_definition
 from .job.review import Review
 from .job.server import Server
 from .job.steps import ServerSteps
+from .job.trial import Trial
 from .local_tensors import LocalTensors
 from .metric_order import MetricOrder
 from .metrics import metric_names
@@ -109,8 +111,10 @@ def _lead(name: str, script: Script, directory: str | None, team: Team | None) -
         _log.info(printable(f"These tensors stay at this organization: {', '.join(params.first_local)}"))
     steps = None
     if plan.controller is not None:
-        server, is_own = Server(plan, params, model), bool(plan.own_server_code)
-        steps = ServerSteps(server, is_own, plan.rounds, sorted(metrics), checks_start=script.model is None)
+        # `lightning.patch` reads this key without the script's naming it.
+        text = "\n".join([AlgorithmConstants.FEDPROX_MU, *map(ast.unparse, source.trees)])
+        server = Server(plan, params, model)
+        steps = ServerSteps(Trial(server, plan.rounds, sorted(metrics), text), checks_start=script.model is None)
         _log.info("Every participant takes the steps of %s on the secure mean.", server.name)
     source.require_known_meta(
         [*(steps.meta_keys if steps else ()), *([AlgorithmConstants.FEDPROX_MU] if plan.fedprox_mu else ())]
@@ -168,8 +172,10 @@ def _read_project(name: str, script: Script, directory: str | None) -> tuple[Pla
     folders = _find_project(name, script, directory)
     # A script with --model has all that plain FedAvg needs.
     needs_job = names_job or script.model is None
-    definition = load_definition(review, script.path, folders, script.arguments if names_job else [], needs_job)
-    plan = read_plan(review, definition, script.site, names_job or (needs_job and not script.arguments))
+    arguments = script.arguments if names_job else []
+    definition = load_definition(review, script.path, folders, script.site, arguments, needs_job)
+    needs_arguments = names_job or (needs_job and not script.arguments)
+    plan = read_plan(review, definition, script.site, needs_arguments, needs_model=script.model is None)
     torchrun_options = find_torchrun_options(review, plan.launcher)
     review.require_waived()
     if torchrun_options is not None and not review.is_waived("command"):

@@ -8,6 +8,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
+from ...errors import printable
+from ..refusal import cannot_start
 from . import parts
 from .hocon import parse_hocon
 from .jobs import ALL_SITES, DATA_FILTER, RESULT_FILTER, SERVER, Entry, FedJob
@@ -32,6 +34,26 @@ def build_job(review: Review, files: Sequence[Path]) -> FedJob:
         else:
             job.entries += _Configuration(review, file.name, document).list_entries()
     return job
+
+
+def choose_client_app(review: Review, meta: Path, files: Sequence[Path], site: str) -> Path:
+    """Returns the `config_fed_client.*` of the app that a job's `deploy_map` gives to a site.
+
+    Raises:
+        AlthingError: `trainer.cannot_start` if it gives the site none, and the apps differ.
+    """
+    by_app = {file.parent.parent.name: file for file in reversed(files)}
+    deployed = _read_document(review, meta).get("deploy_map")
+    for app, stated in deployed.items() if isinstance(deployed, dict) else ():
+        sites = _list_items(stated.get("targets") if isinstance(stated, dict) else stated)
+        if app in by_app and (site in sites or ALL_SITES in sites):
+            return by_app[app]
+    if len({file.read_bytes() for file in by_app.values()}) > 1:
+        raise cannot_start(
+            printable(f"The job's apps {', '.join(sorted(by_app))} differ, and {site} has none in {meta.name}. ")
+            + "Choose one of its sites with --site-name or ALTHING_SITE_NAME, or name the script in your site's app."
+        )
+    return files[0]
 
 
 def review_privacy_policy(review: Review, file: Path) -> None:

@@ -9,7 +9,7 @@ import os
 from collections.abc import Callable, Sequence
 from typing import Any, Protocol
 
-from ..fl_model import AlgorithmConstants, AppConstants, FLModel, ParamsType
+from ..fl_model import AlgorithmConstants, AppConstants, FLMetaKey, FLModel, ParamsType, read_steps
 from ..tensors import convert_to_arrays
 from .aggregators import Aggregator, ModelAggregator, average_results
 from .components import FLComponent, FLContext, FLModelUtils
@@ -41,7 +41,8 @@ class Engine(Protocol):
 class ModelController(FLComponent):
     engine: Engine
     fl_ctx: FLContext
-    num_rounds, start_round = 5, 0
+    num_rounds: int
+    start_round = 0
     current_round: int | None = None
     expected_data_kind: str | None = None
     optimizer: TorchOptimizer | KerasOptimizer | None = None
@@ -128,6 +129,8 @@ class FedAvg(BaseFedAvg):
         self.model = options.pop("model", options.pop("initial_model", None))
         self.aggregator: ModelAggregator | None = options.pop("aggregator", None)
         self.fedprox_mu: float | None = options.pop("fedprox_mu", None)
+        self.exclude_vars: str | None = options.pop("exclude_vars", None)
+        self.aggregation_weights: dict[str, float] = options.pop("aggregation_weights", None) or {}
         self.save_filename = options.get("save_filename", "FL_global_model.pt")
         super().__init__(*arguments, **options)
 
@@ -151,6 +154,9 @@ class FedAvg(BaseFedAvg):
 
     def _aggregate_one_result(self, result: FLModel) -> None:
         if self.aggregator is None:
+            # A subclass may set these during the job. The trial must see their effect.
+            if (factor := self.aggregation_weights.get(result.meta["client_name"])) is not None:
+                result.meta[FLMetaKey.NUM_STEPS_CURRENT_ROUND] = factor * (read_steps(result.meta) or 1)
             self._results.append(result)
         else:
             self.aggregator.accept_model(result)

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import logging
+import numbers
+import re
 import shlex
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -16,7 +18,7 @@ from ..refusal import cannot_start
 from . import parts
 from .aggregators import Aggregator, InTimeAccumulateWeightedAggregator
 from .components import DataKind, ExcludeVars, Filter
-from .controllers import ModelController, PTFedOptModelShareableGenerator, ScatterAndGather
+from .controllers import FedAvg, ModelController, PTFedOptModelShareableGenerator, ScatterAndGather
 from .filters import ResultFilters
 from .jobs import ALL_SITES, RESULT_FILTER, SERVER, Entry, Options, Recipe, ScriptRunner
 from .persistors import JoblibModelParamPersistor, Persistor
@@ -25,6 +27,7 @@ from .review import Review
 
 # As in FLARE's FedAvg controller.
 DEFAULT_ROUNDS = 5
+_ROUNDS_NAME = re.compile(r"_?((n|num|total|max)_)?((fl|global)_)?rounds")
 
 
 def _split_words(text: str) -> frozenset[str]:
@@ -72,6 +75,8 @@ class Plan:
 
     filters: ResultFilters
     rounds: int = DEFAULT_ROUNDS
+    rounds_attribute: str = "num_rounds"
+    """The controller's attribute that holds them."""
     folder: Path | None = None
     """Where the job's relative paths start."""
     script: str | None = None
@@ -100,16 +105,19 @@ class Plan:
         return [json.dumps(one, sort_keys=True, default=lambda value: type(value).__name__) for one in settings if one]
 
 
-def read_plan(review: Review, definition: Definition | None, site: str, needs_arguments: bool) -> Plan:
+def read_plan(
+    review: Review, definition: Definition | None, site: str, needs_arguments: bool, needs_model: bool
+) -> Plan:
     """Adds to `review` what is left out, unless that changes neither an update nor the model.
 
     Args:
         needs_arguments: False if the script can do without the job's arguments, should they be another site's.
+        needs_model: False if the operator has replaced the job's first model, and with it any checkpoint.
 
     Raises:
         AlthingError: `trainer.cannot_start` if the job's sites differ, and `site` is none of them.
     """
-    reader = _Reader(review, Plan(ResultFilters(site)))
+    reader = _Reader(review, Plan(ResultFilters(site)), needs_model)
     if definition is not None:
         reader.plan.folder = definition.folder
         entries = definition.job.entries
@@ -136,7 +144,8 @@ def _choose_site(entries: list[Entry], site: str, needs_arguments: bool) -> str:
             traits.append((entry.part.script, entry.part.script_args))
         elif entry.filter_type is not None:
             attributes = getattr(entry.part, "__dict__", {}).items()
-            traits.append((type(entry.part), [item for item in attributes if isinstance(item[1], str | int | float)]))
+            settings = [repr(item) for item in attributes if isinstance(item[1], str | int | float | list | dict)]
+            traits.append((type(entry.part), entry.tasks, settings))
     first = next(iter(by_site), site)
     if site in by_site or not by_site:
         return site
@@ -149,8 +158,8 @@ def _choose_site(entries: list[Entry], site: str, needs_arguments: bool) -> str:
 
 
 class _Reader:
-    def __init__(self, review: Review, plan: Plan):
-        self._review, self.plan = review, plan
+    def __init__(self, review: Review, plan: Plan, needs_model: bool):
+        self._review, self.plan, self._needs_model = review, plan, needs_model
         self._place = ""
         self._places: dict[int, str] = {}
 
@@ -248,7 +257,7 @@ class _Reader:
             self.plan.first_settings = persistor.initial_params
         if persistor.model is not None:
             self.plan.model = persistor.model
-        if persistor.checkpoint is not None:
+        if persistor.checkpoint is not None and self._needs_model:
             self._read_checkpoint(persistor)
         if persistor.inner is not None:
             self._read_part(persistor.inner)
@@ -269,9 +278,30 @@ class _Reader:
         if self.plan.controller is not None:
             self._refuse(controller, "The job has another workflow before it.")
             return
-        self.plan.controller, self.plan.rounds = controller, controller.num_rounds
+        self.plan.controller = controller
+        self._read_rounds(controller)
         self.plan.fedprox_mu = getattr(controller, "fedprox_mu", None) or None
         self._read_options({**getattr(controller, "options", {}), "start_round": controller.start_round})
+        if isinstance(controller, FedAvg):
+            self._read_options({name: getattr(controller, name) for name in ("exclude_vars", "aggregation_weights")})
+            # They are all 1, or waived.
+            controller.aggregation_weights = {}
+
+    def _read_rounds(self, controller: ModelController) -> None:
+        """A project's own controller may keep them under another name, such as `_num_rounds`."""
+        owners = [*filter(parts.is_own, reversed(type(controller).__mro__)), controller]
+        counts = {
+            name: value
+            for owner in owners
+            for name, value in vars(owner).items()
+            if _ROUNDS_NAME.fullmatch(name) and isinstance(value, numbers.Integral)
+        }
+        names = ["num_rounds"] if "num_rounds" in counts else list(counts)
+        if len(names) == 1:
+            self.plan.rounds_attribute, self.plan.rounds = names[0], int(counts[names[0]])
+        else:
+            reason = f"{type(controller).__name__} has no such attribute. Give it one, or set training.rounds."
+            self._review.refuse("num_rounds", self._place, reason)
 
     def finish(self) -> None:
         """Follows the IDs by which the parts name each other."""

@@ -17,7 +17,7 @@ from ..names import is_client_name
 from ..refusal import cannot_start
 from ..source import Source, last_name
 from . import parts
-from .configuration import build_job, review_privacy_policy
+from .configuration import build_job, choose_client_app, review_privacy_policy
 from .jobs import FedJob, record
 from .review import Review
 
@@ -49,18 +49,19 @@ class Definition:
 
 
 def load_definition(
-    review: Review, named: Path, folders: Sequence[Path], arguments: Sequence[str], is_needed: bool
+    review: Review, named: Path, folders: Sequence[Path], site: str, arguments: Sequence[str], is_needed: bool
 ) -> Definition | None:
     """Returns the job of a project, or None if it has none or the operator has waived its file.
 
     Args:
         named: the project's folder, the Python file that defines the job, or the training script.
         folders: the project's folders. All paths are absolute.
+        site: chooses among the apps of a job's configuration.
         arguments: the command line of a Python file that defines the job.
         is_needed: if False, Python files that seem to define plain FedAvg may fail, or be several.
 
     Raises:
-        AlthingError: `trainer.cannot_start` if the project has several jobs.
+        AlthingError: `trainer.cannot_start` if the project has several jobs, or no app for `site`.
     """
     files = sorted({file for folder in folders for file in _list_files(folder)})
     for file in files:
@@ -72,7 +73,7 @@ def load_definition(
     if defines_job(named):
         return _run_file(review, named, arguments)
 
-    configurations = _find_own_configurations(named)
+    configurations = _list_configurations(review, _find_own_configuration(named), site, is_named=True)
     if not configurations:
         candidates = [file for file in _find_job_files(named, files) if not _is_waived(review, file)]
         is_optional = not is_needed and all(map(_seems_plain, candidates))
@@ -84,8 +85,10 @@ def load_definition(
         if candidates:
             return _run_file(review, _choose_one(candidates), arguments, is_optional)
         servers = [file for file in files if _CONFIGURATION.fullmatch(file.name) and "server" in file.name]
-        configurations = _list_configurations(_choose_one(servers).parent) if servers else []
-        configurations = configurations or [file for file in files if file.name.startswith("config_fed_client.")]
+        if servers:
+            configurations = _list_configurations(review, _choose_one(servers).parent, site, is_named=False)
+        if not any(map(_is_for_client, configurations)):
+            configurations += filter(_is_for_client, files)
     if configurations:
         return _build_configured(review, configurations)
     _review_unread(review, files)
@@ -153,23 +156,36 @@ def _choose_one(files: Sequence[Path]) -> Path:
     return files[0]
 
 
-def _find_own_configurations(named: Path) -> list[Path]:
-    """Returns those of the app around a script: `app/config` beside `app/custom`, or `config` beside the script."""
+def _find_own_configuration(named: Path) -> Path:
+    """Returns the folder `app/config` for a script in `app/custom`, and otherwise `config` beside the script."""
     apps = [folder.parent for folder in named.parents if folder.name == "custom"][:1]
-    return _list_configurations((apps or [named if named.is_dir() else named.parent])[0] / "config")
+    return (apps or [named if named.is_dir() else named.parent])[0] / "config"
 
 
-def _list_configurations(folder: Path) -> list[Path]:
-    """Returns one file of each kind. What this app lacks comes from the job's other apps."""
+def _list_configurations(review: Review, folder: Path, site: str, is_named: bool) -> list[Path]:
+    """Returns one file of each kind. What this app lacks comes from the job's other apps.
+
+    Args:
+        is_named: whether the operator has named this app. Otherwise the job decides which app the site runs.
+    """
+
+    def find(parent: Path, pattern: str) -> list[Path]:
+        return [file for file in sorted(parent.glob(pattern)) if _CONFIGURATION.fullmatch(file.name)]
+
     job = folder.parent.parent
-    meta = [file for file in sorted(job.glob("meta.*")) if _CONFIGURATION.fullmatch(file.name)]
-    own = sorted(folder.glob("config_fed_*"))
-    others = sorted(job.glob("*/config/config_fed_*")) if meta else []
+    meta, own = find(job, "meta.*"), find(folder, "config_fed_*")
+    others = find(job, "*/config/config_fed_*") if meta else []
+    clients = [file for file in others if _is_for_client(file)]
+    is_chosen = is_named and any(map(_is_for_client, own))
+    chosen = [] if is_chosen or not clients else [choose_client_app(review, meta[0], clients, site)]
     by_kind: dict[str, Path] = {}
-    for file in [*own, *others, *meta]:
-        if _CONFIGURATION.fullmatch(file.name):
-            by_kind.setdefault(file.name.partition(".")[0], file)
+    for file in [*chosen, *own, *others, *meta]:
+        by_kind.setdefault(file.name.partition(".")[0], file)
     return list(by_kind.values()) if own or others else []
+
+
+def _is_for_client(file: Path) -> bool:
+    return file.name.startswith("config_fed_client.") and _CONFIGURATION.fullmatch(file.name) is not None
 
 
 def _build_configured(review: Review, files: Sequence[Path]) -> Definition:

@@ -1,176 +1,272 @@
-"""Judges server code by what it does with invented results. The functions here change its state and may write files."""
+"""Judges server code by what it does with invented results. The methods here change its state and may write files."""
 
 from __future__ import annotations
 
-import zlib
-from collections.abc import Sequence
-from dataclasses import dataclass
+import contextlib
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
 import numpy
 
-from ...server_memory import Memory, Outline, split_value
-from ..fl_model import FLMetaKey, FLModel
+from ...dry_run import keep_alive
+from ...server_memory import Memory, Outline, fingerprint, split_value
 from ..refusal import unsupported
 from ..tensors import Vector
-from .server import Server
+from .invention import EXTREME, SPARSE, USUAL, Scenario
+from .server import META_PREFIX, Server
 
-_TRIED_ROUNDS = 3
 # With 21 results, trimming 5% at each end removes one. Fewer copies of a large model fit in memory.
 _SITES, _SITES_IF_LARGE, _LARGE_PARAMETERS = 21, 5, 2**22
-# One site lies this far out, so that clipping and screening show.
-_OUTLIER = 64
+# The search for state follows as many rounds as have this many parameters in all.
+_FOLLOWED_VALUES, _MIN_FOLLOWED, _MAX_FOLLOWED = 2**28, 3, 100
+# The metrics in the first and the last of those rounds. For any metric, one course improves and the other worsens.
+_COURSES = ((0.02, 0.98), (0.98, 0.02))
+_SAMPLED_VALUES = 2**14
 # Relative to the largest change of the model, and to its values.
 _STEP_TOLERANCE, _MODEL_TOLERANCE = 1e-3, 1e-6
-# FLARE's own, which do not reach the script here.
-_BOOKKEEPING = {"nr_aggregated", "client_name", FLMetaKey.SITE_NAME, FLMetaKey.CURRENT_ROUND}
 
-
-class _AnyKeys(dict[str, Any]):
-    """Has another value at each site for any key, in case the code weights or selects the results by one."""
-
-    def __missing__(self, key: str) -> float:
-        return 1 + zlib.crc32(f"{key} {id(self)}".encode()) % 97
-
-    def __contains__(self, key: object) -> bool:
-        return True
-
-    def get(self, key: str, default: Any = None) -> Any:
-        return self[key]
-
-    def copy(self) -> _AnyKeys:
-        return _AnyKeys(self)
+State = dict[str, tuple[Outline, list[Any]]]
 
 
 @dataclass(frozen=True)
 class _Outcome:
-    """What a step leaves to the next round."""
+    """What a step leaves to the next round. It has a sample of the model before and after the step."""
 
-    model: Vector
-    memory: Vector
-    meta: Vector
+    before: Vector
+    after: Vector
+    meta: Mapping[str, Any]
+    has_ended: bool
 
-    def matches(self, other: _Outcome, start: Vector) -> bool:
-        pairs = [(self.model, other.model, start), (self.memory, other.memory, 0), (self.meta, other.meta, 0)]
-        return all(_are_close(*pair) for pair in pairs)
-
-
-def _are_close(one: Vector, other: Vector, start: Any) -> bool:
-    if one.shape != other.shape:
-        return False
-    tolerance = _STEP_TOLERANCE * numpy.abs(one - start).max(initial=0)
-    return bool(numpy.allclose(one, other, _MODEL_TOLERANCE, tolerance))
+    def matches(self, other: _Outcome) -> bool:
+        is_alike = self.has_ended == other.has_ended and _are_alike(self.meta, other.meta)
+        return is_alike and _are_close(self.after, other.after, self.before)
 
 
-def read_meta(model: FLModel | None) -> dict[str, Any]:
-    """Returns what the server code adds to a task for the script."""
-    return {key: one for key, one in (model.meta if model else {}).items() if key not in _BOOKKEEPING}
+@dataclass(frozen=True)
+class _Restart:
+    """The start of a round in a run without restarts, and the outcomes of that run's steps from there on."""
+
+    course: tuple[float, float]
+    round: int
+    parameters: Vector
+    values: dict[str, Vector]
+    meta: Mapping[str, Any]
+    outcomes: list[_Outcome]
 
 
 @dataclass(frozen=True)
 class Trial:
+    """Runs a server's code for a job with this many rounds.
+
+    Attributes:
+        metrics: the names that the script reports.
+        script_text: the script's source. A key of `meta` that it does not mention cannot change the training.
+    """
+
     server: Server
     rounds: int
     metrics: Sequence[str]
+    script_text: str
 
-    def find_memory(self) -> Memory:
-        """Returns the attributes with which a new run continues as the old one would have.
-
-        Raises:
-            AlthingError: `trainer.flare_unsupported` if there are none.
-        """
-        server, parameters = self.server, self.server.layout.initial
-        rounds = max(self.rounds, _TRIED_ROUNDS + 1)
-        server.restore_attributes(server.first_attributes)
-        server.begin(0, rounds, parameters, None)
-        states = [_read_state(server)]
-        for round in range(1, _TRIED_ROUNDS):
-            parameters = self._step(parameters, is_mean=True).model
-            if server.sent is None:
-                server.begin(round, rounds, parameters, None)
-            states.append(_read_state(server))
-        continued = self._step(parameters, is_mean=True)
-
-        first, *_, earlier, last = states
-        # A list that grows with each round is a record, which the check below shows to be unneeded.
-        changed = {
-            key: outline
-            for key, (outline, values) in last.items()
-            if key in earlier and outline.shapes == earlier[key][0].shapes
-            if key not in first or not numpy.array_equal(values, first[key][1])
-        }
-        for candidate in (Memory({}), Memory(changed)):
-            server.restore_attributes(server.first_attributes)
-            server.memory = candidate
-            server.begin(_TRIED_ROUNDS - 1, rounds, parameters, _join([last[key][1] for key in candidate.outlines]))
-            resumed = self._step(parameters, is_mean=True)
-            if continued.matches(_Outcome(resumed.model, continued.memory, resumed.meta), parameters):
-                return candidate
-        raise unsupported(
-            f"{server.name}, whose step a restarted process could not repeat,",
-            "It must use no random numbers, begin at start_round, and keep its state in attributes.",
-        )
-
-    def require_mean_only(self, round: int, parameters: Vector, memory: Vector | None) -> _Outcome:
-        """Compares a round's step from several results with that from one result that holds their weighted mean.
+    def require_mean_only(self, round: int, parameters: Vector, memory: Vector | None, is_thorough: bool) -> Vector:
+        """Compares a round's step from several results with that from their weighted mean, and returns its model.
 
         Raises:
             AlthingError: `trainer.flare_unsupported` if they differ.
         """
-        server, outcomes = self.server, []
-        attributes = server.copy_attributes()
-        for is_mean in (False, True):
-            server.restore_attributes(attributes)
-            server.sites = [f"site-{number + 1}" for number in range(1 if is_mean else self._count_sites())]
-            server.begin(round, self.rounds, parameters, memory)
-            outcomes.append(self._step(parameters, is_mean))
-        if not outcomes[0].matches(outcomes[1], parameters):
+        attributes = self.server.copy_attributes()
+
+        def compare(scenario: Scenario) -> tuple[bool, Vector]:
+            seen = []
+            for is_mean in (False, True):
+                self.server.restore_attributes(attributes)
+                self._begin(round, parameters, memory, is_mean)
+                model, outcome = self._step(parameters, scenario, is_mean)
+                seen.append((outcome, self.server.read_memory()))
+            (many, many_memory), (one, one_memory) = seen
+            return many.matches(one) and _are_close(many_memory, one_memory), model
+
+        is_same = True
+        if is_thorough:
+            with contextlib.suppress(Exception):
+                is_same = compare(EXTREME)[0]
+            is_same &= compare(SPARSE)[0]
+        is_usual_same, model = compare(USUAL)
+        if not (is_same and is_usual_same):
             raise unsupported(
-                f"{server.name}, which needs individual updates in round {round},",
+                f"{self.server.name}, which needs individual updates in round {round},",
                 "It gives another model from several results than from their mean, weighted by their steps. "
                 "Only that mean is known here.",
             )
-        return outcomes[1]
+        return model
+
+    def require_last_model(self) -> None:
+        """Raises `trainer.flare_unsupported` if the result of the last step stays in a variable of the code."""
+        server, trial = self.server, replace(self, rounds=2)
+        server.restore_attributes(server.first_attributes)
+        trial._begin(0, server.layout.initial, None)
+        parameters, first = trial._step(server.layout.initial, USUAL)
+        if first.has_ended:
+            return
+        model, last = trial._step(parameters, USUAL)
+        if last.has_ended and not server.has_named_model and numpy.array_equal(model, parameters):
+            raise unsupported(
+                f"{server.name}, which does not pass its last model to save_model,",
+                "The last round would be lost. Call self.save_model(model) after each round.",
+            )
+
+    def find_memory(self) -> Memory:
+        """Returns the state with which a new run continues as the old one would have.
+
+        Raises:
+            AlthingError: `trainer.flare_unsupported` if there is none.
+        """
+        # The state of FLARE's own code shows within the first rounds, whatever the metrics.
+        is_own = self.server.is_own
+        affordable = min(self.rounds - 1, _MAX_FOLLOWED, _FOLLOWED_VALUES // len(self.server.layout.initial))
+        followed = max(_MIN_FOLLOWED, affordable if is_own else 0)
+        trial = replace(self, rounds=max(self.rounds, followed + 1))
+        restarts, changed = trial._follow(_COURSES if is_own else _COURSES[:1], followed)
+        for key in self._list_unsteady() if is_own and changed else ():
+            changed.pop(key, None)
+
+        for memory in (Memory({}), Memory(changed)):
+            self.server.memory = memory
+            if all(trial._continues_alike(restart, followed) for restart in restarts):
+                return memory
+        raise unsupported(
+            f"{self.server.name}, whose step a restarted process could not repeat,",
+            "It must use no random numbers, begin at start_round, and keep its state in attributes whose size is "
+            "final after the first round.",
+        )
+
+    def _follow(
+        self, courses: Sequence[tuple[float, float]], followed: int
+    ) -> tuple[list[_Restart], dict[str, Outline]]:
+        """Returns where to try restarts, and the outlines of the state that changes but keeps its size."""
+        server, restarts = self.server, list[_Restart]()
+        forms: list[dict[str, object]] = []
+        changed: dict[str, Outline] = {}
+        for course in courses:
+            server.restore_attributes(server.first_attributes)
+            self._begin(0, server.layout.initial, None)
+            first = {key: fingerprint(*split) for key, split in self._read_state().items()}
+            for round, parameters, outcome in self._play(course, 0, server.layout.initial, followed):
+                for restart in restarts:
+                    if restart.course == course:
+                        restart.outcomes.append(outcome)
+                state = self._read_state()
+                forms.append({key: outline.shapes or outline.pickled for key, (outline, _) in state.items()})
+                changed |= {key: split[0] for key, split in state.items() if fingerprint(*split) != first.get(key)}
+                if round in (1, followed - 1):
+                    values = {key: _join(state[key][1]) for key in state}
+                    restarts.append(_Restart(course, round, parameters, values, self._read_meta(), []))
+        # A list that grows with each round is a record, which the restarts show to be unneeded.
+        kept = [key for key in changed if all(key in one and one[key] == forms[0][key] for one in forms)]
+        return restarts, {key: changed[key] for key in kept}
+
+    def _list_unsteady(self) -> list[str]:
+        """Returns the state that depends on a clock or on single results, such as a count of sites."""
+        server, parameters, states = self.server, self.server.layout.initial, []
+        for is_mean in (False, True, True):
+            server.restore_attributes(server.first_attributes)
+            self._begin(0, parameters, None, is_mean)
+            self._step(parameters, USUAL, is_mean)
+            states.append({key: _join(arrays) for key, (_, arrays) in self._read_state().items()})
+        many, one, again = states
+        return [
+            key
+            for key in many.keys() & one.keys() & again.keys()
+            if one[key].tobytes() != again[key].tobytes() or not _are_close(many[key], one[key])
+        ]
+
+    def _continues_alike(self, restart: _Restart, followed: int) -> bool:
+        server = self.server
+        server.restore_attributes(server.first_attributes)
+        self._begin(restart.round, restart.parameters, _join([restart.values[key] for key in server.memory.outlines]))
+        if server.sent is None or not _are_alike(restart.meta, self._read_meta()):
+            return False
+        resumed = self._play(restart.course, restart.round, restart.parameters, followed)
+        return all(wanted.matches(found) for wanted, (_, _, found) in zip(restart.outcomes, resumed, strict=True))
+
+    def _play(
+        self, course: tuple[float, float], first: int, parameters: Vector, followed: int
+    ) -> Iterator[tuple[int, Vector, _Outcome]]:
+        """After each step, yields the next round and its model. Code that stops early begins again."""
+        levels = numpy.linspace(*course, followed).tolist()
+        for round in range(first, followed):
+            parameters, outcome = self._step(parameters, replace(USUAL, metrics=(levels[round], levels[round])))
+            if outcome.has_ended:
+                self._begin(round + 1, parameters, None)
+            yield round + 1, parameters, outcome
+
+    def _begin(self, round: int, parameters: Vector, memory: Vector | None, is_mean: bool = True) -> None:
+        """The code may give sites their weights by name, so this organization's own name is among them."""
+        numbered = [f"site-{number + 1}" for number in range(self._count_sites())]
+        sites = numbered[:1] if is_mean else list(dict.fromkeys([self.server.own_site, *numbered]))[: len(numbered)]
+        self.server.sites = sites
+        self.server.begin(round, self.rounds, parameters, memory)
 
     def _count_sites(self) -> int:
         return _SITES if len(self.server.layout.initial) <= _LARGE_PARAMETERS else _SITES_IF_LARGE
 
-    def _step(self, parameters: Vector, is_mean: bool) -> _Outcome:
-        server, count = self.server, self._count_sites()
-        generator = numpy.random.default_rng(server.round)
-        weights = generator.permutation(count) + 1.0
-        # Far from zero, where a rounding error would flip the step of an optimizer such as Adam.
-        mean = generator.random(len(parameters), numpy.float32) - 0.5
-        mean += numpy.sign(mean)
-        offsets = numpy.array([_OUTLIER, *generator.uniform(-1, 1, count - 1)])
-        offsets -= weights @ offsets / weights.sum()
-        values = generator.uniform(0.1, 0.5, (count, len(self.metrics)))
+    def _step(self, parameters: Vector, scenario: Scenario, is_mean: bool = True) -> tuple[Vector, _Outcome]:
+        server = self.server
+        # Only the project's own code is tried in a dry run.
+        if server.is_own:
+            keep_alive()
+        model = server.step(
+            parameters, scenario.invent_results(server, parameters, self.metrics, self._count_sites(), is_mean)
+        )
+        before, after = (self._take_sample(one) for one in (parameters, model))
+        return model, _Outcome(before, after, self._read_meta(), server.sent is None)
 
-        if is_mean:
-            metrics = dict(zip(self.metrics, (weights @ values / weights.sum()).tolist(), strict=True))
-            meta = {FLMetaKey.NUM_STEPS_CURRENT_ROUND: float(weights.sum())}
-            results = [server.build_result(server.sites[0], parameters, mean, meta, metrics or None)]
-        else:
-            direction = generator.random(len(parameters), numpy.float32) - 0.5
-            updates = (mean + offset * direction for offset in offsets.tolist())
-            results = [
-                server.build_result(
-                    site,
-                    parameters,
-                    update,
-                    _AnyKeys({FLMetaKey.NUM_STEPS_CURRENT_ROUND: weight}),
-                    _AnyKeys(zip(self.metrics, own.tolist(), strict=True)),
-                )
-                for site, update, weight, own in zip(server.sites, updates, weights.tolist(), values, strict=True)
-            ]
-        model = server.step(parameters, results)
-        _, meta_values = split_value(read_meta(server.sent)) or (None, [])
-        return _Outcome(model, server.read_memory(), _join(meta_values))
+    def _take_sample(self, model: Vector) -> Vector:
+        """An odd stride reaches the values at both even and odd places."""
+        arrays = self.server.layout.split(model).values()
+        return _join([one.ravel()[:: (one.size * len(arrays) // _SAMPLED_VALUES) | 1] for one in arrays])
+
+    def _read_meta(self) -> dict[str, Any]:
+        """Returns what the script may read of it."""
+        return {key: _copy_plain(value) for key, value in self.server.read_meta().items() if key in self.script_text}
+
+    def _read_state(self) -> State:
+        splits = {
+            key: split_value(value)
+            for key, value in self.server.read_state().items()
+            if not key.startswith(META_PREFIX) or key.removeprefix(META_PREFIX) in self.script_text
+        }
+        return {key: split for key, split in splits.items() if split is not None}
 
 
-def _read_state(server: Server) -> dict[str, tuple[Outline, Vector]]:
-    parts = {key: split_value(value) for key, value in server.read_attributes().items()}
-    return {key: (split[0], _join(split[1])) for key, split in parts.items() if split is not None}
+def _are_close(one: Vector, other: Vector, start: Any = 0) -> bool:
+    if one.shape != other.shape:
+        return False
+    change = numpy.abs(numpy.nan_to_num(one - start, posinf=0, neginf=0)).max(initial=0)
+    return bool(numpy.allclose(one, other, _MODEL_TOLERANCE, _STEP_TOLERANCE * change, equal_nan=True))
+
+
+def _copy_plain(value: Any) -> Any:
+    """Returns a value as nested dictionaries of texts and float32 arrays."""
+    if isinstance(value, Mapping | list | tuple):
+        items = value.items() if isinstance(value, Mapping) else enumerate(value)
+        return {key: _copy_plain(one) for key, one in items}
+    if isinstance(value, str):
+        return value
+    if isinstance(value, int | float):
+        return _join([value])
+    _, arrays = split_value(value) or (None, [])
+    return _join(arrays)
+
+
+def _are_alike(one: Any, other: Any) -> bool:
+    """Compares two results of `_copy_plain`."""
+    if type(one) is not type(other):
+        return False
+    if isinstance(one, dict):
+        return one.keys() == other.keys() and all(_are_alike(value, other[key]) for key, value in one.items())
+    return bool(one == other) if isinstance(one, str) else _are_close(one, other)
 
 
 def _join(arrays: Sequence[Any]) -> Vector:
