@@ -200,10 +200,10 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "slurm",
-		minutes: 5,
-		tests: ["daemon/slurm/*", "simulator/queuedTrainers"],
+		minutes: 6,
+		tests: ["daemon/slurm/*"],
 		sources: ["configs/slurm", "node/trainers", "sdk/python/src/althing_node/{remote.py,trainer.py,torch}"],
-		needs: ["python", "namespaces", "slurm"],
+		needs: ["python", "namespaces", "slurm", "flower"],
 	},
 	{
 		name: "browser",
@@ -331,9 +331,9 @@ export const SHARDS: readonly Shard[] = [
 	{ name: "generated", minutes: 4, tests: ["generated/**"], sources: ["src", "node/jobs", "test/generated"] },
 	{
 		name: "simulator",
-		minutes: 5,
+		minutes: 7,
 		tests: ["simulator/**"],
-		sources: ["node/{daemon,federation,jobs,store}", "test/simulator", "testnet/simulate"],
+		sources: ["node/{daemon,federation,jobs,store,trainers}", "test/simulator", "testnet/simulate"],
 	},
 	{
 		name: "robustness",

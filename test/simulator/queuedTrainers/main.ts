@@ -1,6 +1,6 @@
 /**
- * Plays a job whose three trainers wait in queues and are preempted, with default timeouts, and prints a line of JSON
- * for each job that its arguments name. The simulator has no TLS, so the listener speaks plain HTTP here.
+ * Plays jobs whose trainers wait in queues and are preempted, with default timeouts. Each argument is `JOB=HOURS`, with
+ * the time in the queue, and gives one line of JSON. The simulator has no TLS, so the listener speaks plain HTTP here.
  */
 import { mkdirSync } from "node:fs";
 import http from "node:http";
@@ -27,11 +27,16 @@ const PRIVATE_STEPS = {
 	training: { rounds: ROUNDS, expectedBatch: 200 },
 	privacy: { ...NOISE, samplingRate: 0.2 },
 };
+const AVERAGED = { training: { algorithm: "fedavg", rounds: ROUNDS }, privacy: { mechanism: "none" } };
 const JOBS: Record<string, object> = {
 	records: PRIVATE_STEPS,
 	alone: { ...PRIVATE_STEPS, technique: "differential_privacy" },
-	organizations: { training: { algorithm: "fedavg", rounds: ROUNDS }, privacy: { ...NOISE, unit: "client" } },
-	exact: { training: { algorithm: "fedavg", rounds: ROUNDS }, privacy: { mechanism: "none" } },
+	organizations: { ...AVERAGED, privacy: { ...NOISE, unit: "client" } },
+	personal: { ...AVERAGED, personalization: { method: "fine_tuning" } },
+	correlated: {
+		training: { rounds: ROUNDS },
+		privacy: { ...NOISE, correlation: "banded", minimumSeparation: 3 },
+	},
 };
 
 let lastPort = 0;
@@ -51,11 +56,27 @@ function answer({ facts, arrays }: TrainerMessage): TrainerMessage {
 	return { facts: { within: count, steps: 1 }, arrays: { values } };
 }
 
+function classify({ facts: { kind, steady } }: TrainerMessage): string {
+	if (steady) return "check";
+	return kind === "update" || kind === "clippedSum" ? "train" : `${kind}`;
+}
+
+interface Preemption {
+	/** The process vanishes during the first request for whose kind this holds. */
+	readonly leavesAt?: (kind: string) => boolean;
+	/** How many polls without a request it sends before it vanishes. */
+	readonly polls?: number;
+}
+
 class Cluster {
 	readonly site: Site;
 	readonly #create: () => ScriptedProcess;
-	/** The rounds' requests for training that its processes have answered. */
+	/** The requests for training that its processes have answered. */
 	trained = 0;
+	/** The kinds of the requests during which its processes have vanished. */
+	readonly interrupted: string[] = [];
+	/** The parameters that its last process got when the job ended. */
+	model: number[] | undefined;
 
 	constructor(site: Site, credentials: TrainerCredentials, code: string) {
 		this.site = site;
@@ -63,12 +84,9 @@ class Cluster {
 			new ScriptedProcess(credentials, code, (options) => http.request({ ...options, agent: undefined }));
 	}
 
-	/**
-	 * Runs a process until it has the trained model, or until it vanishes without a word.
-	 * @param steps how many requests for training it answers. It vanishes during the next
-	 * @param polls how many polls without a request it sends before it vanishes
-	 */
-	run({ steps = Infinity, polls = Infinity } = {}): Promise<void> {
+	/** Runs a process until it has the trained model, or until it vanishes without a word. */
+	async run({ leavesAt = () => false, polls = Infinity }: Preemption = {}): Promise<void> {
+		if (this.model !== undefined) return;
 		return this.site.run(async () => {
 			const process = this.#create();
 			// The node may be restarting.
@@ -84,10 +102,10 @@ class Cluster {
 					continue;
 				}
 
-				const { kind, steady } = question.facts;
-				const trains = (kind === "update" || kind === "clippedSum") && !steady;
-				if (trains && steps-- <= 0) return;
-				this.trained += Number(trains);
+				const kind = classify(question);
+				if (leavesAt(kind)) return void this.interrupted.push(kind);
+				if (kind === "train") this.trained++;
+				if (kind === "finished") this.model = [...question.arrays.parameters!];
 				reply = await process.send(`answer/${question.id}`, answer(question)).catch(attach);
 				if (kind === "finished") return;
 			}
@@ -110,76 +128,101 @@ async function prepare(simulation: Simulation, site: Site): Promise<Cluster> {
 	return cluster;
 }
 
-async function play(simulation: Simulation, keys: object, queueMs: number) {
-	const clusters = await Promise.all(simulation.sites.map((site) => prepare(simulation, site)));
-	const [first, second, third] = clusters as [Cluster, Cluster, Cluster];
-	const isAlone = "technique" in keys;
-	const others = isAlone ? [] : [second, third];
-	const restart = async ({ site }: Cluster) => {
-		site.kill();
-		await site.start();
-	};
-	await restart(first);
+async function submit(simulation: Simulation, keys: object) {
+	const all = await Promise.all(simulation.sites.map((site) => prepare(simulation, site)));
+	const [first, ...others] = all as [Cluster, ...Cluster[]];
+	const partners = "technique" in keys ? [] : others;
+	await restart(first.site);
 
 	const model = { kind: "trainer", name: "ward" };
 	const spec = { name: "queued", technique: "federated_learning", data: { set: "wards" }, model, ...keys };
 	const { id: job } = await first.site.call("job.submit", { spec: spec as never });
-	const look = async ({ site }: Cluster) => {
-		const { state, history } = await site.call("job.show", { job });
-		const { stdout } = await site.cli("job", "show", job);
-		return { state, rounds: history.length, shown: stdout.replaceAll(/\s+/g, " ") };
-	};
-	await simulation.sleep(queueMs);
-	const allQueued = await look(first);
-
-	// More preemptions in a row than the failures that would stop the job.
-	const running = others.map((cluster) => cluster.run());
-	await first.run({ steps: 2 });
-	for (let preemption = 0; preemption < 4; preemption++) {
-		await simulation.sleep(2 * MINUTE_MS);
-		await first.run({ steps: 0 });
-	}
-	await simulation.sleep(queueMs);
-	const preempted = await look(first);
-	const atPartner = isAlone ? undefined : await look(second);
-
-	await restart(first);
-	await simulation.sleep(5 * MINUTE_MS);
-	const returnedMs = simulation.nowMs;
-	// The second process attaches while the node still waits for the first one's answer.
-	await first.run({ steps: 1 });
-	await Promise.all([first.run(), ...running]);
-	const resumedSeconds = (simulation.nowMs - returnedMs) / 1000;
-
-	const ends = [];
-	for (const { site, trained } of [first, ...others]) {
-		const { state, history } = (await awaitEnd(simulation, site, job))!;
-		const { differences } = await site.call("budget.audit", {});
-		const epsilonSpent = (await site.call("budget.show", {})).budgets[0]?.epsilonSpent;
-		const zeros = site.log.filter(({ msg }) => msg.includes("replaced by zeros")).length;
-		const survivors = history.map((round) => round.survivors.length);
-		ends.push({
-			state,
-			survivors,
-			trained,
-			zeros,
-			differences,
-			epsilonSpent,
-			jobEpsilon: history.at(-1)?.epsilonSpent,
-			logLines: site.log.length,
-		});
-	}
-	return { allQueued, preempted, atPartner, resumedSeconds, ends };
+	await simulation.sleep(MINUTE_MS);
+	// A job without noise needs a person's approval.
+	for (const { site } of partners)
+		if ((await site.call("job.show", { job })).state === "proposed") await site.call("job.approve", { job });
+	return { job, first, partners };
 }
 
-const [hours = "", ...names] = process.argv.slice(2);
-for (const name of names) {
-	const config = () => ({ ...DEFAULT_CONFIG, trainers: { listen: { host: "127.0.0.1" } } });
-	const rules = {
-		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["distributed_gaussian", "none"] },
+async function restart(site: Site): Promise<void> {
+	site.kill();
+	await site.start();
+}
+
+async function readStatus({ site }: Cluster, job: string): Promise<string> {
+	return (await site.cli("job", "show", job)).stdout.replaceAll(/\s+/g, " ");
+}
+
+async function readEnd(simulation: Simulation, { site, trained, model }: Cluster, job: string) {
+	const { state, history } = (await awaitEnd(simulation, site, job))!;
+	return {
+		state,
+		survivors: history.map(({ survivors }) => survivors.length),
+		trained,
+		model,
+		zeros: site.log.filter(({ msg }) => msg.includes("replaced by zeros")).length,
+		differences: (await site.call("budget.audit", {})).differences,
+		epsilonSpent: (await site.call("budget.show", {})).budgets[0]?.epsilonSpent ?? 0,
 	};
-	const { result, cpuMs } = await simulate({ seed: 1, members: 3, config, rules }, (simulation) =>
-		play(simulation, JOBS[name]!, Number(hours) * 60 * MINUTE_MS),
-	);
-	console.log(JSON.stringify({ ...result, cpuMs }));
+}
+
+async function playUndisturbed(simulation: Simulation, keys: object) {
+	const { job, first, partners } = await submit(simulation, keys);
+	await Promise.all([first, ...partners].map((cluster) => cluster.run()));
+	return readEnd(simulation, first, job);
+}
+
+async function playPreempted(simulation: Simulation, keys: object, queueMs: number) {
+	const { job, first, partners } = await submit(simulation, keys);
+	const runUntilTrained = (count: number) =>
+		first.run({ leavesAt: (kind) => kind === "train" && first.trained >= count });
+	await simulation.sleep(queueMs);
+	const whileQueued = await readStatus(first, job);
+
+	// More preemptions in a row than the failures that would stop the job.
+	const running = partners.map((cluster) => cluster.run());
+	for (let preemption = 0; preemption < 5; preemption++) {
+		await runUntilTrained(2);
+		await simulation.sleep(2 * MINUTE_MS);
+	}
+	await simulation.sleep(queueMs);
+	const whilePreempted = await Promise.all([first, ...partners].map((cluster) => readStatus(cluster, job)));
+
+	await restart(first.site);
+	await simulation.sleep(5 * MINUTE_MS);
+	await runUntilTrained(3);
+
+	// The first of these attaches while the node still waits for an answer. They leave after the last round's training,
+	// which is then repeated, in the final evaluation, and while a personal model is trained.
+	let evaluations = 0;
+	for (const leavesAt of [
+		(kind: string) => kind === "evaluate" && first.trained >= ROUNDS,
+		(kind: string) => kind === "evaluate" && ++evaluations === 2,
+		(kind: string) => kind === "train",
+	]) {
+		await first.run({ leavesAt });
+		await simulation.sleep(2 * MINUTE_MS);
+	}
+	await Promise.all([first.run(), ...running]);
+
+	const ends = await Promise.all([first, ...partners].map((cluster) => readEnd(simulation, cluster, job)));
+	return { whileQueued, whilePreempted, interrupted: first.interrupted, ends };
+}
+
+const OPTIONS = {
+	seed: 1,
+	members: 3,
+	config: () => ({ ...DEFAULT_CONFIG, trainers: { listen: { host: "127.0.0.1" } } }),
+	rules: {
+		privacyFloor: { requireDifferentialPrivacy: false, techniques: ["distributed_gaussian", "none"] },
+	},
+};
+
+for (const argument of process.argv.slice(2)) {
+	const [name = "", hours] = argument.split("=");
+	const queueMs = Number(hours) * 60 * MINUTE_MS;
+	const options = { ...OPTIONS, maximumMs: 2 * queueMs + 60 * MINUTE_MS };
+	const undisturbed = await simulate(options, (simulation) => playUndisturbed(simulation, JOBS[name]!));
+	const preempted = await simulate(options, (simulation) => playPreempted(simulation, JOBS[name]!, queueMs));
+	console.log(JSON.stringify({ ...preempted.result, undisturbed: undisturbed.result }));
 }

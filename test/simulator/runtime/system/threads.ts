@@ -36,7 +36,9 @@ class Port {
 
 	postMessage(message: unknown, transfer: Transferable[] = [], delayMs = 0): void {
 		const other = this.other as Port;
-		const cloned = structuredClone(message, { transfer: transfer as never });
+		const buffers = transfer.filter((one) => !(one instanceof Port));
+		const copy = structuredClone(message, { transfer: buffers as never });
+		const cloned = buffers.length < transfer.length ? restorePorts(copy, message) : copy;
 		const deliver = () => other.#deliver?.(cloned, delayMs);
 		if (other.#deliver === undefined) other.#waiting.push(deliver);
 		else deliver();
@@ -49,6 +51,14 @@ class Port {
 	close(): void {
 		this.#deliver = () => {};
 	}
+}
+
+/** Puts the ports in a message's plain objects back into its clone. */
+function restorePorts(clone: unknown, original: unknown): unknown {
+	if (original instanceof Port) return original;
+	if (Object(original).constructor !== Object || original == null) return clone;
+	const fields = Object.entries(clone as object);
+	return Object.fromEntries(fields.map(([key, value]) => [key, restorePorts(value, Object(original)[key])]));
 }
 
 class Channel {
