@@ -48,6 +48,17 @@ export const exactStudyCases: readonly Case[] = [
 		SLOW,
 	),
 	exactCase(
+		"study/exact, rates, tables and log-rank test",
+		clinic(),
+		study(
+			{ kind: "event_rates", formula: "outcome ~ smoker", personTime: "age" },
+			// One node has only 3 smokers in surgery, so its local trial would hold a table by ward for an officer.
+			{ kind: "two_by_two", formula: "outcome ~ smoker + strata(I(age > 55))" },
+			{ kind: "kaplan_meier", time: "months", event: "outcome", by: "smoker", strata: "ward" },
+		),
+		SLOW,
+	),
+	exactCase(
 		"study/exact, stratified models",
 		clinic(),
 		study(
