@@ -16,9 +16,13 @@ export function describeAddedSums(
 		"for each time in `times`, overall and by stratum, the number of events up to that time and the number still followed then; and for the baseline hazard's interval that contains the time, the number at risk at its start and the mean number at risk (these counts can be 1)",
 		`for each stratum and each of those times, the risk-weighted mean of every term over the baseline hazard's intervals up to that time, provided that ${smallestCell} records or persons are still followed and as many had an event since the previous time (the answer includes these means, and comparing them can single out a record with a rare level and reveal its values)`,
 	];
+	const whenSingle =
+		baseline === "common"
+			? "they are separate for each interval and stratum, so they can be a single record's values if its competing event is the only one there"
+			: "these can be a single record's values if few competing events occur before an event in the same organization and stratum";
 	const ofCompeting = [
 		"the number of records or persons with a competing event, even a small one that stops the fit",
-		"by comparison with a Cox model of the same terms, weighted sums of the terms over the records with a competing event; these can be a single record's values if few competing events occur before an event in the same organization and stratum",
+		`by comparison with a Cox model of the same terms, weighted sums of the terms over the records with a competing event; ${whenSingle}`,
 	];
 	const ofPooledCensoring = [
 		"for each stratum, the number of records, and the numbers of competing events and of censored records at each event's time and between consecutive ones (these counts can be 1, so anyone who knows a person's time may learn how their follow-up ended)",

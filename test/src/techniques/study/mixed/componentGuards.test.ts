@@ -106,7 +106,7 @@ describe("random slopes are refused", () => {
 		expect(findRefusal(varyingFor(10), "y ~ x + (x | id)")).toBeUndefined();
 	});
 
-	it("if the records are not identifiable apart, or leave no residual", () => {
+	it("if the variances are not identifiable, or no residual is left", () => {
 		const table = makeClusters(repeat(12, 20));
 		const treated = table.clinic!.map((at) => Number(at) % 2);
 		expect(findRefusal({ ...table, treated }, "y ~ (treated | clinic)")).toContain("are not identifiable");

@@ -69,6 +69,13 @@ describe("a Fine-Gray model", { tags: ["slow"] }, () => {
 		},
 	);
 
+	it("pools organizations that lack the event or the competing event", () => {
+		const causes = [...new Set(bmt.map(({ cause }) => cause))];
+		const rows = bmt.map((row) => ({ ...row, site: causes.indexOf(row.cause) }));
+		const { result } = run<CoxFit>(rows, { ...ofBmt, baseline: "common", revealTimes: true });
+		expect(Math.max(...measureGaps(result, "pooledBmt"))).toBeLessThan(0.01);
+	});
+
 	it("equals the pooled model if each event has its own interval", () => {
 		const common = { ...ofBmt, baseline: "common", revealTimes: true };
 		const { result, methods } = publish<CoxFit>(bmt, common, { revision: 5, smallestCell: 1 });

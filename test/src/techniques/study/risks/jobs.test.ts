@@ -53,6 +53,7 @@ describe("a job", () => {
 		[cox({ times: [365] }), "risk-weighted mean of every term"],
 		[cox({ competing: [1] }), "with a competing event"],
 		[cox({ competing: [1], baseline: "common", revealTimes: true }), "how their follow-up ended"],
+		[cox({ competing: [1], baseline: "common", revealTimes: true }), "its competing event is the only one"],
 		[cox({ splitAt: [365] }), "who reach each period"],
 		[curves, "for every single record"],
 	])("with %j needs edition 5 and an exact study, and states its sums", (analysis, revealed) => {
