@@ -36,7 +36,12 @@ import { MAX_MESSAGE_BYTES, type Packet } from "../../network/port.ts";
 import { isStoreFailure } from "../../store/index.ts";
 import { largestDeclared } from "../admission/declaredSize.ts";
 import type { Planner } from "../admission/judgement.ts";
-import { deriveStartElectorate, refuseMarkedMember, requireOwnRecipient } from "../admission/recipient.ts";
+import {
+	deriveStartElectorate,
+	listBystanders,
+	refuseMarkedMember,
+	requireOwnRecipient,
+} from "../admission/recipient.ts";
 import { declaredFor, minParticipantsOf, organizationsOf, participationOf } from "../admission/selection.ts";
 import { knownToLack } from "../admission/upgrades.ts";
 import { waitForOf } from "../admission/waiting.ts";
@@ -415,6 +420,7 @@ export class JobRuntime {
 			elapsedMs: nowMs - this.#drawing.sinceMs,
 			linkedForMs: nowMs - this.#linkedMs,
 			members: this.#around.currentCharter().members.map(({ peer }) => peer),
+			bystanders: listBystanders(this.spec, this.charter),
 		});
 	}
 

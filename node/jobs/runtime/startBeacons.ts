@@ -60,15 +60,18 @@ interface Drawing {
 	readonly linkedForMs: number;
 	/** The current members. Any other holder has left, perhaps before the job was proposed, and cannot come back. */
 	readonly members: readonly PeerId[];
+	/** The marked members that are not told of the job, and so give no share. */
+	readonly bystanders: readonly PeerId[];
 }
 
 /** Returns the key holders or the shares that a start's beacon lacks, if it cannot be drawn. */
 export function checkKeyHolders(
 	node: Pick<RunSurroundings, "beacons" | "network" | "self">,
-	{ elapsedMs, linkedForMs, members }: Drawing,
+	{ elapsedMs, linkedForMs, members, bystanders }: Drawing,
 ): OutOfReach | undefined {
 	if (node.beacons?.holding === undefined) return undefined;
-	const { holders, threshold: needed } = node.beacons.holding;
+	const needed = node.beacons.holding.threshold;
+	const holders = node.beacons.holding.holders.filter((peer) => !bystanders.includes(peer));
 	const away = awayAmong(holders, node);
 	const absent = away.filter((peer) => members.includes(peer));
 	const connected = holders.length - away.length;
