@@ -6,24 +6,20 @@ import type { OpeningRequest } from "../api/federation/decryption.ts";
 import type { FederationView, PendingRequest } from "../api/federation/membership.ts";
 import type { InboxDetail } from "../api/operations/inbox.ts";
 import { AWAITED_BY_KEY } from "../federation/awaitedByKey.ts";
-import { successionWarnings } from "../federation/successionWarnings.ts";
+import { listJoinWarnings, type Roster } from "../federation/joinWarnings.ts";
 import { requestIdOf } from "../threshold/requests/openingRequestId.ts";
 import { factsOf } from "./facts.ts";
 
-type Members = FederationView["members"];
-
 /** Returns the charter changes that need approval and that this organization has not answered. */
-export function charterRequests({
-	pending,
-	members,
-}: Pick<FederationView, "pending" | "members">): InboxDetail[] {
-	return pending
+export function charterRequests(view: Roster & Pick<FederationView, "pending">): InboxDetail[] {
+	return view.pending
 		.filter(({ kind }) => kind !== "leave")
-		.map((request) => charterRequest(request, members))
+		.map((request) => charterRequest(request, view))
 		.filter(({ decisions }) => decisions.some(({ self, decision }) => self && decision === "pending"));
 }
 
-function charterRequest(request: PendingRequest, members: Members): InboxDetail {
+function charterRequest(request: PendingRequest, roster: Roster): InboxDetail {
+	const { members } = roster;
 	const { kind, subject, sponsor = subject, approvals, rejections, approvalsNeeded, review } = request;
 	const nameOf = (id: string) => distinctName(members, id);
 	const { organization = nameOf(subject) } = request;
@@ -35,9 +31,12 @@ function charterRequest(request: PendingRequest, members: Members): InboxDetail 
 	const progress = request.awaitedByKey
 		? "in force, but the threshold key waits for approval"
 		: `${approvals.length} of ${approvalsNeeded} approvals`;
-	const warnings = isInvited
-		? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
-		: (review?.warnings ?? successionWarnings(request, members));
+	const warnings = [
+		...(isInvited
+			? ["Anyone who holds the invitation can ask to join. Confirm the peer ID with the organization."]
+			: []),
+		...(review?.warnings ?? listJoinWarnings(request, roster)),
+	];
 	// The other members' answers to a decided request are not kept.
 	const deciding = members.filter(({ self, peer }) => (request.awaitedByKey ? self : peer !== replaces));
 	return {

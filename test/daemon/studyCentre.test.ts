@@ -163,7 +163,7 @@ function untilMarked(count: number) {
 
 it("tells a hospital how to mark the centre, and leaves it out once every member has approved", async () => {
 	const command = "federation amend --without-records Institute";
-	expect(await succeedAt(1, ...FIT)).toMatch(new RegExp(`(?=.*Covers 3 of 4).*althing ${command}`));
+	expect(await succeedAt(1, ...FIT)).toContain("Covers 3 of 4");
 	const refused = await runAt(1, ...FIT, "--wait-for", "Institute");
 	expect(refused.stderr.replace(/\s+/g, " ")).toContain(`althing ${command}`);
 
@@ -202,6 +202,9 @@ it("invites a second centre, which no job counts even after it has registered th
 	await writeFile(schema, JSON.stringify(schemaWith(110)));
 	expect(await succeedAt(4, "data", "add", "ward", path, "--schema", schema)).toContain(
 		"--with-records Sponsor",
+	);
+	expect((await sponsor.call("data.show", { name: "ward" })).warnings).toContainEqual(
+		expect.stringContaining("--with-records Sponsor"),
 	);
 
 	for (const index of [1, 0, 4])

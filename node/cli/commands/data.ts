@@ -145,8 +145,6 @@ export function registerData(program: Command, bind: Bind): void {
 				if (warnings.length > 0) added = { ...added, warnings };
 			}
 			for (const warning of added.warnings ?? []) out.note(`warning: ${warning}`);
-			const { noteOwnMark } = await import("../data/markNote.ts");
-			await noteOwnMark(node, out);
 			if (options.publish) await publishAdded(node, name, out);
 			await printDataset(added, out);
 			await completeGrounds(node, out, name, options);

@@ -174,9 +174,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 		async ({ client, out }) => {
 			const node = await client();
 			const answer = await node.call("federation.pending", {});
-			const isReturning = answer.pending.some(({ replaces }) => replaces !== undefined);
-			const members = isReturning ? (await node.call("federation.show", {})).members : [];
-			out.result(answer, ({ pending }) => pendingText(pending, out, members));
+			const hasJoins = answer.pending.some(({ kind }) => kind === "join");
+			const roster = hasJoins ? await node.call("federation.show", {}) : undefined;
+			out.result(answer, ({ pending }) => pendingText(pending, out, roster));
 		},
 	);
 
@@ -193,7 +193,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 		async (session, texts, { wait, yes }) => {
 			const ids = await requestIds(session, texts, wait);
 			const node = await session.client();
-			const { pending, members } = await node.call("federation.show", {});
+			const { pending, members, rules } = await node.call("federation.show", {});
 			const named = ids.filter((id, place) => id !== texts[place]);
 			// A restored member sends the whole id, and so could the thief of a backup.
 			const returns = pending.filter(
@@ -207,7 +207,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 				pendingText(
 					pending.filter(({ requestId }) => requestId === id),
 					session.out,
-					members,
+					{ members, rules },
 				),
 			);
 			for (const requestId of ids)

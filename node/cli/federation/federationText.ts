@@ -2,8 +2,8 @@
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import type { FederationView, PendingRequest } from "../../api/federation/membership.ts";
 import { AWAITED_BY_KEY } from "../../federation/awaitedByKey.ts";
+import { listJoinWarnings, type Roster } from "../../federation/joinWarnings.ts";
 import { countReachableWithRecords } from "../../federation/reachable.ts";
-import { successionWarnings } from "../../federation/successionWarnings.ts";
 import type { Output } from "../common/output.ts";
 import { fields, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 import { reviewText } from "../operations/reviewText.ts";
@@ -40,7 +40,7 @@ function reasonLines({ requestId, reason }: PendingRequest): string[] {
 export function pendingText(
 	pending: readonly PendingRequest[],
 	out: Output,
-	members: FederationView["members"] = [],
+	roster: Roster = { members: [], rules: {} },
 ): string {
 	const amendments = pending.flatMap(({ requestId, review }) =>
 		review === undefined ? [] : `Request ${shortId(requestId)} changes:\n${reviewText(review, out)}`,
@@ -48,13 +48,13 @@ export function pendingText(
 	const decided = pending.flatMap(({ requestId, awaitedByKey }) =>
 		awaitedByKey ? `Request ${shortId(requestId)}: ${AWAITED_BY_KEY}` : [],
 	);
-	const returns = pending.flatMap((request) =>
-		successionWarnings(request, members).map((text) =>
+	const joins = pending.flatMap((request) =>
+		listJoinWarnings(request, roster).map((text) =>
 			printable(`Request ${shortId(request.requestId)}: ${text}`),
 		),
 	);
 	const reasons = pending.flatMap(reasonLines);
-	return [pendingTable(pending, out), ...reasons, ...returns, ...decided, ...amendments].join("\n\n");
+	return [pendingTable(pending, out), ...reasons, ...joins, ...decided, ...amendments].join("\n\n");
 }
 
 function pendingTable(pending: readonly PendingRequest[], out: Output): string {
@@ -133,7 +133,6 @@ export function federationText(view: FederationView, out: Output): string {
 		),
 		termsText(view.rules as Rules),
 	];
-	if (view.pending.length > 0)
-		parts.push(`Waiting for approval:\n${pendingText(view.pending, out, view.members)}`);
+	if (view.pending.length > 0) parts.push(`Waiting for approval:\n${pendingText(view.pending, out, view)}`);
 	return parts.join("\n\n");
 }

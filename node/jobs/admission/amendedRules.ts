@@ -58,8 +58,21 @@ export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 			{ rule: raised },
 		);
 
+	requireSameMarks(job, current);
+
+	// Growth raises f without changing a rule.
+	const [planned, assumed] = [corruptionOf(job.charter), corruptionOf(current)];
+	if (planned < assumed)
+		throw new AlthingError(
+			"job.rules_changed",
+			`the job was proposed before the federation grew, and withstands ${planned} corrupt members where the charter now assumes ${assumed}. Submit it again`,
+			{ rule: "assumedCorruptFraction" },
+		);
+}
+
+function requireSameMarks({ spec, charter }: ProposedJob, current: Charter): void {
 	// Otherwise a submitter could choose the version that leaves a member out, and subtract the results of two jobs.
-	const bystanders = listBystanders(job.spec, job.charter);
+	const bystanders = listBystanders(spec, charter);
 	const leftOut = listMembersWithRecords(current).find(({ peer }) => bystanders.includes(peer));
 	if (leftOut !== undefined)
 		throw new AlthingError(
@@ -69,22 +82,13 @@ export function requireAmendedRules(job: ProposedJob, current: Charter): void {
 		);
 
 	// A marked member could otherwise count toward the quorum and the minimum of a sum, to which it adds nothing.
-	const asked = listAskedMembers(job.spec, job.charter);
-	const counted = listBystanders(job.spec, current).find((peer) => asked.includes(peer));
-	if (counted !== undefined && !techniqueOf(job.spec).alone)
+	const asked = listAskedMembers(spec, charter);
+	const counted = listBystanders(spec, current).find((peer) => asked.includes(peer));
+	if (counted !== undefined && !techniqueOf(spec).alone)
 		throw new AlthingError(
 			"job.rules_changed",
 			`the job was proposed before the charter marked ${memberOf(current, counted)!.organization} as a member without records, and would count it. Submit it again`,
 			{ rule: "membersWithoutRecords" },
-		);
-
-	// Growth raises f without changing a rule.
-	const [planned, assumed] = [corruptionOf(job.charter), corruptionOf(current)];
-	if (planned < assumed)
-		throw new AlthingError(
-			"job.rules_changed",
-			`the job was proposed before the federation grew, and withstands ${planned} corrupt members where the charter now assumes ${assumed}. Submit it again`,
-			{ rule: "assumedCorruptFraction" },
 		);
 }
 

@@ -9,6 +9,7 @@ import type { Electorate } from "../../../protocols/decision/index.ts";
 import {
 	type Charter,
 	corruptionOf,
+	isWithoutRecords,
 	listMembersWithoutRecords,
 	memberOf,
 } from "../../../protocols/federation/index.ts";
@@ -119,7 +120,7 @@ export function withRecipient(spec: Specification, self: PeerId, hasDataset: boo
 export function requireDeliverable(spec: Specification, charter: Charter): void {
 	const feature = spec.recipient === undefined ? undefined : findUndeliverableFeature(spec);
 	if (feature === undefined) return;
-	if (listMembersWithoutRecords(charter).some(({ peer }) => peer === spec.recipient))
+	if (isWithoutRecords(charter, spec.recipient!))
 		throw new AlthingError(
 			"job.needs_records",
 			`The charter marks the submitter as a member without records, which cannot receive the result of a job with ${feature}. Leave that out, or have a member with records submit the job.`,

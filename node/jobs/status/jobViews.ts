@@ -1,7 +1,6 @@
 /** Converts a job and its rounds to the admin RPC's views. */
 
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
-import { type Charter, memberOf } from "../../../protocols/federation/index.ts";
 import { distinctName } from "../../../src/audit/memberNames.ts";
 import type { ResolvedSpecification } from "../../../src/catalog/specification.ts";
 import { disclosureOf, presentJob, techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
@@ -9,9 +8,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { mayDisclose } from "../../../src/jobs/disclose.ts";
 import { personNotice } from "../../../src/jobs/keyedPersons.ts";
 import type { ShownProgress } from "../../../src/jobs/progress.ts";
-import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
 import { warningsField, warningsIn } from "../../../src/jobs/results/answerWarnings.ts";
-import type { Coverage } from "../../../src/jobs/results/coverage.ts";
 import { coverageSummary, coverageWarnings, coveredMembers } from "../../../src/jobs/results/coverage.ts";
 import type { ResultPart } from "../../../src/jobs/results/presentation.ts";
 import { unitOf } from "../../../src/privacy/budget/units.ts";
@@ -19,7 +16,6 @@ import { isMeasuring } from "../../../src/techniques/queries/followedBy.ts";
 import { partOf } from "../../../src/techniques/study/held/studyPart.ts";
 import type { JsonObject, Role } from "../../api/common.ts";
 import type { JobDetail, JobSummary, RoundView } from "../../api/jobs/jobs.ts";
-import { formatMarkCommand } from "../../federation/rules/marking.ts";
 import { evaluationView } from "../../models/evaluationView.ts";
 import { selectStoredRound } from "../../models/storedMetrics.ts";
 import type { PeerState } from "../../network/port.ts";
@@ -180,7 +176,7 @@ const IF_LATE =
 
 /** Returns undefined for a job of one organization. */
 function coverageView(
-	{ spec, charter, agreement, participants = [] }: JobRuntime,
+	{ spec, agreement, participants = [] }: JobRuntime,
 	{ participants: members, history, finalEvaluation }: Detail,
 	{ answers }: Known,
 	parts: readonly ResultPart[] = [],
@@ -209,22 +205,8 @@ function coverageView(
 		sums === "synchronous" && run === "training" && techniqueOf(spec).trains && !fixedSet
 			? IF_LATE
 			: undefined;
-	const warnings = [
-		...coverageWarnings(coverage, true, ifLate).map((warning) => adviseMark(warning, coverage, charter)),
-		...(partial.length === 0 ? [] : [spent]),
-	];
+	const warnings = [...coverageWarnings(coverage, true, ifLate), ...(partial.length === 0 ? [] : [spent])];
 	return { ...coverage, summary: coverageSummary(coverage, parts), warnings };
-}
-
-/** Names the command that marks a member, if one that refused had no records when it joined. */
-function adviseMark(warning: AnswerWarning, { members }: Coverage, charter: Charter): AnswerWarning {
-	const [refusing, another] = members.filter(
-		({ peer, gap }) => gap === "refused" && memberOf(charter, peer)?.declared.records === 0,
-	);
-	if (warning.code !== "coverage.missing_organizations" || refusing === undefined) return warning;
-	const who = another === undefined ? refusing.organization : `a member such as ${refusing.organization}`;
-	const advice = `If ${who} is not meant to hold any records, run ${formatMarkCommand(refusing.organization)}, so that jobs no longer count it.`;
-	return { ...warning, message: `${warning.message} ${advice}` };
 }
 
 function describeAnswer({ reason, budgetLimits, omitsDeliveries }: MemberAnswer): string {

@@ -16,6 +16,7 @@ import { extended, extension } from "../../api/data/deliveries.ts";
 import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { passView } from "../../api/data/passes.ts";
 import { draftRequest, schemaDraft } from "../../api/data/schemaDraft.ts";
+import { warnIfMarked } from "../../data/markWarning.ts";
 import { defineMethod } from "../registry.ts";
 import { withPublicCounts, withPublicValues } from "../visibility/publicValues.ts";
 
@@ -121,7 +122,7 @@ export const dataMethods = [
 		],
 		timeoutMs: DAY_MS,
 		handler: async (context, params) => {
-			const { data, node } = context.services;
+			const { data, federation, node } = context.services;
 			const description = params.description ?? describeHeldRecords(params.name, params.path);
 			if (description === undefined)
 				throw new AlthingError("data.bad_description", "Pass the dataset's schema as `description`.");
@@ -130,7 +131,7 @@ export const dataMethods = [
 				(await node.status(context)).federation?.name !== REHEARSAL_FEDERATION
 			)
 				throw rehearsalSchemaRefusal();
-			return data.add({ ...params, description }, context);
+			return warnIfMarked(await data.add({ ...params, description }, context), federation, context);
 		},
 	}),
 	defineMethod({
@@ -207,9 +208,10 @@ export const dataMethods = [
 		result: datasetDetail,
 		errors: ["data.not_found"],
 		handler: async (context, params) => {
-			const { data, jointTrainings } = context.services;
+			const { data, federation, jointTrainings } = context.services;
 			const findings = await jointTrainings.findings(params.name, context);
-			return { ...withPublicCounts(await data.show(params, context)), ...findings };
+			const detail = await warnIfMarked(await data.show(params, context), federation, context);
+			return { ...withPublicCounts(detail), ...findings };
 		},
 	}),
 	defineMethod({

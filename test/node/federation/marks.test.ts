@@ -1,9 +1,11 @@
 /** The rule `membersWithoutRecords`: how it is written, reviewed and applied to a job's numbers. */
 import { expect, it } from "vitest";
 import { generateIdentitySeed, signingKeyFromSeed } from "../../../crypto/primitives/identity.ts";
+import { pendingText } from "../../../node/cli/federation/federationText.ts";
 import { requireUpgradedMembers } from "../../../node/federation/rules/enlargement.ts";
 import { reviewAmendment } from "../../../node/federation/rules/review.ts";
 import { amendedRules, foundingRules } from "../../../node/federation/rules/rulesFile.ts";
+import { charterRequests } from "../../../node/inbox/memberRequests.ts";
 import { requireAmendedRules } from "../../../node/jobs/admission/amendedRules.ts";
 import { requireCharter } from "../../../node/jobs/admission/charterFloor.ts";
 import { deriveStartElectorate } from "../../../node/jobs/admission/recipient.ts";
@@ -71,6 +73,32 @@ it("says what a mark weakens, and refuses one that is ambiguous or leaves too fe
 	expect(review(makeCharter(3, 0), ["M0"]).refusal).toContain("has 2 members with records");
 	const namesakes = charterOf(keys.slice(0, 5), {}, ["Twin", "Twin"]);
 	expect(review(namesakes, ["Twin"]).refusal).toContain("several members have that name");
+});
+
+it("warns those who admit a newcomer under a name that is still marked", () => {
+	const roster = {
+		members: [{ peer: "p", organization: "M1", self: true, connected: true }],
+		rules: { membersWithoutRecords: ["M0"] },
+	};
+	const showJoin = (organization: string) => {
+		const votes = { approvals: [], rejections: [], approvalsNeeded: 1 };
+		const pending = [
+			{
+				requestId: "a",
+				kind: "join" as const,
+				subject: "q",
+				organization,
+				requestedAt: "2026-01-01T00:00:00Z",
+				...votes,
+			},
+		];
+		return [
+			pendingText(pending, { colors: { bold: String } } as never, roster),
+			charterRequests({ ...roster, pending })[0]!.warnings.join(" "),
+		];
+	};
+	for (const text of showJoin("M0")) expect(text).toContain("marks the name M0");
+	for (const text of showJoin("M2")) expect(text).not.toContain("marks");
 });
 
 it("names a member of version 0.4.0, which could not read the rule", () => {

@@ -38,7 +38,7 @@ function inboxOf(standing: string | undefined): Inbox {
 	return new Inbox({
 		jobs: { waitingForPerson: () => [] },
 		federation: { chain: standing && {}, organizations: () => new Map() },
-		federationCommands: { show: async () => ({ standing, members, pending }) },
+		federationCommands: { show: async () => ({ standing, members, pending, rules: {} }) },
 		trainers: { requests: () => [] },
 		openings: { list: () => ({ waiting }) },
 	} as unknown as InboxParts);
