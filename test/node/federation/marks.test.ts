@@ -149,7 +149,10 @@ it("refuses a job that names the earlier version in order to leave a member out,
 
 it("does not weaken the hospitals' jobs for what a marked member announces", () => {
 	const announceNothing = (place: number) => ({
-		versions: { of: (peer: string) => (peer === keys[place]!.peer ? { capabilities: [] } : SPOKEN) },
+		versions: {
+			of: (peer: string) => (peer === keys[place]!.peer ? { ...SPOKEN, capabilities: [] } : SPOKEN),
+			excuses: () => false,
+		},
 	});
 	expect(supportAmong(makeCharter(4, 1), announceNothing(0))("true-centres")).toBe(true);
 	expect(supportAmong(makeCharter(4, 1), announceNothing(1))("true-centres")).toBe(false);
