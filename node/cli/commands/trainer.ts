@@ -1,6 +1,6 @@
 /** `althing trainer`: manages custom trainers, which run the organization's own training code. */
 import type { FileHandle } from "node:fs/promises";
-import { resolve } from "node:path";
+import { join, resolve, sep } from "node:path";
 import type { Command } from "commander";
 import { AlthingError } from "../../../crypto/error.ts";
 import { MAX_TOKEN_DAYS } from "../../api/endingSoon.ts";
@@ -46,7 +46,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 				trainers.map((one) => [
 					one.name,
 					one.attached ? "yes" : one.loadingSince === undefined ? "no" : "loading",
-					one.unit === "person" ? `${one.records} persons` : one.records,
+					one.unit === "person" ? `${one.records} persons` : describeRecordCount(one),
 					one.code.slice(0, 12),
 					one.bundle ? "(came with a job)" : one.folder,
 				]),
@@ -170,6 +170,12 @@ function registerCredentials(trainer: Command, bind: Bind): void {
 			requireNew(output, force);
 			const authority = certificateAuthority && { certificates: await readAuthority(certificateAuthority) };
 			const node = await client();
+			const { folder, bundle } = await node.call("trainer.show", { name });
+			if (!bundle && resolve(output).startsWith(join(folder, sep)))
+				throw unwritable(
+					output,
+					"it is in the trainer's folder, which other members get. Choose another --output",
+				);
 			// The file is opened first, so that a wrong path does not revoke the credentials in use.
 			const write = async ([file]: readonly FileHandle[]) => {
 				const { credentials } = await node.call("trainer.grant", { name, dataset, url, expiresInDays });
@@ -209,6 +215,11 @@ async function readAuthority(path: string): Promise<string> {
 	return (await readChain(".", path)).join("");
 }
 
+/** A Flower app or a FLARE script shows the node no records. */
+function describeRecordCount({ records }: TrainerView): number | string | undefined {
+	return records === 0 ? "unknown" : records;
+}
+
 function processText({ attached, loadingSince, bundle, start, remote }: TrainerView): string {
 	if (loadingSince !== undefined)
 		return `${attached ? "attached; another is " : ""}loading since ${timeText(loadingSince)}`;
@@ -220,7 +231,7 @@ function processText({ attached, loadingSince, bundle, start, remote }: TrainerV
 }
 
 async function trainerText(trainer: TrainerView): Promise<string> {
-	const { name, folder, code, addedAt, records, unit, model, remote } = trainer;
+	const { name, folder, code, addedAt, unit, model, remote } = trainer;
 	const about = fields([
 		["trainer", name],
 		["folder", folder],
@@ -228,7 +239,7 @@ async function trainerText(trainer: TrainerView): Promise<string> {
 		["added", addedAt],
 		["process", processText(trainer)],
 		["credentials", remote && `${remote.tokenId} for dataset ${remote.dataset}, until ${remote.expiresAt}`],
-		[unit === "person" ? "persons" : "records", records],
+		[unit === "person" ? "persons" : "records", describeRecordCount(trainer)],
 	]);
 	if (model === undefined) return about;
 
