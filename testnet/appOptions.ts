@@ -9,6 +9,8 @@ export interface AppOptions {
 	/** The adapter's options, and the project's own arguments after `--`. They may contain placeholders. */
 	readonly adapterArguments: readonly string[];
 	readonly python: string | undefined;
+	/** The folder with all of a FLARE project's modules, if that is above the folder of its job. */
+	readonly folder: string | undefined;
 	/** Undefined unless the user has chosen it. */
 	readonly nodes: number | undefined;
 	/** The folder for the model and the app's files. It does not exist yet. */
@@ -29,6 +31,7 @@ export const APP_FLAGS = {
 	flower: { type: "string" },
 	flare: { type: "string" },
 	python: { type: "string" },
+	folder: { type: "string" },
 	...(Object.fromEntries(
 		Object.values(ADAPTER_FLAGS)
 			.flat()
@@ -37,7 +40,7 @@ export const APP_FLAGS = {
 } as const;
 
 type Flags = Partial<
-	Record<"flower" | "flare" | "python" | "trainer" | "out" | "epsilon", string | undefined> &
+	Record<"flower" | "flare" | "python" | "folder" | "trainer" | "out" | "epsilon", string | undefined> &
 		Record<AdapterFlag, string[] | undefined>
 >;
 
@@ -48,6 +51,7 @@ copy of its folder. No node is killed unless you pass --drop:
                      partition-id and num-partitions
   --flare FOLDER     a project for the Client API; the nodes are site-1, site-2 and so on.
                      The arguments of its job.py go last: -- --num_rounds 5
+  --folder FOLDER    with --flare, the repository's root, if the job imports modules from there
   --nodes N          default: as the project states, up to 5, or else 3
   --python PROGRAM   the Python that has the project's packages (default: its .venv, or python3)
   --data FILE        split a CSV file or a folder among the nodes, under the same name
@@ -70,7 +74,7 @@ export function readAppOptions(
 	command: readonly string[],
 	nodes: number | undefined,
 ): { readonly path: string; readonly app: AppOptions } | undefined {
-	const { flower, flare, trainer, python, out } = flags;
+	const { flower, flare, trainer, python, folder, out } = flags;
 	if ([flower, flare, trainer].filter((path) => path !== undefined).length > 1)
 		throw invalid("Pass only one of --flower, --flare and --trainer");
 	for (const framework of ["flower", "flare"] as const) {
@@ -78,6 +82,7 @@ export function readAppOptions(
 		if (misplaced !== undefined && flags[framework] === undefined)
 			throw invalid(`--${misplaced} requires --${framework}`);
 	}
+	if (folder !== undefined && flare === undefined) throw invalid("--folder requires --flare");
 	const path = flower ?? flare;
 	if (path === undefined) {
 		if (python !== undefined) throw invalid("--python requires --flower or --flare");
@@ -95,7 +100,7 @@ export function readAppOptions(
 		(flags[flag] ?? []).map((value) => `--${flag}=${value}`),
 	);
 	const adapterArguments = command.length === 0 ? passed : [...passed, "--", ...command];
-	return { path, app: { framework, adapterArguments, python, nodes, out } };
+	return { path, app: { framework, adapterArguments, python, folder, nodes, out } };
 }
 
 function invalid(message: string): AlthingError {

@@ -1,7 +1,7 @@
 /** What `testnet --flower` and `testnet --flare` add to a run of a trainer: working folders, results and next steps. */
 import { copyFile, mkdir, mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { AlthingError } from "../../crypto/error.ts";
 import { printable } from "../../node/cli/common/text.ts";
 import { exportModel } from "../../node/cli/models/modelExport.ts";
@@ -10,7 +10,7 @@ import { filesIn } from "../../node/trainers/codeFolder.ts";
 import { quoteForShell } from "../../src/shell.ts";
 import type { Daemon } from "../daemon.ts";
 import type { Reporter } from "../reporter.ts";
-import { type AppProject, buildAppCommand } from "./appProject.ts";
+import { type AppProject, buildAppCommand, isWithin } from "./appProject.ts";
 import { copyFiles, listWritten, mirrorProject, planMirror, stampFiles } from "./workFolder.ts";
 
 const GUIDE = "docs/how-to/from-flower-or-flare.md";
@@ -135,6 +135,13 @@ export class OwnApp {
 		if (changed.length > 0)
 			obstacles.push(
 				`The project's folder changed during the run (${listSome(changed)}). A real node stops when approved code changes, so let the project write elsewhere.`,
+			);
+		const above = (process.env.PYTHONPATH ?? "")
+			.split(delimiter)
+			.find((path) => path !== "" && resolve(path) !== folder && isWithin(folder, resolve(path)));
+		if (above !== undefined)
+			obstacles.push(
+				`PYTHONPATH has ${above}. An approval covers only the project's folder, and not the modules that it imports from there.${this.project.framework === "flare" ? " Pass that path with --folder instead." : ""}`,
 			);
 		await filesIn(folder, "").catch((error: unknown) => {
 			if (!(error instanceof AlthingError)) throw error;

@@ -10,7 +10,7 @@ import { type RecordFile, recordFiles, sliceDataset } from "../dataSlices.ts";
 import { until } from "../deadline.ts";
 import { DEFAULT_DATA, type TestnetOptions, type TrainerOptions } from "../options.ts";
 import type { Reporter } from "../reporter.ts";
-import { buildAppCommand, nameSite, readAppProject } from "./appProject.ts";
+import { buildAppCommand, nameSite, readAppProject, USUAL_NODES } from "./appProject.ts";
 import { OwnApp } from "./ownApp.ts";
 import { dealOwnRecords, type OwnRecords } from "./ownRecords.ts";
 import { Script } from "./script.ts";
@@ -73,7 +73,9 @@ export class OwnTrainer {
 	): Promise<OwnTrainer> {
 		const project = await readAppProject(wanted.path, app);
 		const { name, folder: path, nodes } = project;
-		const job = await appJob({ trainer: name, file: wanted.job, options });
+		// The testnet's charter lets one of three nodes fail. A real one would not allow the sum of the other two.
+		const survivors = nodes === USUAL_NODES && options.drop === undefined && { minimumSurvivors: nodes };
+		const job = await appJob({ trainer: name, file: wanted.job, options, ...survivors });
 		const files =
 			wanted.data === undefined
 				? Array.from({ length: nodes }, () => OWN_LOADING)

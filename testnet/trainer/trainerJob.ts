@@ -120,9 +120,9 @@ export async function trainerJob(request: TrainerJobRequest): Promise<TrainerJob
  * @throws AlthingError `job.invalid`, `job.invalid_file`
  */
 export async function appJob(
-	request: Pick<TrainerJobRequest, "trainer" | "file" | "options">,
+	request: Pick<TrainerJobRequest, "trainer" | "file" | "options"> & { readonly minimumSurvivors?: number },
 ): Promise<TrainerJob> {
-	const { trainer, file, options } = request;
+	const { trainer, file, options, minimumSurvivors } = request;
 	const given = file === undefined ? {} : await keysOf(file);
 	const rounds = options.rounds !== undefined && { rounds: options.rounds };
 	const written = {
@@ -133,6 +133,7 @@ export async function appJob(
 		data: { set: trainer, ...keysAt(given, "data") },
 		model: { ...keysAt(given, "model"), kind: "trainer", name: trainer },
 		training: { ...keysAt(given, "training"), ...rounds },
+		...(minimumSurvivors && { aggregation: { minimumSurvivors, ...keysAt(given, "aggregation") } }),
 	};
 	const spec = checkJobSpec({
 		...written,

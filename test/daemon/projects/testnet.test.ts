@@ -44,6 +44,7 @@ describe.skipIf(!canRun)("the testnet", { timeout: TEST_MS }, () => {
 		expect(stdout).toMatch(/metrics +loss 20/);
 		expect(stdout).toContain("althing data add pair trainer://pair --records COUNT");
 		expect(await readFile(join(out, "partition-2/fits.txt"), "utf8")).toBe("2");
+		expect(await readFile(join(out, "model-card.md"), "utf8")).not.toContain("sum of two");
 		expect(existsSync(join(out, "partition-2/factor.txt"))).toBe(false);
 		expect(await stampFiles(PAIR)).toEqual(before);
 	});
