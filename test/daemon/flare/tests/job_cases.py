@@ -231,6 +231,10 @@ class Refusals(JobCase):
         self.assert_refused("a.ipynb", None, files={"a.ipynb": "import nvflare; plan.add_client_output_filter(f)"})
         self.run_job(None, files={"run.sh": "nvflare job create -w sag_pt"}, model="model:Net")
 
+    def test_a_module_above_the_job_is_pointed_out(self):
+        files = {"jobs/a/job.py": IMPORTS.replace("from model", "from own.net") + "build()", "own/net.py": ""}
+        self.assert_refused(r"imports own, which is in (.*). Add --folder=\1 ", None, files=files, script_path="jobs/a")
+
     def test_the_whole_approved_folder_is_read(self):
         for path, text in {
             "trainers/name.folder": f"{self.directory}/project",
@@ -442,6 +446,14 @@ class ServerCode(JobCase):
                 first = self.run_job(own, script, asked=requests(7, trained=5))
                 self.run_job(own, script, asked=requests(7)[5:], earlier=first)
                 numpy.testing.assert_allclose(self.seen, rates)
+
+    def test_a_rate_that_changes_after_the_trials_rounds_survives_a_restart(self):
+        script = LOOP + "    seen.append(got.meta['rate'])"
+        job = CONTROLLER.replace("0.5**round", "self.rate").replace("    def run", "    rate = 0.5\n    def run")
+        job = job.replace("RULE", "self.rate /= 2 if round == 4 else 1")
+        first = self.run_job(job, script, asked=requests(7, trained=5))
+        self.run_job(job, script, asked=requests(7)[5:], earlier=first)
+        self.assertEqual(self.seen, [0.25, 0.25])
 
     def test_counts_and_timings_are_harmless(self):
         rule = "import time; self.sites, self.ended = len(steps), time.perf_counter(); "

@@ -19,7 +19,7 @@ from ..source import Source, last_name
 from . import parts
 from .configuration import build_job, choose_client_app, review_privacy_policy
 from .jobs import FedJob, record
-from .review import Review
+from .review import MAX_NAMED, Review
 
 # Those that the hash of a trainer's folder omits, and installed packages, such as FLARE itself.
 _IGNORED_FOLDERS = {"__pycache__", ".git", ".venv", "venv", ".ipynb_checkpoints", "site-packages"}
@@ -148,9 +148,10 @@ def _is_waived(review: Review, file: Path) -> bool:
 def _choose_one(files: Sequence[Path]) -> Path:
     if len(files) > 1:
         base = os.path.commonpath(files)
-        listed = ", ".join(os.path.relpath(file, base) for file in files)
+        listed = ", ".join(os.path.relpath(file, base) for file in files[:MAX_NAMED])
+        others = f" and {len(files) - MAX_NAMED} more" if len(files) > MAX_NAMED else ""
         raise cannot_start(
-            f"The project has several FLARE jobs: {listed}. "
+            f"The project has several FLARE jobs: {listed}{others}. "
             "Name the one to run, or the script in its folder, in place of the script or the project's folder."
         )
     return files[0]
@@ -213,9 +214,7 @@ def _run_file(review: Review, file: Path, arguments: Sequence[str], is_optional:
                 _log.warning("%s has failed with %r, so its settings do not apply.", file.name, error)
                 return None
             if has_failed:
-                traceback.print_exc()
-                reason = f"It has failed before it started its job, with the {type(error).__name__} above."
-                review.refuse(file.name, file.name, f"{reason} To give it arguments, name it in place of the script.")
+                _report_failure(review, file, error)
                 return None
 
     for name, place in recording.unknown_calls:
@@ -224,6 +223,24 @@ def _run_file(review: Review, file: Path, arguments: Sequence[str], is_optional:
         review.refuse(file.name, file.name, f"It has built {len(recording.jobs)} jobs, and has started none.")
         return None
     return Definition(recording.jobs[0], file.parent)
+
+
+def _report_failure(review: Review, file: Path, error: BaseException) -> None:
+    """Raises `trainer.cannot_start` for a module of the project that lies above the job's folder."""
+    if isinstance(error, ModuleNotFoundError) and error.name and "." not in error.name:
+        for folder in file.parents[1:]:
+            package = folder / error.name
+            if package.with_suffix(".py").is_file() or any(package.glob("*.py")) or any(package.glob("*/*.py")):
+                raise cannot_start(
+                    f"{file.name} imports {error.name}, which is in {folder}. Add --folder={folder} before any `--`. "
+                    "On a real node, approve that folder."
+                )
+    traceback.print_exception(error)
+    reason = f"It has failed before it started its job, with the {type(error).__name__} above."
+    # That is how argparse ends.
+    if isinstance(error, SystemExit):
+        reason += " To give it arguments after `--`, name it or its folder in place of the script."
+    review.refuse(file.name, file.name, reason)
 
 
 def _seems_plain(file: Path) -> bool:

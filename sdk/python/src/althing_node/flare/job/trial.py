@@ -127,11 +127,12 @@ class Trial:
         affordable = min(self.rounds - 1, _MAX_FOLLOWED, _FOLLOWED_VALUES // len(self.server.layout.initial))
         followed = max(_MIN_FOLLOWED, affordable if is_own else 0)
         trial = replace(self, rounds=max(self.rounds, followed + 1))
-        restarts, changed = trial._follow(_COURSES if is_own else _COURSES[:1], followed)
+        settings = trial._list_settings() if is_own else set()
+        restarts, changed = trial._follow(_COURSES if is_own else _COURSES[:1], followed, settings)
         for key in self._list_unsteady() if is_own and changed else ():
             changed.pop(key, None)
 
-        for memory in (Memory({}), Memory(changed)):
+        for memory in (Memory({key: changed[key] for key in settings & changed.keys()}), Memory(changed)):
             self.server.memory = memory
             if all(trial._continues_alike(restart, followed) for restart in restarts):
                 return memory
@@ -141,17 +142,27 @@ class Trial:
             "final after the first round.",
         )
 
+    def _list_settings(self) -> set[str]:
+        """Returns the state that holds a number of the first `meta`. A schedule may change it after the trial's end."""
+        server = self.server
+        server.restore_attributes(server.first_attributes)
+        self._begin(0, server.layout.initial, None)
+        state = server.read_state()
+        numbers = {key: state[key] for key in self._read_state() if type(state[key]) in (int, float)}
+        sent = {value for key, value in numbers.items() if key.startswith(META_PREFIX)}
+        return {key for key, value in numbers.items() if value in sent}
+
     def _follow(
-        self, courses: Sequence[tuple[float, float]], followed: int
+        self, courses: Sequence[tuple[float, float]], followed: int, settings: set[str]
     ) -> tuple[list[_Restart], dict[str, Outline]]:
-        """Returns where to try restarts, and the outlines of the state that changes but keeps its size."""
+        """Returns where to try restarts, and the outlines of `settings` and of the state that changes."""
         server, restarts = self.server, list[_Restart]()
         forms: list[dict[str, object]] = []
         changed: dict[str, Outline] = {}
         for course in courses:
             server.restore_attributes(server.first_attributes)
             self._begin(0, server.layout.initial, None)
-            first = {key: fingerprint(*split) for key, split in self._read_state().items()}
+            first = {key: fingerprint(*split) for key, split in self._read_state().items() if key not in settings}
             for round, parameters, outcome in self._play(course, 0, server.layout.initial, followed):
                 for restart in restarts:
                     if restart.course == course:
