@@ -139,6 +139,18 @@ class Settings(JobCase):
             self.assertEqual(node.parameters.tolist(), [3, 3])
         self.assert_refused("ScaffoldRecipe .job.py:", job, script_path="", arguments=["--half=10"])
 
+    def test_a_script_with_its_own_model_keeps_its_defaults_and_needs_no_persistor(self):
+        job = """
+            class Own(PTFileModelPersistor):
+                def save_model(self): ...
+            build(train_args="--data /server", model_persistor=Own(model=Net()))
+        """
+        self.assert_refused("--waive=Own", job)
+        with self.assertLogs("althing_node", "WARNING") as logs:
+            self.run_job(job, "seen += sys.argv[1:]\n" + LOOP, model="model:Net")
+        self.assertEqual(self.seen, [])
+        self.assertIn("does not get the job's arguments: --data /server", "".join(logs.output))
+
     def test_each_site_gets_its_own_arguments(self):
         job = "set_per_site_config(build(), {'a': {'train_args': '-a'}, 'b': {'train_args': 'OTHER'}})"
         self.run_job(job, "seen += sys.argv[1:]\n" + LOOP, site="b")

@@ -52,7 +52,7 @@ class Script:
     """The training script, the Python file that defines the job, or the project's folder."""
     folder: Path
     arguments: Sequence[str]
-    """For that script or job. If a script has none, it gets those of the job."""
+    """For that script or job. If a script has neither these nor `model`, it gets those of the job."""
     model: str | None
     """`module:Class`, or None for the job's model."""
     site: str
@@ -218,11 +218,15 @@ def _locate_script(script: Script, plan: Plan) -> Launch:
 
 
 def _choose_arguments(script: Script, plan: Plan) -> list[str]:
-    if plan.script is None or Path(plan.script).name == script.path.name:
+    name = script.path.name
+    if plan.script is not None and Path(plan.script).name != name:
+        _log.warning(printable(f"The job is for {plan.script}. It applies to {name} too, but not its arguments."))
+    elif script.model is None:
         return list(script.arguments or plan.arguments)
-    _log.warning(
-        printable(f"The job is for {plan.script}. It applies to {script.path.name} too, but not its arguments.")
-    )
+    elif plan.arguments and not script.arguments:
+        # This is the command of release 0.4.0, whose script ran with its own defaults.
+        unused = f"With --model, {name} does not get the job's arguments: {shlex.join(plan.arguments)}"
+        _log.warning(printable(f"{unused}. To use them, put them after `--`, or name the project's folder."))
     return list(script.arguments)
 
 

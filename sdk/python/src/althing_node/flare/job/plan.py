@@ -250,7 +250,9 @@ class _Reader:
             plan.filters.uses_tensors = runner.options["server_expected_format"] == ExchangeFormat.PYTORCH
 
     def _read_persistor(self, persistor: Persistor) -> None:
-        if parts.list_own_methods(persistor):
+        if parts.list_own_methods(persistor) and not self._needs_model:
+            self._warn(type(persistor).__name__, "The first model is that of --model, and the node keeps the others.")
+        elif parts.list_own_methods(persistor):
             self._refuse(persistor, "The node keeps the models. Its first model is used, but none of its methods.")
         self._read_options({"exclude_vars": persistor.exclude_vars, "filter_id": persistor.filter_id})
         if isinstance(persistor, JoblibModelParamPersistor):
