@@ -31,7 +31,7 @@ const WHO = { participants: 3, corruption: 1, minimumSurvivors: 3, largestSize: 
 
 const resolved = (job: object) => resolveSpecification(asProposed(checkAnyJob(job)), schema);
 const charterOf = (...peers: string[]) =>
-	({ members: peers.map((peer) => ({ peer })) }) as unknown as Follower["charter"];
+	({ members: peers.map((peer) => ({ peer })), rules: {} }) as unknown as Follower["charter"];
 const proposed = { charter: charterOf("a", "b", "c"), proposal: { submitter: "a" } };
 const proposal = buildMeasuringJob("ill", schema, { choices: { label: "ill", epsilon: 2, delta: 1e-6 } });
 const measurement = { ...proposed, jobId: "measurement", spec: resolved(proposal) as Measuring };
@@ -236,7 +236,7 @@ describe("a measurement that a training follows", () => {
 		const check = (lacked: string) => () => {
 			const capabilities = SPOKEN.capabilities!.filter((name) => name !== lacked);
 			const versions = { of: (peer: string) => (peer === "c" ? { capabilities } : SPOKEN) };
-			requireWaitable({ ...measurement.spec, waitFor: "all" }, { members } as never, { versions } as never);
+			requireWaitable({ ...measurement.spec, waitFor: "all" }, { members, rules: {} } as never, { versions } as never);
 		};
 		expect(check("measured-columns")).toThrow("Clinic c must upgrade");
 		expect(check("flower-apps")).not.toThrow();
