@@ -96,8 +96,8 @@ class TestRecordIdentity(unittest.TestCase):
             return serve.call_args.args[2]
 
         names = [Path(f"scan-{index}.nii") for index in range(COUNT)]
-        with self.assertRaisesRegex(ValueError, "differs each time.*`ids=`"):
-            attach(lambda: numpy.random.default_rng().normal())
+        with self.assertWarnsRegex(UserWarning, "differs each time.*`ids=`"):
+            self.assertEqual(len(attach(lambda: numpy.random.default_rng().normal())), COUNT)
         digests = attach(lambda: numpy.random.default_rng().normal(), ids=names)
         self.assertEqual(list(digests), [digest(b"althing/record-id/1", str(name).encode()) for name in names])
 

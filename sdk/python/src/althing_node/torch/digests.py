@@ -34,7 +34,7 @@ def record_hashes(records: Any, ids: Any = None) -> tuple[PackedDigests, Sequenc
         ids: a name for each record, which is hashed in place of its values.
 
     Raises:
-        ValueError: the records differ each time that they are read, or `ids` is invalid.
+        ValueError: `ids` is invalid.
     """
     if ids is not None:
         return _hash_ids(ids, len(records))
@@ -48,7 +48,7 @@ def record_hashes(records: Any, ids: Any = None) -> tuple[PackedDigests, Sequenc
             former = digests
             digests, shapes, failed = _hash_items(records, range(len(records)), held)
             digests.former = None if former == digests else former
-        _require_repeatable(records, digests, held)
+        _warn_unless_repeatable(records, digests, held)
 
     failed.report(len(records))
     incomplete = (digests[index] for index, shape in enumerate(shapes) if shape == INCOMPLETE)
@@ -73,16 +73,18 @@ def _hash_items(
     return digests, shapes, failed
 
 
-def _require_repeatable(records: Any, digests: PackedDigests, held: HeldGenerators) -> None:
+def _warn_unless_repeatable(records: Any, digests: PackedDigests, held: HeldGenerators) -> None:
     """Reads some records again. A generator that is created for each item, or is in native code, cannot be fixed."""
     indices = numpy.linspace(0, len(records) - 1, min(len(records), REREAD_RECORDS)).astype(int).tolist()
     for index, again in zip(indices, _hash_items(records, indices, held)[0], strict=True):
         if again != digests[index] and UNREADABLE not in (again, digests[index]):
-            raise ValueError(
-                f"The record at index {index} differs each time that it is read, even with fixed random generators. The "
-                "node would not recognize it after a restart, and could move it between the training and test sets. "
-                "Pass `ids=` to `train`, with a lasting name for each record, such as its file name."
+            warnings.warn(
+                f"The record at index {index} differs each time that it is read, even with fixed random generators. "
+                "The node will refuse this script after a restart, and cannot tell whether another dataset has the "
+                "same records. Pass `ids=` to `train`, with a lasting name for each record, such as its file name.",
+                stacklevel=4,
             )
+            return
 
 
 def _hash_ids(ids: Any, count: int) -> tuple[PackedDigests, Sequence[int]]:
