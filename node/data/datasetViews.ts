@@ -40,6 +40,7 @@ export function viewOf(dataset: RegisteredDataset): Dataset & { readonly capacit
 		...(person && { rowsUnit: trainerOf(dataset) === undefined ? "record" : "person" }),
 		features: columnsOf(features).length,
 		...(capacity === undefined ? {} : { capacity }),
+		...(dataset.statedRecords === undefined ? {} : { statedRecords: dataset.statedRecords }),
 		...(dataset.streamed === undefined ? {} : { streamed: true }),
 		...(dataset.safeHarbor === undefined ? {} : { safeHarbor: true }),
 		...(label.kind === "class" ? { classes: label.classes.length } : {}),

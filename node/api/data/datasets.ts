@@ -34,6 +34,8 @@ export const dataset = z.object({
 	classes: count.optional(),
 	/** The sheet that is read, if the file is an Excel workbook. */
 	sheet: z.string().optional(),
+	/** The operator's count of the training records of a Flower app or a FLARE script. */
+	statedRecords: z.int().optional(),
 	/** Whether the records are streamed instead of held in memory. */
 	streamed: z.boolean().optional(),
 	/** Whether the data was declared de-identified under HIPAA Safe Harbor. */

@@ -307,6 +307,8 @@ async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
 }
 
 function rowFields(set: DatasetDetail): [string, string | number | undefined][] {
+	if (set.statedRecords !== undefined)
+		return [["training rows", `${set.statedRecords}, as stated with --records`]];
 	// A Flower app or a FLARE script tells the node nothing of its records.
 	if (set.rows === 0 && set.path?.startsWith("trainer://"))
 		return [["rows", "unknown: the app loads and splits its own"]];

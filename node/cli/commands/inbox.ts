@@ -212,9 +212,11 @@ function requestText(
 		"Refuse",
 		`althing ${refuse} ${shortId(id)}${kind === "code" ? "" : " --reason TEXT"}`,
 	];
+	const staysInInbox = !isBeingApproved || refusal !== undefined;
+	const statement = staysInInbox ? `althing inbox ${shortId(id)} --full` : `althing job show ${shortId(id)}`;
 	const commands = [
-		...(!isBeingApproved || refusal !== undefined ? [approval, rejection] : []),
-		...(isFull ? [] : [["Full statement", `althing inbox ${shortId(id)} --full`] as const]),
+		...(staysInInbox ? [approval, rejection] : []),
+		...(isFull ? [] : [["Full statement", statement] as const]),
 	];
 	return [
 		out.colors.bold(printable(request.title)),

@@ -30,7 +30,7 @@ const FILES = "files{ name sizeBytes } sealedAt note";
 const OPENING = `id ${FILES} state reason needed agreed{ ${MEMBER} } waiting{ ${MEMBER} } refused{ ${MEMBER} reason } key`;
 const ASKED_OPENING = `id asker organization ${FILES}`;
 
-const DATASET = `name path description ~rows ~heldOutRows ~rowsUnit ~persons ~heldOutPersons features classes sheet streamed
+const DATASET = `name path description ~rows ~heldOutRows ~rowsUnit ~persons ~heldOutPersons -statedRecords features classes sheet streamed
 	safeHarbor addedAt`;
 const FORMAT = "decimal dateFormat missingValues";
 const DIFFERENCES = "differences{ part expected found }";

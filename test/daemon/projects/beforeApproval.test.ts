@@ -70,6 +70,7 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 		await register(first, "net", { records: 9 });
 		expect((await check("net")).problems).toMatchObject([{ code: "policy.few_records" }]);
 		await register(first, "net", { records: 10 });
+		expect(await first.call("data.show", { name: "net" })).toMatchObject({ statedRecords: 10 });
 		expect((await check("net")).problems).toEqual([]);
 	});
 

@@ -236,7 +236,11 @@ describe("a measurement that a training follows", () => {
 		const check = (lacked: string) => () => {
 			const capabilities = SPOKEN.capabilities!.filter((name) => name !== lacked);
 			const versions = { of: (peer: string) => (peer === "c" ? { capabilities } : SPOKEN) };
-			requireWaitable({ ...measurement.spec, waitFor: "all" }, { members, rules: {} } as never, { versions } as never);
+			requireWaitable(
+				{ ...measurement.spec, waitFor: "all" },
+				{ members, rules: {} } as never,
+				{ versions } as never,
+			);
 		};
 		expect(check("measured-columns")).toThrow("Clinic c must upgrade");
 		expect(check("flower-apps")).not.toThrow();
