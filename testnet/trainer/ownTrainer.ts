@@ -1,5 +1,6 @@
 /** `testnet --trainer`, `--flower` and `--flare`: trains the user's own model by running a process next to each node. */
 import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { catalog } from "../../src/data/catalog.ts";
@@ -20,6 +21,9 @@ import { appJob, type TrainerJob, trainerJob } from "./trainerJob.ts";
 /** The subfolder of each organization that holds its records and in which its script runs. */
 const WORK_FOLDER = "work";
 const APPROVAL_TIMEOUT_MS = 60_000;
+const ERROR_START = /^(Traceback \(most recent call last\)|error: )/;
+/** Python takes a moment to exit once it has loaded a large library. */
+const ERROR_WAIT_MS = 3000;
 /** Stands for the records of an app that loads its own. */
 const OWN_LOADING: RecordFile = {
 	name: "",
@@ -128,11 +132,7 @@ export class OwnTrainer {
 				const script = this.#scripts[index]!;
 				signal.throwIfAborted();
 				script.start(daemons.length);
-				if (app !== undefined && index === 0)
-					this.#following = script.follow((line) => {
-						// A failure's message repeats the end of the output.
-						if (!signal.aborted) reporter.say("trainer.output", `  | ${line}`, { line }, "faint");
-					});
+				if (app !== undefined && index === 0) this.#following = relayOutput(script, reporter, signal);
 				return await script.untilAttached(name, client, signal);
 			}),
 		);
@@ -245,6 +245,18 @@ export class OwnTrainer {
 	get #place(): string {
 		return this.records[0]!.name.slice(WORK_FOLDER.length + 1);
 	}
+}
+
+/** Shows a script's output. A failure's message repeats its end, so an error is shown only if the process goes on. */
+async function relayOutput(script: Script, reporter: Reporter, signal: AbortSignal): Promise<void> {
+	let shown = Promise.resolve();
+	await script.follow((line) => {
+		const wait = ERROR_START.test(line) && sleep(ERROR_WAIT_MS, undefined, { signal }).catch(() => {});
+		shown = Promise.all([shown, wait]).then(() => {
+			if (!signal.aborted) reporter.say("trainer.output", `  | ${line}`, { line }, "faint");
+		});
+	});
+	await shown;
 }
 
 async function dealt(
