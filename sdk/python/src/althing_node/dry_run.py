@@ -102,7 +102,8 @@ def keep_alive() -> None:
 def describe_error(error: BaseException) -> str:
     """Returns an exception's type and message, and the last line outside libraries that it has passed."""
     frames = traceback.extract_tb(error.__traceback__)
-    own = [one for one in frames if not any(part in one.filename for part in ("-packages", "althing_node", "/flwr/"))]
+    libraries = ("-packages", "althing_node", "/flwr/", os.path.dirname(os.__file__))
+    own = [one for one in frames if not any(part in one.filename for part in libraries)]
     place = f" at {os.path.basename(own[-1].filename)}:{own[-1].lineno}" if own else ""
     return f"{type(error).__name__}({str(error)[:200]}){place}"
 

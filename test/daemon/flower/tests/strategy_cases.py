@@ -6,6 +6,7 @@ import json
 import logging
 import multiprocessing
 import os
+import sqlite3
 import sys
 import tempfile
 import unittest
@@ -213,7 +214,28 @@ class TestOlderApi(Cases):
         self.assertIn(len(self.assert_as_flower("Stopping(**USUAL)", memory=0).log), range(2, 11))
 
     def test_gives_several_replies_to_a_strategy_that_insists(self):
-        self.assert_as_flower("Quorum(**USUAL)")
+        self.assert_as_flower("Quorum(2)")
+        self.assert_as_flower("Quorum(3)")
+
+    def test_gives_no_evaluation_of_a_model_that_the_strategy_has_missed(self):
+        self.assert_as_flower("SavingEvaluated(**USUAL)", interrupted=True)
+        for place in "012":
+            saved = sorted((self.base / place).glob("evaluated-*.npz"))
+            self.assertGreater(len(saved), 2)
+            for path in saved:
+                own, flower = (numpy.load(one)["arr_0"] for one in (path, self.base / "flower" / path.name))
+                numpy.testing.assert_allclose(own, flower, atol=2e-5)
+
+    def test_runs_an_evaluation_that_a_trial_cannot_finish(self):
+        self.assert_as_flower("Recording()")
+        self.assert_same_file("notes")
+        own, flower = (sqlite3.connect(self.base / name / "losses.db") for name in ("0", "flower"))
+        self.assertEqual(*(one.execute("select * from losses").fetchall() for one in (own, flower)))
+
+    def test_refuses_weights_from_two_metrics_or_from_single_values(self):
+        self.assert_as_flower("Reweighted(lambda *_: 1.0)")
+        rules = ["m['correct'] / m['total']", "m['val_loss'] < 2 * m['loss']", "new != old", "new != 0"]
+        self.assert_refused("needs individual updates", *(f"Reweighted(lambda new, old, m: {one})" for one in rules))
 
     def test_runs_this_versions_fedadam_through_a_restart_and_missed_rounds(self):
         corrects_bias = "eta_norm" in Path(flwr.server.strategy.fedadam.__file__).read_text()

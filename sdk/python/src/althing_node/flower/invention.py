@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zlib
 from dataclasses import dataclass
 
 import numpy
@@ -24,13 +25,24 @@ _MAX_FLIPPED_SHARE = 0.2
 
 @dataclass(frozen=True)
 class Crowd:
-    """Invented clients. The first is an outlier, whose update lies this many times farther from the mean."""
+    """Invented clients.
+
+    Attributes:
+        outlier: how many times farther from the mean the first client's update lies.
+        is_sparse: whether the first client leaves many values as it got them, and sets as many to zero.
+        metric_range: the largest ratio of two clients' values of a metric, without `metric_outlier`.
+        metric_outlier: the factor on the first client's metrics.
+    """
 
     weights: tuple[int, ...]
     outlier: float
+    is_sparse: bool = False
+    metric_range: float = 2
+    metric_outlier: float = 1
 
-    def spread(self, mean: Named, update: Named, seed: int) -> list[Named]:
-        """Returns each client's model. They disagree in the sign of `update`, and their weighted mean is `mean`."""
+    def spread(self, sent: Named, mean: Named, seed: int) -> list[Named]:
+        """Returns each client's model. They disagree in the sign of the update, and their weighted mean is `mean`."""
+        update = {name: one - widen(sent[name]) for name, one in mean.items()}
         size = sum(one.size for one in mean.values())
         distinct = min(len(self.weights), max(_MIN_DISTINCT, _MAX_DISTINCT_VALUES // size))
         places = [0, *(1 + at % (distinct - 1) for at in range(len(self.weights) - 1))]
@@ -42,12 +54,19 @@ class Crowd:
             {name: _shift(one, update[name], numpy.roll(row, at)) for at, (name, one) in enumerate(mean.items())}
             for row in factors
         ]
+        if self.is_sparse:
+            shares = numpy.bincount(places, self.weights)
+            _thin_out(models[0], models[-1], sent, float(shares[0] / shares[-1]), seed)
         return [models[place] for place in places]
 
-    def spread_metric(self, seed: int, outlier: float) -> list[float]:
-        """Returns each client's factor for its metrics. Their weighted mean is 1."""
-        factors = numpy.random.default_rng(seed).uniform(0.7, 1.3, len(self.weights))
-        factors[0] *= outlier
+    def spread_metric(self, key: str, seed: int) -> list[float]:
+        """Returns each client's factor for a metric. Their weighted mean is 1.
+
+        Each key has other factors, or a weight or filter from the ratio of two metrics would treat all clients alike.
+        """
+        random = numpy.random.default_rng([seed, zlib.crc32(key.encode())])
+        factors = self.metric_range ** random.random(len(self.weights))
+        factors[0] *= self.metric_outlier
         return [float(one) for one in factors / numpy.average(factors, weights=self.weights)]
 
 
@@ -106,6 +125,15 @@ def equal_but_for_rounding(first: Named, second: Named, before: Named | None = N
         if not (abs(widen(first[name]) - widen(one)) <= 8 * rounding * size).all():
             return False
     return True
+
+
+def _thin_out(model: Named, other: Named, sent: Named, weight_ratio: float, seed: int) -> None:
+    """Resets two fifths of a model's values to those sent, and zeroes as many. `other` changes to keep their mean."""
+    pattern = numpy.random.default_rng(seed).integers(5, size=_PATTERN_LENGTH, dtype=numpy.uint8)
+    for name, one in model.items():
+        fifths = numpy.resize(pattern, one.shape)
+        model[name] = numpy.select([fifths < 2, fifths < 4], [widen(sent[name]), 0], one).astype(one.dtype)
+        other[name] = numpy.asarray(other[name] + weight_ratio * (one - model[name]), one.dtype)
 
 
 def _shift(array: numpy.ndarray, size: numpy.ndarray, pattern: numpy.ndarray) -> numpy.ndarray:

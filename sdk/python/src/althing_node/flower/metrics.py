@@ -172,9 +172,11 @@ def _matches(
     aggregate: Aggregate, keys: Collection[str], possible: Collection[str], scales: tuple[float, ...]
 ) -> dict[str, set[tuple[str, float]]]:
     """Returns, for each metric that the function gives, the keys and factors of the means that equal it."""
-    replies = [
-        (weight, InventedMetrics(weight, scale, keys, possible)) for weight, scale in zip(_WEIGHTS, scales, strict=True)
-    ]
+
+    def invent(weight: int, scale: float) -> tuple[int, InventedMetrics]:
+        return weight, InventedMetrics(weight, lambda _: scale, keys, possible)
+
+    replies = list(map(invent, _WEIGHTS, scales))
     found = dict(aggregate(list(replies)))
 
     def is_mean(value: object, key: str, factor: float) -> bool:
@@ -204,16 +206,22 @@ class MeanMetrics(dict[str, float]):
 
 
 class InventedMetrics(dict[str, float]):
-    """One reply's metrics, from 0 to `scale`. It has every key that is read, but admits only to the `possible` ones.
+    """One reply's metrics. It has every key that is read, but admits only to the `possible` ones.
 
     Args:
+        find_scale: returns the bound of a key's value.
         read: gains each key that is read.
     """
 
     def __init__(
-        self, seed: int, scale: float, keys: Iterable[str], possible: Collection[str], read: set[str] | None = None
+        self,
+        seed: int,
+        find_scale: Callable[[str], float],
+        keys: Iterable[str],
+        possible: Collection[str],
+        read: set[str] | None = None,
     ):
-        self._seed, self._scale, self._possible = seed, scale, possible
+        self._seed, self._find_scale, self._possible = seed, find_scale, possible
         self._read = set() if read is None else read
         for key in sorted(keys):
             self.__missing__(key)
@@ -227,7 +235,7 @@ class InventedMetrics(dict[str, float]):
         return super().items()
 
     def __missing__(self, key: str) -> float:
-        self[key] = self._scale * random.Random(f"{self._seed} {key}").uniform(0.05, 0.95)
+        self[key] = self._find_scale(key) * random.Random(f"{self._seed} {key}").uniform(0.05, 0.95)
         return super().__getitem__(key)
 
     def __contains__(self, key: object) -> bool:

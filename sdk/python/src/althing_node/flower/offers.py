@@ -217,7 +217,12 @@ def _explain(server: Server, verdict: Verdict) -> None:
     if verdict.is_sealed:
         _log.warning("%s could not be tried to its end, so only Flower's own aggregation may read the replies.", name)
     if server.overrides(*server.AGGREGATIONS.values()):
-        _log.info("%s gets the means as one reply, so what it logs about single clients describes all of them.", name)
+        _log.info(
+            "%s gets %d reply(s) with the means. In its own logs, only means weighted by the examples are as in "
+            "Flower: counts, sums and spreads over clients are not.",
+            name,
+            verdict.copies,
+        )
     for kind, names in verdict.unreliable.items():
         if names:
             listed = ", ".join(sorted(names))

@@ -143,7 +143,7 @@ class Session(Script, ABC):
             self._knows_model = turn.model is not None
         if turn.reply is None:
             return []
-        if turn.has_means:
+        if self._trusts_metrics(exchange.kind):
             self._answered.add((exchange.kind, exchange.number))
         return split_reply(turn.reply, self._verdict.copies)
 
@@ -166,7 +166,7 @@ class Session(Script, ABC):
                 for name, value in result.metrics.items()
                 if name not in self._verdict.unreliable[kind] and not (has_gaps and value != value)
             }
-        return self._keep(result if turn.has_means else Aggregate(result.model))
+        return self._keep(result if self._trusts_metrics(kind) else Aggregate(result.model))
 
     def evaluate(self, number: int, call: Callable[[], T], invent: Callable[[Mapping[str, Any]], T]) -> T | None:
         if not self._knows_model or self._has_evaluation_failed:
@@ -180,6 +180,10 @@ class Session(Script, ABC):
             self._has_evaluation_failed = True
             _log.exception("The server's evaluate_fn has failed here. The job goes on, and does not call it again.")
             return None
+
+    def _trusts_metrics(self, kind: str) -> bool:
+        """Whether the results get what the strategy makes of this turn's metrics, and not the job's own means."""
+        return self._turn.has_means and not (kind == EVALUATE and self._verdict.has_untried_evaluation)
 
     def _keep(self, result: Aggregate) -> Aggregate:
         self._model = result.model or self._model
@@ -207,8 +211,7 @@ class Session(Script, ABC):
     def _try_crowd(self, call: Call, reply: Reply, sent: Named) -> list[numpy.ndarray] | None:
         def aggregate_crowd() -> list[numpy.ndarray]:
             mean = {name: widen(one) for name, one in (reply.arrays or {}).items()}
-            update = {name: one - widen(sent[name]) for name, one in mean.items()}
-            models, weights = _RECHECK_CROWD.spread(mean, update, 0), _RECHECK_CROWD.weights
+            models, weights = _RECHECK_CROWD.spread(sent, mean, 0), _RECHECK_CROWD.weights
             parts = math.ceil(self._verdict.copies / len(weights))
             shares = [reply.weight * one / sum(weights) for one in weights]
             replies = [Reply(share, reply.metrics, model) for share, model in zip(shares, models, strict=True)]
@@ -307,7 +310,8 @@ class WatchingSession(Session):
 
             entry = logged.get(number - (kind == TRAIN))
             if kind == EVALUATE:
-                self._send(_Turn(self._read_reply(kind, entry) if entry else None))
+                # After a missed training, the strategy would credit these means to an older model, and might save it.
+                self._send(_Turn(self._read_reply(kind, entry) if entry and self._knows_model else None))
             elif number < last:
                 self._send(_Turn(is_missed=True))
             else:

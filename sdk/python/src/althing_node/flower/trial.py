@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 import numpy
@@ -16,6 +17,7 @@ from ..server_memory import Memory, Outline, fingerprint, split_value
 from .arrays import ArrayLayout, Named, round_to_float32
 from .invention import Crowd, Sample, add, equal_but_for_rounding, invent_update, subtract, take_sample
 from .loops import (
+    LOSS_KEY,
     TRAIN,
     Aggregate,
     Aggregated,
@@ -26,6 +28,7 @@ from .loops import (
     Script,
     Server,
     Setting,
+    is_stop,
     play_to_end,
     split_reply,
 )
@@ -45,13 +48,11 @@ class Scenario:
 
     Attributes:
         levels: the metrics' size in the first round, and from the middle of the job on. After that they barely move.
-        metric_outlier: the factor on the first client's metrics.
     """
 
     crowd: Crowd
     scale: float
     levels: tuple[float, float]
-    metric_outlier: float = 1
 
     def find_level(self, number: int, rounds: int) -> float:
         first, last = self.levels
@@ -64,9 +65,9 @@ SCENARIOS = (
     # The outlier has one example, which shows a strategy that leaves out small clients.
     Scenario(Crowd((1, 170, 41, 88, 600), 3000), 0.01, (0.6, 1e-9)),
     # So many clients show a rule that trims a twentieth of them, or those three deviations away.
-    Scenario(Crowd(tuple(20 + 37 * place**2 % 491 for place in range(1, 25)), 100), 1, (0.5, 2000)),
-    # These show bounds on an update's norm, a client's weight or its loss.
-    Scenario(Crowd((3_000_000, 700_000, 11_000_000), 30), 1e4, (0.6, 0.6), 1e4),
+    Scenario(Crowd(tuple(20 + 37 * place**2 % 491 for place in range(1, 25)), 100, metric_range=1e3), 1, (0.5, 2000)),
+    # These show bounds on an update's norm, a client's weight or its loss, and a mean that leaves out zeros.
+    Scenario(Crowd((3_000_000, 700_000, 11_000_000), 30, is_sparse=True, metric_outlier=1e4), 1e4, (0.6, 0.6)),
 )
 
 
@@ -122,6 +123,7 @@ class Trace:
         keeps_model: in a mirror run, whether it has always gone on with the model that it got.
         changed: in a watched run, the attributes that its steps change, each with its outline. That is None for an
             attribute whose size varies.
+        has_untried_evaluation: in a sealed run, whether the aggregation of an evaluation could not finish.
         error: the exception that has ended the loop.
     """
 
@@ -136,6 +138,7 @@ class Trace:
     changed: dict[str, Outline | None] = field(default_factory=dict)
     handover: Handover | None = None
     has_stopped: bool = False
+    has_untried_evaluation: bool = False
     error: str | None = None
 
 
@@ -179,7 +182,8 @@ class _Recorder(Script):
             self._note_model(self._key, exchange.read_arrays())
 
         is_missed = number not in trial.tried or (trial.resumed is not None and number <= trial.resumed.number)
-        self._has_replies = not trial.is_plan and not (kind == TRAIN and is_missed)
+        # A strategy that only watches gets no evaluation of a model that it has missed.
+        self._has_replies = not trial.is_plan and not (is_missed and (kind == TRAIN or trial.is_mirror))
         return self._invent_replies(exchange) if self._has_replies else []
 
     def aggregate(self, kind: str, call: Call) -> Aggregate:
@@ -189,7 +193,7 @@ class _Recorder(Script):
 
         before = self._take_fingerprints() if kind == TRAIN else {}
         with trial.server.using_means(kind, {} if kind in trial.metrics.failing else None):
-            result = self._aggregate_models(call) if kind == TRAIN else call(None)
+            result = self._aggregate_models(call) if kind == TRAIN else self._aggregate_evaluation(call)
         self._trace.aggregated[self._key] = {
             name: float(value) for name, value in (result.metrics or {}).items() if isinstance(value, (int, float))
         }
@@ -204,7 +208,24 @@ class _Recorder(Script):
         if self._trial.is_plan:
             return None
         level = self._trial.scenario.find_level(number, self._trial.setting.rounds)
-        return invent(InventedMetrics(0, level, ("loss", "accuracy"), ()))
+        return self._call_despite_failure(lambda: invent(InventedMetrics(0, lambda _: level, ("loss", "accuracy"), ())))
+
+    def _aggregate_evaluation(self, call: Call) -> Aggregate:
+        result = self._call_despite_failure(lambda: call(None))
+        self._trace.has_untried_evaluation |= result is None
+        return result or Aggregate()
+
+    def _call_despite_failure(self, function: Callable[[], T]) -> T | None:
+        """Lets a sealed run continue after an evaluation that fails here, as when it writes to a database.
+
+        It cannot change the model unnoticed, because each real round checks the model and the configuration.
+        """
+        try:
+            return function()
+        except Exception as error:
+            if not self.is_sealed or isinstance(error, AlthingError) or is_stop(error):
+                raise
+            return None
 
     def _aggregate_models(self, call: Call) -> Aggregate:
         trial = self._trial
@@ -224,26 +245,29 @@ class _Recorder(Script):
     def _invent_replies(self, exchange: Exchange) -> list[Reply]:
         trial, kind, number = self._trial, exchange.kind, exchange.number
         scenario = trial.scenario
-        crowd = Crowd(scenario.crowd.weights[: max(3, exchange.receivers)], scenario.crowd.outlier)
+        crowd = replace(scenario.crowd, weights=scenario.crowd.weights[: max(3, exchange.receivers)])
         level = scenario.find_level(number, trial.setting.rounds)
+        spread_metric = functools.cache(lambda key: crowd.spread_metric(key, number))
 
-        def build(weight: int, factor: float, arrays: Named | None) -> Reply:
+        def build(place: int | None, arrays: Named | None) -> Reply:
+            def find_scale(key: str) -> float:
+                return level if place is None else level * spread_metric(key)[place]
+
             read = self._trace.read.setdefault(kind, set())
-            metrics = InventedMetrics(0, level * factor, trial.metrics.keys[kind], trial.metrics.possible[kind], read)
-            return Reply(weight, metrics, arrays, loss=level * factor)
+            metrics = InventedMetrics(0, find_scale, trial.metrics.keys[kind], trial.metrics.possible[kind], read)
+            weight = sum(crowd.weights) if place is None else crowd.weights[place]
+            return Reply(weight, metrics, arrays, loss=find_scale(LOSS_KEY))
 
-        update: Named = {}
         if kind == TRAIN:
             self._sent = exchange.read_arrays()
             update = invent_update(self._sent, trial.setting.initial, scenario.scale, number)
             self._mean = add(self._sent, update)
             self._trace.updates[number] = subtract(take_sample(self._mean), take_sample(self._sent))
         if trial.copies is not None:
-            return split_reply(build(sum(crowd.weights), 1, self._mean if update else None), trial.copies)
+            return split_reply(build(None, self._mean if kind == TRAIN else None), trial.copies)
 
-        models = crowd.spread(self._mean, update, number) if update else [None] * len(crowd.weights)
-        factors = crowd.spread_metric(number, scenario.metric_outlier)
-        replies = [build(*one) for one in zip(crowd.weights, factors, models, strict=True)]
+        models = crowd.spread(self._sent, self._mean, number) if kind == TRAIN else [None] * len(crowd.weights)
+        replies = [build(*one) for one in enumerate(models)]
         # A strategy that insists on more replies gets each several times.
         parts = math.ceil(min(trial.server.minimum, exchange.receivers) / len(replies))
         return [part for one in replies for part in split_reply(one, parts)]

@@ -30,6 +30,8 @@ from .trial import SCENARIOS, Handover, Key, Trace, Trial
 _BUDGET_VALUES, _ARRAY_COST, _MIN_ROUNDS = 2**25, 30_000, 4
 # As a share of a step: what rounding in the sum of many replies can change, and what equal inputs must reproduce.
 _MEAN_TOLERANCE, _EXACT_TOLERANCE = 1e-2, 1e-4
+# A strategy may insist on this many replies in its own code, without saying so in one of Flower's minimums.
+_USUAL_QUORUM = 3
 
 Plan = dict[Key, Instruction]
 
@@ -41,6 +43,7 @@ class Verdict:
     Attributes:
         copies: how many equal replies hold the mean.
         is_sealed: whether it could not be tried to the end, so that only Flower's own aggregation may read a reply.
+        has_untried_evaluation: whether that holds for its aggregation of an evaluation, whose result is then unused.
         memory: what it keeps between rounds if it takes the step itself, and None if the node does.
         unreliable: by kind, the aggregated metrics that it cannot compute from means.
         read: by kind, the metrics that it reads.
@@ -49,6 +52,7 @@ class Verdict:
     plan: Plan = field(default_factory=dict)
     copies: int = 1
     is_sealed: bool = False
+    has_untried_evaluation: bool = False
     memory: Memory | None = None
     unreliable: dict[str, set[str]] = field(default_factory=lambda: {TRAIN: set(), EVALUATE: set()})
     read: dict[str, set[str]] = field(default_factory=dict)
@@ -126,7 +130,7 @@ def _find_mean_form(trial: Trial) -> tuple[Trial, list[Trace], Verdict]:
 
     places = range(1 if server.is_stock else len(SCENARIOS))
     crowds = [_run(replace(_vary(trial, at), copies=None)) if at or trial.is_sealed else first for at in places]
-    for copies in dict.fromkeys((1, server.minimum)):
+    for copies in dict.fromkeys((1, server.minimum, max(server.minimum, _USUAL_QUORUM))):
         trial, traces = replace(trial, copies=copies), []
         for place, many in zip(places, crowds, strict=True):
             traces.append(_run(_vary(trial, place)))
@@ -144,6 +148,7 @@ def _summarize(trial: Trial, crowds: list[Trace], traces: list[Trace]) -> Verdic
     verdict = Verdict(copies=trial.copies or 1, is_sealed=trial.is_sealed)
     for many, one in zip(crowds, traces, strict=True):
         verdict.flags |= one.flags
+        verdict.has_untried_evaluation |= many.has_untried_evaluation or one.has_untried_evaluation
         for kind, keys in one.read.items():
             verdict.read.setdefault(kind, set()).update(keys)
         for key, metrics in one.aggregated.items():

@@ -1,6 +1,7 @@
 """Subclasses in the older API."""
 
 import os
+import sqlite3
 
 import flwr.server
 import numpy
@@ -56,8 +57,63 @@ class Stopping(FedAvg):
 
 
 class Quorum(FedAvg):
+    def __init__(self, count):
+        super().__init__(**USUAL)
+        self.count = count
+
     def aggregate_fit(self, server_round, results, failures):
-        return super().aggregate_fit(server_round, results, failures) if len(results) >= 2 else (None, {})
+        return super().aggregate_fit(server_round, results, failures) if len(results) >= self.count else (None, {})
+
+
+class SavingEvaluated(FedAvg):
+    """Saves the latest model once its evaluation has arrived."""
+
+    def aggregate_fit(self, server_round, results, failures):
+        self.latest, metrics = super().aggregate_fit(server_round, results, failures)
+        return self.latest, metrics
+
+    def aggregate_evaluate(self, server_round, results, failures):
+        numpy.savez(f"evaluated-{server_round}.npz", *parameters_to_ndarrays(self.latest))
+        return super().aggregate_evaluate(server_round, results, failures)
+
+
+class Recording(FedAvg):
+    """Writes each loss to a database, which a trial cannot."""
+
+    def __init__(self):
+        super().__init__(**USUAL)
+        self.path = os.path.abspath("losses.db")
+
+    def aggregate_evaluate(self, server_round, results, failures):
+        loss, metrics = super().aggregate_evaluate(server_round, results, failures)
+        with sqlite3.connect(self.path) as database:
+            database.execute("create table if not exists losses(loss)")
+            database.execute("insert into losses values (?)", (round(loss, 4),))
+        os.system(f"echo {server_round} >> notes")
+        return loss, metrics
+
+
+class Reweighted(FedAvg):
+    """Multiplies the weight of each value by `weigh(new, old, metrics)`."""
+
+    def __init__(self, weigh):
+        super().__init__(**USUAL)
+        self.weigh = weigh
+
+    def configure_fit(self, server_round, parameters, client_manager):
+        self.sent = parameters_to_ndarrays(parameters)
+        return super().configure_fit(server_round, parameters, client_manager)
+
+    def aggregate_fit(self, server_round, results, failures):
+        arrays = []
+        for place, old in enumerate(self.sent):
+            total = weights = 0
+            for _, one in results:
+                new = parameters_to_ndarrays(one.parameters)[place]
+                weight = one.num_examples * self.weigh(new, old, one.metrics)
+                total, weights = total + weight * (new - old), weights + weight
+            arrays.append(numpy.float32(old + total / numpy.maximum(weights, 1e-30)))
+        return ndarrays_to_parameters(arrays), {}
 
 
 class FallingRate(stock.FedYogi):
