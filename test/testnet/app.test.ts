@@ -111,6 +111,15 @@ it("shows a long traceback from its start, with a hint", async () => {
 	expect((await failure.promise).message).toMatch(/Traceback[\s\S]*has no flwr.*--python/);
 });
 
+it.for(["No module named 'flwr.client.typing'", "cannot import name 'UserConfig' from 'flwr.common.typing'"])(
+	"blames the version of flwr for: %s",
+	async (text) => {
+		const failure = Promise.withResolvers<AlthingError>();
+		createScript(`console.error(${JSON.stringify(text)}); process.exitCode = 1`, failure.resolve).start(1);
+		expect((await failure.promise).message).toContain("Install the version that it was written for");
+	},
+);
+
 it.runIf(process.platform === "linux")("ends the workers of a script with it", async () => {
 	const script = createScript('console.log(require("node:child_process").spawn("sleep", ["600"]).pid)');
 	const printed = Promise.withResolvers<string>();

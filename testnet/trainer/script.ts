@@ -44,6 +44,10 @@ const MISSING_SDK: Hint = [
 const APP_HINTS: readonly Hint[] = [
 	[MISSING_SDK[0], MISSING_SDK[1].replace("[torch]", "")],
 	[
+		/No module named 'flwr\.|cannot import name '\w+' from 'flwr[.']/,
+		"The project imports a name that this version of flwr lacks. Install the version that it was written for.",
+	],
+	[
 		MISSING_MODULE,
 		"This Python has no $<module>. Install the project's dependencies, and start the testnet with that environment active or with --python PROGRAM.",
 	],
