@@ -150,6 +150,14 @@ class TestAdapter(unittest.TestCase):
         self.run_app(main, lambda model: answers.append(train(model)))
         self.assertEqual(answers[0][0], {"weight": 5, "metric:loss": 1})
 
+    def test_finds_the_arguments_of_a_start_that_has_renamed_them(self) -> None:
+        start = "lambda self, driver, model, count=3, timeout=9: FedAvg.start(self, driver, model, count)"
+        for arguments in ("grid, initial, 7", "count=7, model=initial, driver=grid"):
+            stated: list[Any] = []
+            main = f"type('Own', (FedAvg,), {{'start': {start}}})().start({arguments})"
+            self.run_app(main, lambda model, stated=stated: stated.append(model.flower["job"]["training"]["rounds"]))
+            self.assertEqual(stated, [7])
+
     def test_refuses_by_name(self) -> None:
         for name, main, client in [
             ("FedMedian", "FedMedian().start(grid, initial)", ""),

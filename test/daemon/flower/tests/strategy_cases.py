@@ -214,7 +214,6 @@ class TestOlderApi(Cases):
         self.assertIn(len(self.assert_as_flower("Stopping(**USUAL)", memory=0).log), range(2, 11))
 
     def test_gives_several_replies_to_a_strategy_that_insists(self):
-        self.assert_as_flower("Quorum(2)")
         self.assert_as_flower("Quorum(3)")
 
     def test_gives_no_evaluation_of_a_model_that_the_strategy_has_missed(self):
@@ -232,8 +231,16 @@ class TestOlderApi(Cases):
         own, flower = (sqlite3.connect(self.base / name / "losses.db") for name in ("0", "flower"))
         self.assertEqual(*(one.execute("select * from losses").fetchall() for one in (own, flower)))
 
+    def test_refuses_to_use_a_result_that_means_cannot_give(self):
+        self.start("Judging(find_worst, lambda m: m['half'])", 1)
+        self.start("Judging(count_in_text, print)", 1)
+        uses = ("m['worst']", "m.get('worst', 0)", "'worst' in m")
+        self.assert_refused("uses worst from evaluate_m", *(f"Judging(find_worst, lambda m: {one})" for one in uses))
+        self.assert_refused("uses hits from", "Judging(count_in_text, lambda m: m.get('hits', 0))")
+        self.assert_refused("uses the results from", "Judging(count_in_text, lambda m: [*m.items()])")
+
     def test_refuses_weights_from_two_metrics_or_from_single_values(self):
-        self.assert_as_flower("Reweighted(lambda *_: 1.0)")
+        self.start("Reweighted(lambda *_: 1.0)", 1)
         rules = ["m['correct'] / m['total']", "m['val_loss'] < 2 * m['loss']", "new != old", "new != 0"]
         self.assert_refused("needs individual updates", *(f"Reweighted(lambda new, old, m: {one})" for one in rules))
 

@@ -8,6 +8,7 @@ import functools
 import inspect
 import logging
 import math
+import numbers
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from types import SimpleNamespace
@@ -43,6 +44,8 @@ from .strategies import flower_class
 from .versions import RUN_ID, require_names
 
 _START = inspect.signature(Strategy.start)
+_NEEDED = ("grid", "initial_arrays", "num_rounds")
+_OPEN_KINDS = (inspect.Parameter.VAR_POSITIONAL, inspect.Parameter.VAR_KEYWORD)
 # Flower's log lines about the number of nodes, which would show that of the stand-ins.
 _NODE_COUNTS = ("Sampled %s nodes", "Received %s results")
 
@@ -85,18 +88,19 @@ class MessageServer(Server):
 
     def __init__(self, start: Callable[..., Any], strategy: Any, /, *args: Any, **options: Any):
         self._start, self.strategy = start, strategy
-        signature = inspect.signature(start)
-        # An override may pass its arguments on without naming them.
-        parameters = list((signature if "initial_arrays" in signature.parameters else _START).parameters.values())[1:]
+        parameters = _list_parameters(start)
         self._arguments = dict(zip((one.name for one in parameters), args, strict=False)) | options
         defaults = {one.name: one.default for one in parameters if one.default is not one.empty}
         values = defaults | self._arguments
-        if not {"grid", "initial_arrays", "num_rounds"} <= values.keys():
+        self._names = _find_own_names([one.name for one in parameters if one.kind not in _OPEN_KINDS])
+        grid, initial, rounds = (values.get(self._names[name]) for name in _NEEDED)
+        if grid is None or not isinstance(initial, ArrayRecord) or not isinstance(rounds, numbers.Integral):
             raise unsupported(
                 f"{type(strategy).__name__}.start without grid, initial_arrays and num_rounds",
-                "A job needs them before its first round. Name them as Flower's own start does.",
+                "A job needs them before its first round. Name or order them as Flower's own start does.",
             )
-        self.rounds, self.timeout_seconds, self._values = values["num_rounds"], values.get("timeout"), values
+        self.rounds, self.timeout_seconds = int(rounds), values.get("timeout")
+        self._values, self._initial = values, initial
         self.weight_key = getattr(strategy, "weighted_by_key", "num-examples")
         self.arrays_key = getattr(strategy, "arrayrecord_key", "arrays")
         self.config_key = getattr(strategy, "configrecord_key", "config")
@@ -106,7 +110,7 @@ class MessageServer(Server):
         return self.is_stock and self._values.get("evaluate_fn") is None
 
     def read_initial(self, site: Site, run_config: Config) -> Named:
-        return _named(self._values["initial_arrays"])
+        return _named(self._initial)
 
     def read_configs(self) -> dict[str, Config]:
         kinds = [kind for kind in (TRAIN, EVALUATE) if f"{kind}_config" in self._values]
@@ -152,7 +156,8 @@ class MessageServer(Server):
     def play(self, script: Script, setting: Setting) -> Ending:
         grid = _Grid(self, script, self.count_nodes(setting.clients))
         arguments = self._arguments | {f"{kind}_config": ConfigRecord(one) for kind, one in setting.configs.items()}
-        arguments |= {"grid": grid, "initial_arrays": _record(setting.initial), "num_rounds": setting.rounds}
+        needed = zip(_NEEDED, (grid, _record(setting.initial), setting.rounds), strict=True)
+        arguments |= {self._names[name]: value for name, value in needed}
         if (evaluate := self._values.get("evaluate_fn")) is not None:
             arguments["evaluate_fn"] = functools.partial(_evaluate, script, evaluate)
 
@@ -314,6 +319,19 @@ class _Flags(ConfigRecord):  # type: ignore[misc]
     def __getitem__(self, key: str) -> bool:
         vars(self)["_read"].add(key)
         return True
+
+
+def _list_parameters(start: Callable[..., Any]) -> list[inspect.Parameter]:
+    """Returns those after `self`. They are Flower's for an override that passes them on without naming them."""
+    own = inspect.signature(start).parameters
+    is_open = any(one.kind in _OPEN_KINDS for one in own.values())
+    return list((_START.parameters if is_open and "initial_arrays" not in own else own).values())[1:]
+
+
+def _find_own_names(names: list[str]) -> dict[str, str]:
+    """Returns an override's name for each needed argument. It may have another one, such as `driver`, in its place."""
+    renamed = {needed: own for needed, own in zip(_NEEDED, names, strict=False) if own not in _START.parameters}
+    return {name: name if name in names else renamed.get(name, name) for name in _NEEDED}
 
 
 def _evaluate(script: Script, function: Callable[..., Any], server_round: int, arrays: Any) -> Any:

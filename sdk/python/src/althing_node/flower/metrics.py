@@ -18,6 +18,7 @@ from typing import Any
 from ..apps import parse_own_sources
 from ..dry_run import DryRunError, try_apart
 from ..scalars import log_scalar
+from .refusals import unsupported
 
 # For each metric that an aggregation function returns: the key in a reply, and a factor.
 Means = dict[str, tuple[str, float]]
@@ -88,8 +89,8 @@ class JobMetrics:
         own_names: by the job's name, what the strategy's function calls that mean.
         prefix: what the job's name for any other metric of training starts with.
         loss_name: the job's name for the loss that the older API returns apart from the metrics.
-        inexact: the kinds whose function computes something else than weighted means.
-        failing: those of them whose function fails on invented replies.
+        inexact: for each kind whose function computes something else than weighted means, those results' names.
+        failing: those of the kinds whose function fails on invented replies.
     """
 
     keys: Mapping[str, set[str]]
@@ -98,7 +99,7 @@ class JobMetrics:
     loss_name: str | None = None
     means: dict[str, Means] = field(default_factory=lambda: {"train": {}, "evaluate": {}})
     own_names: dict[str, str] = field(default_factory=dict)
-    inexact: set[str] = field(default_factory=set)
+    inexact: dict[str, list[str]] = field(default_factory=dict)
     failing: set[str] = field(default_factory=set)
 
     def probe(self, kind: str, option: str, aggregate: Aggregate) -> Means:
@@ -113,13 +114,13 @@ class JobMetrics:
             found = try_apart(lambda: _means_in(aggregate, self.keys[kind], self.possible[kind]))
         except DryRunError as error:
             _log.warning("%s is not called, because it fails on invented replies with %s. %s", option, error, advice)
-            self.inexact.add(kind)
+            self.inexact[kind] = []
             self.failing.add(kind)
             return {}
 
         if others := [name for name, mean in found.items() if mean is None]:
             _log.warning("%s is not called, and the results lack its %s. %s", option, ", ".join(others), advice)
-            self.inexact.add(kind)
+            self.inexact[kind] = others
         return {name: mean for name, mean in found.items() if mean is not None}
 
     def add_keys(self, kind: str, keys: Iterable[str]) -> None:
@@ -203,6 +204,45 @@ class MeanMetrics(dict[str, float]):
     def __missing__(self, key: str) -> float:
         self.has_gaps = True
         return math.nan
+
+
+class GuardedResults(dict[str, Any]):
+    """A function's results in a trial, which refuse a strategy that uses one that a job will lack.
+
+    It would otherwise fail during the job, or take a default for the result and choose its best model by that.
+
+    Args:
+        option: the strategy's name for the function.
+        lacking: the names of those results, or None if they are unknown and a job has none.
+    """
+
+    def __init__(self, results: Mapping[str, Any], option: str, lacking: Collection[str] | None):
+        super().__init__(results)
+        self._option, self._lacking = option, lacking
+
+    def _require_available(self, key: object) -> None:
+        if self._lacking is None or key in self._lacking:
+            raise unsupported(
+                f"A strategy that uses {'the results' if key is None else key} from {self._option}",
+                "Secure aggregation reveals only the mean of each metric. Let the clients report single numbers, and "
+                "the function return their means, weighted by the number of examples.",
+            )
+
+    def __getitem__(self, key: str) -> Any:
+        self._require_available(key)
+        return super().__getitem__(key)
+
+    def __contains__(self, key: object) -> bool:
+        self._require_available(key)
+        return super().__contains__(key)
+
+    def get(self, key: str, default: Any = None) -> Any:
+        self._require_available(key)
+        return super().get(key, default)
+
+    def items(self) -> Any:
+        self._require_available(None)
+        return super().items()
 
 
 class InventedMetrics(dict[str, float]):

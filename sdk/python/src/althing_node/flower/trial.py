@@ -8,6 +8,7 @@ import math
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
+from unittest import mock
 
 import numpy
 
@@ -32,7 +33,7 @@ from .loops import (
     play_to_end,
     split_reply,
 )
-from .metrics import InventedMetrics, JobMetrics
+from .metrics import GuardedResults, InventedMetrics, JobMetrics
 from .strategies import adopt_initial, server_step
 
 T = TypeVar("T")
@@ -192,7 +193,7 @@ class _Recorder(Script):
             return self._resume() if kind == TRAIN and trial.resumed and number == trial.resumed.number else Aggregate()
 
         before = self._take_fingerprints() if kind == TRAIN else {}
-        with trial.server.using_means(kind, {} if kind in trial.metrics.failing else None):
+        with self._guard_function(kind) if kind in trial.metrics.inexact else contextlib.nullcontext():
             result = self._aggregate_models(call) if kind == TRAIN else self._aggregate_evaluation(call)
         self._trace.aggregated[self._key] = {
             name: float(value) for name, value in (result.metrics or {}).items() if isinstance(value, (int, float))
@@ -209,6 +210,18 @@ class _Recorder(Script):
             return None
         level = self._trial.scenario.find_level(number, self._trial.setting.rounds)
         return self._call_despite_failure(lambda: invent(InventedMetrics(0, lambda _: level, ("loss", "accuracy"), ())))
+
+    def _guard_function(self, kind: str) -> contextlib.AbstractContextManager[object]:
+        """Replaces a function for metrics that a job will not call."""
+        option, metrics = self._trial.server.METRIC_FUNCTIONS[kind], self._trial.metrics
+        function = getattr(self._strategy, option)
+
+        def call(*args: Any) -> GuardedResults:
+            if kind in metrics.failing:
+                return GuardedResults({}, option, None)
+            return GuardedResults(function(*args), option, metrics.inexact[kind])
+
+        return mock.patch.object(self._strategy, option, call)
 
     def _aggregate_evaluation(self, call: Call) -> Aggregate:
         result = self._call_despite_failure(lambda: call(None))

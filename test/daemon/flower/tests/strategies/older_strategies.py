@@ -93,6 +93,28 @@ class Recording(FedAvg):
         return loss, metrics
 
 
+class Judging(FedAvg):
+    """Passes the results of a function for metrics to `use`."""
+
+    def __init__(self, function, use):
+        super().__init__(evaluate_metrics_aggregation_fn=function, **USUAL)
+        self.use = use
+
+    def aggregate_evaluate(self, server_round, results, failures):
+        loss, metrics = super().aggregate_evaluate(server_round, results, failures)
+        self.use(metrics)
+        return loss, metrics
+
+
+def find_worst(replies):
+    half = sum(count * one["half"] for count, one in replies) / sum(count for count, _ in replies)
+    return {"half": half, "worst": max(one["half"] for _, one in replies)}
+
+
+def count_in_text(replies):
+    return {"hits": sum(one["labels"].count("1") for _, one in replies)}
+
+
 class Reweighted(FedAvg):
     """Multiplies the weight of each value by `weigh(new, old, metrics)`."""
 
