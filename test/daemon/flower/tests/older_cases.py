@@ -247,7 +247,7 @@ Mine.fit = fit
             "on_fit_config_fn=lambda at: {'lr': 2.0 / at, 'key': b'1'}, on_evaluate_config_fn=lambda at: {'r': at}"
         )
         node = self.run_project(f"start(FedProx(proximal_mu=1, {options}))")
-        fits = [{"lr": lr, "key": b"1", "proximal_mu": 1.0} for lr in (2.0, 1.0)]
+        fits = [{"lr": lr, "key": b"1", "proximal_mu": 1} for lr in (2.0, 1.0)]
         self.assertEqual(repr(self.seen.configs), repr([fits[0], {"r": 1}, fits[1], {"r": 2}]))
         self.assertEqual(node.stated["configs"]["trainConfig"], {"lr": 2, "all-rounds-sha256": mock.ANY})
         self.assertNotIn("aggregation", node.stated["job"])
