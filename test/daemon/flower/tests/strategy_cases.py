@@ -190,10 +190,12 @@ class TestMessageApi(Cases):
         ]
         self.assert_refused("needs individual updates", *(f"Rule(lambda u, w, losses, number: {one})" for one in rules))
 
+    # The trial then has only the rounds 1, 2, 7 and 12, as for a large model.
+    @mock.patch("althing_node.flower.verdict._BUDGET_VALUES", 0)
     def test_refuses_a_median_in_a_round_that_the_trial_has_left_out(self):
         rule = "Rule(lambda u, w, _, number: numpy.median(u, 0) if number == 3 else mean(u, w))"
         with self.assertRaisesRegex(MemberError, "needs individual updates.* in round 3"):
-            Job(self.start(rule, 1, rounds=120)).run()
+            Job(self.start(rule, 1, rounds=12)).run()
 
     def test_refuses_noise_and_state_that_cannot_be_passed_on(self):
         self.assert_refused(
