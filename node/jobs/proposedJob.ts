@@ -1,27 +1,30 @@
 /** Turns a job file into the specification that this node would propose. */
-import type { Charter } from "../../protocols/federation/index.ts";
+import { PAIR } from "../../crypto/aggregation/limits.ts";
+import { type Charter, listMembersWithRecords } from "../../protocols/federation/index.ts";
 import { withChosenPrivacy } from "../../src/catalog/openPrivacy.ts";
 import type { OpenJob } from "../../src/catalog/protocolChoice.ts";
 import { checkAnyJob } from "../../src/catalog/specification.ts";
 import { asProposed } from "../../src/catalog/techniques.ts";
 import type { Specification } from "../../src/jobs/specification.ts";
 import { withPipelining } from "../../src/techniques/training/job/pipelining.ts";
+import { isMapping } from "../../src/yaml/schemaForms.ts";
 import { olderGuardNotices, supportAmong } from "./admission/upgrades.ts";
 import { withJobDefaults } from "./admission/waiting.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
 
 /**
  * Validates a job, and fills in the defaults that depend on the charter and on the members' builds.
- * @param job with its trainer and its protocol named
+ * @param named the job, with its trainer and its protocol named
  * @returns the specification, and notices of replaced options and older guards
  * @throws AlthingError `job.invalid`
  */
 export function proposedJob(
-	job: OpenJob,
+	named: OpenJob,
 	charter: Charter,
 	{ datasets, network }: Pick<JobsOptions, "datasets" | "network">,
 ): { spec: Specification; notices: string[] } {
 	const notices: string[] = [];
+	const job = dropSamplingOfPair(named, charter, (notice) => notices.push(notice));
 	const descriptionOf = (name: string) => datasets.get(name)?.description;
 	const checked = checkAnyJob(job, (notice) => notices.push(notice), descriptionOf);
 	const floor = charter.rules.privacyFloor;
@@ -31,4 +34,15 @@ export function proposedJob(
 	const spec = withPipelining(proposed, descriptionOf(proposed.data.set), allSupport("pipelined-sums"));
 	notices.push(...olderGuardNotices(spec, charter, network));
 	return { spec: withJobDefaults(spec, charter), notices };
+}
+
+/** Removes the selection that follows from a Flower app's `fraction_train`, if every sum needs both members anyway. */
+function dropSamplingOfPair(job: OpenJob, charter: Charter, notify: (notice: string) => void): OpenJob {
+	const { selection, ...others } = job;
+	const isFlower = isMapping(job.model) && job.model.flower !== undefined;
+	const isSampled = isMapping(selection) && selection.strategy === "poisson";
+	if (!isFlower || !isSampled || listMembersWithRecords(charter).length !== PAIR) return job;
+
+	notify("Both organizations take part in every round, whatever fraction of its clients the app samples.");
+	return others;
 }
