@@ -151,6 +151,17 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python", "bubblewrap"],
 	},
 	{
+		name: "strategies",
+		minutes: 5,
+		tests: ["daemon/flower/strategies"],
+		sources: [
+			"sdk/python/src/althing_node/{flower,dry_run.py,server_memory.py}",
+			"src/techniques/training/ownLoop",
+			"test/daemon/flower",
+		],
+		needs: ["python", "namespaces", "flower", "oldflower"],
+	},
+	{
 		name: "frameworks",
 		minutes: 8,
 		tests: ["daemon/{curves,flower,ownLoop}/**"],
