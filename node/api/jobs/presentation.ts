@@ -26,6 +26,9 @@ const section = z.object({
 		z.object({ title: z.string(), columns: texts, rows: list(texts), indented: list(z.int()).optional() }),
 	),
 	notes: texts,
+	caveats: texts
+		.optional()
+		.describe("The notes that say how the result differs from the same analysis of pooled records."),
 	shown: z
 		.record(z.string(), z.unknown())
 		.optional()

@@ -47,6 +47,8 @@ export interface ResultSection {
 	readonly tables: readonly PrintedTable[];
 	/** Sentences that explain the tables, and why a value is missing. */
 	readonly notes: readonly string[];
+	/** The notes that say how the result differs from the same analysis of pooled records, for clients that print no others. */
+	readonly caveats?: readonly string[] | undefined;
 	/** The fields that replace the answer's in a client's own tables, so that those hide the same counts. */
 	readonly shown?: Readonly<Record<string, unknown>> | undefined;
 	/** The terms, factors and columns of a fit, from which a client builds its own description of the model. */

@@ -1455,6 +1455,7 @@ class JobDetailPresentationResultSections(TypedDict):
     summary: List[str]
     tables: List[JobDetailPresentationResultSectionsTables]
     notes: List[str]
+    caveats: NotRequired[List[str]]
     shown: NotRequired[dict[str, Any]]
     design: NotRequired[dict[str, Any]]
 

@@ -16,6 +16,7 @@ import { analysisText, analysisTitle } from "../job/analysisText.ts";
 import { dropRepeatedWarnings, listGeneralWarnings } from "../job/labeledWarnings.ts";
 import type { ResolvedStudyJob } from "../job/studyJob.ts";
 import { listUsableFits } from "../models/listFits.ts";
+import { listCaveats } from "../presentation/caveats.ts";
 import { type Context, countsText } from "../presentation/context.ts";
 import { describeDesign } from "../presentation/fitDesign.ts";
 import { flowTables, repeatedFlows, selectionSentences, selectionText } from "../presentation/flowSection.ts";
@@ -111,6 +112,7 @@ function sectionOf(
 	}
 	const { presentation } = kindOf(answer);
 	const { summary, tables, notes } = presentation.section(answer, context);
+	const caveats = listCaveats(answer, context);
 	return {
 		title,
 		warnings: dropRepeatedWarnings([
@@ -130,6 +132,7 @@ function sectionOf(
 			...termTables(answer, context),
 			...(sameFlowAt === undefined ? flowTables(answer, context) : []),
 		].map((table) => (context.isPrivate ? { ...table, title: `${table.title}, with noise` } : table)),
-		notes: [...notes, ...termNotes(answer, context), ...sizeNotes(context)],
+		notes: [...notes, ...termNotes(answer, context), ...caveats, ...sizeNotes(context)],
+		...(caveats.length > 0 && { caveats }),
 	};
 }
