@@ -5,6 +5,7 @@ import { type JobProposal, jobIdOf, MAX_SPEC_BYTES, signProposal } from "../../p
 import { NO_SHARE } from "../../src/audit/approvalBook.ts";
 import {
 	analysesText,
+	isHeldWhole,
 	partOf,
 	runnableWithout,
 	studyPart,
@@ -64,6 +65,8 @@ export class HeldStudies {
 		if (claim !== undefined && !job.isRecipient)
 			this.#queue(job, () => this.#answer(job, known.get(claim.job)));
 
+		if (isHeldWhole(job.spec) && job.agreement.holds.size > 0) this.#publishHold(job);
+
 		const whole = claim === undefined ? job : known.get(claim.job);
 		if (whole === undefined || !mayHavePart(whole)) return;
 		if (whole.agreement.holds.size > 0 || notes.of(whole.jobId).part !== undefined)
@@ -88,7 +91,10 @@ export class HeldStudies {
 		await this.#noteDeclines(whole);
 		if (isWaiting(whole) && whole.proposal.submitter === whole.self) await this.#propose(whole);
 		if (isWaiting(whole)) await this.#declineRest(whole);
+		this.#publishHold(whole);
+	}
 
+	#publishHold(whole: JobRuntime): void {
 		const message = heldView(whole, this.#parts)?.message;
 		if (message === undefined || message === this.#published.get(whole)) return;
 		this.#published.set(whole, message);

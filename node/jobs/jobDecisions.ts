@@ -12,7 +12,7 @@ import type { Participation } from "../../src/jobs/participation.ts";
 import type { PlannedJob } from "../../src/privacy/budget/plans.ts";
 import { findAbsentColumns } from "../../src/techniques/queries/fileNotices.ts";
 import { isMeasuring } from "../../src/techniques/queries/followedBy.ts";
-import { analysesText, partOf } from "../../src/techniques/study/held/studyPart.ts";
+import { analysesText, isHeldWhole, partOf } from "../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../src/techniques/study/trial/question.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
 import { actorOf, type Caller } from "../api/call.ts";
@@ -293,6 +293,7 @@ export class JobDecisions {
 
 		const analyses = isHeld && mayHavePart(job) ? trials.heldAnalyses(job) : undefined;
 		if (analyses !== undefined) job.hold({ analyses, isFinal: false });
+		else if (isHeld && isHeldWhole(job.spec)) job.hold({ analyses: [0], isFinal: false });
 		return isHeld;
 	}
 

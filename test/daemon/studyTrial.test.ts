@@ -87,6 +87,11 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	const job = await submit(fleet.node(0), "second", [{ ...PLAIN, where: WITHOUT_ONE }]);
 	await node.untilEvent("job.approval_wanted", (event) => event.job === job);
 	await fleet.node(2).untilJob(job, ({ decision }) => decision === "accepted");
+	await fleet.node(0).untilEvent("job.held", (event) => event.job === job);
+	const status = await althing(fleet.node(0), "job", "status", job);
+	expect(status).toMatch(/held: +Analysis 1 waits for a privacy officer/);
+	expect(status.replace(/\s+/g, " ")).toContain("a person there must approve it");
+	expect(status).not.toMatch(FINDING);
 
 	const { stderr: log } = await node.stop();
 	await node.start();

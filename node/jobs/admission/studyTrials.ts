@@ -287,7 +287,9 @@ export class StudyTrials {
 	/** The same sums before and after a small delivery differ by its records. */
 	#growthSince(other: Job, now: RegisteredDataset, smallestCell: number, isMissed: boolean): string[] {
 		// The part of a held study may run at any time, on the deliveries that the study has pinned.
-		const mayRun = other.agreement.ownResponse !== undefined || other.agreement.holds?.has(other.self);
+		const mayRun =
+			other.agreement.ownResponse !== undefined ||
+			(isDivisible(other.spec) && other.agreement.holds?.has(other.self));
 		if (other.spec.data.set !== now.name || !mayRun) return [];
 		const { datasets } = this.#options;
 		const rows = isMissed

@@ -6,6 +6,7 @@ import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import {
 	analysesText,
+	isHeldWhole,
 	otherAnalyses,
 	partialAnswer,
 	runnableWithout,
@@ -25,6 +26,8 @@ export function heldView(
 	{ notes, states }: { readonly notes: StudyNotes; readonly states: JobStates },
 ): JobDetail["held"] {
 	const state = states.of(job.jobId);
+	if (isHeldWhole(job.spec) && state === "proposed" && job.agreement.holds.size > 0)
+		return { analyses: [0], message: fateText([0], state) };
 	if (state === "completed" || !mayHavePart(job)) return undefined;
 
 	const note = notes.of(job.jobId);

@@ -9,6 +9,7 @@ import { awaitedText } from "../../../src/jobs/awaitedText.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { Hindrance, JobCause } from "../../api/jobs/jobCause.ts";
 import type { JobNow } from "../../api/jobs/jobStatus.ts";
+import { mayHavePart } from "../admission/partRules.ts";
 import { deriveStartElectorate, listJobMembers } from "../admission/recipient.ts";
 import { organizationOf } from "../runs/jobEvents.ts";
 import type { OutOfReach } from "../runs/run.ts";
@@ -114,12 +115,19 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 
 	const found = explainFullDisks(beforeStart(job, known), job, known);
 	const isHeldHere = known.isLeftToPerson && found.awaited.includes(known.self);
+	const awaitsOthers = found.step === "approval" && found.awaited.some((peer) => peer !== known.self);
 	const advice = [
+		...(awaitsOthers && job.spec.technique === "study" ? [describeApproval(job.jobId)] : []),
 		...(isHeldHere ? [HELD_HERE] : []),
 		...describeMisfits(job),
 		...(found.step === "approval" ? waysOut(job, known) : []),
 	];
 	return { ...found, message: [found.message, ...advice].join(" ") };
+}
+
+/** This node cannot tell a member that still applies its policy from one that waits for a person. */
+function describeApproval(jobId: string): string {
+	return `Where no policy accepts the study, a person there must approve it with \`althing job approve ${jobId.slice(0, 12)}\`.`;
 }
 
 /** Names the awaited members that cannot store a decision. They are the cause if the job waits for no other. */
@@ -137,8 +145,9 @@ function explainFullDisks(found: Finding, { charter }: JobRuntime, { lackingDisk
 function waysOut(job: JobRuntime, { self, answers }: Known): string[] {
 	const { expiryMs, proposal, agreement } = job;
 	const accepted = [...answers.values()].filter(({ accept }) => accept).length;
+	const runsInParts = mayHavePart(job) && agreement.holds.size > 0;
 	const couldStart =
-		accepted >= agreement.acceptancesNeeded && agreement.started === undefined && agreement.holds.size === 0;
+		accepted >= agreement.acceptancesNeeded && agreement.started === undefined && !runsInParts;
 	return [
 		...(accepted < agreement.acceptancesNeeded ? beyondQuorumNotes(job, agreement.acceptancesNeeded) : []),
 		...(expiryMs === undefined

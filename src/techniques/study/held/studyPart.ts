@@ -19,8 +19,16 @@ export function partOf(spec: Specification): ResolvedStudyJob["partOf"] {
 }
 
 export function isDivisible(spec: Specification): spec is ResolvedStudyJob {
-	if (!isExactStudy(spec)) return false;
-	return findBehaviors(spec).runsInParts && spec.partOf === undefined && spec.analyses.length > 1;
+	return announcesHolds(spec) && spec.analyses.length > 1;
+}
+
+/** Whether a member says that it holds the study's only analysis. The statement names that fact as `flagged_study`. */
+export function isHeldWhole(spec: Specification): boolean {
+	return announcesHolds(spec) && spec.analyses.length === 1;
+}
+
+function announcesHolds(spec: Specification): spec is ResolvedStudyJob {
+	return isExactStudy(spec) && findBehaviors(spec).runsInParts && spec.partOf === undefined;
 }
 
 /** Returns the ascending indices that are not among `some`. */
