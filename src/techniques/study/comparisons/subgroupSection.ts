@@ -1,7 +1,8 @@
 /** Arranges the subgroups' effects for their table and their forest plot. */
 import { sumOf } from "../../../statistics/sumOf.ts";
 import type { Coefficient } from "../contract/answer.ts";
-import { type Context, labelOf, levelLabel } from "../presentation/context.ts";
+import { findColumn } from "../formula/columns.ts";
+import { type Context, findLabels, labelOf, levelLabel } from "../presentation/context.ts";
 import { createEffectFormat, effectName } from "../presentation/fitSection.ts";
 import { pText } from "../presentation/numbers.ts";
 import { cellText, shownEvents } from "../presentation/smallCells.ts";
@@ -36,6 +37,11 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 		(kind) => own.find((row) => row.kind === kind)?.label,
 	);
 	const labelTerm = termLabeler(fit, context);
+	const subjectOf = (term: string, column = term) => (findLabels(term, context) ? term : column);
+	const labelVariable = (name: string) => {
+		const label = labelOf(name, context);
+		return label === name && !findColumn(context.setting, name) ? labelTerm(name) : label;
+	};
 	const { arms: allArms, ...total } = countAllRecords(fit, context);
 
 	return own.flatMap((row) => {
@@ -49,13 +55,13 @@ export function listSubgroupViews(fit: ComparedFit, context: Context): SubgroupV
 
 		const rows = by.flatMap(({ term, column, levels, interaction }): SubgroupRow[] => [
 			{
-				label: column === undefined ? labelTerm(term) : labelOf(column, context),
+				label: labelVariable(subjectOf(term, column)),
 				effectText: "",
 				pText: pText(interaction?.pValue),
 			},
 			...levels.map(({ coefficients, arms, ...counts }) => {
 				const coefficient = select(coefficients)!;
-				const label = levelLabel(column ?? term, counts.level, context);
+				const label = levelLabel(subjectOf(term, column), counts.level, context);
 				return {
 					label,
 					counts,

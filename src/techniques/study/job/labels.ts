@@ -1,12 +1,18 @@
 /** The job's key `labels`: how tables and figures name columns and levels. The answer keeps the schema's names. */
 import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { normalText } from "../../../data/features/text.ts";
 import type { AnalysisSpec } from "../contract/kind.ts";
 import type { ColumnLabels } from "../contract/presentation.ts";
-import type { StudySetting } from "../contract/table.ts";
+import type { StudyColumn, StudySetting } from "../contract/table.ts";
 import { findColumn, groupingOf, refuseUnknown } from "../formula/columns.ts";
 import { levelIndex } from "../formula/numbers.ts";
-import { listComputedColumns, withColumns } from "../recoding/computedColumns.ts";
+import { isCondition, parseTerm, spellTerm, unlessInvalid } from "../formula/termNames.ts";
+import { variableOf } from "../formula/variables.ts";
+import { listComputedColumns } from "../recoding/computedColumns.ts";
+
+/** The levels of a condition go by the same words as those of a yes-no column. */
+const CONDITION: StudyColumn = { name: "condition", kind: "yes-no" };
 
 const name = z.string().min(1).max(256);
 const label = z
@@ -27,10 +33,16 @@ export const labelsKey = z
 		]),
 	)
 	.describe(
-		'How tables and figures name columns and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
+		'How tables and figures name columns or terms and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
 	);
 
-/** As {@link labelsOf}, where the expressions of curves and tables count as columns. */
+type Given = z.infer<typeof labelsKey>[string];
+
+/**
+ * Returns the labels by the schema's name of their column, or by {@link spellTerm} of their expression. As with a column,
+ * no analysis needs to use that expression, so a smaller model can keep the labels.
+ * @throws AlthingError `job.invalid`, whose facts name the invalid `label`, and the `level` if only that is unknown
+ */
 export function readLabels(
 	job: {
 		readonly labels?: z.infer<typeof labelsKey> | undefined;
@@ -39,38 +51,65 @@ export function readLabels(
 	setting: StudySetting,
 ): Map<string, ColumnLabels> {
 	const computed = job.analyses.flatMap((spec) => listComputedColumns(spec, setting));
-	return labelsOf(job.labels, withColumns(setting, computed));
+	return new Map(
+		Object.entries(job.labels ?? {}).map(([written, given]) => {
+			const column = findColumn(setting, written);
+			const key = column ? normalText(column.name) : spellTerm(written);
+			if (key === undefined) {
+				const known = setting.columns.map((one) => one.name);
+				throw refuseLabel(written, refuseUnknown("the schema has no such column.", written, known));
+			}
+			const own = column ?? computed.find((one) => spellTerm(one.column.name) === key)?.column;
+			const subject = isCondition(written, setting) && !column ? CONDITION : own;
+			return [key, readLabel(written, given, subject ?? compileTerm(written, setting))];
+		}),
+	);
 }
 
-/**
- * Returns the labels by the schema's name of their column.
- * @throws AlthingError `job.invalid` for an unknown column or level
- */
-function labelsOf(labels: z.infer<typeof labelsKey> = {}, setting: StudySetting): Map<string, ColumnLabels> {
-	const byColumn = new Map<string, ColumnLabels>();
-	for (const [written, given] of Object.entries(labels)) {
-		const column = findColumn(setting, written);
-		if (column === undefined)
-			throw refuseUnknown(
-				`labels.${written}: the schema has no such column.`,
-				written,
-				setting.columns.map((one) => one.name),
-				"labels",
-			);
+/** Whether a label is valid in a study with any analyses. */
+export function standsAlone(written: string, given: Given, setting: StudySetting): boolean {
+	return (
+		unlessInvalid(() => readLabels({ labels: { [written]: given }, analyses: [] }, setting)) !== undefined
+	);
+}
 
-		const { label, levels = {} } = typeof given === "string" ? { label: given } : given;
-		const known = Object.keys(levels).length === 0 ? [] : groupingOf(column).levels;
-		const byIndex = new Map<number, string>();
-		for (const [level, text] of Object.entries(levels)) {
-			const index = levelIndex(column, known, level);
-			if (index < 0)
-				throw refuseUnknown(`labels.${written}: it has no level "${level}".`, level, known, "labels");
-			byIndex.set(index, text);
-		}
-		byColumn.set(normalText(column.name), {
-			label,
-			ofLevel: (level) => byIndex.get(levelIndex(column, known, level)),
-		});
+/** Returns a column with the levels of an expression. A number has none. */
+function compileTerm(written: string, setting: StudySetting): StudyColumn {
+	try {
+		const variable = variableOf(parseTerm(written)!, setting);
+		if ("spline" in variable || "isSite" in variable)
+			throw new AlthingError("job.invalid", "a spline takes the label of its column, and site() has none.");
+		const { levels = [], column } = "levels" in variable ? variable : {};
+		return column?.kind === "yes-no" ? column : { name: written, kind: "category", levels };
+	} catch (cause) {
+		throw cause instanceof AlthingError ? refuseLabel(written, cause) : cause;
 	}
-	return byColumn;
+}
+
+function readLabel(written: string, given: Given, column: StudyColumn): ColumnLabels {
+	const { label, levels = {} } = typeof given === "string" ? { label: given } : given;
+	const known = Object.keys(levels).length === 0 ? [] : listLevels(written, column);
+	const byIndex = new Map<number, string>();
+	for (const [level, text] of Object.entries(levels)) {
+		const index = levelIndex(column, known, level);
+		if (index < 0)
+			throw refuseLabel(written, refuseUnknown(`it has no level "${level}".`, level, known), level);
+		byIndex.set(index, text);
+	}
+	return { label, ofLevel: (level) => byIndex.get(levelIndex(column, known, level)) };
+}
+
+function listLevels(written: string, column: StudyColumn): readonly string[] {
+	try {
+		if (column.kind === "category" && column.levels.length === 0)
+			throw new AlthingError("job.invalid", "it has no levels. Give it only a label.");
+		return groupingOf(column).levels;
+	} catch (cause) {
+		throw cause instanceof AlthingError ? refuseLabel(written, cause) : cause;
+	}
+}
+
+function refuseLabel(label: string, cause: AlthingError, level?: string): AlthingError {
+	const facts = { key: "labels", label, ...(level !== undefined && { level }) };
+	return new AlthingError("job.invalid", `labels.${label}: ${cause.message}`, facts, { cause });
 }

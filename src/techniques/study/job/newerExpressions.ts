@@ -6,6 +6,7 @@ import { normalText } from "../../../data/features/text.ts";
 import { parseExpression, parseFormula } from "../formula/parse.ts";
 import { FACTOR_FUNCTIONS } from "../formula/spellings.ts";
 import { isCall, type Syntax } from "../formula/syntax.ts";
+import { parseTerm } from "../formula/termNames.ts";
 import { tokensOf } from "../formula/tokens.ts";
 import { listColumnTexts } from "../recoding/computedColumns.ts";
 import type { StudyJob } from "./studyJob.ts";
@@ -20,12 +21,13 @@ const RELEASED_FUNCTIONS = [
 ];
 
 /** An expression in place of a column shows only once the job has its schema. */
-export function hasNewerExpression({ analyses, data: { description } }: StudyJob): boolean {
+export function hasNewerExpression({ analyses, labels = {}, data: { description } }: StudyJob): boolean {
 	const isHeld = description === undefined || "heldBy" in description.features;
 	const columns = isHeld
 		? undefined
 		: readableColumns(withClusterColumns(description)).map(({ name }) => normalText(name));
 	const isColumn = (text: string) => columns?.includes(normalText(text)) ?? true;
+	if (Object.keys(labels).some((text) => !isColumn(text) && parseTerm(text) !== undefined)) return true;
 	return analyses.some((spec) => {
 		const { formula, offset } = spec as { readonly formula?: string; readonly offset?: string };
 		return (

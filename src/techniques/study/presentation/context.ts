@@ -3,9 +3,10 @@
 import { wordsOf } from "../../../data/features/featureColumns.ts";
 import { caseless, normalText } from "../../../data/features/text.ts";
 import type { AnalysisResult } from "../contract/answer.ts";
-import type { Context, SectionBody } from "../contract/presentation.ts";
+import type { ColumnLabels, Context, SectionBody } from "../contract/presentation.ts";
 import { findColumn, SITE, SITE_SEPARATOR } from "../formula/columns.ts";
-import { nameLevel } from "../formula/levelNames.ts";
+import { nameLevel, YES_NO } from "../formula/levelNames.ts";
+import { findFactorColumn, isCondition, LOGICAL_LEVELS, spellTerm } from "../formula/termNames.ts";
 import { countText } from "./numbers.ts";
 import { partText } from "./sizes.ts";
 import {
@@ -18,20 +19,40 @@ import {
 
 export type { Context, SectionBody };
 
-/** Returns a column's label, or else its name. */
-export function labelOf(column: string, { labels }: Context): string {
-	return column === SITE ? "Organization" : (labels.get(normalText(column))?.label ?? column);
+/** Returns what the job's `labels` give a column or a term. */
+export function findLabels(name: string, { labels }: Context): ColumnLabels | undefined {
+	const own = labels.get(normalText(name));
+	const spelled = own === undefined && labels.size > 0 ? spellTerm(name) : undefined;
+	return spelled === undefined ? own : labels.get(spelled);
+}
+
+/** Returns the label of a column or a term, or else its name. `factor(x)` goes by `x`, and a condition has no `I()`. */
+export function labelOf(column: string, context: Context): string {
+	if (column === SITE) return "Organization";
+	const label = findLabels(column, context)?.label;
+	if (label !== undefined) return label;
+	const inner = findFactorColumn(column, context.setting);
+	if (inner !== undefined) return labelOf(inner, context);
+	return isCondition(column, context.setting) ? spellTerm(column)! : column;
 }
 
 /** Returns a level's label, or else its name. The levels of `site()` are the participants' peer ids. */
-export function levelLabel(column: string, level: string, { labels, nameOf, setting }: Context): string {
+export function levelLabel(column: string, level: string, context: Context): string {
 	if (column !== SITE)
-		return labels.get(normalText(column))?.ofLevel(level) ?? nameLevel(findColumn(setting, column), level);
+		return findLabels(column, context)?.ofLevel(level) ?? nameUnlabeled(column, level, context);
 	return level
 		.split(SITE_SEPARATOR)
-		.map((peer) => nameOf(peer))
+		.map((peer) => context.nameOf(peer))
 		.sort()
 		.join(SITE_SEPARATOR);
+}
+
+function nameUnlabeled(column: string, level: string, context: Context): string {
+	const { setting } = context;
+	const inner = findFactorColumn(column, setting);
+	if (inner !== undefined) return levelLabel(inner, level, context);
+	const answer = YES_NO[LOGICAL_LEVELS.indexOf(level)];
+	return answer && isCondition(column, setting) ? answer : nameLevel(findColumn(setting, column), level);
 }
 
 /** Such as `Sex: Female`, or an organization's name. */

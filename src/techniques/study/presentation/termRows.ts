@@ -4,10 +4,11 @@ import { SITE } from "../formula/columns.ts";
 import { buildTermsDesign } from "../formula/design.ts";
 import { findYesNoColumn, nameLevel, YES_NO } from "../formula/levelNames.ts";
 import { quotedName } from "../formula/syntax.ts";
+import { findFactorColumn, isCondition } from "../formula/termNames.ts";
 import type { DesignFactor } from "../formula/types.ts";
 import { formulaOfTerms } from "../mixed/clusterTerm.ts";
 import { isSurvival } from "../siteFits/siteModel.ts";
-import { type Context, groupText, labelOf, levelLabel } from "./context.ts";
+import { type Context, findLabels, groupText, labelOf, levelLabel } from "./context.ts";
 import { jointTerms } from "./termSection.ts";
 
 export type TermRow = {
@@ -42,11 +43,16 @@ export function termLabeler(
 	context: Context,
 ): (term: string) => string {
 	const parts = new Map<string, string>();
-	for (const factor of designOfFit(fit, context).factors) {
-		const column = columnIn(factor, context);
-		const isYesNo = factor.column?.kind === "yes-no";
-		if (!context.labels.has(column) && !factor.name.startsWith("`") && !isYesNo) continue;
-		for (const level of factor.levels) parts.set(factor.name + level, groupText(column, level, context));
+	const { factors, terms } = designOfFit(fit, context);
+	for (const factor of factors) {
+		const subject = subjectOf(factor, context);
+		const isYesNo = factor.column?.kind === "yes-no" || isCondition(factor.name, context.setting);
+		if (!findLabels(subject, context) && !factor.name.startsWith("`") && !isYesNo) continue;
+		for (const level of factor.levels) parts.set(factor.name + level, groupText(subject, level, context));
+	}
+	for (const piece of terms.flatMap(({ name }) => name.split(":"))) {
+		const label = findLabels(piece, context)?.label;
+		if (label !== undefined) parts.set(piece, label);
 	}
 	for (const { name } of context.setting.columns)
 		if (context.labels.has(name) || quotedName(name) !== name)
@@ -72,6 +78,11 @@ export function termLabeler(
 		}
 		return namedTerm(labeled.join(hasLabel ? " × " : ":"), context);
 	};
+}
+
+/** Returns the name whose labels a factor takes: its own if that has any, or else its column's. */
+function subjectOf(factor: DesignFactor, context: Context): string {
+	return findLabels(factor.name, context) ? factor.name : columnIn(factor, context);
 }
 
 /** Returns the column of a factor such as `factor(grade)`, or else the factor's name. */
@@ -100,10 +111,11 @@ export function termRows(fit: Fit, context: Context): TermRow[] {
 		}
 
 		const column = columnIn(factor, context);
+		const subject = subjectOf(factor, context);
 		const place = (own: string) => ({
 			term: factor.name,
 			level: nameLevel(factor.column, own),
-			label: levelLabel(column, own, context),
+			label: levelLabel(subject, own, context),
 		});
 		const level: TermRow = {
 			kind: "level",
@@ -113,13 +125,15 @@ export function termRows(fit: Fit, context: Context): TermRow[] {
 		if (owners[at - 1] === factor) return [level];
 		const reference = referenceOf(factor, column, fit);
 		const hasReference = reference !== undefined && !terms.has(factor.name + reference);
-		const heading = labelOf(column, context);
+		const heading = labelOf(subject, context);
+		// Without a label, a recoding such as cut() is named in full.
+		const isPlain = factor.name === quotedName(column) || findFactorColumn(factor.name, context.setting);
 		const joint = jointTerms(fit).find(({ term }) => term === factor.name)?.test;
 		return [
 			{
 				kind: "factor",
 				term: factor.name,
-				label: heading === column && factor.name !== quotedName(column) ? factor.name : heading,
+				label: heading === column && !isPlain ? factor.name : heading,
 				joint,
 			},
 			...(hasReference ? [{ kind: "reference", ...place(reference) } as const] : []),

@@ -179,7 +179,29 @@ async function correctJob(
 			`with "${misspelling.meant}" in place of "${misspelling.written}"`,
 		]);
 	if (key !== "labels" || !(key in job)) return undefined;
-	return attempt(changeKeys(job, { labels: undefined }), ["without `labels`"]);
+	const { labels, change } = dropLabel(job.labels, refusal.facts);
+	return attempt(changeKeys(job, { labels }), [change]);
+}
+
+/** Removes only the label, or the level's label, that a refusal is about. */
+function dropLabel(
+	given: unknown,
+	facts: AlthingError["facts"],
+): { labels: JobKeys | undefined; change: string } {
+	// The job's schema reports a path, in which a column's name may have dots.
+	const isAtPath = (name: string) => `${facts.key}.`.startsWith(`labels.${name}.`);
+	const names = isMapping(given) ? Object.keys(given).sort((one, other) => other.length - one.length) : [];
+	const name = names.find((one) => (facts.label === undefined ? isAtPath(one) : one === facts.label));
+	if (!isMapping(given) || name === undefined) return { labels: undefined, change: "without `labels`" };
+
+	const own = given[name];
+	if (typeof facts.level === "string" && isMapping(own) && isMapping(own.levels)) {
+		const levels = changeKeys(own.levels, { [facts.level]: undefined });
+		const change = `without the label of the level "${facts.level}" of ${name}`;
+		return { labels: { ...given, [name]: { ...own, levels } }, change };
+	}
+	const labels = names.length > 1 ? changeKeys(given, { [name]: undefined }) : undefined;
+	return { labels, change: `without the label of ${name}` };
 }
 
 /** A private study keeps its guarantee if it can. Exact results are offered last, and the purpose says what they give up. */

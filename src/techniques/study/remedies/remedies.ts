@@ -7,6 +7,7 @@ import { AlthingError } from "../../../../crypto/error.ts";
 import type { Cause, Facts, JobKeys, NextStep } from "../contract/finding.ts";
 import { kindOf, settingOf, studyOf } from "../job/analyses.ts";
 import { findWeightSource } from "../job/kinds.ts";
+import { standsAlone } from "../job/labels.ts";
 import { translateMarked } from "../job/markedExpressions.ts";
 import { type ResolvedStudyJob, studyJobSchema } from "../job/studyJob.ts";
 import { type Change, followAdvice, widen } from "./changes.ts";
@@ -62,9 +63,10 @@ function writeStudy(job: ResolvedStudyJob, index: number, changed: JobKeys): Job
 	const { name, description, technique, privacy, levels, smallestCell, predictions, waitFor } = job;
 	// The new study must not start with fewer organizations. A minimum of two is the node's, which writes it again.
 	const { minimumSurvivors = PAIR } = job.aggregation;
-	// A label may name an expression that only another analysis has.
-	const { columns } = settingOf(job);
-	const labels = Object.entries(job.labels ?? {}).filter(([key]) => columns.some((one) => one.name === key));
+	// A number's levels can have labels only while an analysis groups by it.
+	const labels = Object.entries(job.labels ?? {}).filter(([key, given]) =>
+		standsAlone(key, given, settingOf(job)),
+	);
 	return changeKeys(
 		{
 			name,

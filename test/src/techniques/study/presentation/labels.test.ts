@@ -34,3 +34,36 @@ it("explains only the summaries that a Table 1 has", () => {
 		publish(ROWS, { ...TABLE, columns: [column] }).text.match(/IQR:|Percentages are/g);
 	expect([listExplained("died"), listExplained("days")]).toEqual([["Percentages are"], ["IQR:"]]);
 });
+
+const AGED = Array.from({ length: 400 }, (_, at) => ({
+	arm: at % 2,
+	died: Number(at % 7 < 3),
+	age: 30 + (at % 41),
+	school: 1 + (at % 3),
+}));
+const TERMS = ["I(age>=50)", "factor(school)"];
+const BY_TERMS = [
+	{ kind: "glm", formula: "died ~ arm", subgroups: { effect: "arm", by: TERMS } },
+	{ kind: "glm", formula: `died ~ ${TERMS.join(" + ")}` },
+	{ kind: "table_one", by: "arm", columns: TERMS },
+];
+
+it.each(BY_TERMS)("names a condition and a factor without their calls: $kind $formula", (analysis) => {
+	const { text } = publish(AGED, analysis);
+	expect(text).toMatch(/^age ?>= ?50(, n \(%\))? \|.*\nno \|.*\nyes \|.*\nschool(, n \(%\))? \|/m);
+});
+
+it.each(BY_TERMS)("takes a term's label in any spacing: $kind $formula", (analysis) => {
+	const labels = {
+		"I( age >=50 )": { label: "Age 50+", levels: { FALSE: "Younger", yes: "Older" } },
+		school: { label: "Education", levels: { 1: "Primary" } },
+	};
+	const { text } = publish(AGED, analysis, { labels });
+	expect(text).toMatch(/^Age 50\+.*\nYounger \|.*\nOlder \|.*\nEducation.*\nPrimary \|/m);
+});
+
+it("labels a numeric term, and prefers a term's label to its column's", () => {
+	const labels = { "I(age/10)": "Age, decades", "factor(school)": "Years", school: "Education" };
+	const { text } = publish(AGED, { kind: "glm", formula: "died ~ I(age / 10) + factor(school)" }, { labels });
+	expect(text).toMatch(/^Age, decades \|.*\nYears \|/m);
+});

@@ -150,6 +150,19 @@ describe("the line that ends a refusal before approval passes the check", { tags
 		expect(purpose).toMatch(/in place of wrad.* without `subset`$/);
 	});
 
+	it("for an invalid label, and keeps the others", async () => {
+		const valid = { age: "Age", "I(age>=50)": { label: "Older", levels: { yes: "50+" } } };
+		const labels = {
+			...valid,
+			"I(age>=50)": { label: "Older", levels: { yes: "50+", perhaps: "?" } },
+			"I(nothing > 1)": "None",
+			unheardOf: "None",
+			days: "",
+		};
+		const { job } = await follow(writeJob([glm("died ~ age")], { labels }));
+		expect(job).toEqual(writeJob([glm("died ~ age")], { labels: valid }));
+	});
+
 	it("for several analyses and the keys beside them", async () => {
 		const keys = (age: string) => ({
 			data: { set: "t", where: `${age} > 40`, derive: { old: { expression: `I(${age} > 70)` } } },
