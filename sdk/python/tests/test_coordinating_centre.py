@@ -43,6 +43,14 @@ class TestCentre(unittest.TestCase):
         self.assertEqual((spec["privacy"]["unit"], spec["waitFor"]), ("person", ["North"]))
         self.assertIn(NOTE, printed.getvalue())
 
+    def test_prints_a_note_once(self) -> None:
+        node, printed = CentreNode({}), io.StringIO()
+        node.answers["job.submit"] = {"id": "3f2a", "notes": ["It has no records."]}
+        for _ in range(2):
+            with contextlib.redirect_stderr(printed), self.assertRaisesRegex(althing.AlthingError, "Submitted"):
+                node.glm("died ~ age", "ward")
+        self.assertEqual(printed.getvalue(), "It has no records.\n")
+
     def test_submits_nothing_if_the_schemas_differ(self) -> None:
         node = CentreNode(althing.AlthingError("They differ.", code="job.schemas_differ"))
         with self.assertRaisesRegex(althing.AlthingError, "They differ"):

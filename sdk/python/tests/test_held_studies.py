@@ -19,7 +19,7 @@ class TestHeldStudies(unittest.TestCase):
     def test_returns_the_others_on_request_or_after_a_refusal(self) -> None:
         for study in (held_node("proposed").results("3f2a", partial=True), held_node("rejected").results("3f2a")):
             self.assertEqual(study[0].nobs, 686)
-            self.assertRaisesRegex(althing.RefusedError, "Analysis 2 waits", study.__getitem__, 1)
+            self.assertRaisesRegex(althing.RefusedError, "^Analysis 2 waits", study.__getitem__, 1)
 
     def test_otherwise_waits(self) -> None:
         for node in (held_node("proposed"), held_node("rejected", "running")):

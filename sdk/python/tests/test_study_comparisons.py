@@ -27,8 +27,17 @@ class TestComparisons(unittest.TestCase):
         fit = quietly(JOB)[0]
         axes = fit.plot_subgroups(ax=Figure().subplots())
         labels = [label.get_text() for label in axes.get_yticklabels()]
-        self.assertRegex(" | ".join(labels), r"^All records \| Grade \(interaction p 0\.\d+\) \| I \(18/81\)")
+        self.assertRegex(" | ".join(labels), r"Grade \(interaction p 0\.\d+\) \| I \(18/81, arms combined\)")
+        self.assertEqual(labels[0], "All records (94/246 vs 205/440)")
+        self.assertRegex(" | ".join(labels), r"\| age >= 55 \(interaction p .*\) \| no \(")
+        self.assertEqual([label.get_fontweight() for label in axes.get_yticklabels()[:3]], ["bold", "bold", "normal"])
         level = fit.answer["subgroups"]["by"][0]["levels"][0]
         self.assertEqual(axes.lines[0].get_xdata()[2], level["coefficients"][0]["ratio"]["estimate"])
         with self.assertRaisesRegex(ValueError, "one of horThyes"):
             fit.plot_subgroups("pnodes")
+
+    def test_finds_the_label_of_a_term_in_any_spacing(self) -> None:
+        labels = {"I(age>=55)": {"label": "Older", "levels": {"yes": "55+"}}}
+        study = quietly({**JOB, "spec": {**JOB["spec"], "labels": labels}})
+        found = [study.label("I(age >= 55)", level) for level in (None, "FALSE", "TRUE")]
+        self.assertEqual(found, ["Older", "no", "55+"])

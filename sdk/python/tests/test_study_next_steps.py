@@ -44,6 +44,10 @@ class NextSteps(unittest.TestCase):
             eval(line, {"node": node})
         self.assertEqual(node.checked, JOB)
 
+    def test_the_line_keeps_how_the_caller_waits(self) -> None:
+        with self.assertRaisesRegex(AlthingError, r"partial=True, timeout=5\)\[0\]$"):
+            RefusingNode({"job": JOB}).study([{"kind": "glm"}], "d", partial=True, timeout=5)
+
     def test_the_line_can_be_another_call(self) -> None:
         node = RefusingNode({"method": "data.schema", "params": {"name": "d"}})
         self.assertEqual(self.read_line(node), "node.call('data.schema', name='d')")

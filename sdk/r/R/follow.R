@@ -57,8 +57,8 @@ describe_time_left <- function(seconds) {
 }
 
 # The job as it ended; `show` is told how it stands now and after each of its steps.
-until_ended <- function(node, job, show = function(detail) NULL, isReady = function(detail) detail$state %in% ENDED) {
-  detail <- node$job$show(job = job)
+until_ended <- function(node, job, show = function(detail) NULL, isReady = function(detail) detail$state %in% ENDED,
+                        detail = node$job$show(job = job)) {
   show(detail)
   if (isReady(detail)) return(detail)
   # From the first event on: none falls between the look and the stream.

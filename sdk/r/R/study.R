@@ -73,7 +73,7 @@ althing_study <- function(node, analyses, data, where = NULL, epsilon = getOptio
 }
 
 run_study <- function(node, spec, check = FALSE, force = FALSE, wait = TRUE, partial = FALSE) {
-  checked <- checked_study(node, spec)
+  checked <- checked_study(node, spec, given(check = if (check) TRUE, wait = if (!wait) FALSE, partial = if (partial) TRUE))
   if (check) return(checked)
   isDoubtful <- spec$privacy$mechanism != "none" && length(checked$notices) > 0 && !force
   if (isDoubtful && !(interactive() && isTRUE(utils::askYesNo("Spend the budget anyway?", default = FALSE)))) {
@@ -84,10 +84,16 @@ run_study <- function(node, spec, check = FALSE, force = FALSE, wait = TRUE, par
   if (wait) study_result(node, id, partial) else id
 }
 
-# Returns the job's id, after showing the node's notes, such as where the schema comes from.
+# The notes that this R session has shown.
+SHOWN_NOTES <- new.env(parent = emptyenv())
+
+# Returns the job's id, after showing the node's new notes, such as where the schema comes from.
 submit_job <- function(node, spec) {
   submitted <- node$job$submit(spec = spec)
-  for (note in submitted[["notes"]]) message(printable(note))
+  for (note in setdiff(unlist(submitted[["notes"]]), SHOWN_NOTES$texts)) {
+    message(printable(note))
+    SHOWN_NOTES$texts <- c(SHOWN_NOTES$texts, note)
+  }
   submitted$id
 }
 
@@ -110,12 +116,12 @@ study_result <- function(node, job, partial = FALSE) {
       message(printable(held), if (!isReady(detail) && hasPart(detail)) paste(" To get them now, run:", line))
     }
     if (detail$state %in% c(ENDED, shown)) return()
-    message(if (detail$state == "proposed") approval_text(detail$id, hasRecords = is.null(detail$spec[["recipient"]])) else state_text(detail))
+    message(if (detail$state == "proposed") approval_text(detail$id) else state_text(detail))
     shown <<- detail$state
   }
   raised <- take_raised_codes(job)
   # study_of() raises these warnings under the names that the analyses have in R.
-  detail <- suppressWarnings(until_ended(node, job, show, isReady), classes = "althing_warning")
+  detail <- suppressWarnings(until_ended(node, job, show, isReady, await_approvals(node, job, show, isReady)), classes = "althing_warning")
   take_raised_codes(job)
   remember_node(detail$id, node)
   if (inherits(node, "althing_testnet")) show_notices(attr(node, "process"))
@@ -213,8 +219,8 @@ study_privacy <- function(node, data, epsilon, bounds, waitFor = NULL) {
   utils::modifyList(c(list(mechanism = "distributed_gaussian"), promise_of(list(described = described), epsilon)), bounds)
 }
 
-# Returns the result of job.check, after raising its warnings and problems.
-checked_study <- function(node, spec) {
+# Returns the result of job.check, after raising its warnings and problems. options: those that the line to paste keeps.
+checked_study <- function(node, spec, options = list()) {
   checked <- node$job$check(file = json_of(spec, isLossless = TRUE))
   # R would otherwise hold the warnings back until the study has ended.
   before <- options(warn = max(1, getOption("warn")))
@@ -225,20 +231,40 @@ checked_study <- function(node, spec) {
     isNamed <- is.null(one$key) || startsWith(one$key, "analyses") || grepl(one$key, one$message, fixed = TRUE)
     if (isNamed) one$message else paste0(one$key, ": ", one$message)
   }, "")
-  step <- next_step_text(checked$problems[[1]][["nextStep"]])
+  step <- next_step_text(checked$problems[[1]][["nextStep"]], options)
   stop_in_full(refusal(
     paste(c(lines, "Nothing was proposed or spent.", step), collapse = "\n"), checked$problems[[1]]$code,
     list(problems = checked$problems)
   ))
 }
 
-approval_text <- function(id, hasRecords) {
-  paste0(
-    "Waiting for approvals. Where a policy needs a person, they run `althing job approve ", id, "`.\n",
-    if (hasRecords) "Your own organization may have to approve too. Its privacy officer finds the study with `althing inbox`.\n",
-    "You can interrupt, and return with study_result(node, \"", id, "\")."
-  )
+# Members that approve automatically answer sooner, so they are not named.
+QUIET_SECONDS <- 2
+
+# Says whom a proposed study waits for, until it starts or is ready. It polls, because no event has that.
+# Returns the last details that it has read. The stream of events brings those up to date, and outlasts a restart.
+await_approvals <- function(node, job, show, isReady) {
+  said <- NULL
+  quietUntil <- Sys.time() + QUIET_SECONDS
+  interrupted <- function(error) NULL
+  detail <- node$job$show(job = job)
+  while (detail$state == "proposed" && !isReady(detail)) {
+    show(detail)
+    isQuiet <- Sys.time() < quietUntil
+    Sys.sleep(if (isQuiet) 0.1 else 0.5)
+    status <- tryCatch(node$job$status(job = job), node.unreachable = interrupted, rpc.stopping = interrupted, rpc.rate_limited = interrupted)
+    if (!identical(status[["state"]], "proposed")) break
+    waiting <- status[["now"]][["message"]]
+    if (!isQuiet && !is.null(waiting) && !identical(waiting, said)) {
+      message(printable(waiting))
+      said <- waiting
+    }
+    if (!identical(status[["held"]], detail[["held"]])) detail <- node$job$show(job = job)
+  }
+  detail
 }
+
+approval_text <- function(id) paste0("Waiting for approvals. You can interrupt, and return with study_result(node, \"", id, "\").")
 
 promise_text <- function(promise, isApproximate = FALSE) {
   if (is.null(promise) && isApproximate) return("The results have no added noise, and no differential privacy.")

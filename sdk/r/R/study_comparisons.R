@@ -69,10 +69,11 @@ plot_subgroups <- function(fit, term, chosen) {
   rows <- frame_of(c(fit$answer$coefficients[places[index]], unlist(parts, recursive = FALSE)), numbers = ESTIMATE_FIELDS)
 
   counts <- do.call(paste, c(table[intersect(c("Events", "Records"), names(table))], sep = "/"))
-  for (arms in table[endsWith(names(table), "by arm")]) counts <- ifelse(arms == "*", counts, arms)
-  labels <- ifelse(startsWith(table$Subgroup, "  "), paste0(trimws(table$Subgroup), " (", counts, ")"), table$Subgroup)
+  for (arms in table[endsWith(names(table), "by arm")]) counts <- ifelse(arms == "*", paste0(counts, ", arms combined"), arms)
+  labels <- ifelse(nzchar(table$Records), paste0(trimws(table$Subgroup), " (", counts, ")"), table$Subgroup)
+  isLevel <- startsWith(table$Subgroup, "  ")
   chosen <- utils::modifyList(list(main = sub("^[^:]*: ", "", names(tables)[index])), chosen)
   notes <- stats::setNames(table[ncol(table) - 1:0], c(names(table)[ncol(table) - 1], "Interaction p"))
   heading <- paste0("Subgroup (", if ("Events" %in% names(table)) "events/", "records", if (any(endsWith(names(table), "by arm"))) " by arm", ")")
-  invisible(cbind(subgroup = table$Subgroup, plot_forest(rows, labels, fit[["ratio"]], chosen, notes, heading)))
+  invisible(cbind(subgroup = table$Subgroup, plot_forest(rows, labels, fit[["ratio"]], chosen, notes, heading, isLevel)))
 }

@@ -234,6 +234,7 @@ model_notes <- function(fit) {
       describe_integration(fit), random$clusters, random$standardDeviation
     ),
     describe_components(fit$answer),
+    unlist(fit[["section"]][["caveats"]]),
     sprintf(
       "Generalized estimating equations: %s working correlation %.4g, scale %.4g.", working$structure, working$estimate, working$scale
     ),
@@ -257,7 +258,12 @@ describe_baseline <- function(fit) {
     return(paste0("This fit is an approximation: it ", grid, ", so its estimates and tests differ from those of coxph() on the pooled records.", closer))
   }
   if (!identical(fit[["method"]], "stratified") || !is.null(fit$answer[["clusterStrata"]])) return(NULL)
-  pooled <- if (is.null(fit$answer[["competing"]])) {
+  pooled <- if (grepl("site()", fit$formula, fixed = TRUE)) {
+    # The formula asks for these strata, and so refuses a common baseline.
+    NULL
+  } else if (!is.null(fit$answer[["proportionalHazards"]])) {
+    " To approximate the pooled model, pass baseline = \"common\" and remove proportional_hazards_test, which needs separate baselines. Adding reveal_times = TRUE is usually closer, but reveals every event's time."
+  } else if (is.null(fit$answer[["competing"]])) {
     " To approximate the pooled model, pass baseline = \"common\". Adding reveal_times = TRUE is usually closer, but reveals every event's time."
   } else {
     " To approximate the pooled model, pass baseline = \"common\" and reveal_times = TRUE, which reveals every event's time."

@@ -1,14 +1,15 @@
 # The line that ends a refusal, as a call in R. A step is the node's NextStep (src/techniques/study/contract/finding.ts).
 
-next_step_text <- function(step) {
+# options: the caller's arguments that are not part of the job, such as `wait`.
+next_step_text <- function(step, options = list()) {
   if (is.null(step)) return(NULL)
   step <- as_plain_lists(step)
-  line <- if (is.null(step[["job"]])) call_text("node$call", c(step$method, step$params)) else study_call_text(step$job)
+  line <- if (is.null(step[["job"]])) call_text("node$call", c(step$method, step$params)) else study_call_text(step$job, options)
   if (is.null(line)) printable(step$text) else paste0(printable(step$purpose), ", run:\n  ", line)
 }
 
 # NULL if the job has a key for which althing_study() has no argument.
-study_call_text <- function(job) {
+study_call_text <- function(job, options = list()) {
   known <- c("name", "description", "technique", "data", "privacy", "analyses", "labels", "levels", "smallestCell", "waitFor")
   if (!all(names(job) %in% known, names(job$data) %in% c("set", "where", "derive"))) return(NULL)
 
@@ -20,7 +21,8 @@ study_call_text <- function(job) {
     name = if (!identical(job$name, "r-study")) job$name, purpose = job[["description"]], labels = job[["labels"]],
     levels = job[["levels"]], smallest_cell = job[["smallestCell"]], wait_for = unlist(job[["waitFor"]])
   )
-  paste0(call_text("althing_study", c(quote(node), arguments)), if (length(job$analyses) == 1) "[[1]]")
+  returnsResults <- !any(c("check", "wait") %in% names(options))
+  paste0(call_text("althing_study", c(quote(node), arguments, options)), if (returnsResults && length(job$analyses) == 1) "[[1]]")
 }
 
 call_text <- function(name, arguments) {

@@ -24,9 +24,11 @@ plot.althing_fit <- function(x, term = NULL, ..., subgroups = FALSE) {
   for (one in x$answer[["splines"]]) rows <- rows[!grepl(one$term, rows$term, fixed = TRUE), ]
   rows <- rows[rows$term != "(Intercept)", ]
   if (is.null(term) && nrow(rows) > 0) {
-    labels <- term_labels(x)
-    rows <- rows[order(match(rows$term, names(labels))), ]
-    return(plot_forest(rows, ifelse(rows$term %in% names(labels), labels[rows$term], rows$term), x[["ratio"]], list(...)))
+    printed <- printed_terms(x)
+    rows <- rows[order(match(rows$term, printed$term)), ]
+    printed <- printed[match(rows$term, printed$term), ]
+    labels <- ifelse(is.na(printed$label), rows$term, printed$label)
+    return(plot_forest(rows, labels, x[["ratio"]], list(...), estimate_notes(printed$effect, x[["ratio"]])))
   }
 
   spline <- Find(function(one) is.null(term) || term %in% c(one$variable, one$term), splines)
@@ -71,13 +73,33 @@ plot.althing_meta_analysis <- function(x, term = NULL, ...) {
   if (nrow(rows) == 0) stop("`term` must be one of ", printable(toString(unique(x$rows$term))), ".", call. = FALSE)
   # One site's estimate has nothing to be pooled with.
   if (sum(rows$model == "site") == 1) rows <- rows[rows$model == "site", ]
+  rows$effect <- printed_site_effects(x, rows)
   rows <- rows[order(rows$site), ]
 
   headings <- grep("^  ", x$tables[["Estimates by site"]][[1]], value = TRUE, invert = TRUE)
   title <- if (length(headings) > 0) headings[match(rows$term[1], unique(x$rows$term))] else rows$term[1]
   sites <- ifelse(is.na(rows$not.adjusted.for), rows$site, paste0(rows$site, " (not adjusted for ", rows$not.adjusted.for, ")"))
   labels <- ifelse(is.na(rows$site), sub("FullyAdjusted effects", " effects, fully adjusted", paste(rows$model, "effects")), sites)
-  plot_forest(rows, labels, x$answer[["ratio"]], utils::modifyList(list(main = title), list(...)))
+  notes <- estimate_notes(rows$effect, x$answer[["ratio"]])
+  plot_forest(rows[names(rows) != "effect"], labels, x$answer[["ratio"]], utils::modifyList(list(main = title), list(...)), notes)
+}
+
+# The estimates of one term's rows as the node's tables print them. Those have the terms in the answer's order.
+printed_site_effects <- function(result, rows) {
+  find_table <- function(heading) Find(function(table) names(table)[1] == heading, result$tables)
+  bySite <- find_table("Term and site")
+  if (is.null(bySite)) return(NA_character_)
+  isSite <- startsWith(bySite[[1]], "  ")
+  own <- bySite[isSite & cumsum(!isSite) == match(rows$term[1], unique(result$rows$term)), ]
+  # The node marks a site that omits terms, and gives a shared name two more characters of its id than site_names() does.
+  named <- sub("\\(\u2026..(.{6}\\))$", "(\\1", sub(" \u2021$", "", trimws(own[[1]])))
+  sites <- own[[2]][match(rows$site[rows$model == "site"], named)]
+  if (length(sites) == 1) return(sites)
+
+  isPooled <- function(term) sum(result$rows$term == term & result$rows$model == "site") > 1
+  fixed <- result$rows[startsWith(result$rows$model, "fixed") & vapply(result$rows$term, isPooled, NA), ]
+  pooled <- Find(function(table) "Fixed effect" %in% names(table), result$tables)
+  c(sites, t(pooled[fixed$term == rows$term[1], c("Fixed effect", "Random effects")]))
 }
 
 #' @rdname study_plots
@@ -94,29 +116,41 @@ plot.althing_validation <- function(x, ...) {
   invisible(rows)
 }
 
-# The job's `labels` give a column a text, or a list with `label` and `levels`.
+# Removes the I() around an expression.
+bare_term <- function(text) sub("^I\\((.*)\\)$", "\\1", text)
+
+# The job's `labels` give a column or a term a text, or a list with `label` and `levels`. A term's spacing may differ.
 labels_for <- function(result, column) {
-  given <- if (!is.null(column)) result[["labels"]][[column]]
+  spell <- function(text) bare_term(gsub(" ", "", text, fixed = TRUE))
+  keys <- names(result[["labels"]])
+  key <- c(intersect(keys, column), if (is_expression(column)) keys[spell(keys) == spell(column)])
+  given <- if (length(key) > 0) result$labels[[key[1]]]
   if (is.list(given)) given else list(label = given)
 }
+
+is_expression <- function(column) isTRUE(grepl("[(<>=!%]", column))
 
 column_label <- function(result, column) labels_for(result, column)[["label"]] %||% column
 
 level_labels <- function(result, column, levels) {
   known <- labels_for(result, column)[["levels"]]
-  vapply(levels, function(level) known[[level]] %||% level, "", USE.NAMES = FALSE)
+  words <- if (is_expression(column)) list(`FALSE` = "no", `TRUE` = "yes")
+  vapply(levels, USE.NAMES = FALSE, FUN.VALUE = "", function(level) {
+    word <- words[[level]] %||% level
+    known[[level]] %||% known[[word]] %||% word
+  })
 }
 
-# A fit's labels by term, in the order of the node's table of coefficients. That lists a factor's levels under its name.
-term_labels <- function(fit) {
-  if (length(fit$tables) == 0) return(character())
+# A fit's terms with their labels and estimates, as the node's table of coefficients prints them and in its order. That
+# lists a factor's levels under its name.
+printed_terms <- function(fit) {
+  if (length(fit$tables) == 0) return(data.frame(term = character(), label = character(), effect = character()))
   table <- fit$tables[[1]]
   labels <- table[[1]]
-  if (is.null(table[["Term"]])) return(stats::setNames(labels, vapply(fit$answer$coefficients, `[[`, "", "term")))
-
   isLevel <- startsWith(labels, "  ")
   labels[isLevel] <- paste0(labels[!isLevel][cumsum(!isLevel)], ": ", trimws(labels))[isLevel]
-  stats::setNames(labels, table[["Term"]])[nzchar(table[["Term"]])]
+  terms <- table[["Term"]] %||% vapply(fit$answer$coefficients, `[[`, "", "term")[seq_along(labels)]
+  data.frame(term = terms, label = labels, effect = table[[2]])[nzchar(terms), ]
 }
 
 # chosen: the caller's graphical parameters, which replace those in `...`.
@@ -143,18 +177,16 @@ wrap_labels <- function(labels, widthInches) {
   })
 }
 
-format_estimates <- function(rows) {
-  text <- function(values) sub("\\.$", "", formatC(signif(values, 3), digits = 3, format = "fg", flag = "#"))
-  intervals <- ifelse(is.na(rows$conf.low + rows$conf.high), "", paste0(" (", text(rows$conf.low), " to ", text(rows$conf.high), ")"))
-  ifelse(is.na(rows$estimate), "", paste0(text(rows$estimate), intervals))
+estimate_notes <- function(texts, ratio) {
+  stats::setNames(list(replace(texts, is.na(texts), "")), paste(effect_name(ratio, "Coefficient"), "(95% CI)"))
 }
 
-# notes: named columns of text for the right side of the rows, by default their estimates. heading: the title of the labels.
-plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NULL) {
+# notes: named columns of text for the right side of the rows. heading: the title of the labels.
+# isLevel: if given, the labels start at the left edge, with these indented and the others in bold.
+plot_forest <- function(rows, labels, ratio, chosen, notes, heading = NULL, isLevel = NULL) {
   rows <- on_ratio_scale(rows, ratio)
   at <- rev(seq_len(nrow(rows)))
   none <- as.numeric(!is.null(ratio))
-  notes <- notes %||% stats::setNames(list(format_estimates(rows)), paste(effect_name(ratio, "Coefficient"), "(95% CI)"))
   notes <- Map(c, names(notes), notes)
   measure_widths <- function() vapply(notes, function(texts) max(graphics::strwidth(texts, "inches")), 0)
   # On a small device, all text shrinks until the notes leave room for the axes.
@@ -163,7 +195,10 @@ plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NUL
   graphics::par(cex = before$cex * min(1, 0.3 * graphics::par("fin")[1] / sum(measure_widths())))
   widths <- measure_widths() + 0.15
   labels <- wrap_labels(labels, 0.35 * graphics::par("fin")[1] - 0.4)
-  margins <- replace(graphics::par("mai"), 2, max(graphics::strwidth(c(labels, heading), "inches")) + 0.4)
+  indents <- if (is.null(isLevel)) 0 else 0.2 * isLevel
+  fonts <- if (is.null(isLevel)) 1 else ifelse(isLevel, 1, 2)
+  labelWidths <- indents + mapply(graphics::strwidth, labels, font = fonts, MoreArgs = list(units = "inches"))
+  margins <- replace(graphics::par("mai"), 2, max(labelWidths, graphics::strwidth(c("", heading), "inches")) + 0.4)
   margins[4] <- sum(widths) + 0.15
   graphics::par(mai = margins)
   # A title is centered on the axes, so the nearer edge of the figure limits its width.
@@ -174,10 +209,14 @@ plot_forest <- function(rows, labels, ratio, chosen, notes = NULL, heading = NUL
     c(none, unlist(rows[names(ESTIMATE_FIELDS)])), c(0.5, nrow(rows) + 0.5), chosen, log = if (none) "x" else "", yaxt = "n",
     xlab = effect_name(ratio, "Coefficient"), ylab = ""
   )
-  # axis() would leave out labels that overlap.
-  graphics::mtext(labels, 2, 1, at = at, las = 1, cex = graphics::par("cex"))
   top <- graphics::grconvertY(1, "npc") + graphics::strheight("M")
-  if (!is.null(heading)) graphics::mtext(heading, 2, 1, at = top, las = 1, cex = graphics::par("cex"))
+  if (is.null(isLevel)) {
+    # axis() would leave out labels that overlap.
+    graphics::mtext(labels, 2, 1, at = at, las = 1, cex = graphics::par("cex"))
+  } else {
+    edges <- graphics::grconvertX(graphics::grconvertX(0, "nfc", "inches") + 0.2 + c(0, indents), "inches")
+    graphics::text(edges, c(top, at), c(heading, labels), adj = 0, font = c(1, fonts), xpd = NA)
+  }
   starts <- graphics::grconvertX(1, "npc", "inches") + 0.15 + cumsum(widths) - widths
   for (index in seq_along(notes)) graphics::text(graphics::grconvertX(starts[index], "inches"), c(top, at), notes[[index]], adj = 0, xpd = NA)
   graphics::abline(v = none, lty = 2)

@@ -62,7 +62,9 @@ analysis_result <- function(answer, spec, section, about) {
   common <- c(list(kind = answer$kind), about)
   if (!is.null(answer$refused)) {
     reason <- answer$refused[["explanation"]] %||% answer$refused$reason
-    refused <- list(code = answer$refused$code, explanation = paste("The analysis was refused:", printable(reason)))
+    # The reason of a held analysis says whether it still waits.
+    verdict <- if (answer$refused$code != "study.held") "The analysis was refused: "
+    refused <- list(code = answer$refused$code, explanation = paste0(verdict, printable(reason)))
     refused$remedy <- as_plain_lists(answer$refused[["remedy"]])
     refused$next_step <- next_step_text(answer$refused[["nextStep"]])
     refused$message <- paste(c(refused$explanation, refused[["next_step"]]), collapse = "\n")

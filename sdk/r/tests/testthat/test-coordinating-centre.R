@@ -37,3 +37,10 @@ test_that("a refit leaves the recipient and the schema to the node that submits 
   spec <- list(technique = "study", recipient = "peer", data = list(set = "ward", description = list(name = "ward")))
   expect_identical(request_of(spec), list(technique = "study", data = list(set = "ward")))
 })
+
+test_that("a session shows each note of a submission once", {
+  SHOWN_NOTES$texts <- NULL
+  submit <- function() capture_messages(study_glm(centre_node(), died ~ age, "ward", binomial, wait = FALSE))
+  expect_match(submit()[1], "published by North")
+  expect_no_match(submit(), "published by North")
+})

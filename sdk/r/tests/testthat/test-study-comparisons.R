@@ -36,6 +36,17 @@ test_that("the forest plot has each subgroup's estimate", {
   expect_identical(gsub("\\s", "", wrap_labels(long, 2)), gsub(" ", "", long))
 })
 
+test_that("the forest plot counts all records, and marks the counts that are not by arm", {
+  path <- tempfile(fileext = ".pdf")
+  grDevices::pdf(path, width = 12, compress = FALSE, useKerning = FALSE)
+  plot(fit, subgroups = TRUE)
+  grDevices::dev.off()
+  lines <- gsub("\\", "", grep("Tj$", readLines(path, warn = FALSE), value = TRUE, useBytes = TRUE), fixed = TRUE)
+  font_of <- function(text) sub(" .*", "", grep(text, lines, fixed = TRUE, value = TRUE))
+  expect_identical(font_of("(All records (94/246 vs 205/440))"), font_of("(age >= 55)"))
+  expect_false(font_of("(I (18/81, arms combined))") == font_of("(Grade)"))
+})
+
 test_that("one subgroup is a list in the job", {
   keys <- cox_analysis(Surv(time, cens) ~ horTh, level_counts = TRUE, subgroups = list(effect = "horTh", by = "tgrade"))
   expect_match(json_of(keys), '"levelCounts":true,"subgroups":{"effect":"horTh","by":["tgrade"]}', fixed = TRUE)

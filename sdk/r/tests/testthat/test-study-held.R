@@ -15,3 +15,23 @@ test_that("a held study gives its other analyses on request, or after a refusal"
   }
   expect_error(held_result("rejected", part_state = "rejected"), "no results")
 })
+
+test_that("a held analysis is not called refused", {
+  expect_output(print(held_result("proposed", partial = TRUE)[[1]]), "^Analysis 1 waits\\. \\(study.held\\)$")
+})
+
+test_that("a wait for approvals names who is undecided, once", {
+  job <- stored_job("exact")
+  waiting <- list(state = "proposed", now = list(message = "Waiting for Clinic to answer."))
+  held <- list(message = "Analysis 1 waits for a privacy officer.")
+  started <- Sys.time()
+  polled <- 0
+  node <- study_node()
+  node$job$show <- function(...) if (polled < 3) c(replace(job, "state", "proposed"), if (polled > 0) list(held = held)) else job
+  node$job$status <- function(...) {
+    if (Sys.time() > started + QUIET_SECONDS + 0.3) polled <<- polled + 1
+    c(waiting, if (polled %in% 1:2) list(held = held))
+  }
+  said <- capture_messages(suppressWarnings(study_result(node, "3f2a")))
+  expect_identical(said[-1], paste0(c(waiting$now$message, held$message), "\n"))
+})

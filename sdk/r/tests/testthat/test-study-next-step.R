@@ -7,9 +7,9 @@ NEXT_JOB <- paste0(
   '"levels":{"dose":[1,2]}}'
 )
 
-refusal_with <- function(step) {
+refusal_with <- function(step, ...) {
   checked <- answer_of(paste0('{"problems":[{"code":"job.invalid","message":"No.","nextStep":', step, "}]}"))
-  tryCatch(study_glm(study_node(checked = checked), y ~ x, "d"), job.invalid = conditionMessage)
+  tryCatch(study_glm(study_node(checked = checked), y ~ x, "d", ...), job.invalid = conditionMessage)
 }
 last_line <- function(text) utils::tail(strsplit(text, "\n")[[1]], 1)
 
@@ -37,4 +37,12 @@ test_that("a refused analysis prints its line whole, and only in R", {
   expect_identical(printed[-3], c("The analysis was refused: No. (study.disclosive)", "To continue, run:"))
   expect_true(is_call(str2lang(printed[3]), "althing_study"))
   expect_identical(last_line(suppressWarnings(study_of(job))[[1]]$message), printed[3])
+})
+
+test_that("the line keeps the caller's choice not to wait, or only to check", {
+  job <- '{"name":"s","data":{"set":"d"},"analyses":[{"kind":"glm","formula":"y ~ x"}]}'
+  step <- paste0('{"purpose":"To continue","text":"","job":', job, "}")
+  expect_match(refusal_with(step), 'name = "s")[[1]]', fixed = TRUE)
+  expect_match(refusal_with(step, wait = FALSE), ", wait = FALSE\\)$")
+  expect_match(refusal_with(step, check = TRUE), ", check = TRUE\\)$")
 })

@@ -111,6 +111,10 @@ test_that("curves take strata and conf.type, and name them", {
 test_that("a Cox model says how it differs from the pooled fit", {
   printed <- function(fit) gsub("\\s+", " ", capture_output(print(summary(fit))))
   expect_match(printed(study$cox), "stratified by organization: each.*baseline = \"common\".*reveal_times")
+  tested <- study$cox
+  tested$answer$proportionalHazards <- list(transform = "km")
+  expect_match(printed(tested), "baseline = \"common\" and remove proportional_hazards_test")
+  expect_no_match(printed(replace(study$cox, "formula", "Surv(t, d) ~ x + strata(site())")), "common")
   common <- replace(study$cox, "method", "common_baseline")
   common$answer$intervals <- 60
   expect_match(printed(common), "an approximation: it groups the times into 60 intervals")
@@ -137,4 +141,17 @@ test_that("a warning about rounded times is raised once", {
   expect_identical(count(list(node$job$show(job = job$id), study_result(node, job$id))), 1L)
   expect_identical(count(again <- study_result(node, job$id)), 1L)
   expect_no_match(capture_output(print(again$kaplan_meier)), "Some were rounded")
+})
+
+test_that("a fit and its summary print the node's caveats", {
+  fit <- study$cox
+  fit$section$caveats <- list("Clusters differ.")
+  for (shown in list(fit, summary(fit))) expect_output(print(shown), "Clusters differ.", fixed = TRUE)
+})
+
+test_that("a curve's legend names a condition's levels, and finds its label in any spacing", {
+  expect_identical(level_labels(list(), "I(age >= 50)", c("FALSE", "TRUE")), c("no", "yes"))
+  labeled <- list(labels = list(`age>=50` = list(levels = list(yes = "Older"))))
+  expect_identical(level_labels(labeled, "I(age >= 50)", c("FALSE", "TRUE")), c("no", "Older"))
+  expect_identical(level_labels(labeled, "answer", "TRUE"), "TRUE")
 })

@@ -26,6 +26,8 @@ POLL_SECONDS = 0.5
 QUIET_SECONDS = 2
 RESTARTING = ("node.unreachable", "rpc.stopping", "rpc.rate_limited")
 PRIVACY_KEYS = {"epsilon": "epsilon", "delta": "delta", "rows_per_person": "rowsPerPerson", "sites_per_person": "sitesPerPerson"}
+# The notes of submissions that this process has printed.
+_shown_notes: set[str] = set()
 
 
 class StudyOptions(TypedDict, total=False):
@@ -247,7 +249,7 @@ class StudyCalls(ABC):
             AlthingError: the job is invalid or ended without results, `job.watch_timeout`, or `job.not_submitted` if
                 the check warns about a private study and `force` is not set.
         """
-        return self.results(self._submit(analyses, data, options), timeout=options.get("timeout"), partial=partial)
+        return self.results(self._submit(analyses, data, options, partial), timeout=options.get("timeout"), partial=partial)
 
     def results(self, job: str, *, timeout: float | None = None, partial: bool = False) -> Study:
         """Returns the results of a study by its job ID, and waits for them if necessary. This spends no budget.
@@ -269,7 +271,7 @@ class StudyCalls(ABC):
         warn_about(detail)
         return fit
 
-    def _submit(self, analyses: Sequence[Mapping[str, Any]], data: str, options: StudyOptions) -> str:
+    def _submit(self, analyses: Sequence[Mapping[str, Any]], data: str, options: StudyOptions, partial: bool = False) -> str:
         unknown = sorted(options.keys() - StudyOptions.__annotations__.keys())
         if unknown:
             raise TypeError(f"Unknown option {unknown[0]!r}. The options are {', '.join(StudyOptions.__annotations__)}.")
@@ -286,7 +288,7 @@ class StudyCalls(ABC):
         }
         check = self._request("job.check", file=json.dumps(spec, allow_nan=False, ensure_ascii=False))
         if check["problems"]:
-            raise _refusal(check["problems"])
+            raise _refusal(check["problems"], _given(partial=partial or None, timeout=options.get("timeout")))
         notices = check.get("notices", [])
         if notices and options.get("epsilon") is not None and not options.get("force"):
             advice = "Nothing was proposed or spent. To spend the budget anyway, pass force=True."
@@ -295,7 +297,9 @@ class StudyCalls(ABC):
             warn(notice, "job.notice")
         submitted = self._request("job.submit", spec=spec)
         for note in submitted.get("notes", []):
-            print(printable(note), file=sys.stderr, flush=True)
+            if note not in _shown_notes:
+                _shown_notes.add(note)
+                print(printable(note), file=sys.stderr, flush=True)
         return submitted["id"]
 
     def _privacy(self, data: str, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -393,11 +397,11 @@ def _given(**keys: Any) -> dict[str, Any]:
     return {key: value for key, value in keys.items() if value is not None}
 
 
-def _refusal(problems: Sequence[Mapping[str, Any]]) -> AlthingError:
+def _refusal(problems: Sequence[Mapping[str, Any]], waiting: Mapping[str, Any] | None = None) -> AlthingError:
     code = problems[0]["code"]
     lines = [printable(_problem_text(one)) for one in problems]
     error = RefusedError if code.startswith(("policy.", "budget.")) else AlthingError
-    steps = [describe_next_step(one["nextStep"]) for one in problems if "nextStep" in one]
+    steps = [describe_next_step(one["nextStep"], waiting) for one in problems if "nextStep" in one]
     return error("\n".join([*lines, "Nothing was proposed or spent.", *steps]), code=code, facts={"problems": problems})
 
 

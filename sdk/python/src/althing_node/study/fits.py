@@ -190,6 +190,8 @@ class Fit(Analysis):
         index = names.index(term or names[0])
         table = [one for one in self._summary.tables if one["columns"][0] == "Subgroup"][index]
         ax = plots.forest(comparisons.label_subgroups(subgroups, own[index], index, table), self.answer.get("ratio"), ax)
+        for at, label in enumerate(ax.get_yticklabels()):
+            label.set_fontweight("normal" if at in table["indented"] else "bold")
         ax.set_title(plots.plain_text(table["title"].partition(": ")[2]))
         return ax
 

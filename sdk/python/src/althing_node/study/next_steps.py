@@ -25,13 +25,21 @@ _PRIVACY_OPTIONS = {
 }
 
 
-def describe_next_step(step: Mapping[str, Any]) -> str:
-    """Returns a sentence that ends with a line to run. `step` is the `nextStep` of a refusal or a problem."""
-    line = _write_study(step["job"]) if "job" in step else _write_call("node.call", step["method"], step["params"])
+def describe_next_step(step: Mapping[str, Any], waiting: Mapping[str, Any] | None = None) -> str:
+    """Returns a sentence that ends with a line to run.
+
+    Args:
+        step: the `nextStep` of a refusal or a problem.
+        waiting: the caller's options that are not part of the job, such as `timeout`.
+    """
+    if "job" in step:
+        line = _write_study(step["job"], waiting or {})
+    else:
+        line = _write_call("node.call", step["method"], step["params"])
     return printable(step["text"]) if line is None else f"{printable(step['purpose'])}, run:\n  {line}"
 
 
-def _write_study(job: Mapping[str, Any]) -> str | None:
+def _write_study(job: Mapping[str, Any], waiting: Mapping[str, Any]) -> str | None:
     """Returns None if the job has a key for which `Node.study` has no option."""
     unknown = job.keys() - _JOB_OPTIONS.keys() - {"technique", "data", "privacy", "analyses"}
     if unknown or job["data"].keys() - _DATA_OPTIONS.keys():
@@ -41,7 +49,8 @@ def _write_study(job: Mapping[str, Any]) -> str | None:
     options = {option: keys[key] for keys, names in sections for key, option in names.items() if key in keys}
     if options.get("name") == "study":
         del options["name"]
-    return _write_call("node.study", job["analyses"], options) + ("[0]" if len(job["analyses"]) == 1 else "")
+    call = _write_call("node.study", job["analyses"], {**options, **waiting})
+    return call + ("[0]" if len(job["analyses"]) == 1 else "")
 
 
 def _write_call(function: str, first: object, options: Mapping[str, object]) -> str:

@@ -41,6 +41,12 @@ def data_frame(rows: Sequence[Any], **options: Any) -> pandas.DataFrame:
     return pandas.DataFrame(rows, **options)
 
 
+def _spell(term: str) -> str:
+    """Removes the spaces of an expression, and the `I()` around it."""
+    text = term.replace(" ", "")
+    return text[2:-1] if text.startswith("I(") and text.endswith(")") else text
+
+
 class Study:
     """The results of a study. `study[0]` and `study["name"]` return one analysis.
 
@@ -119,9 +125,15 @@ class Study:
 
     def label(self, column: str, level: str | None = None) -> str:
         """Returns what the job's `labels` call a column or one of its levels, or else its name."""
-        given = self._labels.get(column, {})
+        is_expression = any(sign in column for sign in "(<>=!%")
+        alike = (given for key, given in self._labels.items() if is_expression and _spell(key) == _spell(column))
+        given = self._labels.get(column) or next(alike, {})
         labels = {"label": given} if isinstance(given, str) else given
-        return str(labels.get("label", column) if level is None else labels.get("levels", {}).get(level, level))
+        if level is None:
+            return str(labels.get("label", column))
+        word = {"FALSE": "no", "TRUE": "yes"}.get(level, level) if is_expression else level
+        levels = labels.get("levels", {})
+        return str(levels.get(level, levels.get(word, word)))
 
     def _summary(self, sections: list[Answer], *closing: str) -> Summary:
         return Summary(self._view.get("warnings", []), sections, [*self._view.get("summary", []), self._privacy_text(), *closing])
