@@ -213,7 +213,7 @@ describe("small cells", () => {
 		expect(publish(rows, RATES).text).toContain("c | 40 | 25 |");
 		for (const analysis of [RATES, TABLE]) {
 			const { text, csv } = publish(rows, [analysis, wider]);
-			expect(text).toContain("TRUE | 80 | 30 |");
+			expect(text).toContain("yes | 80 | 30 |");
 			expect(text).toContain("c | 40 | * |");
 			expect(text + csv).not.toMatch(/[ ,]25[ ,]/);
 		}
