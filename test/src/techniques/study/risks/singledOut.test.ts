@@ -65,7 +65,7 @@ describe("scenarios that are spread over several analyses", { tags: "slow" }, ()
 		Object.fromEntries(["x", "dose", "y"].map((name) => [name, rows.map((row) => row[name]!)]));
 	const table = tabulate(OUTLIER);
 	const spread = DOSES.map((dose) => standardizeAt([dose]));
-	const flagged = [expect.stringMatching(/The 5 standardized estimates .* may single out 1 of your records/)];
+	const flagged = [expect.stringMatching(/the 5 standardized estimates .* may single out 1 of your records/)];
 	const jobWith = (analyses: object[], derive?: object) =>
 		jobOf(schemaOf(table), { analyses, ...(derive && { derive }) });
 
