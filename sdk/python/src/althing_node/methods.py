@@ -661,6 +661,7 @@ class DatasetDetail(TypedDict):
     features: int
     classes: NotRequired[int]
     sheet: NotRequired[str]
+    statedRecords: NotRequired[int]
     streamed: NotRequired[bool]
     safeHarbor: NotRequired[bool]
     addedAt: str
@@ -739,6 +740,7 @@ class Dataset(TypedDict):
     features: int
     classes: NotRequired[int]
     sheet: NotRequired[str]
+    statedRecords: NotRequired[int]
     streamed: NotRequired[bool]
     safeHarbor: NotRequired[bool]
     addedAt: str
