@@ -109,9 +109,9 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 	});
 
 	it("is refused by a member with other shapes, which the others do not learn", async () => {
-		const other = fleet.node(1);
-		await Promise.all([startApp(first, "wide"), startApp(other, "wide", "--size 77")]);
-		for (const node of [first, other]) await register(node, "wide", { records: 1000 });
+		// A third member without the dataset could end the job before the second one has answered.
+		await Promise.all(fleet.nodes.map((node, at) => startApp(node, "wide", at === 1 ? "--size 77" : "")));
+		for (const node of fleet.nodes) await register(node, "wide", { records: 1000 });
 		const { id: job } = await first.call("job.submit", { spec: jobFor("wide") });
 		const shown = async () => JSON.stringify((await first.call("job.show", { job })).participants);
 		await expect.poll(shown, POLLING).toContain("other tensors or shapes");
