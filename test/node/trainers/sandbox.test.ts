@@ -384,7 +384,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		await open();
 		const reading = '[[open("ward.csv").read(), [1]]]';
 		await approve({ "train.py": OBEDIENT.replace('[["w", [1]]]', reading) });
-		const jobs = new AttachedJobs(undefined as never, undefined as never, bundles, undefined as never);
+		const jobs = new AttachedJobs(undefined as never, undefined as never, bundles, {} as never);
 		const modelWith = async (records: string) => {
 			await writeFile(join(base, "records/ward.csv"), records);
 			return (await jobs.models.named({ model: { kind: "trainer", name: "ward" } })).model;
