@@ -14,7 +14,7 @@ function jobOf(ownSpec: object = exact(), submitter = keys[1]!.peer): JobRuntime
 	const agreement: { ownResponse?: object; isOpen: boolean } = { isOpen: true };
 	const respond = (accept: boolean) => Object.assign(agreement, { ownResponse: { accept } });
 	const proposal = { submitter };
-	return { jobId: "job", spec: ownSpec, charter: rules, proposal, agreement, respond } as never;
+	return { jobId: "job", spec: ownSpec, charter: rules, proposal, agreement, respond, hold() {} } as never;
 }
 
 function nodeWith(changed: { options?: object; parts?: object; policy?: object } = {}) {

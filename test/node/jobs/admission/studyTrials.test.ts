@@ -167,8 +167,8 @@ it("holds every analysis after a small delivery that a held study's part may lac
 		() => [],
 		(job) => (job === undefined ? 100 : 99),
 	);
-	others.push(jobWith("held", { isOpen: true, holds: new Map([["us", {}]]) }));
 	const job = studyWith();
+	others.push({ ...jobWith("held", { isOpen: true, holds: new Map([["us", {}]]) }), spec: job.spec });
 	expect([await trials.holds(job), trials.heldAnalyses(job)]).toEqual([true, undefined]);
 });
 
