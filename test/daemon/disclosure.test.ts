@@ -159,7 +159,8 @@ it("counts the job as an exact result once it starts, also after a restart", {
 }, async () => {
 	const counts = async () => (await approver.call("budget.tree", {})).accounts.map((one) => one.exactResults);
 	expect(new Set(await counts())).toEqual(new Set([0]));
-	const { stderr } = await startCli(["--data-dir", approver.directory, "job", "approve", job]).ended;
+	const { name } = await approver.call("job.show", { job });
+	const { stderr } = await startCli(["--data-dir", approver.directory, "job", "approve", name]).ended;
 	expect(stderr).toMatch(/Full statement: +althing job show /);
 	await approver.untilCompleted(job);
 	expect(await althing(approver, "job", "watch", job)).not.toMatch(/epsilon 0 /);
