@@ -7,6 +7,8 @@ import unittest
 import numpy
 from althing_node.flare.client import FlareClient
 from althing_node.flare.exchange import Result
+from althing_node.flare.job.filters import ResultFilters
+from althing_node.flare.job.plan import Plan
 from althing_node.flare.metric_order import MetricOrder
 from althing_node.flare.tensors import ParamsLayout
 
@@ -85,7 +87,8 @@ class Order(unittest.TestCase):
     def test_the_answer_marks_late_metrics_of_training_only(self) -> None:
         values = numpy.zeros(2, numpy.float32)
         result = Result(1, {"a": 1.0, "b": 2.0}, values)
-        client = FlareClient(ParamsLayout({"w": values}), lambda _: result, "ab", "b".__eq__, True, None, 1)
+        plan = Plan(ResultFilters("site-1"))
+        client = FlareClient(ParamsLayout({"w": values}), lambda _: result, "ab", "b".__eq__, True, None, plan, None)
         named = [{"name": name, "low": 0, "high": 9} for name in "ab"]
         for kind, marks in {"train": {"fit:b": True}, "evaluate": {}}.items():
             request = {"kind": kind, "job": "j", "rounds": 1, "config": {"server-round": 1}, "metrics": named}
