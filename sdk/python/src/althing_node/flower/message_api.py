@@ -97,7 +97,7 @@ class MessageServer(Server):
         if grid is None or not isinstance(initial, ArrayRecord) or not isinstance(rounds, numbers.Integral):
             raise unsupported(
                 f"{type(strategy).__name__}.start without grid, initial_arrays and num_rounds",
-                "A job needs them before its first round. Name or order them as Flower's own start does.",
+                "Give these parameters the same names or positions as in Flower's Strategy.start.",
             )
         self.rounds, self.timeout_seconds = int(rounds), values.get("timeout")
         self._values, self._initial = values, initial

@@ -45,7 +45,7 @@ class _Outcome:
 
 @dataclass(frozen=True)
 class _Restart:
-    """The start of a round in a run without restarts, and the outcomes of that run's steps from there on."""
+    """The state from which a restart is tested, and the results that an uninterrupted run gives from that state."""
 
     course: tuple[float, float]
     round: int
@@ -178,7 +178,7 @@ class Trial:
         return restarts, {key: changed[key] for key in kept}
 
     def _list_unsteady(self) -> list[str]:
-        """Returns the state that depends on a clock or on single results, such as a count of sites."""
+        """Returns the attributes that differ between equivalent runs, such as a timestamp or a count of sites."""
         server, parameters, states = self.server, self.server.layout.initial, []
         for is_mean in (False, True, True):
             server.restore_attributes(server.first_attributes)
@@ -213,7 +213,7 @@ class Trial:
             yield round + 1, parameters, outcome
 
     def _begin(self, round: int, parameters: Vector, memory: Vector | None, is_mean: bool = True) -> None:
-        """The code may give sites their weights by name, so this organization's own name is among them."""
+        """Starts a trial round. One invented site has this organization's name, in case the code weights by name."""
         numbered = [f"site-{number + 1}" for number in range(self._count_sites())]
         sites = numbered[:1] if is_mean else list(dict.fromkeys([self.server.own_site, *numbered]))[: len(numbered)]
         self.server.sites = sites
