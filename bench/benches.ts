@@ -23,6 +23,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 		(await import("./training/mnistDistant.ts")).mnistDistant as unknown as AnyBench,
 	"exact-distant": async () =>
 		(await import("./training/exactDistant.ts")).exactDistant as unknown as AnyBench,
+	"time-to-model": async () =>
+		(await import("./training/timeToModel/timeToModel.ts")).timeToModel as unknown as AnyBench,
 	forecast: async () => (await import("./privacy/forecast.ts")).forecastBench as unknown as AnyBench,
 	study: async () => (await import("./studies/study.ts")).study as unknown as AnyBench,
 	exploring: async () => (await import("./studies/exploring/exploring.ts")).exploring as unknown as AnyBench,

@@ -100,8 +100,11 @@ export class Daemon {
 		throw new AlthingError("testnet.not_running", `The node of ${this.name} is not running.`);
 	}
 
-	/** Starts the process and waits until its admin RPC answers. */
-	async start(signal: AbortSignal): Promise<NodeStatus> {
+	/**
+	 * Starts the process and waits until its admin RPC answers.
+	 * @param variables added to the process's environment
+	 */
+	async start(signal: AbortSignal, variables: Readonly<Record<string, string>> = {}): Promise<NodeStatus> {
 		const { dataDirectory, passphraseFile } = this.organization;
 		const log = openSync(this.logFile, "a", 0o600);
 		const [command, ...prefix] = [...this.#launcher, process.execPath];
@@ -113,7 +116,10 @@ export class Daemon {
 				...(this.#preload === undefined ? [] : ["--import", this.#preload]),
 				...[this.#program, "--data-dir", dataDirectory, "start", "--passphrase-file", passphraseFile],
 			],
-			{ stdio: ["ignore", log, log], env: { ...(this.#savesMemory ? ONE_ARENA : {}), ...process.env } },
+			{
+				stdio: ["ignore", log, log],
+				env: { ...(this.#savesMemory ? ONE_ARENA : {}), ...process.env, ...variables },
+			},
 		);
 		closeSync(log);
 		this.#child = child;

@@ -34,6 +34,7 @@ export interface Recording {
 /** The recordings in each generated section. */
 const SECTIONS = {
 	defaults: ["defaults"],
+	timeToModel: ["timeToModel"],
 	members: ["members"],
 	peers: ["peers"],
 	clinical: ["clinical"],
@@ -50,6 +51,7 @@ const SECTIONS = {
 /** The sections of each page, by its path in the repository. */
 const PAGES = {
 	"docs/reference/benchmarks.md": [
+		"timeToModel",
 		"sustained",
 		"peers",
 		"defaults",
