@@ -41,6 +41,8 @@ const MAX_LISTED = 100;
 const MIN_SEEN_SHARE = 0.75;
 /** Beside zeros, this many unseen values are neither noise nor the ones of a flag, which would fill their cell. */
 const HIDDEN_SIGMAS = 5;
+/** Noise alone lifts one of a column's buckets above this many standard errors in fewer than one column of 10,000. */
+const UNNAMED_SIGMAS = 5.5;
 /** With fewer records per standard error, a label's histogram may hide its tails. */
 const AMPLE_UNITS_PER_SIGMA = 50;
 /** The product of records and epsilon that the codes of one column need. */
@@ -135,7 +137,10 @@ function withoutCodes(column: FeatureColumn): FeatureColumn {
 function weighUnnamed(column: CategoryColumn, buckets: Buckets, evidence: Evidence): Settled {
 	const named = new Set(column.values.map(bucketOfText));
 	const listed = buckets.filter(({ bucket }) => named.has(bucket));
-	return { column, ...countUnlisted(listed, evidence), needsCodes: listed.length < buckets.length };
+	const needsCodes = buckets.some(
+		({ bucket, count }) => !named.has(bucket) && count > UNNAMED_SIGMAS * evidence.sigma,
+	);
+	return { column, ...countUnlisted(listed, evidence), needsCodes };
 }
 
 function countUnlisted(listed: Buckets, { sigma, present }: Evidence): Pick<Settled, "codeRecords"> {

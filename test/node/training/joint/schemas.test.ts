@@ -156,6 +156,19 @@ describe("the measured schema", () => {
 			expect(settle(proposed, true, { ...TERMS, epsilon: 0.1 })).toEqual(expected);
 		});
 
+		it.each([
+			[5.5, false],
+			[5.6, true],
+		])("with an unnamed bucket of %d standard errors, keeps codes: %s", (sigmas, keepsCodes) => {
+			const { pooled } = measured(files, 20, proposed);
+			const stray = { bucket: bucketOfText("other"), count: sigmas * 20 };
+			const columns = pooled.columns.map((one) =>
+				one.column === "sex" ? { ...one, buckets: [...one.buckets.slice(0, 2), stray] } : one,
+			);
+			const sex = columnsOf(settleSchema(proposed, TERMS, { ...pooled, columns }, true).features)[2];
+			expect("codes" in sex).toBe(keepsCodes);
+		});
+
 		it("lists no bucket for a category of which the proposer has named no value", () => {
 			expect(settle(buildSchema({ ...COLUMNS, ward: named() }), true)[1]).toEqual({
 				name: "ward",
