@@ -104,6 +104,8 @@ export class JobProgress {
 	readonly #lacking = new Map<string, string>();
 	/** Writes the records of each job's last round, unless that has begun. */
 	readonly #recorders = new Map<string, () => Promise<void>>();
+	/** Records the model of each job's last round, if that round did not. */
+	readonly #unrecorded = new Map<string, () => Promise<void>>();
 	/** The changes of state that are still being written. */
 	readonly #changes = new Set<Promise<void>>();
 
@@ -298,7 +300,7 @@ export class JobProgress {
 		if (states.hasEnded(job.jobId)) {
 			// A run that is still stopping would take its resources again.
 			if (job.paused && state === "aborted") await job.pause();
-			if (job.paused && ends) await this.#keepUncertified(job);
+			if (ends) await this.#keepLastModel(job);
 			this.#forget(job.jobId);
 			withdrawals.forget(job.jobId);
 			departures.forget(job.jobId);
@@ -309,12 +311,13 @@ export class JobProgress {
 		this.#publish(job, { type: "job.state", data });
 	}
 
-	/** Only the next round's decision certifies a round, and an hour of training may come before it. */
-	async #keepUncertified(job: JobRuntime): Promise<void> {
-		const model = job.uncertifiedModel;
-		if (model === undefined) return;
-
+	async #keepLastModel(job: JobRuntime): Promise<void> {
+		// Only the next round's decision certifies a round, and an hour of training may come before it.
+		const model = job.paused ? job.uncertifiedModel : undefined;
 		try {
+			await this.#unrecorded.get(job.jobId)?.();
+			if (model === undefined) return;
+
 			const spending = await this.#parts.keeping.spendingOf(job);
 			await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 		} catch (error) {
@@ -503,7 +506,7 @@ export class JobProgress {
 		certified: FinishedRound,
 		spending: JobSpending | undefined,
 	): Promise<void> {
-		const { self, onRound } = this.#options;
+		const { self } = this.#options;
 		const { keeping, entries, history, work } = this.#parts;
 		const metrics = work.selectMetrics(job, certified.metrics);
 		const finished = { ...this.#selectCommonMetrics(job, certified), metrics };
@@ -524,7 +527,7 @@ export class JobProgress {
 			traitsOf(job.spec).localMetrics
 				? history.putUncertified(job.jobId, view)
 				: history.put(job.jobId, view),
-			finished.lacksState || onRound(job, finished, epsilonSpent),
+			finished.lacksState || this.#recordModel(job, finished, epsilonSpent),
 		]);
 
 		if (!isEvaluation) this.#measure(finished);
@@ -566,11 +569,23 @@ export class JobProgress {
 		this.#forget(job.jobId);
 	}
 
+	/** Records a round's model now, or leaves that to the end of the job in case no later round does. */
+	async #recordModel(job: JobRuntime, model: RoundModel, epsilonSpent: number): Promise<void> {
+		const record = () => this.#options.onRound(job, model, epsilonSpent);
+		const isDue = traitsOf(job.spec).model?.isRecordedAfter?.(model.round + 1) ?? true;
+		// A round may be reported after its job has ended.
+		if (isDue || this.#parts.states.hasEnded(job.jobId)) {
+			this.#unrecorded.delete(job.jobId);
+			await record();
+		} else this.#unrecorded.set(job.jobId, record);
+	}
+
 	#forget(jobId: string): void {
 		const { work, runs } = this.#parts;
 		this.#announcedMs.delete(jobId);
 		this.#lacking.delete(jobId);
 		this.#recorders.delete(jobId);
+		this.#unrecorded.delete(jobId);
 		Promise.all([runs.forget(jobId), work.forget(jobId)]).catch((error: unknown) =>
 			this.#options.log.error({ job: jobId, err: error }, "could not release an ended job's resources"),
 		);

@@ -166,7 +166,7 @@ export interface ApplyTask extends OpenedSum {
 
 export interface AppliedSum {
 	readonly state: Uint8Array;
-	/** For a large state: its SHA-256, and the canonical hash of its model. */
+	/** For a large state or model: its SHA-256, and the canonical hash of its model. */
 	readonly hashes?: { readonly state: Uint8Array; readonly model: Uint8Array };
 	readonly metrics: Readonly<Record<string, number>>;
 	/** With plaintext aggregation, the indices of the survivors that the robust rule excluded. */

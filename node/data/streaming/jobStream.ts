@@ -31,7 +31,7 @@ import {
 } from "../../../src/techniques/training/local/streamedRound.ts";
 import { evaluatesCurve } from "../../../src/techniques/training/plan/plan.ts";
 import type { TrainingPlan } from "../../../src/techniques/training/plan/trainingPlan.ts";
-import type { GlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import { type GlobalState, withNetwork } from "../../../src/techniques/training/release/globalState.ts";
 import { oneAtATime } from "../../api/oneAtATime.ts";
 import { BLOCK_ROWS, type JobRecords, passOfJob, personCountsOf, registeredSizes } from "./jobRecords.ts";
 import { gradientSums, lossSums } from "./modelSums.ts";
@@ -133,7 +133,9 @@ export class JobStream {
 		const trainingRows = this.#trainingRows;
 		const isFinal = isFinalEvaluation(spec.training, round);
 		const evaluating =
-			isFinal || evaluatesCurve(spec, plan, round) ? await this.#evaluating(state) : undefined;
+			isFinal || evaluatesCurve(spec, plan, round)
+				? await this.#evaluating(withNetwork(plan, state))
+				: undefined;
 		const every = evaluating?.every ?? [];
 		const ended = async () => evaluating && { evaluation: await evaluating.result() };
 		if (isFinal) {

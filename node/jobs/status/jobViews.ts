@@ -100,9 +100,11 @@ interface Known {
 type Detail = Omit<JobDetail, keyof JobSummary>;
 
 /** Returns the details that `job show` adds to the summary, apart from the result. */
-export function detailOf(job: JobRuntime, { history, answers, peers }: Known): Detail {
+export function detailOf(job: JobRuntime, { history, answers, peers, hasEnded }: Known): Detail {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
 	const { promise, model, localMetrics } = traitsOf(job.spec);
+	const hasModel = ({ round, stoppedEarly }: RoundView) =>
+		model?.isFinalOnly ? stoppedEarly : hasEnded || (model?.isRecordedAfter?.(round + 1) ?? true);
 	return {
 		...(localMetrics && { localMetrics }),
 		...(promise === undefined
@@ -144,8 +146,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		}),
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
-		...(model !== undefined &&
-			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
+		...(model !== undefined && history.some(hasModel) && { model: job.jobId }),
 	};
 }
 

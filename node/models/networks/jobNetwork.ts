@@ -14,14 +14,20 @@ import { parameterCount } from "../../../src/learning/model.ts";
 import type { RiskRequest } from "../../../src/learning/survival/onnxRisks.ts";
 import { addSurvivalFacts } from "../../../src/learning/survival/survivalCard.ts";
 import type { PortableModel } from "../../../src/techniques/evaluation/predictor.ts";
+import { planAdditive } from "../../../src/techniques/training/additive/additiveRound.ts";
 import { readSurvivalForm } from "../../../src/techniques/training/additive/survival/survivalModel.ts";
 import { findAdapter } from "../../../src/techniques/training/job/adapterChoice.ts";
+import { isCompact } from "../../../src/techniques/training/job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { clustersOf } from "../../../src/techniques/training/job/personalizationChoice.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
 import { trainedPart } from "../../../src/techniques/training/release/appendedSums.ts";
 import { canonicalHash } from "../../../src/techniques/training/release/canonicalHash.ts";
-import { decodeGlobalState, type GlobalState } from "../../../src/techniques/training/release/globalState.ts";
+import {
+	decodeGlobalState,
+	type GlobalState,
+	withNetwork,
+} from "../../../src/techniques/training/release/globalState.ts";
 import { fittingFormat, networkFormats, survivalFormats } from "../../api/jobs/modelFormats.ts";
 import type { ModelArtifact, ModelFormat, PredictedRow, Predictions } from "../../api/jobs/models.ts";
 import { CARD_FILE, hashesOf, qualityFiles } from "../exportedFiles.ts";
@@ -146,7 +152,7 @@ export class JobNetwork implements JobModel {
 
 	/** Only an additive model has a weight for each bucket. */
 	async listLearnedBuckets(): Promise<number[][] | undefined> {
-		const { additive } = await this.#state();
+		const { additive } = await this.#storedState();
 		if (additive === undefined) return undefined;
 		const axes = (additive.cells?.kept ?? []).flatMap((group) => group.axes);
 		return new FeatureEncoder(this.#source.spec.data.description.features).layout.map(({ firstBit }) =>
@@ -169,6 +175,14 @@ export class JobNetwork implements JobModel {
 
 	async #state(): Promise<GlobalState> {
 		const { spec } = this.#source;
+		const state = await this.#storedState();
+		return isCompact(spec)
+			? withNetwork({ model: modelOf(spec), additive: planAdditive(spec) }, state)
+			: state;
+	}
+
+	async #storedState(): Promise<GlobalState> {
+		const { spec } = this.#source;
 		return decodeGlobalState(
 			await this.#source.state(),
 			clustersOf(spec.personalization) * parameterCount(modelOf(spec)),
@@ -178,7 +192,7 @@ export class JobNetwork implements JobModel {
 	/** Returns what turns the network's output into risks, or undefined if it is not a survival model. */
 	async #readRisks(horizons?: readonly number[]): Promise<RiskRequest | undefined> {
 		if (!this.hasHorizons) return undefined;
-		const { additive } = await this.#state();
+		const { additive } = await this.#storedState();
 		return { form: readSurvivalForm(this.#source.spec.data.description, additive)!, horizons };
 	}
 

@@ -17,7 +17,11 @@ import {
 	type TrainingPlan,
 	widestFastSet,
 } from "../../techniques/training/plan/trainingPlan.ts";
-import { type GlobalState, initialState } from "../../techniques/training/release/globalState.ts";
+import {
+	type GlobalState,
+	initialState,
+	withNetwork,
+} from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
 import { blankUnits } from "./canaries.ts";
 
@@ -73,7 +77,7 @@ export async function runTrial(
 		const sum = await sumInTheClear(await contribute(trial, now, [records]), plan.encoding.modulusBits);
 		state = applyRelease({ spec, plan, round, state, sum, survivors: shares, fastSet }).state;
 	}
-	return state;
+	return withNetwork(plan, state);
 }
 
 /**

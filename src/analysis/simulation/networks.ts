@@ -19,7 +19,11 @@ import {
 } from "../../techniques/training/local/contribution.ts";
 import type { LocalData } from "../../techniques/training/local/localData.ts";
 import type { TrainingPlan } from "../../techniques/training/plan/trainingPlan.ts";
-import { type GlobalState, initialState } from "../../techniques/training/release/globalState.ts";
+import {
+	type GlobalState,
+	initialState,
+	withNetwork,
+} from "../../techniques/training/release/globalState.ts";
 import { applyRelease } from "../../techniques/training/release/release.ts";
 
 interface Member {
@@ -52,7 +56,7 @@ export async function trainNetwork(
 		memory: {},
 	}));
 	let state = initialState(spec, plan, "simulation", beacon);
-	const start = state.parameters;
+	const start = withNetwork(plan, state).parameters;
 	let metrics: RoundMetrics = {};
 	for (let round = 0; round < spec.training.rounds; round++) {
 		const set = round === 0 ? undefined : fastSet;
@@ -65,7 +69,7 @@ export async function trainNetwork(
 		const sum = opened(plan, state, contributions, derived(`round ${round}`));
 		({ state, metrics } = applyRelease({ spec, plan, round, state, ...sum, fastSet: set }));
 	}
-	return { start, state, members, metrics };
+	return { start, state: withNetwork(plan, state), members, metrics };
 }
 
 /**

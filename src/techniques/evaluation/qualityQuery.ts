@@ -3,7 +3,7 @@ import type { BackendName } from "../../learning/trainer.ts";
 import { personBounds } from "../training/job/privacyChoice.ts";
 import type { RoundPasses } from "../training/plan/opaque.ts";
 import { publicCentre } from "../training/quality/networkTally.ts";
-import { decodeGlobalState } from "../training/release/globalState.ts";
+import { decodeGlobalState, withNetwork } from "../training/release/globalState.ts";
 import type { QualityQuery } from "./heldOutPass.ts";
 
 /** @throws AlthingError `training.bad_state` */
@@ -12,7 +12,7 @@ export function qualityQuery(
 	encodedState: Uint8Array,
 	{ backend, paddedRows }: { readonly backend: BackendName } & Pick<QualityQuery, "paddedRows">,
 ): QualityQuery {
-	const state = decodeGlobalState(encodedState, plan.parameterCount);
+	const state = withNetwork(plan, decodeGlobalState(encodedState, plan.parameterCount));
 	return {
 		models: [{ spec, parameters: state.parameters, backend }],
 		by: undefined,

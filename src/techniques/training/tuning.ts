@@ -40,7 +40,7 @@ import { ownSlack, totalCharges, trainingCharges } from "./plan/charges.ts";
 import { fitsPublicBatch } from "./plan/declaredBatch.ts";
 import { noiseLevelOf, planTraining } from "./plan/plan.ts";
 import type { TrainingPlan } from "./plan/trainingPlan.ts";
-import { initialState } from "./release/globalState.ts";
+import { initialState, withNetwork } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 import {
 	MAX_SCORE_SUMS,
@@ -283,6 +283,7 @@ async function trialOf(
 			);
 			({ state } = applyRelease({ spec, plan, round, state, sum, survivors: 1 }));
 		}
+		state = withNetwork(plan, state);
 	} catch (error) {
 		// Divergence depends only on released values, so this counts as an ordinary trial with the worst score.
 		if (error instanceof AlthingError && error.code === "learning.not_finite")

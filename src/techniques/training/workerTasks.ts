@@ -29,7 +29,9 @@ import { seal, unseal } from "../../privacy/kernel/sealing.ts";
 import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
 import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
+import { isCompact } from "./job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
+import { isRecordedAfter } from "./job/keepChoice.ts";
 import { isForApp, keepsServerState, loopOf } from "./job/loopChoice.ts";
 import type { AttachedTrainer } from "./local/attachedTrainer.ts";
 import { LocalTrainer } from "./local/contribution.ts";
@@ -48,7 +50,7 @@ import { statedMechanism } from "./local/statedUpdate.ts";
 import { appLoop, epochLoop } from "./ownLoop/localLoops.ts";
 import { loopMetrics } from "./ownLoop/loopMetrics.ts";
 import { applyLoopRound, loopContribution } from "./ownLoop/loopRound.ts";
-import { globalParameterCount } from "./plan/plan.ts";
+import { evaluatesCurve, globalParameterCount } from "./plan/plan.ts";
 import { type TrainingPlan, widestFastSet } from "./plan/trainingPlan.ts";
 import { networkTally, publicCentre } from "./quality/networkTally.ts";
 import { finishContribution, withoutShares } from "./release/bufferedRounds.ts";
@@ -59,6 +61,7 @@ import {
 	encodeGlobalState,
 	encodeGlobalStateInto,
 	parametersInState,
+	withNetwork,
 } from "./release/globalState.ts";
 import { applyRelease } from "./release/release.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
@@ -150,7 +153,7 @@ export function trainingWorkerTasks(
 					? loopMetrics(job, released.sum, true)
 					: evaluated(job, before, released).result.metrics;
 				const transfer = inPlace ? [before.buffer as ArrayBuffer] : [];
-				return { result: withHashes(job, { state: before, metrics }), transfer };
+				return { result: withHashes(job, released.round, { state: before, metrics }), transfer };
 			}
 
 			const state = decodeGlobalState(before, globalParameterCount(plan));
@@ -160,7 +163,11 @@ export function trainingWorkerTasks(
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
 			return {
-				result: withHashes(job, { ...applied, state: after, metrics: { ...applied.metrics } }),
+				result: withHashes(job, released.round, {
+					...applied,
+					state: after,
+					metrics: { ...applied.metrics },
+				}),
 				transfer: [after.buffer as ArrayBuffer],
 			};
 		},
@@ -241,8 +248,11 @@ async function contribute(
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
 	const { round, history, unsent, momentum } = task;
-	const state = decodeGlobalState(task.state, globalParameterCount(plan));
-	if (plan.model.tensors === undefined) await requireAnswers(trainer, state.parameters, spec);
+	const stored = decodeGlobalState(task.state, globalParameterCount(plan));
+	const evaluates = isFinalEvaluation(spec.training, round) || evaluatesCurve(spec, plan, round);
+	const state = evaluates ? withNetwork(plan, stored) : stored;
+	if (plan.model.tensors === undefined && state.parameters.length > 0)
+		await requireAnswers(trainer, state.parameters, spec);
 	const before = ownState(plan, task.own);
 	const noise = new Noise(undefined, task);
 	if (isFinalEvaluation(spec.training, round)) {
@@ -291,7 +301,7 @@ async function contributeTally(
 	task: ContributeTask,
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
-	const state = decodeGlobalState(task.state, globalParameterCount(plan));
+	const state = withNetwork(plan, decodeGlobalState(task.state, globalParameterCount(plan)));
 	await requireAnswers(site.trainer, state.parameters, spec);
 
 	const tally = ({ data, trainer }: LocalSite) =>
@@ -322,12 +332,18 @@ async function contributeLoop(
 	return { result: { output: seal({ vector }, []) }, transfer: [vector.buffer as ArrayBuffer] };
 }
 
-/** Adds the hashes of a large state, which would hold up the node's event loop. */
-function withHashes({ spec, plan }: Job, applied: AppliedSum): AppliedSum {
+/** Adds the hashes of a large state or network, which would hold up the node's event loop. */
+function withHashes({ spec, plan }: Job, round: number, applied: AppliedSum): AppliedSum {
 	const { state } = applied;
-	if (state.length < LARGE_BYTES) return applied;
+	const isWanted = isCompact(spec)
+		? round < spec.training.rounds && isRecordedAfter(spec, round + 1)
+		: state.length >= LARGE_BYTES;
+	if (!isWanted) return applied;
 
-	const parameters = parametersInState(state, globalParameterCount(plan));
+	const count = globalParameterCount(plan);
+	const parameters = isCompact(spec)
+		? withNetwork(plan, decodeGlobalState(state, count)).parameters
+		: parametersInState(state, count);
 	return { ...applied, hashes: { state: sha256(state), model: canonicalHash(spec, plan.model, parameters) } };
 }
 

@@ -192,11 +192,13 @@ class CentralRun implements Run {
 			outcome: "released",
 			survivors,
 		});
+		const model = modelAfter(released);
 		await onEvent({ kind: "continues" });
 		await onEvent({
 			kind: "round",
 			finished: {
-				...modelAfter(released),
+				...model,
+				modelHash: this.#work.modelHashOf(jobId, model.stateHash),
 				attempt,
 				outcome: "released",
 				invited: survivors,
@@ -209,10 +211,12 @@ class CentralRun implements Run {
 		});
 	}
 
-	/** A model's record deletes the earlier states, so a job that records only its last one deletes them here. */
+	/** A model's record deletes the earlier states, so a job that records only some of them deletes them here. */
 	async #holdUnrecorded(states: readonly string[]): Promise<void> {
 		const { jobId, spec } = this.#job;
-		if (traitsOf(spec).model?.isFinalOnly) await this.#node.blobs.hold(`rounds of ${jobId}`, states);
+		const { model } = traitsOf(spec);
+		if (model?.isFinalOnly || model?.isRecordedAfter)
+			await this.#node.blobs.hold(`rounds of ${jobId}`, states);
 	}
 
 	/** Leaves the job waiting for a budget or a dataset. Throws any other error again. */

@@ -1,10 +1,7 @@
 /** A round of an additive model: a participant's sum, and the public step from the total to the next state. */
 
-import { AlthingError } from "../../../../crypto/error.ts";
 import { isEdition5 } from "../../../jobs/edition.ts";
 import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
-import { allFinite } from "../../../learning/finite.ts";
-import type { Model } from "../../../learning/model.ts";
 import { countsAfter, exampleNorm, examplesIn, type Total } from "../automatic/counts.ts";
 import { type AdditiveKeys, PHASES, type Phase, phaseOf, scheduleOf } from "../job/additiveChoice.ts";
 import {
@@ -14,6 +11,7 @@ import {
 	type PhaseRound,
 	type PhaseRules,
 	pooledWith,
+	requireFinite,
 } from "./additiveState.ts";
 import { calibrationPhase } from "./calibrationPhase.ts";
 import { bucketsPhase } from "./cellFitting/buckets.ts";
@@ -21,7 +19,6 @@ import { codesPhase, fitPhase, isCellTurn, tablesPhase } from "./cellFitting/cel
 import { curvesPhase } from "./descent.ts";
 import { labelPhase } from "./labelScale.ts";
 import { covariancesPhase, meansPhase } from "./moments.ts";
-import { networkOf } from "./network.ts";
 import { quantilesPhase } from "./quantiles.ts";
 import { screeningPhase } from "./screening.ts";
 import { baselinePhase } from "./survival/baselinePhase.ts";
@@ -79,20 +76,19 @@ export function additiveStatistic(job: AdditiveJob, state: AdditiveState, round:
 }
 
 /**
- * Returns the state after a round, and the parameters of its network.
+ * Returns the state after a round.
  * @throws AlthingError `learning.not_finite`
  */
 export function afterAdditiveRound(
-	job: AdditiveJob & { readonly model: Model },
+	job: AdditiveJob,
 	before: AdditiveState,
 	round: number,
 	total: Total,
-): { readonly additive: AdditiveState; readonly parameters: Float32Array } {
-	const { terms, model } = job;
+): AdditiveState {
 	const bound = exampleNorm(job.spec);
 	const now = roundOf(job, before, round);
 	const { state } = now;
-	const rules = findRules(terms, state.phase);
+	const rules = findRules(job.terms, state.phase);
 
 	const counts = rules.counts ? countsAfter(state.counts, total, bound) : state.counts;
 	const examples = examplesIn(counts, total, bound);
@@ -101,13 +97,8 @@ export function afterAdditiveRound(
 
 	const changes = rules.step?.(now, { values, noise, examples }) ?? { pooled: pooledWith(state, values) };
 	const additive = inPhaseOf(job, { ...state, ...changes, counts, noise, sums: state.sums + 1 }, round + 1);
-	const parameters = networkOf(model, terms, additive);
-	if (!allFinite(parameters))
-		throw new AlthingError(
-			"learning.not_finite",
-			"Training has diverged. Lower training.serverLearningRate.",
-		);
-	return { additive, parameters };
+	requireFinite(additive);
+	return additive;
 }
 
 function lengthIn(round: PhaseRound): number {

@@ -1,7 +1,9 @@
 /** An additive model's part of the global state. All of it follows from revealed sums. */
 
 import { z } from "zod";
+import { AlthingError } from "../../../../crypto/error.ts";
 import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
+import { allFinite } from "../../../learning/finite.ts";
 import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
 import type { UnitMeans } from "../automatic/measuring.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
@@ -139,6 +141,18 @@ export function initialAdditiveState(terms: Terms): AdditiveState {
 		calibration: initialCalibration(terms.outputs),
 		...(terms.cells > 0 && { cells: { tested: [], kept: [] } }),
 	};
+}
+
+/** @throws AlthingError `learning.not_finite` if any number of a state or of its network is NaN or infinite */
+export function requireFinite(model: AdditiveState | Float32Array): void {
+	if (holdsFiniteNumbers(model)) return;
+	throw new AlthingError("learning.not_finite", "Training has diverged. Lower training.serverLearningRate.");
+}
+
+function holdsFiniteNumbers(value: unknown): boolean {
+	if (value instanceof Float64Array || value instanceof Float32Array) return allFinite(value);
+	if (typeof value === "number") return Number.isFinite(value);
+	return typeof value !== "object" || value === null || Object.values(value).every(holdsFiniteNumbers);
 }
 
 /** Returns the mean of the phase's sums, including one more. */

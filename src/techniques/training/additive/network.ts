@@ -6,18 +6,23 @@
  * first layer has a hinge for each bend of each curve, and carries the rest of each signal as relu(s) and relu(-s). The
  * second has relu(s) and relu(-s) of each whole signal. Their difference is s, and their sum is |s|. The units of
  * cells follow in both layers (cellUnits.ts).
+ *
+ * A stored model of edition 5 is only its state, and is known by the hash of this network. So its bits must never change.
  */
 import { type Model, parameterCount, parameterLayout } from "../../../learning/model.ts";
 import { dot } from "../../../statistics/matrices.ts";
 import { BENDS, KNOTS } from "../job/additiveChoice.ts";
-import type { AdditiveState } from "./additiveState.ts";
+import { type AdditiveState, requireFinite } from "./additiveState.ts";
 import { type Dense, writeCells } from "./cellUnits.ts";
 import { codeEffect, gapEffect, rareGapsOf } from "./gaps.ts";
 import { factorWeights, pairLine } from "./pairs.ts";
 import { type Shape, shapesOf, type Terms, writeCurve } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
 
-/** @param model the perceptron of `additiveLayers` */
+/**
+ * @param model the perceptron of `additiveLayers`
+ * @throws AlthingError `learning.not_finite`
+ */
 export function networkOf(model: Model, terms: Terms, state: AdditiveState): Float32Array {
 	const parameters = new Float32Array(parameterCount(model));
 	if (state.whitening.length === 0) return parameters;
@@ -32,6 +37,7 @@ export function networkOf(model: Model, terms: Terms, state: AdditiveState): Flo
 		writeSignal(terms, shapes, state, { signal, weights }, [layer(0), layer(1)]);
 	writeOutputs(terms, state, layer(2));
 	writeCells(terms, shapes, state, [layer(0), layer(1), layer(2)]);
+	requireFinite(parameters);
 	return parameters;
 }
 

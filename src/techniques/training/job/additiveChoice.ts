@@ -3,7 +3,7 @@
 import { BUCKET_BITS } from "../../../data/features/buckets.ts";
 import { FeatureEncoder } from "../../../data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../../data/schema.ts";
-import type { WithEdition } from "../../../jobs/edition.ts";
+import { isEdition5, type WithEdition } from "../../../jobs/edition.ts";
 
 /** The quantiles between which a numeric column's curve is straight. */
 export const KNOTS = 7;
@@ -78,6 +78,11 @@ export interface AdditiveKeys extends WithEdition {
 
 export function isAdditive({ model }: { readonly model: { readonly kind?: unknown } }): boolean {
 	return model.kind === "additive";
+}
+
+/** Whether a job's global state holds only the additive model, and not the much larger network that computes it. */
+export function isCompact(spec: Pick<AdditiveKeys, "model" | "edition">): boolean {
+	return isAdditive(spec) && isEdition5(spec);
 }
 
 /** Returns `model.cells`, which only an additive model has. */

@@ -53,3 +53,13 @@ function testSetMetrics({ data }: JobSpec): string[] {
 	if (kind === undefined) return ["loss", "accuracy", "error"];
 	return ["loss", kind === "number" ? "error" : "accuracy"];
 }
+
+/**
+ * Whether a running job with a compact state records its model after this many rounds. A record needs the hash of the
+ * network, which costs more than the rest of a round's public step. So the job records only the models that it evaluates
+ * or keeps, and its last.
+ */
+export function isRecordedAfter({ training }: Pick<JobSpec, "training">, rounds: number): boolean {
+	const intervals = [training.evaluateEveryRounds, training.keep?.every];
+	return rounds >= training.rounds || intervals.some((every) => every !== undefined && rounds % every === 0);
+}

@@ -40,7 +40,7 @@ import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { METRICS, type RoundNoise, splitShareOf } from "../plan/trainingPlan.ts";
 import { putBuffers } from "../release/bufferMeans.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
-import type { GlobalState } from "../release/globalState.ts";
+import { type GlobalState, withNetwork } from "../release/globalState.ts";
 import { metricGrid, putMetrics } from "../release/metricPacking.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
@@ -263,7 +263,7 @@ export class LocalTrainer {
 			? (final?.uncapped ?? final)?.named
 			: undefined;
 		const evaluate = async () => {
-			const { parameters } = await modelHere(this.#site, round, state, own);
+			const { parameters } = await modelHere(this.#site, round, withNetwork(this.#plan, state), own);
 			if (ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named ?? []);
 			return await trainer.evaluate(parameters, this.#data.heldOut, lossBound);
 		};

@@ -1,7 +1,9 @@
 /** The values that the training technique supplies opaquely through the job contract, and their typed accessors. */
 import type { Passes } from "../../../jobs/passes.ts";
 import type { JobModel } from "../../../jobs/traits.ts";
+import { isCompact } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { isRecordedAfter } from "../job/keepChoice.ts";
 import type { TrainingPlan } from "./trainingPlan.ts";
 
 /** A pass collects the batches or gradients of training rounds. */
@@ -20,5 +22,6 @@ export function isRoundPasses(passes: Passes): passes is RoundPasses {
 }
 
 export function networkModel(spec: ResolvedJobSpec, parameters: () => number): JobModel {
-	return { family: "network", spec, parameters };
+	const some = isCompact(spec) && { isRecordedAfter: (rounds: number) => isRecordedAfter(spec, rounds) };
+	return { family: "network", spec, parameters, ...some };
 }

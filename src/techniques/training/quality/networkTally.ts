@@ -11,7 +11,7 @@ import type { LocalData } from "../local/localData.ts";
 import type { LocalState } from "../local/localState.ts";
 import { globalModels, modelHere } from "../local/localSteps.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
-import type { GlobalState } from "../release/globalState.ts";
+import { type GlobalState, withNetwork } from "../release/globalState.ts";
 import { networkOutputs, PREDICTED_ROWS, type Predict } from "./networkOutputs.ts";
 import { startQualitySum } from "./qualitySum.ts";
 import { typicalInputs } from "./typicalInputs.ts";
@@ -35,7 +35,7 @@ export async function networkTally(
 	const inUnit = inUnitOf(spec, site.data);
 	const { train } = inUnit;
 	const { heldOut } = shape.isByPerson ? site.data : inUnit;
-	const shared = globalModels(plan, state)[0]!;
+	const shared = globalModels(plan, withNetwork(plan, state))[0]!;
 	// Only a personal model may depend on the training set.
 	const parameters =
 		spec.personalization === undefined

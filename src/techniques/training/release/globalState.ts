@@ -18,8 +18,10 @@ import {
 } from "../../../learning/optimizer.ts";
 import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
 import { additiveStateSchema } from "../additive/additiveState.ts";
+import { networkOf } from "../additive/network.ts";
 import { automaticStateSchema } from "../automatic/automaticState.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
+import { isCompact } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
 import {
@@ -113,6 +115,19 @@ export function initialState(
 	};
 }
 
+/**
+ * Returns the state with the parameters of its network, which a compact state leaves out. Writing them takes
+ * milliseconds, so call it only to run, hash or export the network.
+ * @throws AlthingError `learning.not_finite`
+ */
+export function withNetwork(
+	{ model, additive }: Pick<TrainingPlan, "model" | "additive">,
+	state: GlobalState,
+): GlobalState {
+	if (additive === undefined || state.parameters.length > 0) return state;
+	return { ...state, parameters: networkOf(model, additive.terms, state.additive!) };
+}
+
 const REGRESSIONS: readonly string[] = ["linear_regression", "logistic_regression", "softmax_regression"];
 
 /**
@@ -125,6 +140,7 @@ function chooseInitialParameters(
 	jobId: string,
 	seed: Uint8Array,
 ): Float32Array {
+	if (isCompact(spec)) return new Float32Array(0);
 	if (isEdition5(spec) && REGRESSIONS.includes(spec.model.kind))
 		return new Float32Array(parameterCount(model));
 	return initialParameters(model, hashFields("althing/initial-model/1", jobId, seed));
@@ -225,7 +241,7 @@ const restSchema = z.strictObject({
 });
 
 /**
- * Decodes a state. Its parameters are a view of `bytes`.
+ * Decodes a state. Its parameters are a view of `bytes`. A compact state has none (see {@link withNetwork}).
  * @throws AlthingError `training.bad_state` if the bytes are not a state with `parameterCount` parameters
  */
 export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): GlobalState {
@@ -236,18 +252,23 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 		);
 	};
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	const end = HEADER_BYTES + 4 * parameterCount;
-	if (bytes.length < end + 4 || view.getUint32(4, true) !== parameterCount) return damaged();
-	const parameters = parametersInState(bytes, parameterCount);
+	if (bytes.length < HEADER_BYTES) return damaged();
+	const storedCount = countParameters(bytes);
+	const end = HEADER_BYTES + 4 * storedCount;
+	if (bytes.length < end + 4) return damaged();
+	const parameters = parametersInState(bytes, storedCount);
 	switch (view.getUint32(0, true)) {
 		case PLAIN_MAGIC:
+			if (storedCount !== parameterCount) return damaged();
 			return { parameters, optimizer: decodeOptimizerState(bytes.subarray(end)) };
 		case EXTENDED_MAGIC: {
 			const restAt = end + 4 + view.getUint32(end, true);
 			if (restAt >= bytes.length) return damaged();
 			const rest = restSchema.safeParse(decodeCanonical(bytes.subarray(restAt), bytes.length));
-			if (!rest.success || (rest.data.best ?? { parameters }).parameters.length !== parameterCount)
+			if (!rest.success || (rest.data.best ?? { parameters }).parameters.length !== storedCount)
 				return damaged();
+			const isCompactState = storedCount === 0 && rest.data.additive !== undefined;
+			if (storedCount !== parameterCount && !isCompactState) return damaged();
 			const { controlVariate, decoder, lastAggregate, reputations, standings } = rest.data;
 			return {
 				parameters,

@@ -9,10 +9,12 @@ import { splitShare } from "../../../privacy/noiseShares.ts";
 import { concatenated, part, type Values, whole } from "../../../privacy/values.ts";
 import { afterAdditiveRound } from "../additive/additiveRound.ts";
 import { type AdditivePlan, type AdditiveState, initialAdditiveState } from "../additive/additiveState.ts";
+import { networkOf } from "../additive/network.ts";
 import { afterAutomaticRound } from "../automatic/automaticRound.ts";
 import { type AutomaticState, initialAutomaticState } from "../automatic/automaticState.ts";
 import type { Columns } from "../automatic/columns.ts";
 import type { Total } from "../automatic/counts.ts";
+import { isCompact } from "../job/additiveChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import type { ClusterPhase } from "../job/personalizationChoice.ts";
@@ -25,6 +27,7 @@ import { withAppendedSum } from "./appendedSums.ts";
 
 /** The part of the global state that an optimizer steps. */
 export interface Optimized {
+	/** Empty in a compact state, whose network `withNetwork` writes. */
 	readonly parameters: Float32Array;
 	readonly optimizer: OptimizerState;
 	/** With the automatic optimizer, what it has measured, and the weights that it trains. */
@@ -69,13 +72,14 @@ export function globalOptimizerOf(spec: ResolvedJobSpec, plan: TrainingPlan): Gl
 }
 
 function additiveOptimizer(spec: ResolvedJobSpec, plan: TrainingPlan, own: AdditivePlan): GlobalOptimizer {
-	const job = { ...own, spec, model: plan.model };
+	const job = { ...own, spec };
 	return {
 		initial: () => ({ additive: initialAdditiveState(own.terms) }),
-		step: ({ optimizer, additive }, released) => ({
-			optimizer,
-			...afterAdditiveRound(job, additive!, released.round, totalOf(plan, released)),
-		}),
+		step: ({ optimizer, additive: before }, released) => {
+			const additive = afterAdditiveRound(job, before!, released.round, totalOf(plan, released));
+			const parameters = isCompact(spec) ? new Float32Array(0) : networkOf(plan.model, own.terms, additive);
+			return { parameters, optimizer, additive };
+		},
 	};
 }
 

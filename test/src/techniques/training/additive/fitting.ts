@@ -12,6 +12,7 @@ import {
 	type AdditiveState,
 	initialAdditiveState,
 } from "../../../../../src/techniques/training/additive/additiveState.ts";
+import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
 import { additiveSum } from "../exactSums.ts";
@@ -63,14 +64,14 @@ export function fitted(
 ) {
 	const { normal } = drawsOf(seed);
 	const states: AdditiveState[] = [];
-	let now = { additive: initialAdditiveState(job.terms), parameters: new Float32Array(0) as Float32Array };
+	let additive = initialAdditiveState(job.terms);
 	for (let round = 0; round < job.spec.training.rounds; round++) {
 		if (isVoid(round)) continue;
-		states.push(now.additive);
-		const values = additiveSum(job, now.additive, round, batch).map((value) => value + sigma * normal());
-		now = afterAdditiveRound(job, now.additive, round, { values, sigma, survivors: 1 });
+		states.push(additive);
+		const values = additiveSum(job, additive, round, batch).map((value) => value + sigma * normal());
+		additive = afterAdditiveRound(job, additive, round, { values, sigma, survivors: 1 });
 	}
-	return { ...now, states };
+	return { additive, parameters: networkOf(job.model, job.terms, additive), states };
 }
 
 /** Returns the network's encoded predictions, or its probabilities of the last class. */
