@@ -181,6 +181,24 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		write(32768, Float32Array.of(Number.NEGATIVE_INFINITY)),
 		...["finiteSingles 64", "finiteDoubles 128"],
 	),
+	"src/privacy/kernel/denseUnits": selfTest(
+		[[128, 128]],
+		write(0, doubles(16, 0.1)),
+		...["addClipped 128 1 68719476736", "addClipped 128 7 68719476736"],
+		write(8, Float64Array.of(Number.POSITIVE_INFINITY)),
+		"addClipped 128 1 68719476736",
+	),
+	"src/techniques/training/additive/rows/vectors": selfTest(
+		[[512, 192]],
+		write(0, doubles(32, 0.1)),
+		write(256, Int32Array.of(0, 512, 128, 0, 128, 576, 64, 0, 1, 0)),
+		...[
+			"combine 2 288 16 256 64 512 128",
+			"multiply 0 40 64 16 512",
+			"multiply 0 40 64 24 512",
+			"square 8 48 512",
+		],
+	),
 	"src/privacy/samplers/wasmNoise": selfTest(
 		[
 			[98304, 64],

@@ -5,13 +5,22 @@ import { failingPrimitives } from "../../crypto/selfTest.ts";
 import { WORDS_HASH_KERNEL } from "../../src/data/hashing/wordsHashBytes.ts";
 import { REGULAR_ROWS_KERNEL } from "../../src/data/regularRows/regularRowsBytes.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
+import { DENSE_UNITS_KERNEL } from "../../src/privacy/kernel/denseUnitsBytes.ts";
 import { WASM_NOISE_KERNEL } from "../../src/privacy/samplers/wasmNoiseBytes.ts";
+import { ROW_VECTORS_KERNEL } from "../../src/techniques/training/additive/rows/vectorsBytes.ts";
+
+const KERNELS = [
+	REGULAR_ROWS_KERNEL,
+	WORDS_HASH_KERNEL,
+	PASSES_KERNEL,
+	DENSE_UNITS_KERNEL,
+	WASM_NOISE_KERNEL,
+	ROW_VECTORS_KERNEL,
+];
 
 /** Runs all tests on this thread, and returns the names of those that fail. */
 export function failingSelfTests(): string[] {
-	const kernels = [REGULAR_ROWS_KERNEL, WORDS_HASH_KERNEL, PASSES_KERNEL, WASM_NOISE_KERNEL].filter(
-		(kernel) => !passesSelfTest(kernel),
-	);
+	const kernels = KERNELS.filter((kernel) => !passesSelfTest(kernel));
 	return [...failingPrimitives(), ...kernels.map(({ name }) => name)];
 }
 

@@ -2,10 +2,11 @@
 import type { Batch } from "../../learning/batch.ts";
 import { makeSum, misuse, type OpenSample } from "../../privacy/kernel/custody.ts";
 import type { BoundedSum } from "../../privacy/kernel/opaque.ts";
+import type { AddRow, SparseVector } from "../../privacy/kernel/sparseUnits.ts";
 import { clippedSum, type WriteUnit } from "../../privacy/kernel/unitSums.ts";
 import { valuesOf } from "../../privacy/values.ts";
 import type { SampledUnits } from "./samples.ts";
-import type { RowStatistic, WriteRow } from "./statistic.ts";
+import type { Row, RowStatistic, SparseRows, WriteRow } from "./statistic.ts";
 
 /** The bound of `clippedSum`, with room for a few roundings of a total of up to 2^32 units. */
 const UNIT_BOUND = 1 + 2 ** -16;
@@ -24,12 +25,24 @@ export function sumRows(
 	{ units: { batch }, origin }: OpenSample<SampledUnits>,
 	rowFunction: RowFunction,
 ): BoundedSum {
-	const { length } = rowFunction;
-	const starts = batch.personStarts ?? new Uint32Array(batch.rows + 1).map((_, row) => row);
-	const ofRow = new Float64Array(length);
+	const { length, write } = rowFunction;
+	const vectors =
+		typeof write === "function"
+			? averageRows(openRows(batch, rowFunction), length)
+			: { addRow: openSparseRows(batch, rowFunction, write) };
+	const totals = clippedSum({ length, bound: 1 }, batch.personStarts ?? listRowStarts(batch.rows), vectors);
+	return makeSum({ totals: valuesOf(totals), bound: UNIT_BOUND, origin });
+}
 
-	const writeAt = openRows(batch, rowFunction);
-	const writeUnit: WriteUnit = (start, end, into) => {
+function listRowStarts(rows: number): Uint32Array {
+	const starts = new Uint32Array(rows + 1);
+	for (let row = 1; row <= rows; row++) starts[row] = row;
+	return starts;
+}
+
+function averageRows(writeAt: WriteAt, length: number): WriteUnit {
+	const ofRow = new Float64Array(length);
+	return (start, end, into) => {
 		if (end - start === 1) writeAt(start, into);
 		else
 			for (let row = start; row < end; row++) {
@@ -37,8 +50,41 @@ export function sumRows(
 				for (let i = 0; i < length; i++) into[i]! += ofRow[i]! / (end - start);
 			}
 	};
-	const totals = clippedSum({ length, bound: 1 }, starts, writeUnit);
-	return makeSum({ totals: valuesOf(totals), bound: UNIT_BOUND, origin });
+}
+
+/** Returns the function that writes the same vectors in full. */
+export function densify(write: RowStatistic["write"]): WriteRow {
+	if (typeof write === "function") return write;
+	return (row, into) => write.addTerms(row, new FullVector(into));
+}
+
+class FullVector implements SparseVector {
+	readonly #values: Float64Array;
+
+	constructor(values: Float64Array) {
+		this.#values = values;
+	}
+
+	add(index: number, value: number): void {
+		this.#values[index]! += value;
+	}
+}
+
+/** Returns the function that adds the terms of a row of the batch. @throws AlthingError as {@link openRows} */
+function openSparseRows(batch: Batch, rowFunction: RowFunction, { addTerms }: SparseRows): AddRow {
+	const { width, length, canaries } = rowFunction;
+	const writeAt = openRows(batch, rowFunction);
+	if (canaries === undefined) {
+		const copyRow = createRowCopier(batch, width);
+		return (index, vector) => addTerms(copyRow(index), vector);
+	}
+
+	// A canary replaces a whole vector, and then takes the same way through the kernel as any row.
+	const whole = new Float64Array(length);
+	return (index, vector) => {
+		writeAt(index, whole.fill(0));
+		for (let i = 0; i < length; i++) if (whole[i] !== 0) vector.add(i, whole[i]!);
+	};
 }
 
 /** Returns the features [rows, width] that `write` gives the rows. @throws AlthingError `privacy.misuse` */
@@ -82,12 +128,20 @@ export function openRows(batch: Batch, rowFunction: RowFunction): WriteAt {
 }
 
 /** Copies each row, because a view would let the function reach or change the others. */
-function bindRows({ features, labels }: Batch, { width, write, canaries }: RowFunction): WriteAt {
+function createRowCopier({ features, labels }: Batch, width: number): (index: number) => Row {
 	const own = new Float32Array(width);
 	const row = { features: own, label: 0 };
-	return (index, into) => {
+	return (index) => {
 		for (let i = 0, at = index * width; i < width; i++) own[i] = features[at++]!;
 		row.label = labels[index]!;
+		return row;
+	};
+}
+
+function bindRows(batch: Batch, { width, write: given, canaries }: RowFunction): WriteAt {
+	const [copyRow, write] = [createRowCopier(batch, width), densify(given)];
+	return (index, into) => {
+		const row = copyRow(index);
 		try {
 			write(row, into);
 			canaries?.(row, into);

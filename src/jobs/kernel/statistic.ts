@@ -3,6 +3,7 @@
  * The kernel samples, clips, adds, and derives the sensitivity.
  */
 import type { Clipping } from "../../learning/clipping.ts";
+import type { SparseVector } from "../../privacy/kernel/sparseUnits.ts";
 
 /** A copy of one encoded row, which the next row overwrites. */
 export interface Row {
@@ -16,11 +17,16 @@ export interface Row {
  */
 export type WriteRow = (row: Row, into: Float64Array) => void;
 
+/** For a vector that is mostly zeros. It is tested like a {@link WriteRow}. If it throws, the whole unit counts as zeros. */
+export interface SparseRows {
+	readonly addTerms: (row: Row, vector: SparseVector) => void;
+}
+
 /** The sum of the units' vectors, each clipped to norm 1 and multiplied by `factor`. A person's is the mean over their rows. */
 export interface RowStatistic {
 	readonly kind: "rows";
 	readonly length: number;
-	readonly write: WriteRow;
+	readonly write: WriteRow | SparseRows;
 	readonly factor: number;
 }
 

@@ -4,18 +4,14 @@
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { addTerms, emptyLayers, type Layers, roundedSums } from "../../statistics/exactSummation.ts";
+import type { UnitSum } from "./clipper.ts";
+import { openDenseClipper, type WriteUnit } from "./denseUnits.ts";
+import { type AddRow, openSparseClipper } from "./sparseUnits.ts";
 
-/**
- * Writes the vector of the unit with the rows from `start` up to `end` into `vector`, which holds zeros. The vector must
- * not depend on earlier units.
- */
-export type WriteUnit = (start: number, end: number, vector: Float64Array) => void;
+export type { UnitSum, WriteUnit };
 
-export interface UnitSum {
-	readonly length: number;
-	/** The L2 norm to which each unit's vector is clipped. */
-	readonly bound: number;
-}
+/** Gives each unit's vector in full, or as the mean of its rows' sparse vectors. */
+export type UnitVectors = WriteUnit | { readonly addRow: AddRow };
 
 /** How a total becomes integers. */
 export interface UnitGrid {
@@ -35,7 +31,8 @@ const UNITS_PER_DOUBLE = 2 ** 16;
 export const MAX_COORDINATE = 2 ** 49;
 /** Covers floating-point error in a norm of up to {@link MAX_LENGTH} coordinates, and in rescaling a total. */
 const MARGIN = 1 + 2 ** -20;
-const MAX_LENGTH = 2 ** 30;
+/** A vector and the totals then fit in the memory of a WebAssembly instance. */
+const MAX_LENGTH = 2 ** 26;
 /** Within this range, underflow cannot hide a relevant part of a norm. */
 const MIN_BOUND = 1e-100;
 const MAX_BOUND = 1e100;
@@ -62,25 +59,22 @@ export function sensitivityOf(scale: number, length: number, bits: 32 | 64): num
  * @param unitStarts each unit's first row, followed by the number of rows
  * @throws AlthingError `privacy.misuse` unless {@link canClip}
  */
-export function addUnits(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit, sums: Layers): void {
+export function addUnits(sum: UnitSum, unitStarts: Uint32Array, vectors: UnitVectors, sums: Layers): void {
 	if (!canClip(sum))
 		throw new AlthingError("privacy.misuse", `A sum's bound must be from ${MIN_BOUND} to ${MAX_BOUND}.`);
 
-	const totals = new Float64Array(sum.length);
-	const vector = new Float64Array(sum.length);
+	const { totals, add, close } =
+		typeof vectors === "function"
+			? openDenseClipper(sum, FINE_SCALE, vectors)
+			: openSparseClipper(sum, FINE_SCALE, vectors.addRow);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
-		try {
-			write(unitStarts[unit]!, unitStarts[unit + 1]!, vector);
-			addClipped(vector, sum.bound, totals);
-		} catch {
-			// The error and its text may depend on the unit.
-		}
-		vector.fill(0);
+		add(unitStarts[unit]!, unitStarts[unit + 1]!);
 		if ((unit + 1) % UNITS_PER_DOUBLE > 0) continue;
 		addTerms(sums, totals);
 		totals.fill(0);
 	}
 	addTerms(sums, totals);
+	close();
 }
 
 /**
@@ -88,9 +82,9 @@ export function addUnits(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit
  * bound × (1 + 2⁻²⁰), apart from the rounding of each coordinate to a double.
  * @throws AlthingError as {@link addUnits}
  */
-export function clippedSum(sum: UnitSum, unitStarts: Uint32Array, write: WriteUnit): Float64Array {
+export function clippedSum(sum: UnitSum, unitStarts: Uint32Array, vectors: UnitVectors): Float64Array {
 	const layers = emptyLayers(sum.length);
-	addUnits(sum, unitStarts, write, layers);
+	addUnits(sum, unitStarts, vectors, layers);
 	return roundedSums(layers).map((total) => (total / FINE_SCALE) * sum.bound);
 }
 
@@ -98,13 +92,4 @@ export function clippedSum(sum: UnitSum, unitStarts: Uint32Array, write: WriteUn
 export function integersOf(totals: Float64Array, { scale, coordinateBound }: UnitGrid): Float64Array {
 	const bound = Math.min(coordinateBound, MAX_COORDINATE);
 	return totals.map((total) => Math.max(-bound, Math.min(bound, Math.round((total / FINE_SCALE) * scale))));
-}
-
-/** Adds a unit's vector in steps of `bound / FINE_SCALE`, unless its norm is not finite. */
-function addClipped(vector: Float64Array, bound: number, totals: Float64Array): void {
-	let squares = 0;
-	for (let i = 0; i < vector.length; i++) squares += vector[i]! * vector[i]!;
-	if (!(squares > 0 && squares < Number.POSITIVE_INFINITY)) return;
-	const factor = FINE_SCALE / Math.max(bound, Math.sqrt(squares));
-	for (let i = 0; i < vector.length; i++) totals[i]! += Math.floor(vector[i]! * factor + 0.5);
 }

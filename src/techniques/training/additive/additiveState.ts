@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { AlthingError } from "../../../../crypto/error.ts";
-import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
+import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
 import type { UnitMeans } from "../automatic/measuring.ts";
@@ -88,7 +88,7 @@ export interface PhaseRules {
 	length(terms: Terms): number;
 	/** Returns the length in one round, if that may be less. */
 	lengthIn?(round: PhaseRound): number;
-	writer(round: PhaseRound): WriteRow;
+	writer(round: PhaseRound): RowStatistic["write"];
 	/** Returns what a round's means change. By default, they are pooled. */
 	step?(round: PhaseRound, means: UnitMeans): Partial<AdditiveState>;
 	/** Returns what the end of the phase changes. It may have had no sum. */

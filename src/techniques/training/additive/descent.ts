@@ -6,7 +6,8 @@
 import { clamp } from "../../../statistics/clamp.ts";
 import { type AdditiveState, coordinateCount, type PhaseRound, type PhaseRules } from "./additiveState.ts";
 import { candidatesOf } from "./pairs.ts";
-import { normOf, scorerOf, writeGradient } from "./scorer.ts";
+import { createGradientWriter } from "./rows/products.ts";
+import { normOf, scorerOf } from "./scorer.ts";
 import type { Terms } from "./terms.ts";
 import { termWeights } from "./whitening.ts";
 
@@ -89,13 +90,16 @@ export const jointPhase: PhaseRules = {
 	length: (terms) => coordinateCount(terms) * terms.outputs + 2,
 
 	writer({ terms, state }) {
-		const { coordinates, residuals, score } = scorerOf(terms, state, state.weights);
-		const bound = clippingNormOf(terms, state, state.length);
+		const { inputs, squares, residuals, score } = scorerOf(terms, state, state.weights, "coordinates");
+		const writeGradient = createGradientWriter(inputs.length, terms.outputs);
+		const [bound, usualLength] = [clippingNormOf(terms, state, state.length), state.length];
 		return (row, into) => {
 			score(row);
-			const isClipped = writeGradient(coordinates, residuals, bound, GRADIENT_SHARE, into);
-			into[into.length - 2] = normOf(coordinates) > state.length ? VOTE_UNIT : -VOTE_UNIT;
-			into[into.length - 1] = isClipped ? VOTE_UNIT : -VOTE_UNIT;
+			const length = Math.sqrt(squares[0]!);
+			const norm = length * normOf(residuals);
+			writeGradient(inputs, residuals, GRADIENT_SHARE / Math.max(bound, norm), into);
+			into[into.length - 2] = length > usualLength ? VOTE_UNIT : -VOTE_UNIT;
+			into[into.length - 1] = norm > bound ? VOTE_UNIT : -VOTE_UNIT;
 		};
 	},
 

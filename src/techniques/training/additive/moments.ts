@@ -8,6 +8,7 @@ import { diagonalAt } from "../automatic/columns.ts";
 import { COUNT_UNIT, intoUnitBall } from "../automatic/measuring.ts";
 import { type PhaseRound, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { measuredGaps } from "./gaps.ts";
+import { createSquareWriter } from "./rows/products.ts";
 import { shapesOf, writeTerms } from "./terms.ts";
 import { whitened } from "./whitening.ts";
 
@@ -69,16 +70,8 @@ export const covariancesPhase: PhaseRules = {
 
 	writer(round) {
 		const termsAt = clippedTerms(round, radiusOf(round.state, "covariances"));
-		return (row, into) => {
-			const values = termsAt(row);
-			let at = 0;
-			for (const { first, size } of round.terms.blocks)
-				for (let i = first; i < first + size; i++) {
-					into[at++] = values[i]! * values[i]!;
-					const factor = Math.SQRT2 * values[i]!;
-					for (let j = i + 1; j < first + size; j++) into[at++] = factor * values[j]!;
-				}
-		};
+		const writeSquare = createSquareWriter(round.terms);
+		return (row, into) => writeSquare(termsAt(row), into);
 	},
 
 	end(terms, state) {

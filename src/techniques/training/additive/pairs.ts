@@ -39,28 +39,22 @@ export function factorWeights(
 	return end === undefined ? ofScore : ofColumns.map((weight, i) => (i >= start && i < end ? weight : 0));
 }
 
-/** Returns the function that writes the coordinates of pairs from a row's uncentered terms. */
-export function pairWriter(
-	{ columnStarts }: Terms,
-	{ factors: { ofColumns, ofScore }, means }: AdditiveState,
-	pairs: readonly Pair[],
-) {
-	const columns = columnStarts.length - 1;
-	const factors = new Float64Array(columns + 1);
-	const lines = pairs.map(pairLine);
-	return (values: Float64Array, into: Float64Array, at: number): void => {
-		if (pairs.length === 0) return;
+/** Returns the factors that occur in some pairs. */
+export function listFactors(pairs: readonly Pair[]): number[] {
+	return [...new Set(pairs.flatMap(({ first, second }) => [first, second]))];
+}
 
-		factors.fill(0);
-		for (let column = 0; column < columns; column++)
-			for (let i = columnStarts[column]!; i < columnStarts[column + 1]!; i++) {
-				factors[column]! += ofColumns[i]! * (values[i]! - means[i]!);
-				factors[columns]! += ofScore[i]! * (values[i]! - means[i]!);
-			}
-
-		for (let i = 0; i < pairs.length; i++) {
-			const [a, b] = [factors[pairs[i]!.first]!, factors[pairs[i]!.second]!];
-			into[at + i] = lines[i]!.factor * (Math.abs(a + b) - Math.abs(a - b)) + lines[i]!.shift;
+/** Returns the function that writes the coordinates of pairs from a row's values of `factors`. */
+export function createPairWriter(pairs: readonly Pair[], factors: readonly number[]) {
+	const firsts = Int32Array.from(pairs, ({ first }) => factors.indexOf(first));
+	const seconds = Int32Array.from(pairs, ({ second }) => factors.indexOf(second));
+	const heights = Float64Array.from(pairs, (pair) => pairLine(pair).factor);
+	const shifts = Float64Array.from(pairs, (pair) => pairLine(pair).shift);
+	return (values: Float64Array, into: Float64Array): void => {
+		for (let i = 0; i < firsts.length; i++) {
+			const a = values[firsts[i]!]!;
+			const b = values[seconds[i]!]!;
+			into[i] = heights[i]! * (Math.abs(a + b) - Math.abs(a - b)) + shifts[i]!;
 		}
 	};
 }

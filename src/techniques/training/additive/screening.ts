@@ -6,8 +6,9 @@ import { MAX_PAIRS } from "../job/additiveChoice.ts";
 import { type AdditiveState, coordinateCount, type PhaseRules, pooledNoise } from "./additiveState.ts";
 import { clippingNormOf } from "./descent.ts";
 import { columnEffects } from "./effects.ts";
-import { MAX_CANDIDATES, PAIR_VARIANCE, type Pair, pairWriter } from "./pairs.ts";
-import { scorerOf, writeGradient } from "./scorer.ts";
+import { MAX_CANDIDATES, PAIR_VARIANCE, type Pair } from "./pairs.ts";
+import { createGradientWriter } from "./rows/products.ts";
+import { normOf, scorerOf } from "./scorer.ts";
 import type { Terms } from "./terms.ts";
 import { coordinateWeights, termWeights, whitened } from "./whitening.ts";
 
@@ -23,14 +24,13 @@ export const screeningPhase: PhaseRules = {
 	length: ({ outputs }) => MAX_CANDIDATES * outputs,
 
 	writer({ terms, state }) {
-		const { values, residuals, score } = scorerOf(terms, state, state.average);
-		const writePairs = pairWriter(terms, state, state.candidates);
-		const candidates = new Float64Array(state.candidates.length);
+		const { inputs, squares, residuals, score } = scorerOf(terms, state, state.average, "candidates");
+		const writeGradient = createGradientWriter(inputs.length, terms.outputs);
 		const bound = CLIPPING * clippingNormOf(terms, state, Math.sqrt(varianceOf(state.candidates)));
 		return (row, into) => {
 			score(row);
-			writePairs(values, candidates, 0);
-			writeGradient(candidates, residuals, bound, 1, into);
+			const norm = Math.sqrt(squares[0]!) * normOf(residuals);
+			writeGradient(inputs, residuals, 1 / Math.max(bound, norm), into);
 		};
 	},
 

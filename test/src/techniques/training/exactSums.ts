@@ -1,8 +1,8 @@
 /** The sums that the kernel computes for the automatic optimizer and the additive model, before noise. */
 
-import { sumRows } from "../../../../src/jobs/kernel/rowSums.ts";
+import { densify, sumRows } from "../../../../src/jobs/kernel/rowSums.ts";
 import { sumExactly } from "../../../../src/jobs/kernel/sampleSums.ts";
-import type { Row, WriteRow } from "../../../../src/jobs/kernel/statistic.ts";
+import type { Row, RowStatistic } from "../../../../src/jobs/kernel/statistic.ts";
 import type { Batch, Trainer } from "../../../../src/learning/trainer.ts";
 import { takeSum } from "../../../../src/privacy/kernel/custody.ts";
 import { whole } from "../../../../src/privacy/values.ts";
@@ -21,12 +21,18 @@ export function rowAt({ features, labels, rows }: Batch, index: number): Row {
 	return { features: features.subarray(index * width, (index + 1) * width), label: labels[index]! };
 }
 
-export function rowSum(batch: Batch, length: number, write: WriteRow): Float64Array {
+export function rowSum(batch: Batch, length: number, write: RowStatistic["write"]): Float64Array {
 	const units = { batch, expectedBatch: batch.rows, isAttached: false };
 	const width = batch.features.length / Math.max(1, batch.rows);
 	return whole(
 		takeSum(sumRows({ units, origin: { reads: [], samplingRate: 1 } }, { width, length, write })).totals,
 	);
+}
+
+/** Returns the function that writes a row's vector of a round in full, and the vector's length. */
+export function additiveWriter(job: AdditiveJob, state: AdditiveState, round: number) {
+	const { write, length } = additiveStatistic(job, state, round);
+	return { write: densify(write), length };
 }
 
 export function additiveSum(

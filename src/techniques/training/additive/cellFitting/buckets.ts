@@ -67,11 +67,13 @@ export const bucketsPhase: PhaseRules = {
 		const counted = countedColumns(terms, state);
 		const columns = placesIn(round).map((place) => counted[place]!);
 		const parts = divideNorm(columns);
-		return (row, into) => {
-			for (let i = 0; i < columns.length; i++) {
-				const bucket = bucketOfBits(row.features, columns[i]!.firstBit);
-				into[i * BUCKETS + (bucket ?? 0)] = bucket === undefined ? 0 : parts[i]!;
-			}
+		return {
+			addTerms({ features }, vector) {
+				for (let i = 0; i < columns.length; i++) {
+					const bucket = bucketOfBits(features, columns[i]!.firstBit);
+					vector.add(i * BUCKETS + (bucket ?? 0), bucket === undefined ? 0 : parts[i]!);
+				}
+			},
 		};
 	},
 

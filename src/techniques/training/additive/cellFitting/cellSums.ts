@@ -2,11 +2,12 @@
  * A round that sums the clipped residuals and the curvatures of rows by cell, as a round of DP-EBM does (Nori et al. 2021).
  * The groups divide a row's norm.
  */
-import type { WriteRow } from "../../../../jobs/kernel/statistic.ts";
+import type { SparseRows } from "../../../../jobs/kernel/statistic.ts";
 import { sumOf } from "../../../../statistics/sumOf.ts";
 import type { UnitMeans } from "../../automatic/measuring.ts";
 import type { AdditiveState, PhaseRound } from "../additiveState.ts";
-import { type Group, locatorOf } from "../cells/groups.ts";
+import type { Group } from "../cells/groups.ts";
+import { createLocator } from "../cells/locator.ts";
 import { clippingNormOf } from "../descent.ts";
 import { normOf, scorerOf } from "../scorer.ts";
 import type { Terms } from "../terms.ts";
@@ -49,42 +50,45 @@ function curvatureFactor({ label, outputs }: Terms, { average, bias, survival }:
 	return Math.min(MAX_CURVATURE_FACTOR, 1 + (lead * lead) / 4);
 }
 
-export function cellWriter({ terms, state }: PhaseRound, summed: readonly Summed[]): WriteRow {
-	const { outputs } = terms;
-	const { residuals, curvatures, score } = scorerOf(terms, state, state.average);
+export function cellWriter({ terms, state }: PhaseRound, summed: readonly Summed[]): SparseRows {
+	const { outputs, task } = terms;
+	const { residuals, curvatures, locator, score } = scorerOf(terms, state, state.average);
 	const [bound, factor] = [residualBound(terms, state), curvatureFactor(terms, state)];
-	const locators = summed.map(({ group }) => locatorOf(terms, group));
+	const groups = summed.map(({ group }) => group);
+	const kept = state.cells?.kept ?? [];
+	const isKept = groups.length === kept.length && groups.every((group, i) => group === kept[i]);
+	const { groups: owners, cells, parts, locate } = isKept ? locator : createLocator(terms, groups);
+	const shares = Float64Array.from(owners, (owner) => summed[owner]!.part);
 	const values = new Float64Array(outputs + 1);
-	const findCurvature = {
-		classes: (label: number) => curvatureOf(residuals, label),
-		number: () => 1,
-		survival: () => sumOf(curvatures),
-	}[terms.task];
 
-	return (row, into) => {
-		score(row);
-		const scale = RESIDUAL_UNIT / Math.max(bound, normOf(residuals));
-		values.fill(0);
-		for (let k = 0; k < outputs; k++) values[k] = scale * residuals[k]!;
-		const room = Math.sqrt(1 - normOf(values) ** 2);
-		values[outputs] = Math.min(room, factor * findCurvature(row.label));
+	return {
+		addTerms(row, vector) {
+			score(row);
+			const norm = normOf(residuals);
+			const scale = RESIDUAL_UNIT / Math.max(bound, norm);
+			for (let k = 0; k < outputs; k++) values[k] = scale * residuals[k]!;
+			let curvature = 1;
+			if (task === "classes") curvature = curvatureOf(residuals, row.label);
+			else if (task === "survival") curvature = sumOf(curvatures);
+			values[outputs] = Math.min(Math.sqrt(1 - scale * norm * scale * norm), factor * curvature);
 
-		let start = 0;
-		for (let g = 0; g < summed.length; g++) {
-			const [{ group, part }, { cells, parts, locate }] = [summed[g]!, locators[g]!];
-			locate(row);
-			for (let i = 0; i < cells.length; i++)
-				for (let k = 0; k <= outputs; k++)
-					into[start + cells[i]! * (outputs + 1) + k]! += part * parts[i]! * values[k]!;
-			start += group.curvatures.length * (outputs + 1);
-		}
+			if (!isKept) locate(row);
+			for (let i = 0; i < cells.length; i++) {
+				const at = cells[i]! * (outputs + 1);
+				const part = shares[i]! * parts[i]!;
+				for (let k = 0; k <= outputs; k++) vector.add(at + k, part * values[k]!);
+			}
+		},
 	};
 }
 
 /** Returns the softmax's curvature for two classes, and for more about its largest. */
 function curvatureOf(residuals: Float64Array, label: number): number {
 	let squares = 0;
-	for (let k = 0; k < residuals.length; k++) squares += (residuals[k]! + (k === label ? 1 : 0)) ** 2;
+	for (let k = 0; k < residuals.length; k++) {
+		const risk = residuals[k]! + +(k === label);
+		squares += risk * risk;
+	}
 	return (1 - squares) / Math.min(2, residuals.length - 1);
 }
 

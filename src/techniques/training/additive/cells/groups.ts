@@ -4,10 +4,8 @@
  */
 
 import { z } from "zod";
-import type { Row } from "../../../../jobs/kernel/statistic.ts";
 import { finiteVector } from "../../automatic/storedVectors.ts";
-import type { Terms } from "../terms.ts";
-import { type Axis, axisSchema, levelCount, positionReader } from "./axes.ts";
+import { type Axis, axisSchema, levelCount } from "./axes.ts";
 
 export const groupSchema = z.strictObject({
 	axes: z.array(axisSchema).min(1).max(2),
@@ -70,51 +68,4 @@ export function varianceOf(group: Group, outputs: number): number {
 		(sum, weight, at) => sum + shares[Math.floor(at / outputs)]! * weight * weight,
 		0,
 	);
-}
-
-/** The cells of the last row that was located. Their parts add up to 1, and a cell may repeat with the part 0. */
-export interface Locator {
-	readonly cells: Int32Array;
-	readonly parts: Float64Array;
-	locate(row: Row): void;
-}
-
-export function locatorOf(terms: Terms, { axes }: Pick<Group, "axes">): Locator {
-	const [first, second] = axes.map((axis) => positionReader(terms, axis));
-	const [cells, parts] = [new Int32Array(second ? 4 : 1), new Float64Array(second ? 4 : 1).fill(1)];
-	if (second === undefined) return { cells, parts, locate: (row) => void cells.fill(first!(row)) };
-
-	const [height, width] = axes.map(levelCount) as [number, number];
-	const locate = (row: Row): void => {
-		const [down, across] = [first!(row), second(row)];
-		const [i, j] = [Math.floor(down), Math.floor(across)];
-		for (let corner = 0; corner < 4; corner++) {
-			const [below, right] = [corner >> 1, corner & 1];
-			cells[corner] = Math.min(i + below, height - 1) * width + Math.min(j + right, width - 1);
-			parts[corner] = product(below ? down - i : 1 - down + i, right ? across - j : 1 - across + j);
-		}
-	};
-	return { cells, parts, locate };
-}
-
-/**
- * Stands in for the product of two numbers from 0 to 1, because ReLUs compute it. It is the mean of the Fréchet bounds, so it
- * is exact if either number is 0 or 1, and the parts of four corners add up to 1.
- */
-function product(a: number, b: number): number {
-	return (Math.min(a, b) + Math.max(0, a + b - 1)) / 2;
-}
-
-/** Returns the function that adds the weights of a row's cells to its scores. */
-export function cellAdder(terms: Terms, groups: readonly Group[]) {
-	const locators = groups.map((group) => locatorOf(terms, group));
-	return (row: Row, scores: Float64Array): void => {
-		for (let g = 0; g < groups.length; g++) {
-			const [{ weights }, { cells, parts, locate }] = [groups[g]!, locators[g]!];
-			locate(row);
-			for (let i = 0; i < cells.length; i++)
-				for (let k = 0; k < scores.length; k++)
-					scores[k]! += parts[i]! * weights[cells[i]! * scores.length + k]!;
-		}
-	};
 }

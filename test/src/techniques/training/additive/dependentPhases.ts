@@ -1,6 +1,5 @@
 /** Compares each row's vector after other rows with its vector from a new function, which finds a cache too. */
-import { additiveStatistic } from "../../../../../src/techniques/training/additive/additiveRound.ts";
-import { rowAt } from "../exactSums.ts";
+import { additiveWriter, rowAt } from "../exactSums.ts";
 import { batchOf, drawsOf, fitted, jobOf, numbers } from "./fitting.ts";
 
 const COLUMNS = [
@@ -23,11 +22,11 @@ export function dependentPhases(label: { readonly kind: string }) {
 	const { states } = fitted(job, batch, { sigma: 0.1 });
 
 	const dependent = states.filter((state, round) => {
-		const { write, length } = additiveStatistic(job, state, round);
+		const { write, length } = additiveWriter(job, state, round);
 		return rows.slice(0, COMPARED_ROWS).some((_, row) => {
 			const [among, alone] = [new Float64Array(length), new Float64Array(length)];
 			write(rowAt(batch, row), among);
-			additiveStatistic(job, state, round).write(rowAt(batch, row), alone);
+			additiveWriter(job, state, round).write(rowAt(batch, row), alone);
 			return among.some((value, at) => !Object.is(value, alone[at]));
 		});
 	});

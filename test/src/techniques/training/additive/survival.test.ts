@@ -4,16 +4,13 @@ import { describe, expect, it } from "vitest";
 import { importOnnx } from "../../../../../src/learning/formats/onnx/onnx.ts";
 import { exportSurvivalNetwork } from "../../../../../src/learning/survival/onnxRisks.ts";
 import { findFollowUpEnd, predictRisks } from "../../../../../src/learning/survival/survivalForm.ts";
-import {
-	additiveStatistic,
-	planAdditive,
-} from "../../../../../src/techniques/training/additive/additiveRound.ts";
+import { planAdditive } from "../../../../../src/techniques/training/additive/additiveRound.ts";
 import { readSurvivalForm } from "../../../../../src/techniques/training/additive/survival/survivalModel.ts";
 import { checkJobSpec, resolveJobSpec } from "../../../../../src/techniques/training/job/jobSpec.ts";
 import { modelOf } from "../../../../../src/techniques/training/plan/plan.ts";
 import { type Design, drawLabel, estimateKaplanMeier } from "../../../learning/survival/cohorts.ts";
 import { measureConcordances } from "../../../learning/survival/measureBlocks.ts";
-import { rowAt } from "../exactSums.ts";
+import { additiveWriter, rowAt } from "../exactSums.ts";
 import { batchOf, drawsOf, fitted, mean, numbers, predictions } from "./fitting.ts";
 
 const WEIGHTS = [0.8, -0.5, 0.3, 0];
@@ -105,11 +102,11 @@ describe("a small model", () => {
 			[-20, 0, 20].flatMap((x) => labels.map((label) => [x, -x, x, x, label])),
 		);
 		for (const [round, state] of fitted(job, batch, { sigma: 1 }).states.entries()) {
-			const { write, length } = additiveStatistic(job, state, round);
+			const { write, length } = additiveWriter(job, state, round);
 			for (let row = 0; row < extreme.rows; row++) {
 				const [among, alone] = [new Float64Array(length), new Float64Array(length)];
 				write(rowAt(extreme, row), among);
-				additiveStatistic(job, state, round).write(rowAt(extreme, row), alone);
+				additiveWriter(job, state, round).write(rowAt(extreme, row), alone);
 				expect(among.every((value, at) => value === alone[at])).toBe(true);
 				expect(Math.hypot(...among)).toBeLessThanOrEqual(1 + 1e-12);
 			}
