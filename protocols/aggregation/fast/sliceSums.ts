@@ -58,8 +58,8 @@ export class SliceSums {
 	}
 
 	/**
-	 * Continues with a slice's next task: sum, compare, hash. The comparison projects the inputs and their sum under a
-	 * private seed. It catches this node's own faults, which would otherwise corrupt the model (decision 004).
+	 * Continues with a slice's next task: sum, compare, hash. The comparison subtracts the inputs from their sum with
+	 * another kernel. It catches this node's own faults, which would otherwise corrupt the model (decision 004).
 	 * @returns the sum once it is hashed, or "wrong" if it failed the comparison
 	 */
 	completed(index: number, result: AggregationTaskResult, out: FastOutbox): Summed | "wrong" | undefined {

@@ -17,6 +17,7 @@ import {
 } from "../../../crypto/masking/ringPacking.ts";
 import { projectEachPacked, projectRing } from "../../../crypto/masking/ringProjection.ts";
 import { projectSigns, projectSignsOfEach } from "../../../crypto/masking/signProjection.ts";
+import { isSumOf } from "../../../crypto/masking/sumCheck.ts";
 import { addWide, WIDE_BITS, wordCount } from "../../../crypto/masking/wideRing.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import { maskCommitment, type NormStatement, proveNorm, verifyNorms } from "./normProof.ts";
@@ -73,6 +74,8 @@ export type VectorPiece =
 			/** The number of leading coordinates to project, if not all of them. */
 			readonly coordinates: number;
 	  })
+	/** Checks that the first vector is the sum of the others. Consumes the vectors. */
+	| (Part & { readonly kind: "check"; readonly packed: readonly Uint8Array[] })
 	/** Hashes a whole packed vector, which is transferred to the worker and back. */
 	| { readonly kind: "digest"; readonly packed: Uint8Array }
 	/** Commits to projections of masks. */
@@ -94,6 +97,7 @@ export type PieceResult =
 	| { readonly kind: "values"; readonly values: Uint32Array }
 	/** The projections of the packed vectors, then of the keys' masks, mod 2^32. */
 	| { readonly kind: "projected"; readonly projections: readonly Uint32Array[] }
+	| { readonly kind: "checked"; readonly isSum: boolean }
 	| { readonly kind: "digested"; readonly packed: Uint8Array; readonly hash: Uint8Array }
 	| { readonly kind: "committed"; readonly commitments: readonly Uint8Array[] }
 	| { readonly kind: "proven"; readonly proof: ReturnType<typeof proveNorm> }
@@ -106,6 +110,16 @@ export function runPiece(piece: VectorPiece): PieceResult {
 			return added(piece);
 		case "project":
 			return { kind: "projected", projections: projected(piece) };
+		case "check": {
+			const isSum = isSumOf(
+				piece.packed[0] as Uint8Array,
+				piece.packed.slice(1),
+				piece.modulusBits,
+				piece.count,
+			);
+			for (const buffer of buffersOf(piece)) buffer.transfer(0);
+			return { kind: "checked", isSum };
+		}
 		case "digest":
 			return { kind: "digested", packed: piece.packed, hash: sha256(piece.packed) };
 		case "commit":
@@ -132,14 +146,18 @@ function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
 	const { modulusBits, first, count, add, subtract, as } = piece;
 	const isInLanes = modulusBits === 16 || modulusBits === 32 || modulusBits === WIDE_BITS;
 	const room = () => piece.packed[0] ?? new Uint8Array(packedSize(count, modulusBits));
-	if (as === "packed" && (isInLanes || add.length + subtract.length === 0)) {
+	if (isInLanes || (as === "packed" && add.length + subtract.length === 0)) {
 		const packed = room();
 		if (piece.values !== undefined || piece.packed.length !== 1 || !isInLanes)
 			packedSum(piece, modulusBits, count, packed);
 		else requirePacked(packed, modulusBits, count);
 		if (isInLanes) maskPacked(packed, modulusBits, add, subtract, first);
 		if (piece.values !== undefined) releaseMemory(piece.values);
-		return { kind: "packed", packed };
+		if (as === "packed") return { kind: "packed", packed };
+
+		const values = unpackRing(packed, modulusBits, count);
+		releaseBuffer(packed);
+		return { kind: "values", values };
 	}
 
 	const values = unpackedSum(piece, modulusBits, count);
@@ -220,5 +238,6 @@ export function addInto(total: Uint32Array, values: Uint32Array, modulusBits: Mo
 export function reduce(values: Uint32Array, modulusBits: ModulusBits): void {
 	if (modulusBits >= 32) return;
 	const mask = (2 ** modulusBits - 1) | 0;
-	for (let i = 0; i < values.length; i++) values[i] = (values[i] as number) & mask;
+	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
+	for (let i = 0; i < words.length; i++) words[i]! &= mask;
 }

@@ -50,7 +50,7 @@ export interface MaskRemoval {
 	}[];
 }
 
-/** Compares a masked sum with the survivors' claims about their inputs. */
+/** Compares a masked sum with the survivors' claims about their inputs or, if all inputs are given, with those. */
 type CompareTask = Ring & {
 	readonly kind: "compare";
 	readonly packed: Uint8Array;
@@ -370,6 +370,8 @@ function* normProof(task: Extract<AggregationTask, { kind: "proveNorm" }>): Step
 
 function* matches(task: CompareTask): Steps<boolean> {
 	const { packed, seed, projections, inputs, modulusBits } = task;
+	if (projections.length === 0) return yield* isSum(task);
+
 	const rows = { kind: "ring", seed } as const;
 	const [actual, ...shown] = yield* project(task, rows, { packed: [packed, ...inputs] });
 	const expected = new Uint32Array(wordCount(PROJECTIONS, modulusBits));
@@ -378,6 +380,16 @@ function* matches(task: CompareTask): Steps<boolean> {
 	for (const projection of shown) addInto(expected, projection, modulusBits);
 	reduce(expected, modulusBits);
 	return (actual as Uint32Array).every((value, k) => value === expected[k]);
+}
+
+/** Subtracting the inputs again is exact, and takes a fraction of the time of their projections. */
+function* isSum(task: CompareTask): Steps<boolean> {
+	const vectors = [task.packed, ...task.inputs];
+	for (const vector of vectors) requireVector(vector, task);
+	for (const part of partsOf(task, vectors.length))
+		if (!answer(yield { ...part, kind: "check", packed: packedParts(vectors, part) }, "checked").isSum)
+			return false;
+	return true;
 }
 
 function* unmask(task: UnmaskTask): Steps<Uint32Array> {

@@ -84,6 +84,30 @@ describe("a piece", () => {
 		);
 	});
 
+	it("accepts a sum, and finds any wrong bit in it", () => {
+		fc.assert(
+			fc.property(partOf(anyRing, [16384]), fc.nat(), (part, place) => {
+				const { modulusBits: bits, count } = part;
+				const inputs = [1, 2, 3].map((byte) => maskOf(keyOf(byte), bits, 0, count));
+				const sum = packed(
+					Array.from({ length: count }, (_, i) => inputs.reduce((total, one) => total + one[i]!, 0n)),
+					bits,
+				);
+				const vectors = inputs.map((one) => packed(one, bits));
+				const check = () =>
+					runPiece({ ...part, kind: "check", packed: [sum, ...vectors].map((one) => one.slice()) });
+
+				expect(check()).toEqual({ kind: "checked", isSum: true });
+				for (const bit of [place % (count * bits), count * bits - 1]) {
+					sum[bit >> 3]! ^= 1 << (bit % 8);
+					expect(check()).toEqual({ kind: "checked", isSum: false });
+					sum[bit >> 3]! ^= 1 << (bit % 8);
+				}
+			}),
+			{ numRuns: sampleSize(15) },
+		);
+	});
+
 	it("projects vectors and masks on signs", () => {
 		fc.assert(
 			fc.property(partOf(narrow, [512, 16384]), fc.nat(7), (part, skipped) => {

@@ -1,0 +1,45 @@
+/** Checks a sum of packed vectors with another kernel than the one that computed it. */
+import { maskAddition } from "./maskAddition.ts";
+import { type ModulusBits, packedWords } from "./ringPacking.ts";
+import { WIDE_BITS, wordCount } from "./wideRing.ts";
+
+const littleEndianHost = new Uint8Array(Uint32Array.of(1).buffer)[0] === 1;
+
+/**
+ * Whether subtracting all inputs from `sum` leaves zero, mod 2^modulusBits.
+ * @throws AlthingError `crypto.bad_length` unless each is the encoding of `length` values
+ */
+export function isSumOf(
+	sum: Uint8Array,
+	inputs: readonly Uint8Array[],
+	modulusBits: ModulusBits,
+	length: number,
+): boolean {
+	const kernel = maskAddition();
+	const subtract = modulusBits === WIDE_BITS ? kernel.subtract64 : kernel.subtract32;
+	const readers = [sum, ...inputs].map((packed) => packedWords(packed, modulusBits, length));
+	const words = wordCount(length, modulusBits);
+	const blockWords = kernel.total.length / 4;
+
+	let seen = 0;
+	for (let first = 0; first < words; first += blockWords) {
+		const count = Math.min(blockWords, words - first);
+		for (const [i, read] of readers.entries()) {
+			const { buffer, byteOffset } = i === 0 ? kernel.total : kernel.stream;
+			read(first, new Uint32Array(buffer, byteOffset, count));
+			if (!littleEndianHost) Buffer.from(buffer, byteOffset, 4 * count).swap32();
+			if (i > 0) subtract(4 * count);
+		}
+		const { buffer, byteOffset } = kernel.total;
+		if (!littleEndianHost) Buffer.from(buffer, byteOffset, 4 * count).swap32();
+		seen |= bitsIn(new Int32Array(buffer, byteOffset, count));
+	}
+	kernel.wipe();
+	return seen << (32 - Math.min(32, modulusBits)) === 0;
+}
+
+function bitsIn(words: Int32Array): number {
+	let seen = 0;
+	for (let i = 0; i < words.length; i++) seen |= words[i]!;
+	return seen;
+}
