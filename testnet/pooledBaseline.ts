@@ -67,8 +67,7 @@ async function converged(
 	for (let epochs = 0; epochs < MAX_EPOCHS; epochs += EPOCHS_BETWEEN_LOOKS) {
 		if (performance.now() - startedMs > MAX_MS) break;
 		const plan = { epochs: EPOCHS_BETWEEN_LOOKS, batchSize: BATCH_SIZE, learningRate };
-		const { delta } = await trainLocally(trainer, parameters, data, plan, random);
-		const next = parameters.map((value, i) => value + delta[i]!);
+		const { parameters: next } = await trainLocally(trainer, parameters, data, plan, random);
 		const { loss: nextLoss } = await evaluated(trainer, next, data);
 		if (nextLoss >= loss) break;
 		const improvement = 1 - nextLoss / loss;

@@ -2,7 +2,7 @@
 
 import type { Rows } from "../data/batches/plannedBatches.ts";
 import type { StepSampling } from "../data/batches/streamedPass.ts";
-import type { LocalUpdate } from "../learning/localTraining.ts";
+import type { LocalModel } from "../learning/localTraining.ts";
 import type { Evaluation } from "../learning/trainer.ts";
 import type { CellSum } from "../privacy/kernel/sumCells.ts";
 
@@ -50,7 +50,7 @@ export interface StreamedRound {
 	/** The sum of the gradients of all training records at the global parameters. */
 	readonly gradient?: { readonly sum: Float64Array; readonly examples: number };
 	/** The result of local epochs that started from the global parameters. */
-	readonly trained?: LocalUpdate | "diverged";
+	readonly trained?: LocalModel | "diverged";
 	/** The metrics on the test set, in rounds that evaluate. */
 	readonly evaluation?: Evaluation;
 }
@@ -58,7 +58,7 @@ export interface StreamedRound {
 /** Returns the buffers of a round's input, to transfer them to another thread. */
 export function roundBuffers({ batches, gradient, trained }: StreamedRound): ArrayBuffer[] {
 	const arrays = batches.flatMap(({ features, labels }) => [features, labels]);
-	const delta = trained === "diverged" ? undefined : trained?.delta;
-	const vectors = [gradient?.sum, delta].filter((vector) => vector !== undefined);
+	const parameters = trained === "diverged" ? undefined : trained?.parameters;
+	const vectors = [gradient?.sum, parameters].filter((vector) => vector !== undefined);
 	return [...arrays, ...vectors].map(({ buffer }) => buffer as ArrayBuffer);
 }

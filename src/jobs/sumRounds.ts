@@ -121,6 +121,8 @@ export interface LocalContribution {
 	readonly unsent?: Float32Array;
 	/** The momentum of this participant's updates. */
 	readonly momentum?: Float32Array;
+	/** The task's momentum, which stays in force if the vector is not summed. */
+	readonly lastMomentum?: Float32Array;
 	/** The local state to keep if the vector is in the certified sum. Absent for jobs without local state. */
 	readonly own?: Uint8Array;
 }

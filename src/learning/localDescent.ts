@@ -38,18 +38,21 @@ export class Descent {
 		this.#velocity = (rule.momentum ?? 0) > 0 ? new Float64Array(parameters.length) : undefined;
 	}
 
-	/** @param sum the sum of gradients; the step descends along sum / divisor */
-	step(sum: Vector, divisor: number): void {
+	/**
+	 * @param sum the sum of gradients; the step descends along sum / divisor
+	 * @param from the first parameter that the sum belongs to, if it is only a part
+	 */
+	step(sum: Vector, divisor: number, from = 0): void {
 		const { learningRate, momentum = 0, proximal, correction, moving } = this.#rule;
 		const parameters = this.#parameters;
 		const velocity = this.#velocity;
 		if ((moving ?? proximal ?? correction ?? velocity) === undefined) {
-			descend(parameters, sum, learningRate / divisor);
+			descend(parameters.subarray(from, from + sum.length), sum, learningRate / divisor);
 			return;
 		}
-		for (let i = 0; i < parameters.length; i++) {
+		for (let i = from; i < from + sum.length; i++) {
 			if (moving !== undefined && moving[i] === 0) continue;
-			let gradient = sum[i]! / divisor;
+			let gradient = sum[i - from]! / divisor;
 			if (proximal !== undefined) gradient += proximal.weight * (parameters[i]! - proximal.anchor[i]!);
 			if (correction !== undefined) gradient += correction[i]!;
 			if (velocity !== undefined) {

@@ -9,7 +9,7 @@
 
 import { AlthingError, hasCode } from "../../crypto/error.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
-import { discard, type Vector } from "../privacy/values.ts";
+import { discard, type Values, type Vector } from "../privacy/values.ts";
 import { type Batch, takeRows } from "./batch.ts";
 import { allFinite, requirePositive } from "./finite.ts";
 import { Descent, type DescentRule } from "./localDescent.ts";
@@ -19,6 +19,12 @@ export interface LocalUpdate {
 	/** The local parameters minus the starting parameters. */
 	readonly delta: Vector;
 	/** Gradient steps taken. */
+	readonly steps: number;
+}
+
+/** The outcome of local steps. The caller owns the parameters, which are finite. */
+export interface LocalModel {
+	readonly parameters: Float32Array;
 	readonly steps: number;
 }
 
@@ -35,7 +41,7 @@ export interface LocalTrainingPlan extends DescentRule {
 export type TakeBatch = (batch: Batch) => Promise<void>;
 
 /**
- * Runs mini-batch gradient descent over shuffled epochs. With no records, returns a zero delta and no steps.
+ * Runs mini-batch gradient descent over shuffled epochs. With no records, it takes no steps.
  * @param start the starting parameters: those of the global model or of a personal model
  * @param random the source of randomness for shuffling; the system generator unless a test seeds it
  * @throws AlthingError `learning.invalid_argument`, `learning.not_finite` when training diverges.
@@ -46,7 +52,7 @@ export async function trainLocally(
 	data: Batch,
 	plan: LocalTrainingPlan,
 	random: (length: number) => Uint8Array = randomBytes,
-): Promise<LocalUpdate> {
+): Promise<LocalModel> {
 	const { mostSteps = Number.POSITIVE_INFINITY, batchSize } = plan;
 	let steps = 0;
 	return await trainOverEpochs(trainer, start, plan, async (_epoch, take) => {
@@ -70,7 +76,7 @@ export async function trainOverEpochs(
 	start: Float32Array,
 	plan: Omit<LocalTrainingPlan, "mostSteps">,
 	epoch: (epoch: number, take: TakeBatch) => Promise<void>,
-): Promise<LocalUpdate> {
+): Promise<LocalModel> {
 	requireCount("number of epochs", plan.epochs);
 	requireCount("local batch size", plan.batchSize);
 	const parameters = start.slice();
@@ -84,9 +90,8 @@ export async function trainOverEpochs(
 	}
 
 	descent.requireFinite();
-	const delta = difference(parameters, start);
-	discard(parameters);
-	return { delta, steps };
+	if (!allFinite(parameters)) throw diverged();
+	return { parameters, steps };
 }
 
 /**
@@ -110,11 +115,7 @@ export class SteadyDescent {
 
 	async step(batch: Batch): Promise<void> {
 		try {
-			const { sum, buffers } = await this.#trainer.gradientSum(this.#parameters, batch);
-			this.#descent.step(sum, batch.rows);
-			if (buffers !== undefined) this.#parameters.set(buffers, sum.length - buffers.length);
-			// A float32 sum comes from an attached trainer, which releases it itself.
-			if (sum instanceof Float64Array) discard(sum);
+			await this.#descend(batch);
 		} catch (error) {
 			if (!hasCode(error, "learning.not_finite")) throw error;
 			// A trainer refuses such parameters before it computes anything.
@@ -124,6 +125,24 @@ export class SteadyDescent {
 			this.#descent = new Descent(this.#rule, this.#parameters);
 			if (wasQuick) await this.step(batch);
 		}
+	}
+
+	async #descend(batch: Batch): Promise<void> {
+		if (this.#trainer.gradientParts !== undefined) {
+			let from = 0;
+			for (const part of await this.#trainer.gradientParts(this.#parameters, batch)) {
+				this.#descent.step(part, batch.rows, from);
+				from += part.length;
+				discard(part);
+			}
+			return;
+		}
+
+		const { sum, buffers } = await this.#trainer.gradientSum(this.#parameters, batch);
+		this.#descent.step(sum, batch.rows);
+		if (buffers !== undefined) this.#parameters.set(buffers, sum.length - buffers.length);
+		// A float32 sum comes from an attached trainer, which releases it itself.
+		if (sum instanceof Float64Array) discard(sum);
 	}
 
 	/** @throws AlthingError `learning.not_finite` if a step has diverged */
@@ -152,7 +171,7 @@ export interface PrivateLocalTrainingPlan extends DescentRule {
 export async function trainLocallyInPrivate(
 	start: Float32Array,
 	plan: PrivateLocalTrainingPlan,
-): Promise<LocalUpdate> {
+): Promise<LocalModel> {
 	requireCount("number of local steps", plan.steps);
 	requirePositive("expected batch size", plan.expectedBatchSize);
 	const parameters = start.slice();
@@ -162,15 +181,26 @@ export async function trainLocallyInPrivate(
 		descent.step(sum, plan.expectedBatchSize);
 		discard(sum);
 	}
-	const delta = difference(parameters, start);
-	discard(parameters);
-	return { delta, steps: plan.steps };
+	if (!allFinite(parameters)) throw diverged();
+	return { parameters, steps: plan.steps };
+}
+
+/** Returns start - parameters, which is exact in double precision, without storing it. */
+export function lazyDescent(start: Float32Array, parameters: Float32Array): Values {
+	return {
+		length: start.length,
+		read: (from, into) => subtractInto(into, start.subarray(from), parameters.subarray(from)),
+	};
+}
+
+function subtractInto(into: Float64Array, left: Float32Array, right: Float32Array): void {
+	for (let i = 0; i < into.length; i++) into[i] = left[i]! - right[i]!;
 }
 
 /** @throws AlthingError `learning.not_finite` when training has diverged */
 export function difference(parameters: Float32Array, start: Float32Array): Float64Array {
 	const delta = new Float64Array(parameters.length);
-	for (let i = 0; i < delta.length; i++) delta[i] = parameters[i]! - start[i]!;
+	subtractInto(delta, parameters, start);
 	if (allFinite(delta)) return delta;
 	throw diverged();
 }

@@ -182,6 +182,11 @@ export class LocalWork {
 		};
 	}
 
+	/** Whether the organization's own trainer computes the job's rounds. */
+	isAttached(job: Pick<ChargedJob, "spec">): boolean {
+		return this.#held(job) !== undefined;
+	}
+
 	/** Runs a task on the pool. Jobs share thread time evenly, whatever the size of their tasks. */
 	run(
 		{ jobId }: Pick<ChargedJob, "jobId">,

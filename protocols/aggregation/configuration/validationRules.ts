@@ -1,6 +1,5 @@
 /** The rules and the outcome of input validation. */
 import type { ModulusBits } from "../../../crypto/masking/ringPacking.ts";
-import { centredResidue } from "../../../crypto/masking/signProjection.ts";
 import type { PeerId } from "../../contract.ts";
 import { LENGTH_CLASSES } from "../wire/limits.ts";
 
@@ -34,9 +33,12 @@ export function validatedNorm(
 	{ coordinates }: ValidationRules,
 	modulusBits: ModulusBits,
 ): number {
+	// As signed words, which V8 keeps as small integers.
+	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
+	const shift = 32 - modulusBits;
 	let squares = 0;
 	for (let i = 0; i < coordinates; i++) {
-		const centred = centredResidue(values[i] as number, modulusBits);
+		const centred = (words[i]! << shift) >> shift;
 		squares += centred * centred;
 	}
 	return Math.sqrt(squares);

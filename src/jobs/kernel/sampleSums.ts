@@ -75,7 +75,8 @@ async function sumGradients(
 
 	const batch = standardize ? standardized(units.batch, model, standardize) : units.batch;
 	const clipped = await trainer.clippedGradientSum(parameters, batch, { ...clipping, ...summation });
-	onComputed?.(clipped.sum);
+	// A float32 sum comes from an attached trainer, which releases it itself.
+	if (clipped.sum instanceof Float64Array) onComputed?.(clipped.sum);
 	let sum = scaleSum(makeSum({ totals: valuesOf(clipped.sum), storage: clipped.sum, bound, origin }), factor);
 
 	const append = (value: number, reach: number, unit: number) => {

@@ -7,7 +7,7 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { shuffled } from "../../data/batches/shuffleWindow.ts";
 import { personCount } from "../../data/persons/drawRows.ts";
 import { RandomWords } from "../../privacy/samplers/randomWords.ts";
-import { discard } from "../../privacy/values.ts";
+import { discard, type Vector } from "../../privacy/values.ts";
 import { type Batch, requireBatch } from "../batch.ts";
 import { type Clipping, clippingTargets, countWithin, type Summation } from "../clipping.ts";
 import { drawDropoutMasks } from "../dropout.ts";
@@ -74,13 +74,22 @@ export class BatchedTrainer implements EngineTrainer {
 	async gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum> {
 		this.#check(parameters, batch);
 		const result = await this.#gradient("gradient", parameters, batch, UNCLIPPED);
-		if (!allFinite(result.sum)) {
-			throw new AlthingError(
-				"learning.not_finite",
-				"The gradient is not finite: lower the learning rate, or look for non-finite values in the data.",
-			);
-		}
+		requireFiniteGradient(result.sum);
 		return result;
+	}
+
+	/** A single chunk needs no sum in double precision, which would take twice the memory of the model. */
+	async gradientParts(parameters: Float32Array, batch: Batch): Promise<readonly Vector[]> {
+		if (batch.rows === 0 || batch.rows > chunkSizes(this.#model).at(-1)!)
+			return [(await this.gradientSum(parameters, batch)).sum];
+
+		this.#check(parameters, batch);
+		const parts: Float32Array[] = [];
+		await this.#inChunks("gradient", parameters, batch, UNCLIPPED, ({ gradients }) =>
+			parts.push(...gradients),
+		);
+		parts.forEach(requireFiniteGradient);
+		return parts;
 	}
 
 	async evaluate(parameters: Float32Array, batch: Batch, lossBound: number): Promise<Evaluation> {
@@ -161,6 +170,7 @@ export class BatchedTrainer implements EngineTrainer {
 		return { sum, lossSum, examples: batch.rows };
 	}
 
+	/** @param take owns the gradients of the outputs */
 	async #inChunks(
 		kind: ProgramKind,
 		parameters: Float32Array,
@@ -204,7 +214,7 @@ export class BatchedTrainer implements EngineTrainer {
 				}
 			};
 			take(outputs, { start, rows, forEachRow });
-			for (const used of [outputs.logits, ...outputs.gradients, ...dropoutMasks]) discard(used);
+			for (const used of [outputs.logits, ...dropoutMasks]) discard(used);
 			// Unpadded features belong to the caller.
 			if (rows < size || chosen) discard(features);
 		}
@@ -227,6 +237,14 @@ interface Chunk {
 	readonly rows: number;
 	/** @param visit receives logits that the next row overwrites */
 	forEachRow(visit: (logits: Float32Array, label: number) => void): void;
+}
+
+function requireFiniteGradient(sum: Vector): void {
+	if (allFinite(sum)) return;
+	throw new AlthingError(
+		"learning.not_finite",
+		"The gradient is not finite: lower the learning rate, or look for non-finite values in the data.",
+	);
 }
 
 function padded(values: Float32Array, length: number): Float32Array {

@@ -51,6 +51,11 @@ export interface Trainer {
 	/** Sum over the rows of the gradient. @throws AlthingError `learning.not_finite` when it is not finite. */
 	gradientSum(parameters: Float32Array, batch: Batch): Promise<GradientSum>;
 	/**
+	 * Returns the values of {@link gradientSum} in consecutive parts, which the caller owns. A trainer has this method if it
+	 * saves a copy.
+	 */
+	gradientParts?(parameters: Float32Array, batch: Batch): Promise<readonly Vector[]>;
+	/**
 	 * Returns the total loss, with each example's capped at `lossBound` (> 0), and the number of correct
 	 * predictions. In a batch of persons, each adds the means over their rows.
 	 */

@@ -10,6 +10,7 @@ interface Exports {
 	finiteDoubles(bytes: number): number;
 	add(bytes: number): void;
 	descend(bytes: number, rate: number): void;
+	descendSingles(bytes: number, rate: number): void;
 }
 
 let started: ReturnType<typeof start> | undefined;
@@ -41,11 +42,15 @@ export function addTo(sum: Float64Array, terms: Float32Array): void {
 /** parameters -= rate x sum, in place. @param sum as long as the parameters */
 export function descend(parameters: Float32Array, sum: Vector, rate: number): void {
 	const { wasm, singles, doubles } = passes();
+	const [room, step] =
+		sum.BYTES_PER_ELEMENT === 4
+			? [new Float32Array(doubles.buffer, 0, singles.length), wasm.descendSingles]
+			: [doubles, wasm.descend];
 	for (let from = 0; from < parameters.length; from += singles.length) {
 		const block = parameters.subarray(from, from + singles.length);
 		singles.set(block);
-		doubles.set(sum.subarray(from, from + block.length));
-		wasm.descend(block.byteLength, rate);
+		room.set(sum.subarray(from, from + block.length));
+		step(block.byteLength, rate);
 		block.set(singles.subarray(0, block.length));
 	}
 }

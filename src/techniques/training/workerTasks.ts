@@ -106,7 +106,7 @@ export function trainingWorkerTasks(
 				);
 				attached?.releaseAnswers();
 				if (task.ownsState === true) releaseMemory(task.state);
-				return contribution;
+				return attached === undefined ? withLastMomentum(contribution, task) : contribution;
 			}),
 
 		personalize: (job: Job, { rounds, state, own }: PersonalizeTask): Promise<LocalOutcome<Uint8Array>> =>
@@ -292,6 +292,16 @@ async function contribute(
 			...moved.flatMap((values) => (values === undefined ? [] : [values.buffer as ArrayBuffer])),
 		],
 	};
+}
+
+/** Hands back the momentum that the node has moved here, which saves a copy of the model's size. */
+function withLastMomentum(
+	outcome: LocalOutcome<LocalContribution>,
+	{ momentum }: ContributeTask,
+): LocalOutcome<LocalContribution> {
+	if (momentum === undefined) return outcome;
+	const transfer = [...(outcome.transfer ?? []), momentum.buffer as ArrayBuffer];
+	return { result: { ...outcome.result, lastMomentum: momentum }, transfer };
 }
 
 /** Contributes the final model's quality tally. A streamed dataset has been tallied by its pass. */

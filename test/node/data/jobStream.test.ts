@@ -8,7 +8,7 @@ import { openLocation } from "../../../node/data/sources/openLocation.ts";
 import { JobStream } from "../../../node/data/streaming/jobStream.ts";
 import { DataStreams } from "../../../node/data/streaming/streams.ts";
 import type { SplitDataset } from "../../../src/data/split/partition.ts";
-import { type LocalUpdate, trainLocally } from "../../../src/learning/localTraining.ts";
+import { difference, type LocalModel, trainLocally } from "../../../src/learning/localTraining.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import type { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
@@ -270,12 +270,15 @@ describe("a job's stream", () => {
 			const expected = await trainLocally(trainer, start, train, rule);
 			await trainer.dispose();
 			const { trained: update, trainingRows, evaluation, batches } = await stream.round(1, state, own);
-			const trained = update as LocalUpdate;
+			const trained = update as LocalModel;
 			expect(trained.steps).toBe(3);
 			expect(trainingRows).toBe(train.rows);
 			expect(batches).toEqual([]);
 			expect(evaluation?.examples).toBe(counts().heldOutRows);
-			expect(relativeDistance(trained.delta, expected.delta)).toBeLessThan(1e-5);
+			const [delta, expectedDelta] = [trained, expected].map(({ parameters }) =>
+				difference(parameters, start),
+			);
+			expect(relativeDistance(delta!, expectedDelta!)).toBeLessThan(1e-5);
 			// The held-out records are evaluated in the first of the passes.
 			expect(passes()).toBe(3);
 		}
@@ -290,21 +293,17 @@ describe("a job's stream", () => {
 		const trained = [];
 		for (const seed of [1, 1, 2]) {
 			const { stream, state } = opened(job, 0.1, seededWords(seed));
-			trained.push((await stream.round(0, state)).trained as LocalUpdate);
+			trained.push((await stream.round(0, state)).trained as LocalModel);
 		}
 		expect(trained[1]).toEqual(trained[0]);
-		expect(trained[2]!.delta).not.toEqual(trained[0]!.delta);
+		expect(trained[2]!.parameters).not.toEqual(trained[0]!.parameters);
 		const { state, spec, lossBound } = opened(job);
 		const plan = planTraining(spec, WHO);
 		const trainer = await createTrainer({ model: plan.model });
 		const { start, rule } = epochsStart({ spec, plan }, 0, state, INITIAL_LOCAL_STATE);
 		const reference = await trainLocally(trainer, start, train, rule, seededBytesForTests(1));
-		const accuracy = async ({ delta }: LocalUpdate) => {
-			const { correct, examples } = await trainer.evaluate(
-				start.map((value, i) => value + delta[i]!),
-				heldOut,
-				lossBound,
-			);
+		const accuracy = async ({ parameters }: LocalModel) => {
+			const { correct, examples } = await trainer.evaluate(parameters, heldOut, lossBound);
 			return correct / examples;
 		};
 		expect(trained[0]!.steps).toBe(reference.steps);

@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { takeRows } from "../../../src/learning/batch.ts";
 import {
+	difference,
+	lazyDescent,
 	type PrivateLocalTrainingPlan,
 	trainLocally,
 	trainLocallyInPrivate,
@@ -8,7 +10,7 @@ import {
 import { initialParameters, multilayerPerceptron, parameterCount } from "../../../src/learning/model.ts";
 import { applyGradient, initialOptimizerState } from "../../../src/learning/optimizer.ts";
 import { type Batch, createTrainer, type Trainer } from "../../../src/learning/trainer.ts";
-import { inDoubles } from "../../../src/privacy/values.ts";
+import { whole } from "../../../src/privacy/values.ts";
 import {
 	randomBatch,
 	randomParameters,
@@ -48,12 +50,31 @@ afterAll(() => trainer.dispose());
 
 const accuracy = async (parameters: Float32Array, data: Batch) =>
 	(await trainer.evaluate(parameters, data, 10)).correct / data.rows;
-const moved = (delta: Float64Array) => Float32Array.from(common, (value, i) => value + delta[i]!);
 
 describe("plain local epochs", () => {
+	test.each([
+		[40, {}],
+		[40, { momentum: 0.5, proximal: { weight: 0.1, anchor: common } }],
+		[600, {}],
+	])(
+		"steps of %i rows on the gradient's parts give the bits of steps on its sum",
+		async (batchSize, rule) => {
+			const ofSums = { gradientSum: trainer.gradientSum.bind(trainer) } as Trainer;
+			const plan = { epochs: 2, batchSize, learningRate: 0.1, ...rule };
+			const train = (one: Trainer) =>
+				trainLocally(one, common, clusters(600, 1), plan, seededBytesForTests(1));
+
+			const { parameters } = await train(trainer);
+			expect(parameters).toEqual((await train(ofSums)).parameters);
+			expect(whole(lazyDescent(common, parameters))).toEqual(
+				Float64Array.from(common, (value, i) => value - parameters[i]!),
+			);
+		},
+	);
+
 	test("one full batch is one gradient step", async () => {
 		const data = randomBatch(model, 40, 1);
-		const { delta, steps } = await trainLocally(trainer, common, data, {
+		const { parameters, steps } = await trainLocally(trainer, common, data, {
 			epochs: 1,
 			batchSize: 64,
 			learningRate: 0.5,
@@ -62,7 +83,7 @@ describe("plain local epochs", () => {
 		expect(steps).toBe(1);
 		expect(
 			relativeDistance(
-				delta,
+				difference(parameters, common),
 				sum.map((g) => (-0.5 * g) / 40),
 			),
 		).toBeLessThan(1e-5);
@@ -94,19 +115,19 @@ describe("plain local epochs", () => {
 	test("learns clusters it has not seen", async () => {
 		const held = clusters(400, 2);
 		const before = await accuracy(common, held);
-		const { delta } = await trainLocally(trainer, common, clusters(600, 1), {
+		const { parameters } = await trainLocally(trainer, common, clusters(600, 1), {
 			epochs: 5,
 			batchSize: 32,
 			learningRate: 0.1,
 		});
-		const after = await accuracy(moved(inDoubles(delta)), held);
+		const after = await accuracy(parameters, held);
 		expect(before).toBeLessThan(0.6);
 		expect(after).toBeGreaterThan(0.9);
 	});
 
 	test("no records, no change", async () => {
 		const result = await trainLocally(trainer, common, empty, { epochs: 3, batchSize: 8, learningRate: 1 });
-		expect(result).toEqual({ delta: new Float64Array(count), steps: 0 });
+		expect(result).toEqual({ parameters: common, steps: 0 });
 	});
 
 	test("divergence is an error, not an update", async () => {
@@ -136,9 +157,9 @@ describe("private local steps", () => {
 	});
 
 	test("each step follows the noised sum at its parameters, divided by the expected batch size", async () => {
-		const { delta, steps } = await trainLocallyInPrivate(common, plan({ steps: 2 }));
+		const { parameters, steps } = await trainLocallyInPrivate(common, plan({ steps: 2 }));
 		expect(steps).toBe(2);
-		for (const [i, value] of delta.entries()) expect(value).toBeCloseTo((0.95 ** 2 - 1) * common[i]!, 6);
+		for (const [i, value] of parameters.entries()) expect(value).toBeCloseTo(0.95 ** 2 * common[i]!, 6);
 	});
 
 	test.each([{ steps: 0 }, { expectedBatchSize: 0 }, { learningRate: -1 }])(

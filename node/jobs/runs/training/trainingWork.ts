@@ -165,8 +165,8 @@ export class TrainingWork {
 		const previous = progress.previousRound ?? progress.lastRound;
 		const own = await this.#settleOwnState(job, progress);
 		const streamed = await this.#site.streamed(job, round, state, own, onAway);
-		const unsent = this.#unsent.settleBefore(jobId, round, previous);
-		const momentum = this.#momenta.settleBefore(jobId, round, previous);
+		const unsent = this.#unsent.settleBefore(jobId, round, previous)?.slice();
+		const momentum = this.#takeMomentum(job, round, previous);
 		const history = correlated?.takeHistory();
 		const result = await this.#atSite(
 			job,
@@ -183,13 +183,33 @@ export class TrainingWork {
 				...(momentum === undefined ? {} : { momentum }),
 				...(own === undefined ? {} : { own }),
 			},
-			[...historyBuffers(history), ...bufferOf(state, ownsState)],
+			[
+				...historyBuffers(history),
+				...bufferOf(state, ownsState),
+				...[unsent, momentum].flatMap((vector) => (vector === undefined ? [] : bufferOf(vector, true))),
+			],
 		);
+		if (result.lastMomentum !== undefined) this.#momenta.replaceKept(jobId, result.lastMomentum);
 		this.#site.charges.hold(job, round, result);
 		if (result.momentum !== undefined) this.#momenta.keepAfter(jobId, round, result.momentum);
 		if (result.unsent !== undefined) this.#unsent.keepAfter(jobId, round, result.unsent);
 		if (result.history !== undefined) correlated?.keepHistory(result.history);
 		return result.output;
+	}
+
+	/**
+	 * Returns the momentum for a worker, which hands it back. An attached trainer gets a copy, because the job goes on if
+	 * that trainer fails.
+	 */
+	#takeMomentum(
+		job: ChargedJob,
+		round: number,
+		previous: SettledRound | undefined,
+	): Float32Array | undefined {
+		const momentum = this.#momenta.settleBefore(job.jobId, round, previous);
+		if (momentum === undefined || this.#site.isAttached(job)) return momentum?.slice();
+		this.#momenta.replaceKept(job.jobId, undefined);
+		return momentum;
 	}
 
 	/** Buffered rounds: trains, and keeps the update in memory until a round takes it. */
@@ -343,6 +363,8 @@ function isShort(piece: VectorPiece): boolean {
 			return piece.packed.length <= SHORT.hashedBytes;
 		case "add":
 			return fits(piece.count, piece.packed, piece.add, piece.subtract);
+		case "check":
+			return fits(piece.count, piece.packed);
 		case "project":
 			return fits(piece.count, piece.packed, piece.keys);
 		case "commit":
@@ -353,7 +375,7 @@ function isShort(piece: VectorPiece): boolean {
 }
 
 /** Returns the buffer to transfer, if any. A view of part of a buffer is never transferred. */
-function bufferOf(values: Uint8Array | Uint32Array, isMoved: boolean | undefined): ArrayBuffer[] {
+function bufferOf(values: ArrayBufferView, isMoved: boolean | undefined): ArrayBuffer[] {
 	const { buffer, byteLength } = values;
 	return isMoved === true && buffer instanceof ArrayBuffer && buffer.byteLength === byteLength
 		? [buffer]

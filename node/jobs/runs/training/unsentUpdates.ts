@@ -4,6 +4,7 @@
  * is dropped, which is safe and costs only some accuracy.
  */
 import type { PeerId } from "../../../../crypto/primitives/identity.ts";
+import { discard } from "../../../../src/privacy/values.ts";
 import type { SettledRound } from "../../tasks/localStates.ts";
 
 interface Unsent {
@@ -22,7 +23,7 @@ export class UnsentUpdates {
 	}
 
 	/**
-	 * Returns the residual to add to the contribution to `round`.
+	 * Returns the residual to add to the contribution to `round`. The next call may free it.
 	 * @param last the round that it starts from
 	 */
 	settleBefore(jobId: string, round: number, last: SettledRound | undefined): Float32Array | undefined {
@@ -34,8 +35,15 @@ export class UnsentUpdates {
 		}
 		const sent = last.outcome === "released" && last.survivors.includes(this.#self);
 		const kept = sent ? unsent.pending.unsent : unsent.kept;
+		const spent = sent ? unsent.kept : unsent.pending.unsent;
+		if (spent !== undefined) discard(spent);
 		this.#jobs.set(jobId, { kept });
 		return kept;
+	}
+
+	/** Sets the residual that {@link settleBefore} returns: to undefined while a worker has it, and then again. */
+	replaceKept(jobId: string, kept: Float32Array | undefined): void {
+		this.#jobs.set(jobId, { ...this.#jobs.get(jobId), kept });
 	}
 
 	/** Stores the residual of the contribution to `round`. It counts only if that contribution is summed. */

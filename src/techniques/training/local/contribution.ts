@@ -201,6 +201,8 @@ export class LocalTrainer {
 		const work = { site, round, state, streamed, noise };
 		const sigma = split?.sigmaFast ?? sizes.parameterSigma;
 		const { update, weights, buffers, ...rest } = await this.#update(work, memory, sigma);
+		// With client momentum, the update reads nothing else.
+		if (rest.momentum !== undefined) computed.splice(0).forEach(discard);
 		const evaluation = evaluatesCurve(spec, plan, round)
 			? await this.evaluate(round, state, own, streamed)
 			: undefined;
@@ -212,8 +214,7 @@ export class LocalTrainer {
 			sigma,
 			vector.subarray(0, plan.layout.update),
 		);
-		// A float32 vector comes from an attached trainer, which releases it itself.
-		for (const spent of computed) if (spent instanceof Float64Array) discard(spent);
+		computed.forEach(discard);
 		const { uncappedCurve } = plan;
 		putMetrics(
 			plan,

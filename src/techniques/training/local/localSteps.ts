@@ -10,9 +10,12 @@ import type { StreamedRound } from "../../../jobs/passes.ts";
 import { allFinite } from "../../../learning/finite.ts";
 import { accumulatedSteps, type DescentRule } from "../../../learning/localDescent.ts";
 import {
+	difference,
 	diverged,
+	type LocalModel,
 	type LocalTrainingPlan,
 	type LocalUpdate,
+	lazyDescent,
 	trainLocally,
 } from "../../../learning/localTraining.ts";
 import { trainByProximalModels } from "../../../learning/proximalTraining.ts";
@@ -44,7 +47,7 @@ export interface LocalContext {
 	readonly random?: ((length: number) => Uint8Array) | undefined;
 	/** Replaces `train` if the records do not fit in memory. */
 	readonly streamed?: StreamedRound | undefined;
-	/** Receives the model-sized vectors behind an update, so that they can be freed once it is encoded. */
+	/** Takes over the model-sized vectors behind an update, so that they can be freed once nothing reads them. */
 	readonly onComputed?: ((vector: Vector) => void) | undefined;
 }
 
@@ -121,8 +124,11 @@ export function globalModels(
 	);
 }
 
+/** The node's own steps leave the parameters. A trainer's own loop sends their change. */
+export type Trained = LocalModel | LocalUpdate;
+
 /** Trains from a model. Any DP-SGD noise is the implementation's responsibility. */
-export type LocalTraining = (start: Float32Array, rule: DescentRule) => Promise<LocalUpdate>;
+export type LocalTraining = (start: Float32Array, rule: DescentRule) => Promise<Trained>;
 
 /**
  * Runs one round of local steps.
@@ -145,7 +151,8 @@ export async function runLocalSteps(
 		const { sum, examples, buffers }: Omit<GradientSum, "lossSum"> =
 			site.streamed?.gradient ?? (await trainer.gradientSum(here.parameters, site.train));
 		if (!allFinite(sum)) throw new AlthingError("learning.not_finite", "The gradient is not finite.");
-		if (site.streamed?.gradient === undefined) site.onComputed?.(sum);
+		// A float32 sum comes from an attached trainer, which releases it itself.
+		if (site.streamed?.gradient === undefined && sum instanceof Float64Array) site.onComputed?.(sum);
 		const mean = divided(valuesOf(sum), examples);
 		return { ...ofOneModel(site, here, own, mean), buffers };
 	}
@@ -157,26 +164,26 @@ export async function runLocalSteps(
 			learningRate: innerLearningRate = training.localLearningRate,
 		} = personalization;
 		const plan = { ...rule, weight, innerSteps, innerLearningRate };
-		const { delta, personal } = await trainByProximalModels(
+		const { personal, ...update } = await trainByProximalModels(
 			trainer,
 			here.common,
 			site.train,
 			plan,
 			site.random,
 		);
-		const buffers = buffersAfter(site, { start: here.common, update: { delta } });
-		return { ...ofOneModel(site, here, { ...own, parameters: personal }, negative(delta)), buffers };
+		const buffers = buffersAfter(site, { start: here.common, update });
+		return { ...ofOneModel(site, here, { ...own, parameters: personal }, negative(update.delta)), buffers };
 	}
 	if (training.algorithm === "scaffold") return await controlledSteps(site, state, own, here, rule, train);
 	const trained = await localUpdate(site, here, rule, train);
-	if (site.streamed?.trained === undefined) site.onComputed?.(trained.update.delta);
+	const { start, update } = trained;
+	if ("parameters" in update && site.streamed?.trained === undefined) site.onComputed?.(update.parameters);
+	const direction = "parameters" in update ? lazyDescent(start, update.parameters) : negative(update.delta);
 	const after = keptLayers(site, own, trained);
 	const buffers = buffersAfter(site, trained);
-	if (training.algorithm !== "fednova")
-		return { ...ofOneModel(site, here, after, negative(trained.update.delta)), buffers };
-	const steps = accumulatedSteps(trained.update.steps, rule);
-	const each = divided(valuesOf(trained.update.delta), -steps);
-	return { ...ofOneModel(site, here, after, each), steps, buffers };
+	if (training.algorithm !== "fednova") return { ...ofOneModel(site, here, after, direction), buffers };
+	const steps = accumulatedSteps(update.steps, rule);
+	return { ...ofOneModel(site, here, after, divided(direction, steps)), steps, buffers };
 }
 
 /**
@@ -211,7 +218,7 @@ export function epochsFrom(
 	{ train, trainer, ownLoop, random }: LocalContext,
 	start: Float32Array,
 	plan: LocalTrainingPlan,
-): Promise<LocalUpdate> {
+): Promise<Trained> {
 	const { momentum = 0, proximal, correction, moving, mostSteps } = plan;
 	const isPlain = momentum === 0 && (proximal ?? correction ?? moving ?? mostSteps) === undefined;
 	if (isPlain && ownLoop !== undefined) return ownLoop.trainEpochs(start, train, plan);
@@ -236,7 +243,7 @@ export function epochsStart(
 
 interface LocallyTrained {
 	readonly start: Float32Array;
-	readonly update: LocalUpdate;
+	readonly update: Trained;
 }
 
 /** Runs local steps. FedRep trains the personal layers first, then the shared ones. */
@@ -256,12 +263,13 @@ async function localUpdate(
 		moving: movingMask(plan.shared, "own"),
 	};
 	const sharedSteps = { ...rule, moving: movingMask(plan.shared, "shared") };
-	const { delta } = await trainLocally(trainer, parameters, train, ownSteps, random).catch(async (error) => {
-		// A quick round would show that some record diverged.
-		if (hasCode(error, "learning.not_finite")) await local(parameters, sharedSteps);
-		throw error;
-	});
-	const start = moved(parameters, delta);
+	const { parameters: start } = await trainLocally(trainer, parameters, train, ownSteps, random).catch(
+		async (error) => {
+			// A quick round would show that some record diverged.
+			if (hasCode(error, "learning.not_finite")) await local(parameters, sharedSteps);
+			throw error;
+		},
+	);
 	return { start, update: await local(start, sharedSteps) };
 }
 
@@ -282,8 +290,9 @@ async function controlledSteps(
 	const { shared } = plan;
 	const { common, variate, correction } = controls(plan, state, own);
 	const trained = await localUpdate(site, here, { ...rule, correction }, train);
-	const { delta, steps } = trained.update;
-	const scale = steps * rule.learningRate;
+	const { start, update } = trained;
+	const delta = "parameters" in update ? difference(update.parameters, start) : update.delta;
+	const scale = update.steps * rule.learningRate;
 	const sharedDelta = takeShared(shared, delta);
 	const change = Float64Array.from(sharedDelta, (value, i) => -value / scale - common[i]!);
 	const unit = variateUnit(spec.training);
@@ -318,15 +327,12 @@ function controls({ shared }: Pick<TrainingPlan, "shared">, state: GlobalState, 
 
 /** Returns the local state with the trained personal layers, if the job has any. */
 function keptLayers({ spec }: LocalContext, own: LocalState, { start, update }: LocallyTrained): LocalState {
-	return keepsOwnLayers(spec.personalization) ? { ...own, parameters: moved(start, update.delta) } : own;
+	return keepsOwnLayers(spec.personalization) ? { ...own, parameters: parametersAfter(start, update) } : own;
 }
 
-function buffersAfter(
-	{ spec }: LocalContext,
-	{ start, update }: { readonly start: Float32Array; readonly update: Pick<LocalUpdate, "delta"> },
-): Float32Array | undefined {
+function buffersAfter({ spec }: LocalContext, { start, update }: LocallyTrained): Float32Array | undefined {
 	const count = bufferCount(spec);
-	return count === 0 ? undefined : moved(start.subarray(-count), update.delta.subarray(-count));
+	return count === 0 ? undefined : parametersAfter(start, update, start.length - count);
 }
 
 /** Wraps steps whose local state does not depend on how the vector is clipped. */
@@ -345,9 +351,10 @@ function ofOneModel(
 	return { direction: valuesOf(placed), cluster, steps: 0, keep: () => after };
 }
 
-/** Exact: a difference of float32 values is exact in double precision. */
-function moved(start: Float32Array, delta: Vector): Float32Array {
-	return start.map((value, i) => value + delta[i]!);
+/** Returns a copy of the trained parameters from `from` on. A difference of float32 values is exact in double precision. */
+export function parametersAfter(start: Float32Array, trained: Trained, from = 0): Float32Array {
+	if ("parameters" in trained) return trained.parameters.slice(from);
+	return start.subarray(from).map((value, i) => value + trained.delta[from + i]!);
 }
 
 function negative(vector: Vector): Values {

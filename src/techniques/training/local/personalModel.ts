@@ -13,7 +13,14 @@ import type { GlobalState } from "../release/globalState.ts";
 import { selectReportable } from "../release/reportableMetrics.ts";
 import { computeLocalMetrics } from "./localMetrics.ts";
 import type { LocalState, PersonalEvaluation } from "./localState.ts";
-import { epochsFrom, globalModels, type LocalContext, type ModelCounts, modelHere } from "./localSteps.ts";
+import {
+	epochsFrom,
+	globalModels,
+	type LocalContext,
+	type ModelCounts,
+	modelHere,
+	parametersAfter,
+} from "./localSteps.ts";
 
 /** The training settings of a personal model. */
 interface PersonalSteps {
@@ -122,8 +129,7 @@ async function trained(
 			batchSize: spec.training.localBatch,
 			...(weight === undefined ? {} : { proximal: { weight, anchor: common } }),
 		};
-		const { delta } = await epochsFrom(site, start, plan);
-		return { ...own, parameters: start.map((value, i) => value + delta[i]!) };
+		return { ...own, parameters: parametersAfter(start, await epochsFrom(site, start, plan)) };
 	} catch (error) {
 		if (error instanceof AlthingError && error.code === "learning.not_finite")
 			return { ...own, parameters: own.parameters ?? common };

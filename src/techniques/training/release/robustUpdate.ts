@@ -78,12 +78,17 @@ export function inputValidationRules(
  */
 function averaged(update: Values, momentum: Float32Array | undefined, decay: number): Float32Array {
 	const next = new Float32Array(update.length + 1);
-	forEachBlock(update, (block, from) => {
-		for (let i = 0; i < block.length; i++)
-			next[from + i] = decay * (momentum?.[from + i] ?? 0) + (1 - decay) * block[i]!;
-	});
-	next[update.length] = decay * (momentum?.[update.length] ?? 0) + (1 - decay);
+	const before = momentum?.length === next.length ? momentum : next;
+	forEachBlock(update, (block, from) =>
+		averageInto(next.subarray(from), before.subarray(from), block, decay),
+	);
+	next[update.length] = decay * before[update.length]! + (1 - decay);
 	return next;
+}
+
+function averageInto(next: Float32Array, before: Float32Array, block: Float64Array, decay: number): void {
+	const weight = 1 - decay;
+	for (let i = 0; i < block.length; i++) next[i] = decay * before[i]! + weight * block[i]!;
 }
 
 function corrected(momentum: Float32Array): Values {

@@ -35,6 +35,19 @@ test("a round without this site's part, or without a sum, leaves what there was 
 	}
 });
 
+test("a vector that a worker hands back stays in force after a void round, and the other is freed", () => {
+	const updates = afterRoundZero();
+	updates.settleBefore("job", 1, decided(0, "released", ["self"]));
+	updates.replaceKept("job", undefined);
+	expect(updates.settleBefore("job", 1, decided(0, "released", ["self"]))).toBeUndefined();
+
+	const [handedBack, pending] = [new Float32Array(4096), new Float32Array(4096)];
+	updates.replaceKept("job", handedBack);
+	updates.keepAfter("job", 1, pending);
+	expect(updates.settleBefore("job", 2, decided(1, "void", []))).toBe(handedBack);
+	expect([handedBack.length, pending.length]).toEqual([4096, 0]);
+});
+
 test("after rounds that were decided without this node nothing is added, nor for a job that has ended", () => {
 	const skipped = afterRoundZero();
 	expect(skipped.settleBefore("job", 4, decided(3, "released", ["self"]))).toBeUndefined();
