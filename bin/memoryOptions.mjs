@@ -14,6 +14,8 @@ const LARGE_BUFFERS =
 	Number.parseInt(process.versions.node, 10) <= 24 ? ["--external-memory-accounted-in-global-limit"] : [];
 /** By default, each thread gets an arena of its own, which keeps what the thread has freed. */
 const ARENAS = { MALLOC_ARENA_MAX: "2" };
+/** By default, a new vector is mapped 4 KiB at a time, which was a tenth of a large round's CPU time. It needs glibc 2.35. */
+const HUGE_PAGES = { GLIBC_TUNABLES: "glibc.malloc.hugetlb=1" };
 
 /** Whether a command may run a node, in this process or in a child that inherits its options. */
 function runsNode(args) {
@@ -26,11 +28,12 @@ export function missingMemoryOptions(args, { execArgv, env } = process) {
 	if (!runsNode(args)) return { flags: [], variables: {} };
 
 	const given = [...execArgv, env.NODE_OPTIONS].join(" ").replaceAll("_", "-");
+	const variables = process.platform === "linux" ? Object.entries({ ...ARENAS, ...HUGE_PAGES }) : [];
 	return {
 		flags: [YOUNG_GENERATION, HEAP_GROWTH, ...LARGE_BUFFERS].filter(
 			(flag) => !given.includes(flag.split("=")[0].slice(1)),
 		),
-		variables: env.MALLOC_ARENA_MAX === undefined && process.platform === "linux" ? ARENAS : {},
+		variables: Object.fromEntries(variables.filter(([name]) => env[name] === undefined)),
 	};
 }
 

@@ -39,7 +39,7 @@ RUN groupadd --gid 10001 althing \
 	&& /usr/local/bin/althing --version
 # Use a numeric ID, because Kubernetes cannot check runAsNonRoot against a name.
 USER 10001:10001
-ENV NODE_ENV=production ALTHING_DATA_DIR=/data MALLOC_ARENA_MAX=2
+ENV NODE_ENV=production ALTHING_DATA_DIR=/data MALLOC_ARENA_MAX=2 GLIBC_TUNABLES=glibc.malloc.hugetlb=1
 VOLUME /data
 EXPOSE 4001
 STOPSIGNAL SIGTERM

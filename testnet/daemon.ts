@@ -16,13 +16,13 @@ const START_TIMEOUT_MS = 300_000;
 /** Exceeds the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
-/** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas because many nodes share a machine. */
+/** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas and no huge pages because many nodes share a machine. */
 const SMALL_HEAP = [
 	"--max-semi-space-size=4",
 	"--heap-growing-percent=50",
 	"--external-memory-accounted-in-global-limit",
 ];
-const ONE_ARENA = { MALLOC_ARENA_MAX: "1" };
+const ONE_ARENA = { MALLOC_ARENA_MAX: "1", GLIBC_TUNABLES: "" };
 
 /** The errors of calls to a node that is not ready yet. */
 const NOT_YET = new Set(["rpc.not_running", "rpc.connection_lost", "rpc.stopping"]);

@@ -16,6 +16,7 @@ case " $* " in
 	# NODE_OPTIONS cannot hold these two.
 	althing_flags="$althing_flags --heap-growing-percent=50 --external-memory-accounted-in-global-limit"
 	export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX-2}"
+	export GLIBC_TUNABLES="${GLIBC_TUNABLES-glibc.malloc.hugetlb=1}"
 	;;
 esac
 

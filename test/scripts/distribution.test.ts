@@ -222,7 +222,7 @@ describe.runIf(isLinux)("the launcher", () => {
 		cpSync(join(ROOT, "scripts/distribution/launcher.sh"), join(directory, "bin/althing"));
 		write(
 			join(directory, "runtime/node"),
-			'#!/bin/sh\nprintf "%s\\n" "$MALLOC_ARENA_MAX" "$@"; exit 7',
+			'#!/bin/sh\nprintf "%s\\n" "$MALLOC_ARENA_MAX" "$GLIBC_TUNABLES" "$@"; exit 7',
 			0o755,
 		);
 		symlinkSync(join(directory, "bin/althing"), join(elsewhere, "first"));
@@ -233,14 +233,14 @@ describe.runIf(isLinux)("the launcher", () => {
 			env: { PATH: "", ...env },
 			encoding: "utf8",
 		});
-		const [arenas, ...words] = stdout.split("\n").slice(0, -1);
+		const [arenas, tunables, ...words] = stdout.split("\n").slice(0, -1);
 		const script = words.indexOf(join(directory, "bin/althing.mjs"));
-		return { status, arenas, flags: words.slice(0, script), args: words.slice(script + 1) };
+		return { status, arenas, tunables, flags: words.slice(0, script), args: words.slice(script + 1) };
 	}
 
 	it("passes on the arguments and the exit code", () => {
 		const args = ["status", "a  b", "", "*", "$HOME"];
-		expect(launch(args)).toEqual({ status: 7, arenas: "", flags: [], args });
+		expect(launch(args)).toEqual({ status: 7, arenas: "", tunables: "", flags: [], args });
 	});
 
 	it.each([
@@ -248,13 +248,14 @@ describe.runIf(isLinux)("the launcher", () => {
 		[["train", "a.csv"], {}],
 		[["relay"], {}],
 		[["federation", "join", "--start"], {}],
-		[["start"], { NODE_OPTIONS: "--max_semi_space_size=64", MALLOC_ARENA_MAX: "8" }],
+		[["start"], { NODE_OPTIONS: "--max_semi_space_size=64", MALLOC_ARENA_MAX: "8", GLIBC_TUNABLES: "" }],
 	])("sets the memory options for which %j would restart with %j", async (args, env: NodeJS.ProcessEnv) => {
 		const { missingMemoryOptions } = await import(join(ROOT, "bin/memoryOptions.mjs"));
 		const { flags, variables } = missingMemoryOptions(args, { execArgv: [], env });
 		expect(launch(args, env)).toEqual({
 			status: 7,
 			arenas: { ...env, ...variables }.MALLOC_ARENA_MAX,
+			tunables: { ...env, ...variables }.GLIBC_TUNABLES,
 			flags,
 			args,
 		});

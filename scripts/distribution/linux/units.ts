@@ -3,8 +3,8 @@
 export const UNITS = ["althing.service", "althing-relay.service"];
 
 const NPM_PREFIX = "/opt/althing";
-/** Node.js, its memory options and the script, with the comment and the variable above them. */
-const NPM_COMMAND = /^#.*\nEnvironment=MALLOC_ARENA_MAX=2\nExecStart=[\s\S]*?\/bin\/althing\.mjs/m;
+/** Node.js, its memory options and the script, with the comment and the variables above them. */
+const NPM_COMMAND = /^#.*\nEnvironment=MALLOC_ARENA_MAX=2 .*\nExecStart=[\s\S]*?\/bin\/althing\.mjs/m;
 
 /**
  * Returns a unit that starts the package's command, which sets the memory options itself.

@@ -10,8 +10,9 @@ const FLAGS = [
 	"--external-memory-accounted-in-global-limit",
 ];
 const ARENAS = process.platform === "linux" ? "2" : undefined;
+const TUNABLES = process.platform === "linux" ? "glibc.malloc.hugetlb=1" : undefined;
 const REPORT = `data:text/javascript,process.on("exit", () => console.log(JSON.stringify(
-	{ flags: process.execArgv.slice(0, -2), arenas: process.env.MALLOC_ARENA_MAX })))`;
+	{ flags: process.execArgv.slice(0, -2), arenas: process.env.MALLOC_ARENA_MAX, tunables: process.env.GLIBC_TUNABLES })))`;
 
 function lastLineOf(args: string[], env = {}) {
 	return JSON.parse(
@@ -28,7 +29,7 @@ function optionsOf(command: string, flags: string[] = [], env = {}) {
 test.each(["--data-dir here start", "train", "relay", "federation join --start"])(
 	"%s gets the options",
 	(command) => {
-		expect(optionsOf(command)).toEqual({ flags: FLAGS, arenas: ARENAS });
+		expect(optionsOf(command)).toEqual({ flags: FLAGS, arenas: ARENAS, tunables: TUNABLES });
 	},
 );
 
@@ -37,8 +38,8 @@ test.each(["job show start", "start --passphrase-file /dev/fd/3"])("%s is not re
 });
 
 test("the operator's values stand", () => {
-	const env = { NODE_OPTIONS: "--max_semi_space_size=32", MALLOC_ARENA_MAX: "8" };
-	expect(optionsOf("start", [], env)).toEqual({ flags: FLAGS.slice(1), arenas: "8" });
+	const env = { NODE_OPTIONS: "--max_semi_space_size=32", MALLOC_ARENA_MAX: "8", GLIBC_TUNABLES: "" };
+	expect(optionsOf("start", [], env)).toEqual({ flags: FLAGS.slice(1), arenas: "8", tunables: "" });
 });
 
 test("a thread keeps the young generation that it asks for", () => {
@@ -52,6 +53,7 @@ test.each(["configs/althing.service", "configs/althing-relay.service", "docs/ref
 	"%s has the same options",
 	(path) => {
 		const text = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
-		for (const option of [...FLAGS, "MALLOC_ARENA_MAX=2"]) expect(text).toContain(option);
+		for (const option of [...FLAGS, "MALLOC_ARENA_MAX=2 GLIBC_TUNABLES=glibc.malloc.hugetlb=1"])
+			expect(text).toContain(option);
 	},
 );
