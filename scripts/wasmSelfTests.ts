@@ -28,6 +28,7 @@ function fill(at: number, sizeBytes: number, mask = 2n ** 64n - 1n): string {
 }
 
 const hex = (text: string) => Buffer.from(text, "hex");
+const bitsOf = (single: number) => new Int32Array(Float32Array.of(single).buffer)[0]!;
 const doubles = (count: number, scale: number) =>
 	Float64Array.from({ length: count }, (_, i) => (i - 3.5) * scale);
 
@@ -168,6 +169,14 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		"hash 1 -2 3 -4 16",
 		"hash 1 -2 3 -4 5",
 		"hashColumns 1 -2 3 -4 32 3 2",
+	),
+	"src/learning/engine/sparseUnits": selfTest(
+		[[256, 256]],
+		write(0, Float32Array.from(doubles(64, 0.3))),
+		// A ReLU of the slots at 0 and 128, and then an unbounded unit of that.
+		write(512, Int32Array.of(256, bitsOf(5), 0, 2, 0, bitsOf(1.7), 128, bitsOf(-0.6))),
+		write(544, Int32Array.of(384, bitsOf(0.1), bitsOf(Number.NEGATIVE_INFINITY), 1, 256, bitsOf(-3))),
+		"computeUnits 512 568",
 	),
 	"src/learning/vectors/passes": selfTest(
 		[

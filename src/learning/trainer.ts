@@ -4,6 +4,7 @@ import { uninterrupted } from "../uninterrupted.ts";
 import { BatchedTrainer } from "./engine/batchedTrainer.ts";
 import type { EngineTrainer } from "./engine/contract.ts";
 import type { Backend } from "./engine/operations.ts";
+import { createSparseBackend } from "./engine/sparseBackend.ts";
 import { type Model, parameterCount, parseModel } from "./model.ts";
 
 export type { Batch } from "./batch.ts";
@@ -16,11 +17,13 @@ export type {
 } from "./engine/contract.ts";
 
 export type BackendName = "onnx" | "tfjs";
+/** `sparse` is no setting, because it computes only the outputs of ReLU perceptrons (engine/sparseBackend.ts). */
+export type EngineName = BackendName | "sparse";
 
 export interface TrainerOptions {
 	readonly model: Model;
 	/** Default `onnx`. */
-	readonly backend?: BackendName;
+	readonly backend?: EngineName;
 	/** CPU threads per graph in the onnx backend. Clipped and embedding gradients always use one. Default 1. */
 	readonly threads?: number;
 }
@@ -58,6 +61,7 @@ function elsewhere(count: number): EngineTrainer {
 
 /** Loads a runtime on demand, so that an unused one neither slows startup nor stops the node. */
 async function createBackend(model: Model, { backend = "onnx", threads }: TrainerOptions): Promise<Backend> {
+	if (backend === "sparse") return createSparseBackend(model);
 	try {
 		if (backend === "tfjs") return await (await import("./engine/tfjsBackend.ts")).createTfjsBackend(model);
 		return (await uninterrupted(() => import("./engine/onnxBackend.ts"))).createOnnxBackend(model, threads);

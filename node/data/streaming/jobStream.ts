@@ -20,6 +20,7 @@ import {
 import { unlessFailed } from "../../../src/privacy/kernel/failures.ts";
 import { RandomWords } from "../../../src/privacy/samplers/randomWords.ts";
 import { isFinalEvaluation } from "../../../src/techniques/training/evaluation/evaluationBudget.ts";
+import { chooseBackend } from "../../../src/techniques/training/job/backendChoice.ts";
 import type { ResolvedJobSpec } from "../../../src/techniques/training/job/jobSpec.ts";
 import { INITIAL_LOCAL_STATE, type LocalState } from "../../../src/techniques/training/local/localState.ts";
 import { epochsStart } from "../../../src/techniques/training/local/localSteps.ts";
@@ -249,8 +250,9 @@ export class JobStream {
 		const heldOut = this.#heldOut;
 		if (heldOut !== undefined) return { every: [], result: () => evaluate(heldOut) };
 		const kept = this.#roomForHeldOut();
-		const { shards, plan, backend } = this.#options;
+		const { shards, spec, plan } = this.#options;
 		if (shards !== undefined) {
+			const backend = chooseBackend(spec, this.#options.backend);
 			const result = async () => {
 				if (kept === undefined) return shards.losses({ model: plan.model, backend, parameters }, lossBound);
 				await shards.testRows(kept.add);
@@ -278,7 +280,8 @@ export class JobStream {
 	}
 
 	#openModel(): Promise<PaddedModel> {
-		const { plan, backend } = this.#options;
+		const { spec, plan } = this.#options;
+		const backend = chooseBackend(spec, this.#options.backend);
 		const { model } = plan;
 		this.#model ??= createTrainer({ model, backend, threads: 1 }).then(
 			(trainer) => new PaddedModel(trainer, model),

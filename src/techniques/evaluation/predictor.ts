@@ -6,6 +6,7 @@ import type { ResolvedSplineJob } from "../boostedSplines/job/splineJob.ts";
 import { decodeModel } from "../boostedSplines/model/encoding.ts";
 import { predict as predictWithSplines } from "../boostedSplines/model/model.ts";
 import { readModels } from "../boostedSplines/rounds/jobState.ts";
+import { chooseBackend } from "../training/job/backendChoice.ts";
 import type { ResolvedJobSpec } from "../training/job/jobSpec.ts";
 import { modelOf } from "../training/plan/plan.ts";
 import { networkOutputs } from "../training/quality/networkOutputs.ts";
@@ -76,8 +77,8 @@ export async function predictorOf(portable: PortableModel, fit: Fit = "tested"):
 		const { run, form } = READERS[portable.family](portable.state, portable.spec as never, fit);
 		return { form, outputs: async ({ codes }) => run(codes), dispose: async () => {} };
 	}
-	const { spec, parameters, backend = "onnx", form } = portable;
-	const trainer = await createTrainer({ model: modelOf(spec), backend });
+	const { spec, parameters, backend, form } = portable;
+	const trainer = await createTrainer({ model: modelOf(spec), backend: chooseBackend(spec, backend) });
 	const outputs = networkOutputs(spec, trainer, parameters);
 	return { form, outputs: ({ features }) => outputs(features), dispose: () => trainer.dispose() };
 }

@@ -30,6 +30,7 @@ import { isFinalEvaluation } from "./evaluation/evaluationBudget.ts";
 import { finalContribution, tallyContribution } from "./evaluation/finalContribution.ts";
 import { isTallyRound, releasedMetrics } from "./evaluation/finalEvaluation.ts";
 import { isCompact } from "./job/additiveChoice.ts";
+import { chooseBackend } from "./job/backendChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { isRecordedAfter } from "./job/keepChoice.ts";
 import { isForApp, keepsServerState, loopOf } from "./job/loopChoice.ts";
@@ -195,8 +196,8 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 	const records = recordsOf(job);
 	const parts = records?.kind === "parts" ? records : NO_RECORDS;
 	const data = spec.training.records === "all" ? unsplit(parts) : parts;
-	const { backend, threads } = job;
-	const trainer = attached ?? (await createTrainer({ model: plan.model, backend, threads }));
+	const engine = { backend: chooseBackend(spec, job.backend), threads: job.threads };
+	const trainer = attached ?? (await createTrainer({ model: plan.model, ...engine }));
 	const roundPlan = spec.training.schedule === "buffered" ? withoutShares(plan) : plan;
 	const paddedTo = attached === undefined ? job.paddedTo : undefined;
 	return {

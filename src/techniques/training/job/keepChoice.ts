@@ -56,8 +56,8 @@ function testSetMetrics({ data }: JobSpec): string[] {
 
 /**
  * Whether a running job with a compact state records its model after this many rounds. A record needs the hash of the
- * network, which costs more than the rest of a round's public step. So the job records only the models that it evaluates
- * or keeps, and its last.
+ * network, which costs more than the rest of a round's public step. So the job records only at the interval of its
+ * evaluations, whether or not it has a learning curve, and its checkpoints and last model.
  */
 export function isRecordedAfter({ training }: Pick<JobSpec, "training">, rounds: number): boolean {
 	const intervals = [training.evaluateEveryRounds, training.keep?.every];
