@@ -396,6 +396,11 @@ export class LocalWork {
 		return held && this.#options.datasets.attachedJobs.nextAttachment(held.trainer, job);
 	}
 
+	isHeldByTrainer({ spec }: Pick<ChargedJob, "spec">): boolean {
+		const dataset = this.#options.datasets.get(spec.data.set);
+		return dataset !== undefined && trainerOf(dataset) !== undefined;
+	}
+
 	/** Returns the directory for a job's working files, which are deleted when it ends. */
 	directoryOf(jobId: string): string {
 		return join(this.#options.resultsDirectory, ".under-way", jobId);

@@ -304,16 +304,15 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Has the job's epsilon computed while the round waits for the network. Asked for only when the round is
-	 * recorded, it could queue behind the next round's training.
+	 * Has the job's epsilon computed before the round is recorded, when it could queue behind the next round's
+	 * training. Never rejects.
 	 */
-	accountAhead({ spec, jobId }: ChargedJob): void {
+	async accountAhead({ spec, jobId }: ChargedJob): Promise<void> {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return;
 		// The input leaves first. A failure recurs, and is reported, when the round is recorded.
-		nextTurn()
-			.then(() => this.#options.budgets.spentBy(spec.data.set, jobId, promise))
-			.catch(() => undefined);
+		await nextTurn();
+		await this.#options.budgets.spentBy(spec.data.set, jobId, promise).catch(() => undefined);
 	}
 
 	/**

@@ -103,7 +103,7 @@ export class ReplayedNode {
 		const siteStates = { settle: async () => {} } as never;
 		const charges = new RoundCharges({ self: this.#options.self, budgets, siteStates });
 		// It only computes an epsilon for reports, which takes longer than all the rest.
-		charges.accountAhead = () => {};
+		charges.accountAhead = async () => {};
 		return { budgets, charges, work: new TrainingWork({ charges, tasks: () => {} } as never) };
 	}
 

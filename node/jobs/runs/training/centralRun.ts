@@ -1,6 +1,7 @@
 /**
  * Runs single-organization training, with central differential privacy or without noise. Each round's charge is durable before
- * its result is recorded, so a restart never repeats a round that was released.
+ * its result is recorded, so a restart never repeats a round that was released. A worker computes the next round's
+ * contribution while a round is recorded, but that contribution is charged only afterwards.
  */
 
 import { encodeCanonical, fromHex } from "../../../../crypto/encoding/cbor.ts";
@@ -9,7 +10,8 @@ import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import type { Wait } from "../../../../protocols/wait.ts";
 import { traitsOf } from "../../../../src/catalog/techniques.ts";
 import { ProgressEstimator, type ShownProgress } from "../../../../src/jobs/progress.ts";
-import type { SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import type { RoundOutput, SumPlan } from "../../../../src/jobs/sumRounds.ts";
+import type { Noised } from "../../../../src/privacy/kernel/opaque.ts";
 import { isDiskFull } from "../../../api/diskFull.ts";
 import { defineRecordKind } from "../../../api/restoreRules.ts";
 import { decodeReleased, type Released } from "../../../store/jobRecords/centralRounds.ts";
@@ -31,6 +33,8 @@ import { TrainerWait } from "./trainerWait.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
 const NAME = defineRecordKind("alone", "discard");
+/** A single organization certifies nothing, and settles each round's private state itself. */
+const PROGRESS = { lastRound: undefined };
 
 export function centralRuns(site: LocalWork): RunKind {
 	const work = new TrainingWork(site);
@@ -62,6 +66,8 @@ class CentralRun implements Run {
 	#last: Released | undefined;
 	/** The model and optimizer state after the last round. */
 	#state: Uint8Array;
+	/** The next round's contribution, if it was started early. */
+	#ahead: Promise<Noised<RoundOutput>> | undefined;
 	#stopping = false;
 	readonly #trainer: TrainerWait;
 	#training: Promise<void> = Promise.resolve();
@@ -135,6 +141,10 @@ class CentralRun implements Run {
 		return this.#job.plan.progressAt && this.#estimator.shown;
 	}
 
+	held(hash: string): Uint8Array | undefined {
+		return this.#last?.state === hash ? this.#state : undefined;
+	}
+
 	view(): RunView {
 		return {};
 	}
@@ -143,6 +153,7 @@ class CentralRun implements Run {
 		this.#stopping = true;
 		this.#trainer.stop();
 		await this.#training;
+		await this.#ahead?.catch(() => undefined);
 	}
 
 	async #train(): Promise<void> {
@@ -158,20 +169,22 @@ class CentralRun implements Run {
 	async #oneRound(round: number): Promise<void> {
 		const { jobId, plan } = this.#job;
 		const { self, blobs, journal, onEvent } = this.#node;
-		const progress = { lastRound: undefined };
 		const state = this.#state;
-		const task = { kind: "contribute", generation: 0, round, state } as const;
-		const contribution = await this.#work.execute(this.#job, progress, task);
+		const contribution = this.#ahead ?? this.#contribute(round, state);
+		this.#ahead = undefined;
+		const output = await contribution;
 		// An abort must not be followed by a charge or a release.
 		if (this.#stopping) return;
 
 		// An attempt that a crash interrupted released nothing, so settling the round refunds it.
 		const attempt = this.#site.charges.attempts(jobId, round);
-		const { output } = contribution as Extract<typeof contribution, { kind: "contribution" }>;
 		const { vector } = await this.#work.release(this.#job, round, attempt, output);
 		const sum = { kind: "apply", generation: 0, round, state, sum: vector, survivors: 1 } as const;
-		const next = await this.#work.execute(this.#job, progress, sum);
+		const next = await this.#work.execute(this.#job, PROGRESS, sum);
 		const { state: after, metrics, finished } = next as Extract<typeof next, { kind: "applied" }>;
+		// Settling a repeated round may refund a charge, which the next contribution must see.
+		if (!finished && round + 1 < plan.rounds && attempt === 0) await this.#startAhead(round + 1, after);
+
 		const released = {
 			round,
 			attempt,
@@ -209,6 +222,24 @@ class CentralRun implements Run {
 				payment: paymentOf(plan, round, charges),
 			},
 		});
+	}
+
+	async #contribute(round: number, state: Uint8Array): Promise<Noised<RoundOutput>> {
+		const task = { kind: "contribute", generation: 0, round, state } as const;
+		const result = await this.#work.execute(this.#job, PROGRESS, task);
+		return (result as Extract<typeof result, { kind: "contribution" }>).output;
+	}
+
+	/** Starts a round's contribution before the previous round is recorded, unless discarding it could have a cost. */
+	async #startAhead(round: number, state: Uint8Array): Promise<void> {
+		const { siteState, hasNoiseHistory } = traitsOf(this.#job.spec);
+		if (siteState !== "none" || hasNoiseHistory || this.#site.isHeldByTrainer(this.#job)) return;
+
+		await this.#site.charges.accountAhead(this.#job);
+		if (this.#stopping) return;
+		this.#ahead = this.#contribute(round, state);
+		// The round reports the failure, once the previous one is recorded.
+		this.#ahead.catch(() => undefined);
 	}
 
 	/** A model's record deletes the earlier states, so a job that records only some of them deletes them here. */

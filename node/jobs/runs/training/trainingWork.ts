@@ -120,7 +120,7 @@ export class TrainingWork {
 		const { charges } = this.#site;
 		const output = noised && (await this.release(job, round, attempt, noised));
 		if (output === undefined) await charges.chargeAgain(job, round, attempt);
-		charges.accountAhead(job);
+		void charges.accountAhead(job);
 		return { kind: "charged", output };
 	}
 
