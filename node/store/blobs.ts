@@ -3,10 +3,9 @@
  * file name is a hash of the plaintext (blobName.ts), so anyone who can read the disk can test whether known content
  * is present.
  */
-import { closeSync, existsSync, fsync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { closeSync, existsSync, openSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { type FileHandle, mkdir, open as openFile, readdir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { type ByteParts, partsOf } from "../../crypto/encoding/byteParts.ts";
 import { toHex } from "../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../crypto/encoding/releaseMemory.ts";
@@ -17,7 +16,7 @@ import { blobName } from "../../crypto/primitives/blobName.ts";
 import { hashInTurns, LARGE_BYTES } from "../../crypto/primitives/hash.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { DiskFull, isDiskFull } from "../api/diskFull.ts";
-import { syncDirectory } from "./directorySync.ts";
+import { syncDescriptor, syncDirectory } from "./directorySync.ts";
 import type { DiskSpace } from "./diskSpace.ts";
 import { createFolder } from "./durableFiles.ts";
 import { writeFully } from "./fileBytes.ts";
@@ -342,7 +341,7 @@ async function writeShort(path: string, sealed: Iterable<Uint8Array>): Promise<v
 		const bytes = Buffer.concat(pieces);
 		writeFileSync(descriptor, bytes);
 		if (bytes.length >= LARGE_BYTES) [bytes, ...pieces].forEach(releaseMemory);
-		await promisify(fsync)(descriptor);
+		await syncDescriptor(descriptor);
 	} finally {
 		closeSync(descriptor);
 	}

@@ -1,6 +1,5 @@
-/** Directory fsync. */
+/** The fsync of a directory or of an open file. */
 import { closeSync, fsync, openSync } from "node:fs";
-import { promisify } from "node:util";
 
 /**
  * Makes a directory's entries durable (a created, renamed or removed file survives power
@@ -10,8 +9,12 @@ export async function syncDirectory(directory: string): Promise<void> {
 	// The directory was just used, so only the sync waits for the disk.
 	const descriptor = openSync(directory, "r");
 	try {
-		await promisify(fsync)(descriptor);
+		await syncDescriptor(descriptor);
 	} finally {
 		closeSync(descriptor);
 	}
+}
+
+export function syncDescriptor(descriptor: number): Promise<void> {
+	return new Promise((resolve, reject) => fsync(descriptor, (error) => (error ? reject(error) : resolve())));
 }

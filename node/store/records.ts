@@ -10,7 +10,18 @@ const id = z.string().min(1).max(256);
 const epsilon = z.number().min(0);
 const delta = z.number().min(0).max(1);
 /** Free-form facts. The component that writes them defines their shape. */
-const facts = z.record(z.string(), z.json());
+const facts = z.custom<Record<string, z.core.util.JSONType>>(isJsonObject, "must be a JSON object");
+
+/** Accepts what `z.json()` does. That tries each type on each value, and would cost more than the rest of a round's write. */
+function isJson(value: unknown): boolean {
+	if (Array.isArray(value)) return Array.from(value).every(isJson);
+	if (typeof value === "object") return value === null || isJsonObject(value);
+	return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+}
+
+function isJsonObject(value: unknown): boolean {
+	return z.core.util.isPlainObject(value) && Object.values(value).every(isJson);
+}
 
 export const trainingJobSchema = z.strictObject({
 	id,

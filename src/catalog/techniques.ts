@@ -59,7 +59,16 @@ export function asProposed(
 	return techniqueOf(spec).proposed?.(spec, allSupport, smallestCell) ?? spec;
 }
 
+/** The traits of planned jobs, which are frozen. A node asks for them dozens of times in each round. */
+const knownTraits = new WeakMap<Specification, JobTraits>();
+
 export function traitsOf(spec: Specification): JobTraits {
+	const traits = knownTraits.get(spec) ?? deriveTraits(spec);
+	if (Object.isFrozen(spec)) knownTraits.set(spec, traits);
+	return traits;
+}
+
+function deriveTraits(spec: Specification): JobTraits {
 	const traits = techniqueOf(spec).traits(spec);
 	const { recipient } = spec;
 	return recipient === undefined ? traits : { ...traits, bringsRecords: (peer) => peer !== recipient };

@@ -20,6 +20,8 @@ const JOB_ANSWERS = defineCollection("job-answers", answerSchema, "discard");
 
 export class MemberAnswers {
 	readonly #stored: Collection<MemberAnswer>;
+	/** The last job that was read, because a client that follows a job asks several times a second. */
+	#latest: { readonly jobId: string; readonly entries: Promise<[string, MemberAnswer][]> } | undefined;
 
 	constructor(store: Pick<Store, "collection">) {
 		this.#stored = store.collection(JOB_ANSWERS);
@@ -30,7 +32,9 @@ export class MemberAnswers {
 		const key = `${jobId}/${peer}`;
 		const answer = { accept, reason, ...pickFacts(response) };
 		// Members repeat their responses, which must not grow the journal.
-		if (!isDeepStrictEqual(await this.#stored.get(key), answer)) await this.#stored.put(key, answer);
+		if (isDeepStrictEqual(await this.#stored.get(key), answer)) return;
+		await this.#stored.put(key, answer);
+		this.#latest = undefined;
 	}
 
 	/** Returns a job's responses by peer. An acceptance's facts are in fields, even if it stated them in its reason. */
@@ -41,8 +45,7 @@ export class MemberAnswers {
 		const answers = new Map<PeerId, MemberAnswer>();
 		const add = (peer: PeerId, answer: MemberAnswer) =>
 			answers.set(peer, { accept: answer.accept, ...agreement.readReason(answer) });
-		for await (const [key, answer] of this.#stored.entries(`${jobId}/`))
-			add(key.slice(jobId.length + 1), answer);
+		for (const [key, answer] of await this.#read(jobId)) add(key.slice(jobId.length + 1), answer);
 		const joined = agreement.started?.start.participants.map(({ response }) => response) ?? [];
 		for (const response of [...joined, ...agreement.responses]) add(response.peer, response);
 		return answers;
@@ -53,5 +56,17 @@ export class MemberAnswers {
 		const keys: string[] = [];
 		for await (const key of this.#stored.keys(`${jobId}/`)) keys.push(key);
 		for (const key of keys) await this.#stored.delete(key);
+		this.#latest = undefined;
+	}
+
+	async #read(jobId: string): Promise<readonly [string, MemberAnswer][]> {
+		if (this.#latest?.jobId !== jobId)
+			this.#latest = { jobId, entries: Array.fromAsync(this.#stored.entries(`${jobId}/`)) };
+		try {
+			return await this.#latest.entries;
+		} catch (error) {
+			this.#latest = undefined;
+			throw error;
+		}
 	}
 }

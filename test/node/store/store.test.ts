@@ -13,6 +13,7 @@ import { openBlobs } from "../../../node/store/blobs.ts";
 import { defineCollection, StoredCollection } from "../../../node/store/collection.ts";
 import { SealedIndex } from "../../../node/store/encryptedIndex.ts";
 import { openStore, summariseJournal, type TrainingJob } from "../../../node/store/index.ts";
+import { trainingJobSchema } from "../../../node/store/records.ts";
 
 let directory: string;
 const key = new Uint8Array(32).fill(3);
@@ -99,6 +100,25 @@ describe("collections", () => {
 		await Promise.all(Array.from({ length: 30 }, (_, at) => notes.put("n", { text: "x", at })));
 		expect(await notes.get("n")).toEqual({ text: "x", at: 29 });
 		await store.close();
+	});
+
+	test("a record's free-form facts must be JSON", () => {
+		const values = [1.5, "", false, null, [], [{ a: [null] }], Object.create(null), undefined, Number.NaN];
+		const others = [
+			Infinity,
+			1n,
+			new Date(0),
+			new Map(),
+			new Uint8Array(1),
+			new Array(1),
+			[undefined],
+			() => {},
+		];
+		const reference = z.record(z.string(), z.json());
+		for (const dataSet of [...values, ...others].flatMap((value) => [value, { value }, { a: { value } }]))
+			expect(trainingJobSchema.safeParse({ ...job, dataSet }).success).toBe(
+				reference.safeParse(dataSet).success,
+			);
 	});
 
 	test("a value that does not fit, a bad key, a bad name, a second definition are refused", async () => {

@@ -101,7 +101,7 @@ export function simulateAsyncFiles(): void {
 		process.later(OPERATION_MS, () => new FileHandle(process, fs.openSync(path, flags, mode))),
 	);
 
-	// File streams and `promisify(fsync)` use the forms with a callback.
+	// File streams and the store's syncs use the forms with a callback.
 	function answer(outcome: Promise<unknown>, done: (...outcome: unknown[]) => void, buffer?: unknown): void {
 		void outcome.then((result) => done(null, result, buffer), done);
 	}
