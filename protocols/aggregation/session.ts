@@ -91,6 +91,7 @@ export class AggregationSession {
 
 	expired(timerId: string): AggregationEffects {
 		return this.#step((out) => {
+			this.#participant.expired(timerId, out);
 			this.#coordinator?.expired(timerId, out);
 			this.#collector?.expired(timerId, out);
 		});

@@ -14,6 +14,7 @@ import type {
 	AggregationTaskResult,
 	FastOptions,
 	LeaderTiming,
+	RelayingOptions,
 } from "../aggregation/index.ts";
 import type { TreeProtocol } from "../aggregation/sum/treeProtocol.ts";
 import type { Effects, PersistedStep, RandomBytes } from "../contract.ts";
@@ -250,6 +251,8 @@ export interface TrainingJobOptions extends JobParticipants {
 	readonly patience?: PatienceOptions | undefined;
 	/** Enables reports of different results (resultComparison.ts). `isSpokenBy` tests for the capability `edition-5`. */
 	readonly comparison?: { readonly isSpokenBy: (peer: PeerId) => boolean } | undefined;
+	/** Lets the members of a large cohort pass shares and payloads to each other. */
+	readonly relaying?: RelayingOptions | undefined;
 	/** The beacon of the job's start. */
 	readonly seed: Uint8Array;
 	readonly initialState: JobState;

@@ -143,8 +143,9 @@ export class RoundRules {
 		const cohorts = cohortsOf(this.#options);
 		if (cohorts === undefined) return undefined;
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs, random } = this.#options;
+		const { relaying } = this.#options;
 		const { round, excluded } = this.#checkpoint;
-		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, random };
+		const rules = { federationId, round, configHash, length, modulusBits, phaseTimeoutMs, relaying, random };
 		const cohortLeaderOf = (cohort: Electorate, iteration: number) =>
 			this.#leadersIn(cohort)[iteration % cohort.members.length] as PeerId;
 		return { federationId, jobId, round, cohorts, excluded, cohortLeaderOf, rules };
@@ -165,7 +166,7 @@ export class RoundRules {
 	 */
 	sessionRules(iteration: number): SessionRules {
 		const { federationId, jobId, configHash, length, modulusBits, phaseTimeoutMs } = this.#options;
-		const { random, enoughInputs, publicBytes, contributionTimeoutMs } = this.#options;
+		const { random, enoughInputs, publicBytes, contributionTimeoutMs, relaying } = this.#options;
 		const { excluded, round } = this.#checkpoint;
 		const rules = this.#screening;
 		const selected = this.invitedTo(iteration);
@@ -186,6 +187,7 @@ export class RoundRules {
 			modulusBits,
 			phaseTimeoutMs,
 			contributionTimeoutMs,
+			relaying,
 			random,
 		};
 	}

@@ -12,7 +12,6 @@ import {
 	MAX_PROOF_BYTES,
 	SEALED_SHARE_BYTES,
 	SHARE_LEAF_BYTES,
-	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
 import type { PeerId } from "../../contract.ts";
 import { encodeMembers } from "../../memberSet.ts";
@@ -30,6 +29,7 @@ import {
 	type Sharing,
 	shareSetHashOf,
 } from "../cohort/cohort.ts";
+import { EncryptedShares } from "../cohort/encryptedShares.ts";
 import { countNeeded } from "../cohort/roundNeeds.ts";
 import { soundOpenedShare } from "../participant/contributor.ts";
 import type { Context } from "../runtime/context.ts";
@@ -44,19 +44,17 @@ import type {
 	MessageOf,
 	OpenedShare,
 } from "../wire/messages.ts";
+import { LISTED_HASH_BYTES } from "../wire/messages.ts";
 import { vectorHash } from "../wire/sessionId.ts";
-import { canonical, isAuthentic } from "../wire/statements.ts";
-import { EncryptedShares } from "./encryptedShares.ts";
+import { canonical, isAuthentic, statementHash } from "../wire/statements.ts";
 import { InputSum } from "./inputSum.ts";
-
-const NO_SHARE = { sealed: new Uint8Array(), path: new Uint8Array() };
 
 export class Collection {
 	readonly #context: Context;
 	readonly #adverts = new Map<PeerId, Advert>();
 	readonly #bundles = new Map<PeerId, Bundle>();
 	/** Until U2 is fixed. */
-	readonly #sealed = new EncryptedShares();
+	readonly #sealed = new Map<PeerId, EncryptedShares>();
 	/** Complaints not answered yet, by dealer and holder. */
 	readonly #complaints = new Map<PeerId, Map<PeerId, Complaint>>();
 	readonly #opened: OpenedShare[] = [];
@@ -170,22 +168,18 @@ export class Collection {
 			return;
 		}
 		const holders = roster.graph.holdersOf(from).length;
-		const flaw =
-			bundle.author !== from
-				? "it was signed by another"
-				: (bundleFlaw(bundle, roster) ??
-					(leaves.length !== holders * SHARE_LEAF_BYTES ||
-					sealed.length !== holders * SEALED_SHARE_BYTES ||
-					!equalBytes(sharingTree(leaves, sealed).root, bundle.root)
-						? "its encrypted shares do not match its signed commitment"
-						: undefined));
-		if (flaw !== undefined) {
-			out.fault(from, "bad_bundle", `The sharing of ${from} is refused: ${flaw}.`);
+		const flaw = bundle.author === from ? bundleFlaw(bundle, roster) : "it was signed by another";
+		const fits =
+			leaves.length === holders * SHARE_LEAF_BYTES && sealed.length === holders * SEALED_SHARE_BYTES;
+		const shares = flaw === undefined && fits ? new EncryptedShares({ leaves, sealed }) : undefined;
+		if (shares === undefined || !equalBytes(shares.root, bundle.root)) {
+			const why = flaw ?? "its encrypted shares do not match its signed commitment";
+			out.fault(from, "bad_bundle", `The sharing of ${from} is refused: ${why}.`);
 			return;
 		}
 		this.#bundles.set(from, bundle);
 		this.#without.bundle.delete(from);
-		this.#sealed.keep(from, { leaves, sealed });
+		this.#sealed.set(from, shares);
 	}
 
 	/** Returns each neighbor's bundle with the encrypted share for `holder`. */
@@ -197,21 +191,28 @@ export class Collection {
 		for (const [i, dealer] of neighbours.entries()) {
 			const bundle = this.#bundles.get(dealer);
 			if (bundle === undefined) continue;
-			const position = graph.holderIndex(dealer, holder);
-			const { sealed, path } =
-				position < 0 ? NO_SHARE : this.#sealed.shareOf(dealer, position, neighbours.length, rowOf(paths, i));
-			dealt.push({ bundle, sealed, path });
+			const shares = this.#sealed.get(dealer) as EncryptedShares;
+			dealt.push({ bundle, ...shares.shareAt(graph.holderIndex(dealer, holder), rowOf(paths, i)) });
 		}
 		return dealt;
+	}
+
+	/** Returns the hashes of the bundles that {@link sharesFor} would return, with zeros for the other neighbors. */
+	shareListFor(holder: PeerId): Uint8Array {
+		const neighbours = this.#context.graph.neighboursOf(holder);
+		const hashes = new Uint8Array(neighbours.length * LISTED_HASH_BYTES);
+		for (const [i, dealer] of neighbours.entries()) {
+			const bundle = this.#bundles.get(dealer);
+			if (bundle !== undefined) hashes.set(statementHash(bundle), i * LISTED_HASH_BYTES);
+		}
+		return hashes;
 	}
 
 	dealers(): PeerId[] {
 		return [...this.#bundles.keys()].sort();
 	}
 
-	/**
-	 * Starts waiting for acknowledgments. Graph order lets consecutive holders reuse most cached Merkle trees.
-	 */
+	/** Starts waiting for acknowledgments. */
 	awaitAcks(): void {
 		this.#without.ack = new Set(this.#context.graph.order.filter((dealer) => this.#bundles.has(dealer)));
 	}
@@ -387,6 +388,11 @@ export class Collection {
 	/** The signed meta of a member whose input is in the sum. */
 	metaOf(member: PeerId): InputMeta | undefined {
 		return this.#metas.get(member);
+	}
+
+	/** The authors of the inputs, in the order of their arrival. */
+	get arrivals(): PeerId[] {
+		return [...this.#metas.keys()];
 	}
 
 	/** Returns the signed metadata of every complete input, sorted. */

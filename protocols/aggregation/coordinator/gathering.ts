@@ -2,6 +2,7 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import type { PeerId } from "../../contract.ts";
+import type { Roster } from "../cohort/cohort.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { Next, Phase, Waited } from "../runtime/phases.ts";
 import type { AggregationMessage, RosterHeader, ShareSetHeader } from "../wire/messages.ts";
@@ -90,7 +91,53 @@ class SharePhase implements Phase {
 
 	next(waited: Waited): Next {
 		const done = waited.timeouts > 0 || this.#state.context.awaited(this.missing()).length === 0;
-		return done ? new VerifyPhase(this.#state) : undefined;
+		if (!done) return undefined;
+		const { context, collection } = this.#state;
+		collection.awaitAcks();
+		const listed = collection.withoutAck().filter((holder) => context.relaysWith(holder));
+		return listed.length > 0 ? new ListPhase(this.#state, listed) : new VerifyPhase(this.#state, new Map());
+	}
+}
+
+/**
+ * Phase 1 on a ring: holders have their shares from the dealers, and learn which sharings count. Those that lack
+ * some get them in the next phase, so a dealer that withholds a share cannot make its holder late.
+ */
+class ListPhase implements Phase {
+	readonly step = "shares";
+	readonly #state: CoordinatorState;
+	readonly #sid: Uint8Array;
+	readonly #silent: Set<PeerId>;
+	/** The dealers that each listed holder has asked for. */
+	readonly #wanted: Map<PeerId, readonly PeerId[]>;
+
+	constructor(state: CoordinatorState, holders: readonly PeerId[]) {
+		this.#state = state;
+		this.#sid = (state.collection.roster as Roster).sid;
+		this.#silent = new Set(holders);
+		this.#wanted = new Map(holders.map((holder) => [holder, []]));
+	}
+
+	missing(): readonly PeerId[] {
+		return [...this.#silent];
+	}
+
+	ask(peer: PeerId, _again: boolean, out: Outbox): void {
+		out.send(peer, { kind: "shareList", sid: this.#sid, hashes: this.#state.collection.shareListFor(peer) });
+	}
+
+	receive(from: PeerId, message: AggregationMessage): void {
+		if (message.kind === "ack") {
+			this.#state.collection.addAck(message, from);
+			this.#silent.delete(from);
+		} else if (message.kind === "missingShares" && equalBytes(message.sid, this.#sid)) {
+			if (this.#silent.delete(from)) this.#wanted.set(from, message.dealers);
+		}
+	}
+
+	next(waited: Waited): Next {
+		const done = waited.timeouts > 0 || this.#state.context.awaited(this.missing()).length === 0;
+		return done ? new VerifyPhase(this.#state, this.#wanted) : undefined;
 	}
 }
 
@@ -99,23 +146,28 @@ class VerifyPhase implements Phase {
 	readonly step = "shares";
 	readonly inTurns = true;
 	readonly #state: CoordinatorState;
+	readonly #wanted: ReadonlyMap<PeerId, readonly PeerId[]>;
 
-	constructor(state: CoordinatorState) {
+	/** @param wanted the dealers that each holder with a list has asked for; other holders get all their shares */
+	constructor(state: CoordinatorState, wanted: ReadonlyMap<PeerId, readonly PeerId[]>) {
 		this.#state = state;
-		state.collection.awaitAcks();
+		this.#wanted = wanted;
 	}
 
+	/** A holder that did not answer its list has had its time. */
 	missing(): readonly PeerId[] {
-		return this.#state.collection.withoutAck();
+		return this.#state.collection.withoutAck().filter((holder) => this.#wanted.get(holder)?.length !== 0);
 	}
 
 	ask(peer: PeerId, _again: boolean, out: Outbox): void {
 		const { collection } = this.#state;
 		const { sid } = collection.roster as { sid: Uint8Array };
-		const dealt = collection.sharesFor(peer);
+		const all = collection.sharesFor(peer);
+		const wanted = this.#wanted.get(peer);
+		const dealt = all.filter(({ bundle }) => wanted?.includes(bundle.author) ?? true);
 		for (let first = 0; first === 0 || first < dealt.length; first += DEALT_AT_ONCE) {
 			const some = dealt.slice(first, first + DEALT_AT_ONCE);
-			out.send(peer, { kind: "shares", sid, dealers: dealt.length, dealt: some });
+			out.send(peer, { kind: "shares", sid, dealers: all.length, dealt: some });
 		}
 	}
 

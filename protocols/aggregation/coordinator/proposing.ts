@@ -7,6 +7,7 @@ import { recordsOf, transcriptHash } from "../inputValidation/index.ts";
 import { proposalHash, survivorsOf } from "../proposal.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import type { Next, Phase, Waited } from "../runtime/phases.ts";
+import { planRelays, type RelayPlan, relayTimeMs } from "../runtime/relays.ts";
 import type { AggregationTask, AggregationTaskResult } from "../tasks/tasks.ts";
 import type {
 	AggregationMessage,
@@ -92,6 +93,7 @@ class ProposePhase implements Phase {
 	readonly step = "vote";
 	readonly inTurns = true;
 	readonly carriesVectors = true;
+	readonly timeoutMs: number | undefined;
 	readonly #state: CoordinatorState;
 	readonly #proposed: Proposed;
 	readonly #packed: Uint8Array;
@@ -101,6 +103,7 @@ class ProposePhase implements Phase {
 	readonly #survivors: ReadonlySet<PeerId>;
 	/** The members that have not replied to the proposal. */
 	readonly #silent: Set<PeerId>;
+	readonly #relayOf: RelayPlan["relayOf"];
 	readonly #projections = new Map<PeerId, Projection>();
 	#comparison: "none" | "asked" | "done" = "none";
 	#audit: ProjectionAudit | undefined;
@@ -124,7 +127,11 @@ class ProposePhase implements Phase {
 		this.#packed = packed;
 		this.#screening = screening;
 		this.#survivors = new Set(survivorsOf(state.context.graph, proposed.proposal));
-		this.#silent = new Set(state.context.members);
+		const { context, collection } = state;
+		const { order, relayOf } = planRelays(context, collection.arrivals);
+		this.#silent = new Set(order);
+		this.#relayOf = relayOf;
+		if (relayOf.size > 0) this.timeoutMs = context.config.phaseTimeoutMs + relayTimeMs(context, "sum");
 		this.#closed = state.collection.sharing?.cohort ?? [];
 	}
 
@@ -136,7 +143,7 @@ class ProposePhase implements Phase {
 		return [...this.#silent];
 	}
 
-	ask(peer: PeerId, _again: boolean, out: Outbox): void {
+	ask(peer: PeerId, again: boolean, out: Outbox): void {
 		const { collection } = this.#state;
 		const evidence = collection.evidenceFor(peer);
 		if (evidence === undefined) return;
@@ -146,7 +153,10 @@ class ProposePhase implements Phase {
 			this.#records ??= recordsOf(sharing);
 			out.send(peer, this.#records);
 		}
-		out.send(peer, { kind: "propose", proposed: this.#proposed, evidence, screening }, this.#packed);
+		const message = { kind: "propose", proposed: this.#proposed, evidence, screening } as const;
+		const relay = again ? undefined : this.#relayOf.get(peer);
+		if (relay === undefined) out.send(peer, message, this.#packed);
+		else out.send(peer, { ...message, relay });
 	}
 
 	prompt(again: boolean, out: Outbox): void {

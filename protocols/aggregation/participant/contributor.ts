@@ -56,6 +56,7 @@ import {
 	vectorHash,
 } from "../wire/sessionId.ts";
 import { canonical, isAuthentic, signStatement } from "../wire/statements.ts";
+import { DirectShares, sendDirectShares } from "./directShares.ts";
 import type { HeldSecrets } from "./heldSession.ts";
 import { HeldShares } from "./heldShares.ts";
 import { type MaskedInput, type Masks, masksOf, requireInput } from "./masking.ts";
@@ -114,6 +115,8 @@ export class Contributor {
 	readonly #bundles = new Map<PeerId, Bundle>();
 	/** The dealers whose sharings arrived, valid or not. */
 	readonly #dealers = new Set<PeerId>();
+	/** The sharings that dealers sent themselves, until the share set is accepted. */
+	readonly #direct: DirectShares;
 	readonly #held: HeldShares;
 	readonly #complaints = new Map<PeerId, Complaint>();
 	readonly #opened = new Map<PeerId, OpenedShare>();
@@ -124,6 +127,7 @@ export class Contributor {
 
 	constructor(context: Context) {
 		this.#context = context;
+		this.#direct = new DirectShares(context);
 		this.#held = new HeldShares(context.graph.holdersOf(context.self).length);
 	}
 
@@ -254,6 +258,8 @@ export class Contributor {
 		this.#roster = roster;
 		out.output({ kind: "phase", phase: "share" });
 		this.#bundle = this.#deal(roster, keys);
+		// These go first, so that they usually arrive before the coordinator's list.
+		sendDirectShares(this.#context, roster, this.#bundle, out);
 		out.send(coordinator, this.#bundle);
 	}
 
@@ -352,6 +358,27 @@ export class Contributor {
 		for (const [mate, seed] of pairSeeds(roster.sid, keys.mask.secret, self, mates))
 			this.#pairSeeds.set(mate, seed);
 		return sealingKeys;
+	}
+
+	keepDirectShare(message: MessageOf<"directShare">, from: PeerId): void {
+		if (this.sharing === undefined) this.#direct.keep(message, from);
+	}
+
+	/** Verifies the listed shares that their dealers sent, and asks the coordinator for the rest. */
+	verifyListed(message: MessageOf<"shareList">, out: Outbox): void {
+		const { coordinator } = this.#context;
+		const { sid } = message;
+		if (this.#roster === undefined || this.sharing !== undefined || !equalBytes(sid, this.#roster.sid))
+			return;
+		const matched = this.#direct.match(message);
+		if (matched === undefined) {
+			out.fault(coordinator, "bad_shares", `${coordinator} sent a list of sharings of the wrong length.`);
+			return;
+		}
+		const { dealt, missing } = matched;
+		this.verifyShares({ kind: "shares", sid, dealers: dealt.length + missing.length, dealt }, out);
+		const dealers = missing.filter((dealer) => !this.#dealers.has(dealer));
+		if (dealers.length > 0) out.send(coordinator, { kind: "missingShares", sid, dealers });
 	}
 
 	/** Verifies the shares dealt to this node and acknowledges them, or complains. */
@@ -521,6 +548,7 @@ export class Contributor {
 		this.sharing = sharing;
 		// The complaint phase is over, so the dealt shares can be dropped.
 		this.#dealt = undefined;
+		this.#direct.clear();
 		if (this.#retired || !cohort.includes(config.self.peer)) return;
 		out.output({ kind: "phase", phase: "input" });
 		out.output({ kind: "input_wanted", sid: roster.sid, cohort });

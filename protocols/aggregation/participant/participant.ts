@@ -52,7 +52,7 @@ export class Participant {
 		if (this.#decided !== undefined) return;
 		this.#decided = hash;
 		this.holder.decide(hash);
-		this.#unmasker.decide(hash);
+		this.#unmasker.decide(hash, collector);
 		out.output({ kind: "phase", phase: "reveal" });
 		this.holder.reveal(hash, collector, out);
 	}
@@ -69,21 +69,21 @@ export class Participant {
 			case "publicPartRequest":
 				this.#context.parts.serve(message, from, out);
 				return;
-			case "sumRequest": {
-				const packed = voter.sum(message.sumHash);
-				if (packed !== undefined) out.send(from, { kind: "sum", sumHash: message.sumHash }, packed);
+			case "directShare":
+				this.contributor.keepDirectShare(message, from);
 				return;
-			}
+			case "sumRequest":
+				voter.serveSum(message, from, out);
+				return;
 			case "sum":
-				if (blob !== undefined && voter.keepSum(blob)) this.#unmasker.arrived(out);
+				if (blob !== undefined && voter.keepSum(blob, out)) this.#unmasker.arrived(out);
 				return;
 			// Any member may collect, so no coordinator can withhold the result.
 			case "collect":
 				this.#collected(from, message, out);
 				return;
 			case "outcomeRequest":
-				if (this.#decided !== undefined && equalBytes(this.#decided, message.proposalHash))
-					this.#unmasker.show(from, out);
+				this.#unmasker.serve(message, from, out);
 				return;
 			case "recordsRequest":
 				holder.showRecords(message, from, out);
@@ -134,6 +134,9 @@ export class Participant {
 			case "shares":
 				contributor.verifyShares(message, out);
 				return;
+			case "shareList":
+				contributor.verifyListed(message, out);
+				return;
 			case "openRequest":
 				contributor.answerComplaints(message, out);
 				return;
@@ -164,6 +167,11 @@ export class Participant {
 				this.voter.review(message, blob, out);
 				return;
 		}
+	}
+
+	expired(timerId: string, out: Outbox): void {
+		this.voter.expired(timerId, out);
+		this.#unmasker.expired(timerId, out);
 	}
 
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): void {

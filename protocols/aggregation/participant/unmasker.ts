@@ -16,6 +16,7 @@ import { decodeSecrets, masksIn } from "../unmasking/secrets.ts";
 import type { MessageOf, Proposal } from "../wire/messages.ts";
 import { beaconOf, sessionId } from "../wire/sessionId.ts";
 import { canonical } from "../wire/statements.ts";
+import { RelayedPayload } from "./relayedPayload.ts";
 import type { Voter } from "./voter.ts";
 
 export const UNMASK_WORK = "unmask";
@@ -34,7 +35,10 @@ export class Unmasker {
 	readonly #context: Context;
 	readonly #validator: InputValidator;
 	readonly #voter: Voter;
+	readonly #relayed: RelayedPayload;
 	#decided: Uint8Array | undefined;
+	/** The leader of the decision. */
+	#collector: PeerId | undefined;
 	/** Waits for the masked sum, or for the proofs to be checked. */
 	#waiting: Received | undefined;
 	/** The masks of the opening being processed, and the sum once it is unmasked. */
@@ -53,10 +57,23 @@ export class Unmasker {
 		this.#context = context;
 		this.#validator = validator;
 		this.#voter = voter;
+		this.#relayed = new RelayedPayload(context, "opening");
 	}
 
-	decide(hash: Uint8Array): void {
+	decide(hash: Uint8Array, collector: PeerId): void {
 		this.#decided = hash;
+		this.#collector = collector;
+	}
+
+	expired(timerId: string, out: Outbox): void {
+		this.#relayed.expired(timerId, out);
+	}
+
+	/** Answers a request for the outcome. A relay sends the secrets as soon as it has verified them. */
+	serve({ proposalHash }: MessageOf<"outcomeRequest">, to: PeerId, out: Outbox): void {
+		if (this.#decided === undefined || !equalBytes(this.#decided, proposalHash) || this.show(to, out)) return;
+		if (this.#working === undefined) this.#relayed.defer(to);
+		else if (this.#context.isSparse) out.send(to, { kind: "opening", proposalHash }, this.#working.encoded);
 	}
 
 	/** Whether this node knows the outcome of the decided sum. */
@@ -122,7 +139,7 @@ export class Unmasker {
 
 	/** Verifies the secrets and starts unmasking. Requests the masked sum if it is missing. */
 	unmask(message: MessageOf<"opening">, from: PeerId, encoded: Uint8Array | undefined, out: Outbox): void {
-		const { proposalHash, screening } = message;
+		const { proposalHash, screening, relay } = message;
 		const proposal = this.#proposalOf(proposalHash);
 		if (proposal === undefined) return;
 		if (this.#opening !== undefined) {
@@ -131,7 +148,12 @@ export class Unmasker {
 			return;
 		}
 		this.#shownBy.add(from);
-		if (this.#working !== undefined || encoded === undefined) return;
+		if (this.#working !== undefined) return;
+		if (encoded === undefined) {
+			if (relay !== undefined && from === this.#collector && this.#context.isSparse)
+				this.#relayed.fetch({ kind: "outcomeRequest", proposalHash }, relay, from, out);
+			return;
+		}
 		// Any member can send this message, and other transcripts would crowd out the decided one.
 		if (screening && proposal.screening && equalBytes(transcriptHash(screening), proposal.screening))
 			this.#validator.learn(screening);
@@ -150,6 +172,8 @@ export class Unmasker {
 			return;
 		}
 		this.#working = { encoded, masks };
+		for (const asker of this.#relayed.settle(out))
+			out.send(asker, { kind: "opening", proposalHash }, encoded);
 		out.output({ kind: "phase", phase: "release" });
 		const { length, modulusBits } = this.#context.config;
 		out.work(UNMASK_WORK, { kind: "unmask", packed, masks, length, modulusBits });

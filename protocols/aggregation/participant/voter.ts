@@ -1,6 +1,7 @@
 /** A participant's phase 3: checks proposals and stores the data of those that it can vote for. */
 import { equalBytes, toHex } from "../../../crypto/encoding/cbor.ts";
 import { isPacked } from "../../../crypto/masking/ringPacking.ts";
+import type { PeerId } from "../../contract.ts";
 import type { InputValidator, ShownSession } from "../inputValidation/index.ts";
 import { evidenceFlaw, proposalFlaw, proposalHash } from "../proposal.ts";
 import type { Context } from "../runtime/context.ts";
@@ -12,6 +13,7 @@ import { projectionSeed, vectorHash } from "../wire/sessionId.ts";
 import { canonical, signStatement } from "../wire/statements.ts";
 import type { Contributor } from "./contributor.ts";
 import { encodeHeld, type HeldPart, type HeldSession } from "./heldSession.ts";
+import { RelayedPayload } from "./relayedPayload.ts";
 
 export const PROJECT_WORK = "project:";
 
@@ -35,6 +37,9 @@ export class Voter {
 	#shown: ShownSession | undefined;
 	/** The hash of an acceptable proposal for which some survivors' public parts have not arrived yet. */
 	#waitingForParts: Uint8Array | undefined;
+	readonly #relayed: RelayedPayload;
+	/** The hash of an acceptable proposal whose masked sum a relay is to send. */
+	#waitingForSum: Uint8Array | undefined;
 	/** The proposal that cannot be judged yet: its proofs are being checked. */
 	#waitingForProofs:
 		| { readonly message: MessageOf<"propose">; readonly blob: Uint8Array | undefined }
@@ -44,6 +49,7 @@ export class Voter {
 		this.#context = context;
 		this.#contributor = contributor;
 		this.#validator = validator;
+		this.#relayed = new RelayedPayload(context, "sum");
 	}
 
 	/** Whether this node can vote for the proposal. */
@@ -66,13 +72,33 @@ export class Voter {
 		return this.#sums.get(toHex(sumHash));
 	}
 
-	/** Keeps a masked sum that some known proposal commits to. */
-	keepSum(packed: Uint8Array): boolean {
+	/** Keeps a masked sum that some known proposal commits to, and accepts a proposal that was waiting for it. */
+	keepSum(packed: Uint8Array, out: Outbox): boolean {
 		const hash = vectorHash(packed);
 		const known = [...this.#messages.values(), ...this.#learned.values()];
-		const wanted = known.some(({ proposed }) => equalBytes(proposed.proposal.sumHash, hash));
-		if (wanted) this.#sums.set(toHex(hash), packed);
-		return wanted;
+		if (!known.some(({ proposed }) => equalBytes(proposed.proposal.sumHash, hash))) return false;
+		const { length, modulusBits } = this.#context.config;
+		if (!isPacked(packed, modulusBits, length)) return false;
+		this.#holdSum(hash, packed, out);
+		const waiting = this.#waitingForSum;
+		if (waiting !== undefined && !this.accepts(waiting)) this.#acceptWhenComplete(waiting, out);
+		return true;
+	}
+
+	#holdSum(sumHash: Uint8Array, packed: Uint8Array, out: Outbox): void {
+		this.#sums.set(toHex(sumHash), packed);
+		for (const asker of this.#relayed.settle(out)) out.send(asker, { kind: "sum", sumHash }, packed);
+	}
+
+	/** Answers a request for a masked sum, now or when the proposal brings it. */
+	serveSum({ sumHash }: MessageOf<"sumRequest">, from: PeerId, out: Outbox): void {
+		const packed = this.sum(sumHash);
+		if (packed === undefined) this.#relayed.defer(from);
+		else out.send(from, { kind: "sum", sumHash }, packed);
+	}
+
+	expired(timerId: string, out: Outbox): void {
+		this.#relayed.expired(timerId, out);
 	}
 
 	/**
@@ -146,14 +172,18 @@ export class Voter {
 			return;
 		}
 		if (!this.#messages.has(key) && this.#messages.size >= MAX_PROPOSALS) return;
-		if (this.sum(proposed.proposal.sumHash) === undefined) {
+		const { sumHash } = proposed.proposal;
+		if (this.sum(sumHash) === undefined && message.relay !== undefined && this.#context.isSparse) {
+			this.#waitingForSum = hash;
+			this.#relayed.fetch({ kind: "sumRequest", sumHash }, message.relay, coordinator, out);
+		} else if (this.sum(sumHash) === undefined) {
 			// Voters must hold the sum, so that it can be fetched from any of them.
 			const packed = blob !== undefined && isPacked(blob, config.modulusBits, config.length);
-			if (!packed || !equalBytes(vectorHash(blob), proposed.proposal.sumHash)) {
+			if (!packed || !equalBytes(vectorHash(blob), sumHash)) {
 				out.fault(coordinator, "bad_sum", `${coordinator} sent a masked sum that is not the proposed one.`);
 				return;
 			}
-			this.#sums.set(toHex(proposed.proposal.sumHash), blob);
+			this.#holdSum(sumHash, blob, out);
 		}
 		this.#messages.set(key, message);
 		this.#acceptWhenComplete(hash, out);
@@ -169,10 +199,10 @@ export class Voter {
 		if (waiting !== undefined) this.#acceptWhenComplete(waiting, out);
 	}
 
-	/** Voters must also hold the survivors' public parts. */
+	/** Voters must hold the masked sum and the survivors' public parts. */
 	#acceptWhenComplete(hash: Uint8Array, out: Outbox): void {
 		const message = this.#messages.get(toHex(hash));
-		if (message === undefined) return;
+		if (message === undefined || this.sum(message.proposed.proposal.sumHash) === undefined) return;
 		if (!this.#context.parts.complete(claimsOf(message.evidence.metas), out)) {
 			this.#waitingForParts = hash;
 			return;
@@ -190,7 +220,7 @@ export class Voter {
 			return part === undefined ? [] : [{ of: "input", ...claim, part }];
 		});
 		return {
-			proposal: message,
+			proposal: { ...message, relay: undefined },
 			sum: this.#sums.get(toHex(proposal.sumHash)) as Uint8Array,
 			secrets: this.#contributor.secrets,
 			shown: this.#contributor.sharing === undefined ? this.#shown : undefined,

@@ -41,6 +41,16 @@ export class Context {
 		return peers.filter((peer) => !this.unreachable.has(peer));
 	}
 
+	/** Whether the graph is a ring. Only then do members pass data on to each other. */
+	get isSparse(): boolean {
+		return this.config.cohort.graph === "ring";
+	}
+
+	/** Whether this node may send another member the messages of AGG-15 and AGG-16. */
+	relaysWith(peer: PeerId): boolean {
+		return this.isSparse && peer !== this.self && this.config.relaying?.isSpokenBy(peer) === true;
+	}
+
 	/** The electorate. */
 	get members(): readonly PeerId[] {
 		return this.config.electorate.members;

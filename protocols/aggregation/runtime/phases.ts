@@ -5,10 +5,10 @@
 import type { PeerId } from "../../contract.ts";
 import type { Step, Wait } from "../../wait.ts";
 import type { AggregationTaskResult } from "../tasks/tasks.ts";
-import type { AggregationMessage } from "../wire/messages.ts";
+import { type AggregationMessage, encodeMessage } from "../wire/messages.ts";
 import type { Context } from "./context.ts";
 import type { Outbox } from "./outbox.ts";
-import { Turns } from "./turns.ts";
+import { type Ask, queueTimeMs, Turns } from "./turns.ts";
 import { vectorTimeMs } from "./vectorTime.ts";
 
 /** How long a phase has waited. */
@@ -91,7 +91,9 @@ export class Phases {
 	}
 
 	#timeoutOf(phase: Phase): number {
-		return (phase.timeoutMs ?? this.#context.config.phaseTimeoutMs) + this.#vectorMsOf(phase);
+		const { config, members } = this.#context;
+		const queuedMs = phase.inTurns === true ? queueTimeMs(members.length) : 0;
+		return (phase.timeoutMs ?? config.phaseTimeoutMs) + this.#vectorMsOf(phase) + queuedMs;
 	}
 
 	#vectorMsOf({ carriesVectors, worksOnVectors }: Phase): number {
@@ -160,11 +162,23 @@ export class Phases {
 		phase.prompt?.(again, out);
 		const missing = phase.missing();
 		if (phase.inTurns !== true) for (const peer of missing) phase.ask(peer, again, out);
-		else if (again) for (const peer of this.#turns.again(missing)) phase.ask(peer, true, out);
+		else if (again) this.#turns.askAgain(missing, this.#askerOf(phase, out));
 		else this.#askNext(phase, out);
 	}
 
 	#askNext(phase: Phase, out: Outbox): void {
-		for (const peer of this.#turns.next(this.#context.awaited(phase.missing()))) phase.ask(peer, false, out);
+		this.#turns.askNext(this.#context.awaited(phase.missing()), this.#askerOf(phase, out));
+	}
+
+	/** Measuring a request costs little, because its encoding is cached. */
+	#askerOf(phase: Phase, out: Outbox): Ask {
+		return (peer, again) => {
+			const first = out.sends.length;
+			phase.ask(peer, again, out);
+			if (peer === this.#context.self) return 0;
+			return out.sends
+				.slice(first)
+				.reduce((bytes, { message, blob }) => bytes + encodeMessage(message).length + (blob?.length ?? 0), 0);
+		};
 	}
 }

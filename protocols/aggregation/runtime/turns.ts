@@ -1,40 +1,71 @@
 /**
- * Limits the number of outstanding requests. The sharing phase of a thousand members sends hundreds of
+ * Limits the outstanding requests of a phase. The requests to a thousand members can add up to hundreds of
  * megabytes, which the coordinator would otherwise hold in memory together.
  */
 import type { PeerId } from "../../contract.ts";
+import { transferTimeMs } from "./vectorTime.ts";
 
-/** The number of members awaited at a time. */
+/** The number of members that may be awaited at a time, however large their requests are. */
 const AT_ONCE = 64;
+/** Further members are asked while the outstanding requests are smaller than this, because each turn costs a round trip. */
+const BYTES_AT_ONCE = 32 * 2 ** 20;
+
+/** Sends a request, and returns its size in bytes. */
+export type Ask = (peer: PeerId, again: boolean) => number;
+
+/** Returns how long a request among this many members may wait on the link behind those beyond the first 64. */
+export function queueTimeMs(members: number): number {
+	return members > AT_ONCE ? transferTimeMs(BYTES_AT_ONCE) : 0;
+}
 
 export class Turns {
-	readonly #asked = new Set<PeerId>();
+	/** The size of each member's request, starting with the member that was asked longest ago. */
+	readonly #askedBytes = new Map<PeerId, number>();
 	#allowed = AT_ONCE;
+	/** The number of members that had replied at the last retransmission. */
+	#replied = 0;
 
-	/** Returns the members to ask next, among those that have not replied. */
-	next(missing: readonly PeerId[]): PeerId[] {
-		let unanswered = 0;
-		for (const peer of missing) if (this.#asked.has(peer)) unanswered++;
-		const chosen: PeerId[] = [];
+	/** Asks further members among those that have not replied, as far as the limits allow. */
+	askNext(missing: readonly PeerId[], ask: Ask): void {
+		const waiting: PeerId[] = [];
+		let bytes = 0;
 		for (const peer of missing) {
-			if (unanswered >= this.#allowed) break;
-			if (this.#asked.has(peer)) continue;
-			this.#asked.add(peer);
-			chosen.push(peer);
-			unanswered++;
+			const askedBytes = this.#askedBytes.get(peer);
+			if (askedBytes === undefined) waiting.push(peer);
+			else bytes += askedBytes;
 		}
-		return chosen;
+		let unanswered = missing.length - waiting.length;
+		for (const peer of waiting) {
+			if (unanswered++ >= this.#allowed && bytes >= BYTES_AT_ONCE) return;
+			bytes += this.#ask(peer, false, ask);
+		}
 	}
 
-	/** Returns the members to ask again, plus new ones so that silent members do not block the rest. */
-	again(missing: readonly PeerId[]): PeerId[] {
-		const silent = missing.filter((peer) => this.#asked.has(peer));
+	/**
+	 * Asks silent members again, plus new ones so that they do not block the rest. While replies keep arriving,
+	 * most requests are only queued, so just the oldest are repeated.
+	 */
+	askAgain(missing: readonly PeerId[], ask: Ask): void {
+		const isMissing = new Set(missing);
+		const silent = [...this.#askedBytes.keys()].filter((peer) => isMissing.has(peer));
+		const replied = this.#askedBytes.size - silent.length;
+		const repeated = replied > this.#replied ? silent.slice(0, AT_ONCE) : silent;
+		this.#replied = replied;
 		this.#allowed = Math.max(this.#allowed, silent.length + AT_ONCE);
-		return [...silent, ...this.next(missing)];
+		for (const peer of repeated) this.#ask(peer, true, ask);
+		this.askNext(missing, (peer) => ask(peer, true));
 	}
 
 	/** Whether some of the missing members have not been asked yet. */
 	isOpen(missing: readonly PeerId[]): boolean {
-		return missing.some((peer) => !this.#asked.has(peer));
+		return missing.some((peer) => !this.#askedBytes.has(peer));
+	}
+
+	#ask(peer: PeerId, again: boolean, ask: Ask): number {
+		// A member that replies unasked gets no first request. It takes a whole place, as its retransmission may be large.
+		const bytes = ask(peer, again) || BYTES_AT_ONCE / AT_ONCE;
+		this.#askedBytes.delete(peer);
+		this.#askedBytes.set(peer, bytes);
+		return bytes;
 	}
 }

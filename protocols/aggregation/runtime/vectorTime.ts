@@ -9,5 +9,9 @@ export function vectorTimeMs(
 	{ length, modulusBits }: { readonly length: number; readonly modulusBits: ModulusBits },
 	members: number,
 ): number {
-	return Math.floor((members * packedSize(length, modulusBits)) / BYTES_PER_MS);
+	return transferTimeMs(members * packedSize(length, modulusBits));
+}
+
+export function transferTimeMs(bytes: number): number {
+	return Math.floor(bytes / BYTES_PER_MS);
 }

@@ -9,6 +9,7 @@ import type { Sharing } from "../cohort/cohort.ts";
 import type { Context } from "../runtime/context.ts";
 import type { Outbox } from "../runtime/outbox.ts";
 import { type Next, type Phase, Phases, type Waited } from "../runtime/phases.ts";
+import { planRelays, type RelayPlan } from "../runtime/relays.ts";
 import type {
 	AggregationMessage,
 	InputMeta,
@@ -225,7 +226,9 @@ class RevealPhase implements Phase {
 			}
 			const encoded = encodeSecrets(context.graph, opening);
 			const brief = { kind: "opening" as const, proposalHash };
-			return new SpreadPhase(this.#collected, brief, encoded);
+			// Members follow only the deciding leader to a relay.
+			const replied = this.#collected.isAwaited ? this.#secrets.revealers() : [];
+			return new SpreadPhase(this.#collected, brief, encoded, replied);
 		}
 		// A survivor that colludes with a dropped dealer withholds their edge's seed, so the dealer is convicted
 		// after one phase.
@@ -257,16 +260,21 @@ class SpreadPhase implements Phase {
 	readonly #message: MessageOf<"opening"> | MessageOf<"conviction">;
 	readonly #encoded: Uint8Array | undefined;
 	readonly #silent: Set<PeerId>;
+	readonly #relayOf: RelayPlan["relayOf"];
 
+	/** @param replied the members that may relay the secrets, best first */
 	constructor(
 		collected: Collected,
 		message: MessageOf<"opening"> | MessageOf<"conviction">,
 		encoded: Uint8Array | undefined,
+		replied: readonly PeerId[] = [],
 	) {
 		this.#collected = collected;
 		this.#message = message;
 		this.#encoded = encoded;
-		this.#silent = new Set(collected.context.members);
+		const { order, relayOf } = planRelays(collected.context, replied);
+		this.#silent = new Set(order);
+		this.#relayOf = relayOf;
 	}
 
 	missing(): readonly PeerId[] {
@@ -282,7 +290,9 @@ class SpreadPhase implements Phase {
 			const evidence = records.evidenceFor(peer);
 			if (evidence !== undefined) out.send(peer, { kind: "collect", proposed, evidence });
 		}
+		const relay = again ? undefined : this.#relayOf.get(peer);
 		if (message.kind === "conviction") out.send(peer, message);
+		else if (relay !== undefined) out.send(peer, { ...message, relay });
 		else out.send(peer, { ...message, screening }, this.#encoded);
 	}
 

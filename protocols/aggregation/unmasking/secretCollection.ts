@@ -54,6 +54,11 @@ export class SecretCollection {
 		return [...this.#survivors];
 	}
 
+	/** The survivors that revealed their own seed, in the order of arrival. */
+	revealers(): PeerId[] {
+		return [...this.#seeds.keys()].filter((survivor) => !this.#silent.has(survivor));
+	}
+
 	/** Survivors whose reveal has not arrived. */
 	silent(): PeerId[] {
 		return [...this.#silent];

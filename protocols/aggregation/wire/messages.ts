@@ -87,6 +87,9 @@ const meta = signed("input", {
 /** The maximum number of disputed edges that one transcript resolves. Beyond it, both ends are excluded. */
 export const MAX_DISPUTES = 256;
 
+/** The size of each entry of a `shareList`. */
+export const LISTED_HASH_BYTES = 32;
+
 /** An edge is two member indices of 2 bytes each. */
 export const EDGE_BYTES = 4;
 /** Enough for every edge of a complete graph. On a ring, dozens of dealers with false tags can exceed it and fail the session. */
@@ -177,6 +180,9 @@ const openedPart = z.strictObject({
 
 const edgeSeeds = perNeighbour(z.strictObject({ peer, seed: hash }));
 
+/** The member to ask for the payload, which is then left out. Needs the capability `edition-5`. */
+const relay = peer.optional();
+
 const header = z.discriminatedUnion("kind", [rosterHeader, shareSetHeader, proposalHeader]);
 const proposed = z.strictObject({ proposal, origin: proposalHeader });
 
@@ -205,6 +211,7 @@ function messageSchema(computations: PublicComputations) {
 	const carriedAdvert = carried<z.infer<typeof advert>>(advert, computations);
 	const carriedBundle = carried<z.infer<typeof bundleSchema>>(bundleSchema, computations);
 	const carriedMeta = carried<z.infer<typeof meta>>(meta, computations);
+	const dealt = { bundle: carriedBundle, sealed: bytesUpTo(SEALED_SHARE_BYTES), path };
 	return z.discriminatedUnion("kind", [
 		z.strictObject({ kind: z.literal("open"), sidPre: hash }),
 		z.strictObject({ kind: z.literal("keys"), advert: carriedAdvert }),
@@ -230,10 +237,18 @@ function messageSchema(computations: PublicComputations) {
 			/** How many dealers the receiver holds shares of, over all messages of this kind. */
 			dealers: z.int().min(0).max(MAX_NEIGHBOURS),
 			/** `sealed` is empty for a mate whose shares the receiver does not hold. */
-			dealt: perNeighbour(
-				z.strictObject({ bundle: carriedBundle, sealed: bytesUpTo(SEALED_SHARE_BYTES), path }),
-			),
+			dealt: perNeighbour(z.strictObject(dealt)),
 		}),
+		/** One entry of `shares`, sent by its dealer. Needs the capability `edition-5`, like the next two. */
+		z.strictObject({ kind: z.literal("directShare"), ...dealt }),
+		/** The hash of each neighbor's bundle, in graph order. It is all zeros for a neighbor that has not shared. */
+		z.strictObject({
+			kind: z.literal("shareList"),
+			sid: hash,
+			hashes: bytesUpTo(LISTED_HASH_BYTES * MAX_NEIGHBOURS),
+		}),
+		/** Asks the coordinator for the listed sharings that did not arrive from their dealers. */
+		z.strictObject({ kind: z.literal("missingShares"), sid: hash, dealers: perNeighbour(peer) }),
 		z.strictObject({ kind: z.literal("ack"), sid: hash, complaints: perNeighbour(complaint) }),
 		z.strictObject({ kind: z.literal("openRequest"), complaints: perNeighbour(complaint) }),
 		z.strictObject({ kind: z.literal("openShares"), opened: perNeighbour(openedShare) }),
@@ -271,6 +286,7 @@ function messageSchema(computations: PublicComputations) {
 			proposed,
 			evidence,
 			screening: screening.optional(),
+			relay,
 			/** Found only in state that earlier releases stored. The records travel in a `records` message. */
 			session: z
 				.strictObject({ adverts: perNeighbour(carriedAdvert), bundles: perNeighbour(carriedBundle) })
@@ -334,7 +350,12 @@ function messageSchema(computations: PublicComputations) {
 		/** Asks for the outcome of the decided sum, if the receiver knows it. */
 		z.strictObject({ kind: z.literal("outcomeRequest"), proposalHash: hash }),
 		/** The unmasking secrets travel as the payload (unmasking/secrets.ts). */
-		z.strictObject({ kind: z.literal("opening"), proposalHash: hash, screening: screening.optional() }),
+		z.strictObject({
+			kind: z.literal("opening"),
+			proposalHash: hash,
+			screening: screening.optional(),
+			relay,
+		}),
 		/** The author knows the outcome of the decided sum. */
 		z.strictObject({ kind: z.literal("done"), proposalHash: hash }),
 		z.strictObject({ kind: z.literal("sumRequest"), sumHash: hash }),
@@ -402,6 +423,7 @@ function wireForm(message: AggregationMessage): object {
 		case "roster":
 			return { ...message, adverts: message.adverts.map(canonical) };
 		case "bundle":
+		case "directShare":
 			return { ...message, bundle: canonical(message.bundle) };
 		case "shares":
 			return {

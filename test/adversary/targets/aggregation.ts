@@ -223,6 +223,22 @@ const scenarios = [
 	),
 	// The coordinator crashes with the opening, so that others collect it.
 	scenario("sparse-takeover", [[1, 3]], { options: RING, script: (cohort) => crashAt(cohort, 0, "opening") }),
+	// Members pass shares and payloads on to each other. No share reaches member 6 directly, so it asks for them.
+	scenario(
+		"sparse-relayed",
+		[
+			[0, 6],
+			[3, 6],
+			[1, 9],
+		],
+		{
+			options: RING,
+			rules: () => ({ relaying: { isSpokenBy: () => true } }),
+			script(cohort) {
+				for (const dealer of cohort.peers.keys()) lose(cohort, dealer, 6, "directShare", PHASE_MS);
+			},
+		},
+	),
 	small("two", 2),
 	small("three", 3),
 	small("four", 4),

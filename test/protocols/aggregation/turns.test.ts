@@ -7,19 +7,41 @@ import {
 	SEALED_SHARE_BYTES,
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
-import { EncryptedShares } from "../../../protocols/aggregation/coordinator/encryptedShares.ts";
+import { EncryptedShares } from "../../../protocols/aggregation/cohort/encryptedShares.ts";
 import { Turns } from "../../../protocols/aggregation/runtime/turns.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
 const members = Array.from({ length: 200 }, (_, i) => `peer-${i}`);
 
-test("no more than 64 are awaited at a time, and everybody's turn comes", () => {
+const MIB = 2 ** 20;
+
+/** Returns the members that one call asks, with requests of this size. */
+function askedBy(
+	turns: Turns,
+	call: "askNext" | "askAgain",
+	missing: readonly string[],
+	bytes = MIB,
+): string[] {
+	const asked: string[] = [];
+	turns[call](missing, (peer) => {
+		asked.push(peer);
+		return bytes;
+	});
+	return asked;
+}
+
+test.each([
+	["large", MIB, 64],
+	["smaller", MIB / 4, 128],
+	["small", 1000, 200],
+	["omitted", 0, 64],
+])("%s requests (%i bytes) are awaited %i at a time, and everybody's turn comes", (_, bytes, atOnce) => {
 	const turns = new Turns();
 	const missing = new Set(members);
 	const asked: string[] = [];
-	for (let step = 0; missing.size > 0 && step < 400; step++) {
-		asked.push(...turns.next([...missing]));
-		expect(asked.filter((peer) => missing.has(peer)).length).toBeLessThanOrEqual(64);
+	for (let step = 0; missing.size > 0; step++) {
+		asked.push(...askedBy(turns, "askNext", [...missing], bytes));
+		expect(asked.filter((peer) => missing.has(peer)).length).toBe(Math.min(atOnce, missing.size));
 		missing.delete(asked[step] as string);
 	}
 	expect(asked).toEqual(members);
@@ -27,44 +49,39 @@ test("no more than 64 are awaited at a time, and everybody's turn comes", () => 
 
 test("those who are silent are asked again, and hold up nobody", () => {
 	const turns = new Turns();
-	const silent = turns.next(members);
-	expect(silent).toEqual(members.slice(0, 64));
-	expect(turns.next(members)).toEqual([]);
+	expect(askedBy(turns, "askNext", members)).toEqual(members.slice(0, 64));
+	expect(askedBy(turns, "askNext", members)).toEqual([]);
 	expect(turns.isOpen(members)).toBe(true);
-	expect(turns.again(members)).toEqual(members.slice(0, 128));
-	expect(turns.again(members)).toEqual(members.slice(0, 192));
-	expect(turns.again(members)).toEqual(members);
+	expect(askedBy(turns, "askAgain", members)).toEqual(members.slice(0, 128));
+	expect(askedBy(turns, "askAgain", members)).toEqual(members.slice(0, 192));
+	expect(askedBy(turns, "askAgain", members)).toEqual(members);
 	expect(turns.isOpen(members)).toBe(false);
 });
 
-test("sealed shares come back whole, with the proof of the tree that their dealer signed", () => {
-	const kept = new EncryptedShares();
-	const dealt = new Map(
-		members
-			.slice(0, 9)
-			.map((dealer) => [
-				dealer,
-				{ leaves: randomBytes(7 * 32), sealed: randomBytes(7 * SEALED_SHARE_BYTES) },
-			]),
-	);
-	for (const [dealer, sealed] of dealt) kept.keep(dealer, sealed);
-	for (let position = 0; position < 7; position++) {
-		for (const [dealer, sealed] of dealt) {
-			const share = kept.shareOf(dealer, position, 2);
-			const start = position * SEALED_SHARE_BYTES;
-			expect(toHex(share.sealed)).toBe(toHex(sealed.sealed.subarray(start, start + SEALED_SHARE_BYTES)));
-			const { root } = sharingTree(sealed.leaves, sealed.sealed);
-			const leaf = leafHash(sealed.leaves.subarray(position * 32, (position + 1) * 32));
-			expect(committedShares([{ root, holders: 7, index: position + 1, ...share }])[0]?.leafHash).toEqual(
-				leaf,
-			);
-		}
-	}
-	kept.clear();
-	expect(() => kept.shareOf(members[0] as string, 0, 2)).toThrow();
+test("while replies arrive, a retransmission repeats only the 64 oldest requests", () => {
+	const turns = new Turns();
+	expect(askedBy(turns, "askNext", members, 1000)).toEqual(members);
+	expect(askedBy(turns, "askAgain", members.slice(1), 1000)).toEqual(members.slice(1, 65));
+	expect(askedBy(turns, "askAgain", members.slice(2), 1000)).toEqual(members.slice(65, 129));
+	expect(askedBy(turns, "askAgain", members.slice(2), 1000)).toHaveLength(198);
 });
 
-test("a cohort larger than a turn sums exactly, though the first of it do not answer", {
+test("sealed shares come back whole, with the proof of the tree that their dealer signed", () => {
+	const dealt = { leaves: randomBytes(7 * 32), sealed: randomBytes(7 * SEALED_SHARE_BYTES) };
+	const kept = new EncryptedShares(dealt);
+	const { root } = sharingTree(dealt.leaves, dealt.sealed);
+	expect(kept.root).toEqual(root);
+	for (let position = 0; position < 7; position++) {
+		const share = kept.shareAt(position);
+		const start = position * SEALED_SHARE_BYTES;
+		expect(toHex(share.sealed)).toBe(toHex(dealt.sealed.subarray(start, start + SEALED_SHARE_BYTES)));
+		const leaf = leafHash(dealt.leaves.subarray(position * 32, (position + 1) * 32));
+		expect(committedShares([{ root, holders: 7, index: position + 1, ...share }])[0]?.leafHash).toEqual(leaf);
+	}
+	expect(kept.shareAt(-1)).toEqual({ sealed: new Uint8Array(), path: new Uint8Array() });
+});
+
+test("a cohort of more than 64 gets its small requests at once, and sums exactly though the first do not answer", {
 	tags: "slow",
 }, () => {
 	const cohort = new CohortSimulation({
@@ -93,5 +110,5 @@ test("a cohort larger than a turn sums exactly, though the first of it do not an
 		expect(cohort.released(index)?.survivors).toEqual(survivors);
 		expect(cohort.released(index)?.sum).toEqual(cohort.expectedSum(survivors));
 	}
-	expect(most).toBe(64);
+	expect(most).toBe(71);
 });

@@ -94,6 +94,7 @@ export function machineOf(
 				}
 			: undefined,
 		comparison: { isSpokenBy: (peer) => announces(peer, "edition-5") },
+		relaying: { isSpokenBy: (peer) => announces(peer, "edition-5") },
 		seed,
 		initialState: isStored(initialState, plan) ? storedState(initialState, plan) : initialState,
 		...(mayStoreStates(plan) ? { leastStoredBytes: MIN_STORED_BYTES } : {}),
