@@ -15,7 +15,9 @@ interface Options {
 	readonly bits: readonly number[];
 	readonly threads: readonly number[];
 	readonly megabits: readonly number[];
+	readonly access: readonly number[];
 	readonly latency: readonly number[];
+	readonly relaying: readonly number[];
 }
 
 /** The default rules of a new charter. */
@@ -46,6 +48,11 @@ export const secagg: Bench<Options> = {
 			description: "Mbit/s of the coordinator's link, for the critical path",
 			default: [1000, 100],
 		},
+		access: {
+			description: "Mbit/s of every other participant's link, for the critical path",
+			default: [100],
+		},
+		relaying: { description: "0 for members without the capability edition-5", default: [1] },
 		latency: { description: "round-trip time in ms, for the critical path", default: [80] },
 		memory: { description: "1 to measure peak memory, in a second run", default: [0] },
 	},
@@ -58,13 +65,16 @@ export const secagg: Bench<Options> = {
 		"coordinatorPeakMiB is the peak growth of the coordinator thread's heap and buffers, sampled three times per stage after garbage collection. It covers per-member state, the coordinator's own participation and messages in transit. Inputs are summed as they arrive.",
 		"participantPeakMiB is the same per participant. It covers the plain and masked vectors and sums that are held at one time, but not a few MiB of temporary memory.",
 		"criticalSeconds is the CPU on the longest path if every participant had a machine: the coordinator's, and in each phase the slowest participant's with the median's share of what was computed once.",
-		"The critical path adds the time that the coordinator's bytes need on its link, and half a round trip for each message in the longest chain. It assumes that nothing overlaps and one core at each machine. It leaves out the disk, the links' encryption and congestion control.",
+		"The critical path adds the time that the coordinator's bytes need on its link, in each phase the time that the busiest participant's bytes need on its own, and half a round trip for each message in the longest chain. It assumes that nothing overlaps and one core at each machine. It leaves out the disk, the links' encryption and congestion control.",
 		"Phase times add up a participant's own steps by phase, including encoding and decoding, and its vector operations by kind. The thread's CPU clock advances in scheduler ticks, so times of a few milliseconds are imprecise.",
 	],
-	async run({ participants, parameters, dropout, tolerated, bits, threads, memory, megabits, latency }) {
+	async run(options) {
+		const { participants, parameters, dropout, tolerated, bits, threads, memory } = options;
+		const { megabits, access, latency, relaying } = options;
 		const costs: Row[] = [];
 		const phases: Row[] = [];
 		const graphs: Row[] = [];
+		const messages: Row[] = [];
 		const paths: Row[] = [];
 		const threadCount = Math.max(1, threads[0] ?? 1);
 		const checkSeconds = verificationSeconds();
@@ -80,6 +90,7 @@ export const secagg: Bench<Options> = {
 								dropout: rate,
 								length,
 								modulusBits,
+								isRelaying: relaying[0] !== 0,
 								random: randomBytes,
 							});
 							const run = await runCohort(setting, threadCount);
@@ -87,8 +98,16 @@ export const secagg: Bench<Options> = {
 							const label = { participants: members, dropout: rate, parameters: length, bits: modulusBits };
 							const cost = costOf(setting, run, checkSeconds);
 							costs.push({ ...label, ...cost, ...peaks });
-							for (const link of megabits)
-								paths.push({ ...label, ...pathOf(run, cost, link, latency[0] ?? 0) });
+							for (const link of megabits) {
+								const network = {
+									megabits: link,
+									accessMegabits: access[0] ?? link,
+									roundTripMs: latency[0] ?? 0,
+								};
+								paths.push({ ...label, ...pathOf(run, cost, network) });
+							}
+							for (const [kind, traffic] of run.coordinator.traffic)
+								messages.push({ ...label, kind, ...traffic });
 							phases.push({ ...label, ...phasesOf(setting, run, checkSeconds) });
 							if (graphs.every((row) => row.participants !== members || row.dropout !== rate))
 								graphs.push(graphOf(setting, rate));
@@ -100,6 +119,7 @@ export const secagg: Bench<Options> = {
 		return [
 			{ title: "one aggregation", rows: costs },
 			{ title: "CPU milliseconds of one participant by phase and by kind of vector work", rows: phases },
+			{ title: "the coordinator's traffic by kind of message", rows: messages },
 			{ title: "graphs, at 40 bits of statistical security", rows: graphs },
 			{ title: "critical path, with a machine for each participant", rows: paths },
 		];
@@ -146,17 +166,34 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 	};
 }
 
-function pathOf({ rows, coordinator }: CohortRun, cost: Row, megabits: number, roundTripMs: number): Row {
+interface Network {
+	/** The speed of the coordinator's link. */
+	readonly megabits: number;
+	/** The speed of every other participant's link. */
+	readonly accessMegabits: number;
+	readonly roundTripMs: number;
+}
+
+function pathOf({ rows, coordinator }: CohortRun, cost: Row, network: Network): Row {
+	const { megabits, accessMegabits, roundTripMs } = network;
 	const cpuSeconds = Number(cost.criticalSeconds);
 	const linkSeconds = (8 * (coordinator.sent + coordinator.received)) / (megabits * 1e6);
+	// Different participants are the busiest in different phases, such as the relays of the sum and of the secrets.
+	const phases = [...new Set(rows.flatMap(({ bytes }) => Object.keys(bytes)))];
+	const busiestBytes = phases.reduce(
+		(total, phase) => total + Math.max(...rows.map(({ bytes }) => bytes[phase] ?? 0)),
+		0,
+	);
+	const accessSeconds = (8 * busiestBytes) / (accessMegabits * 1e6);
 	const delays = Math.max(...rows.map((row) => row.delays));
 	const delaySeconds = (delays * roundTripMs) / 2000;
-	const seconds = cpuSeconds + linkSeconds + delaySeconds;
+	const seconds = cpuSeconds + linkSeconds + accessSeconds + delaySeconds;
 	return {
 		megabits,
 		delays,
 		cpuSeconds,
 		linkSeconds,
+		accessSeconds,
 		delaySeconds,
 		seconds,
 		[`within ${REQUIRED_SECONDS} s`]: seconds <= REQUIRED_SECONDS ? "yes" : "no",

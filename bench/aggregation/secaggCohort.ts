@@ -20,9 +20,19 @@ import {
 	decodeSumMessage,
 	encodeSumMessage,
 	inputOf,
+	kindOf,
 	type Packet,
 	type Setting,
 } from "./secaggSetting.ts";
+
+/** The coordinator's traffic in one kind of message. */
+export interface Traffic {
+	messages: number;
+	bytesSent: number;
+	bytesReceived: number;
+	/** The length of the longest chain of messages that ends in one of this kind. */
+	delays: number;
+}
 
 export interface CohortRun {
 	readonly wallSeconds: number;
@@ -33,6 +43,7 @@ export interface CohortRun {
 		readonly seconds: Readonly<Record<string, number>>;
 		readonly sent: number;
 		readonly received: number;
+		readonly traffic: ReadonlyMap<string, Traffic>;
 		/** The peak heap and buffer memory of the coordinator's thread, above its baseline. */
 		readonly peakMiB: number;
 	};
@@ -76,12 +87,11 @@ class Coordination {
 	readonly #sum: SecureSum;
 	readonly #self: PeerId;
 	readonly #seconds = new Map<string, number>();
+	readonly #traffic = new Map<string, Traffic>();
 	readonly #memory: ThreadMemory | undefined;
 	readonly #blobs = new WeakMap<Uint8Array, Uint8Array>();
 	#outgoing: Packet[][];
 	#phase = "start";
-	#sent = 0;
-	#received = 0;
 	#released = 0;
 	#delays = 0;
 	#settle: { resolve: () => void; reject: (error: Error) => void } | undefined;
@@ -134,6 +144,7 @@ class Coordination {
 		const rows = reports.flatMap((one) => one.rows);
 		const wrong = rows.find(({ correct }) => !correct);
 		if (wrong !== undefined) throw new Error(`participant ${wrong.index} has no sum, or a wrong one`);
+		const traffic = [...this.#traffic.values()];
 		return {
 			wallSeconds,
 			cpuSeconds: (user + system) / 1e6,
@@ -141,8 +152,9 @@ class Coordination {
 			shared: reports.map((one) => one.shared),
 			coordinator: {
 				seconds: Object.fromEntries(this.#seconds),
-				sent: this.#sent,
-				received: this.#received,
+				sent: traffic.reduce((total, { bytesSent }) => total + bytesSent, 0),
+				received: traffic.reduce((total, { bytesReceived }) => total + bytesReceived, 0),
+				traffic: this.#traffic,
 				peakMiB: this.#memory?.peakMiB ?? 0,
 			},
 		};
@@ -156,9 +168,18 @@ class Coordination {
 		}
 		const { from, body, blob, delays } = packet;
 		this.#delays = Math.max(this.#delays, delays);
-		this.#received += body.length + (blob?.length ?? 0);
-		this.#perform(this.#metered(() => this.#sum.receive(from, decodeSumMessage(body), 0, blob)));
+		const message = this.#metered(() => decodeSumMessage(body));
+		this.#count(kindOf(message), "bytesReceived", packet);
+		this.#perform(this.#metered(() => this.#sum.receive(from, message, 0, blob)));
 		this.#memory?.look();
+	}
+
+	#count(kind: string, direction: "bytesSent" | "bytesReceived", { body, blob, delays }: Packet): void {
+		const traffic = this.#traffic.get(kind) ?? { messages: 0, bytesSent: 0, bytesReceived: 0, delays: 0 };
+		this.#traffic.set(kind, traffic);
+		traffic.messages++;
+		traffic[direction] += body.length + (blob?.length ?? 0);
+		traffic.delays = Math.max(traffic.delays, delays);
 	}
 
 	#perform(effects: RoundEffects): void {
@@ -168,7 +189,6 @@ class Coordination {
 			// Encode a broadcast once, as a node does.
 			if (last?.message !== message) last = { message, body: this.#metered(() => encodeSumMessage(message)) };
 			const { body } = last;
-			this.#sent += body.length + (blob?.length ?? 0);
 			const isOnly = send[i - 1]?.message !== message && send[i + 1]?.message !== message;
 			const packet = {
 				from: this.#self,
@@ -178,6 +198,7 @@ class Coordination {
 				delays: this.#delays + 1,
 				isOnly,
 			};
+			this.#count(kindOf(message), "bytesSent", packet);
 			this.#outgoing[this.#workerOf.get(to) ?? 0]?.push(packet);
 		}
 		for (const output of effects.output ?? []) {

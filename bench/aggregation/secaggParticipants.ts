@@ -34,6 +34,7 @@ interface Participant {
 	readonly index: number;
 	readonly sum: SecureSum;
 	readonly seconds: Map<string, number>;
+	readonly bytes: Map<string, number>;
 	phase: string;
 	sent: number;
 	received: number;
@@ -63,6 +64,8 @@ export type FromParticipants =
 export interface ParticipantRow {
 	readonly index: number;
 	readonly seconds: Readonly<Record<string, number>>;
+	/** The bytes on its link in both directions, by phase. */
+	readonly bytes: Readonly<Record<string, number>>;
 	readonly sent: number;
 	readonly received: number;
 	readonly verifications: number;
@@ -122,6 +125,7 @@ function begin(): void {
 			index,
 			sum: createAggregation(setting, self, randomBytes, computations),
 			seconds: new Map(),
+			bytes: new Map(),
 			phase: "start",
 			sent: 0,
 			received: 0,
@@ -147,6 +151,7 @@ port.on("message", (message: ToParticipants) => {
 		const rows = [...participants.values()].map((one) => ({
 			index: one.index,
 			seconds: Object.fromEntries(one.seconds),
+			bytes: Object.fromEntries(one.bytes),
 			sent: one.sent,
 			received: one.received,
 			verifications: one.verifications,
@@ -195,7 +200,7 @@ function post(): void {
 function deliver({ from, to, body, blob, delays, isOnly }: Packet): void {
 	const participant = participants.get(to);
 	if (participant === undefined || participant.gone) return;
-	participant.received += body.length + (blob?.length ?? 0);
+	countBytes(participant, "received", body.length + (blob?.length ?? 0));
 	if (!participant.released) participant.delays = Math.max(participant.delays, delays);
 	memory?.look();
 	const verified = verification.asked;
@@ -210,13 +215,18 @@ function deliver({ from, to, body, blob, delays, isOnly }: Packet): void {
 	perform(to, participant, effects);
 }
 
+function countBytes(participant: Participant, direction: "sent" | "received", bytes: number): void {
+	participant[direction] += bytes;
+	participant.bytes.set(participant.phase, (participant.bytes.get(participant.phase) ?? 0) + bytes);
+}
+
 function perform(peer: PeerId, participant: Participant, effects: RoundEffects): void {
 	let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
 	for (const { to, message, blob } of effects.send ?? []) {
 		if (last?.message !== message)
 			last = { message, body: metered(participant, participant.phase, () => encodeSumMessage(message)) };
 		const { body } = last;
-		participant.sent += body.length + (blob?.length ?? 0);
+		countBytes(participant, "sent", body.length + (blob?.length ?? 0));
 		const packet: Packet = { from: peer, to, body, blob, delays: participant.delays + 1 };
 		(participants.has(to) ? local : outgoing).push(packet);
 	}

@@ -43,6 +43,8 @@ export interface Setting {
 	readonly modulusBits: number;
 	/** The indices of the members that drop out after the others have masked against them. */
 	readonly dropped: readonly number[];
+	/** Whether the members have the capability `edition-5`, with which a ring's members pass data to each other. */
+	readonly isRelaying: boolean;
 }
 
 /** @param tolerated fraction of the members that may be missing from the sum */
@@ -53,6 +55,7 @@ export function settingOf(options: {
 	readonly dropout: number;
 	readonly length: number;
 	readonly modulusBits: number;
+	readonly isRelaying?: boolean;
 	readonly random: RandomBytes;
 }): Setting {
 	const { members, corruptFraction, tolerated, dropout, length, modulusBits, random } = options;
@@ -80,6 +83,7 @@ export function settingOf(options: {
 		length,
 		modulusBits,
 		dropped,
+		isRelaying: options.isRelaying ?? true,
 	};
 }
 
@@ -118,6 +122,7 @@ export function createAggregation(
 			length: setting.length,
 			modulusBits: setting.modulusBits,
 			phaseTimeoutMs: 60_000,
+			relaying: { isSpokenBy: () => setting.isRelaying },
 			random,
 		}),
 	});
@@ -129,6 +134,12 @@ export function encodeSumMessage(message: RoundMessage): Uint8Array {
 
 export function decodeSumMessage(bytes: Uint8Array): RoundMessage {
 	return sumMessageSchema.parse(decodeCanonical(bytes, bytes.length));
+}
+
+/** Returns the kind of a message, or of the session's message inside it. */
+export function kindOf(message: RoundMessage): string {
+	if (message.kind !== "session") return message.kind;
+	return (decodeCanonical(message.body, message.body.length) as { kind: string }).kind;
 }
 
 /** Returns a member's input, chosen so that the expected sum is easy to compute ({@link isSumOf}). */
