@@ -114,15 +114,26 @@ describe("poissonSample", () => {
 		expect(sample.at(-1)).toBeGreaterThan(4096);
 		expect(poissonSample(10_000, 1)).toEqual(Int32Array.from(Array(10_000).keys()));
 		expect(poissonSample(0, 0.5)).toEqual(Int32Array.of());
-		// The uniform just below and exactly at the threshold of q = 1/2.
-		const at =
-			(high: number, low: number) =>
-			(target: Uint32Array): void => {
-				target[0] = high;
-				target[1] = low;
-			};
-		expect(poissonSample(1, 0.5, at(0x7fffffff, 0xffffffff)).length).toBe(1);
-		expect(poissonSample(1, 0.5, at(0x80000000, 0)).length).toBe(0);
+		// A coin's first byte, and then its other 45 bits, around the threshold of q.
+		const isTaken = (q: number, coin: bigint): boolean => {
+			const rest = coin % 2n ** 45n;
+			const draws = [
+				[Number(coin >> 45n) * 0x01010101],
+				[Number(rest >> 32n) << 19, Number(rest % 2n ** 32n)],
+			];
+			return poissonSample(1, q, (target) => target.set(draws.shift()!)).length === 1;
+		};
+		for (const q of [2 ** -53, 0.001, 0.2, 0.5, 1 - 2 ** -53]) {
+			const threshold = BigInt(Math.floor(q * 2 ** 53));
+			const coins = [0n, threshold - 1n, threshold, 2n ** 53n - 1n];
+			expect(coins.map((coin) => isTaken(q, coin))).toEqual([true, true, false, false]);
+		}
+	});
+
+	it("keeps every record that its coins choose, however many more than expected", () => {
+		expect(poissonSample(100_000, 0.001, (target) => target.fill(0))).toEqual(
+			Int32Array.from(Array(100_000).keys()),
+		);
 	});
 
 	it("refuses a probability outside (0, 1] and a broken row count", () => {
