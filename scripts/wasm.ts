@@ -81,9 +81,11 @@ function declaration(constant: string, kernel: WasmKernel): string {
 /** In base64. */
 async function assembled(name: string, text: string): Promise<string> {
 	const wabt = await loadWabt();
-	const module = wabt.parseWat(name, text, { simd: true, relaxed_simd: true, sat_float_to_int: true });
+	const features = { simd: true, relaxed_simd: true, multi_memory: true, sat_float_to_int: true };
+	const module = wabt.parseWat(name, text, features);
 	try {
-		module.validate();
+		// The library's declarations omit this parameter.
+		(module.validate as (enabled: object) => void)(features);
 		return Buffer.from(module.toBinary({}).buffer).toString("base64");
 	} finally {
 		module.destroy();

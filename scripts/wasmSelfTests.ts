@@ -32,6 +32,29 @@ const bitsOf = (single: number) => new Int32Array(Float32Array.of(single).buffer
 const doubles = (count: number, scale: number) =>
 	Float64Array.from({ length: count }, (_, i) => (i - 3.5) * scale);
 
+/** Maps a row with one curve, one category and one plain input, first with and then without a missing value. */
+function rowVectors(): string {
+	const [row, curve, inputs, table, vectors, out] = [256, 320, 512, 576, 1024, 2048];
+	const fields = Array.from({ length: 14 }, (_, i) => [8 * i, out + 64 * (i % 2), 64, 0]);
+	return selfTest(
+		[[out, 256]],
+		write(0, doubles(32, 0.1)),
+		write(row, Float32Array.of(0.3, 1, 0, 1, 0.7)),
+		write(curve, Int32Array.of(row, row + 4)),
+		write(curve + 16, Float32Array.of(-0.4, -0.2, 0, 0.2, 0.4, 0.6, 0.8, Number.NaN)),
+		write(curve + 48, Float64Array.of(...doubles(8, 0.2), ...doubles(8, 0).fill(5))),
+		write(inputs, Int32Array.of(row + 8, 2, 11, row + 16, 13)),
+		write(table, Int32Array.of(vectors, 64, out, 128)),
+		write(vectors, Int32Array.from(fields.flat())),
+		write(
+			640,
+			Int32Array.of(curve, inputs - 16, inputs, inputs + 12, inputs + 20, 768, table, table + 16, out + 192),
+		),
+		...["map 640", write(row + 4, Float32Array.of(0)), "map 640"],
+		...[`multiply 0 40 64 16 ${out}`, `multiply 0 40 64 24 ${out}`, `square 8 48 ${out}`],
+	);
+}
+
 /** Tests a field on 16 elements, including p - 1 and 0. */
 function field(words: 1 | 2, bits: number): string {
 	const [left, right, total, stride] = [0, 32768, 294912, 8 * words];
@@ -193,23 +216,13 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		...["finiteSingles 64", "finiteDoubles 128"],
 	),
 	"src/privacy/kernel/denseUnits": selfTest(
-		[[128, 128]],
-		write(0, doubles(16, 0.1)),
-		...["addClipped 128 1 68719476736", "addClipped 128 7 68719476736"],
-		write(8, Float64Array.of(Number.POSITIVE_INFINITY)),
-		"addClipped 128 1 68719476736",
+		[[0, 128]],
+		...[write(0, doubles(16, 0.1)), "addClipped 128 1 68719476736"],
+		...[write(0, doubles(16, 0.2)), "addClipped 128 7 68719476736"],
+		...[write(0, Float64Array.of(1, Number.POSITIVE_INFINITY)), "addClipped 128 1 68719476736"],
+		...["takeTotals 128", "takeTotals 128"],
 	),
-	"src/techniques/training/additive/rows/vectors": selfTest(
-		[[512, 192]],
-		write(0, doubles(32, 0.1)),
-		write(256, Int32Array.of(0, 512, 128, 0, 128, 576, 64, 0, 1, 0)),
-		...[
-			"combine 2 288 16 256 64 512 128",
-			"multiply 0 40 64 16 512",
-			"multiply 0 40 64 24 512",
-			"square 8 48 512",
-		],
-	),
+	"src/techniques/training/additive/rows/vectors": rowVectors(),
 	"src/privacy/samplers/wasmNoise": selfTest(
 		[
 			[98304, 64],

@@ -21,16 +21,15 @@ export interface RowFunction extends Pick<RowStatistic, "write" | "length"> {
 type WriteAt = (index: number, into: Float64Array) => void;
 
 /** Adds the units' vectors, each clipped to norm 1. @throws AlthingError `privacy.misuse` */
-export function sumRows(
-	{ units: { batch }, origin }: OpenSample<SampledUnits>,
-	rowFunction: RowFunction,
-): BoundedSum {
+export function sumRows({ units, origin }: OpenSample<SampledUnits>, rowFunction: RowFunction): BoundedSum {
 	const { length, write } = rowFunction;
+	const { records, indices } = units.inPlace ?? { records: units.batch };
 	const vectors =
 		typeof write === "function"
-			? averageRows(openRows(batch, rowFunction), length)
-			: { addRow: openSparseRows(batch, rowFunction, write) };
-	const totals = clippedSum({ length, bound: 1 }, batch.personStarts ?? listRowStarts(batch.rows), vectors);
+			? averageRows(openRows(records, rowFunction, indices), length)
+			: { addRow: openSparseRows(records, { ...rowFunction, write }, indices) };
+	const starts = records.personStarts ?? listRowStarts(indices?.length ?? records.rows);
+	const totals = clippedSum({ length, bound: 1 }, starts, vectors);
 	return makeSum({ totals: valuesOf(totals), bound: UNIT_BOUND, origin });
 }
 
@@ -71,11 +70,16 @@ class FullVector implements SparseVector {
 }
 
 /** Returns the function that adds the terms of a row of the batch. @throws AlthingError as {@link openRows} */
-function openSparseRows(batch: Batch, rowFunction: RowFunction, { addTerms }: SparseRows): AddRow {
+function openSparseRows(
+	batch: Batch,
+	rowFunction: RowFunction & { readonly write: SparseRows },
+	indices: Int32Array | undefined,
+): AddRow {
 	const { width, length, canaries } = rowFunction;
-	const writeAt = openRows(batch, rowFunction);
+	const { addTerms } = rowFunction.write;
+	const writeAt = openRows(batch, rowFunction, indices);
 	if (canaries === undefined) {
-		const copyRow = createRowCopier(batch, width);
+		const copyRow = createRowCopier(batch, width, indices);
 		return (index, vector) => addTerms(copyRow(index), vector);
 	}
 
@@ -100,9 +104,10 @@ export function mapFeatures(batch: Batch, width: number, write: WriteRow): Float
 
 /**
  * Returns the function that writes a row of the batch. It is tested first, so that no refusal depends on the batch.
+ * @param indices the rows that count, if not all of them
  * @throws AlthingError `privacy.misuse` if it gives a made-up row another vector after other rows
  */
-export function openRows(batch: Batch, rowFunction: RowFunction): WriteAt {
+export function openRows(batch: Batch, rowFunction: RowFunction, indices?: Int32Array): WriteAt {
 	const { width, length } = rowFunction;
 	if (batch.features.length !== batch.rows * width)
 		throw misuse("the model does not fit the records' columns");
@@ -124,22 +129,32 @@ export function openRows(batch: Batch, rowFunction: RowFunction): WriteAt {
 	for (const row of [3, 4]) writeMadeUp(row, later.fill(0));
 	for (const row of [1, 0, 2]) requireSame(row);
 
-	return bindRows(batch, rowFunction);
+	return bindRows(batch, rowFunction, indices);
 }
 
 /** Copies each row, because a view would let the function reach or change the others. */
-function createRowCopier({ features, labels }: Batch, width: number): (index: number) => Row {
+function createRowCopier(
+	{ features, labels }: Batch,
+	width: number,
+	indices?: Int32Array,
+): (index: number) => Row {
 	const own = new Float32Array(width);
 	const row = { features: own, label: 0 };
+	const { buffer, byteOffset } = features;
 	return (index) => {
-		for (let i = 0, at = index * width; i < width; i++) own[i] = features[at++]!;
-		row.label = labels[index]!;
+		const at = indices === undefined ? index : indices[index]!;
+		own.set(new Float32Array(buffer, byteOffset + at * own.byteLength, width));
+		row.label = labels[at]!;
 		return row;
 	};
 }
 
-function bindRows(batch: Batch, { width, write: given, canaries }: RowFunction): WriteAt {
-	const [copyRow, write] = [createRowCopier(batch, width), densify(given)];
+function bindRows(
+	batch: Batch,
+	{ width, write: given, canaries }: RowFunction,
+	indices?: Int32Array,
+): WriteAt {
+	const [copyRow, write] = [createRowCopier(batch, width, indices), densify(given)];
 	return (index, into) => {
 		const row = copyRow(index);
 		try {

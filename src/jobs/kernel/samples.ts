@@ -28,6 +28,8 @@ interface SamplingKeys {
 /** What a sample holds. */
 export interface SampledUnits {
 	readonly batch: Batch;
+	/** The same rows, as their indices among all training records. Reading them there saves copying them into `batch`. */
+	readonly inPlace?: { readonly records: Batch; readonly indices: Int32Array } | undefined;
 	/** The public size that limits the batch, by `maxSampleSize`. */
 	readonly expectedBatch: number;
 	/** Present if the unit is the person. */
@@ -84,25 +86,36 @@ export class Sampler {
 
 	/** Draws the next sample, and frees the last. @throws AlthingError as the constructor */
 	draw(): Sample<SampledUnits> {
-		const { streamed, expectedBatch } = this.#source;
+		const { train, streamed, expectedBatch, turn } = this.#source;
 		if (this.#last !== undefined) discard(this.#last.features);
-		const batch = streamed === undefined ? this.#drawInMemory() : streamed.batches[this.#steps++];
-		if (batch === undefined) throw misuse("the round has more steps than streamed batches");
-		// A keyed hash spreads the turns of correlated noise as evenly as random sampling, but see `unfitForCycles`.
-		requireRoom(personCount(batch) <= maxSampleSize(expectedBatch));
+		this.#last = undefined;
 
-		this.#last = batch;
 		const rowsPerPerson = this.#rowsPerPerson;
-		return makeSample(
-			{ batch, expectedBatch, rowsPerPerson, isAttached: this.#isAttached },
-			{ ...this.#origin },
-		);
-	}
+		const examples = streamed
+			? undefined
+			: (turn?.examples ?? sampleExamples(train, this.#origin.samplingRate));
+		let batch: Batch | undefined = streamed?.batches[this.#steps++];
+		const size = examples?.length ?? (batch && personCount(batch));
+		if (size === undefined) throw misuse("the round has more steps than streamed batches");
+		// A keyed hash spreads the turns of correlated noise as evenly as random sampling, but see `unfitForCycles`.
+		requireRoom(size <= maxSampleSize(expectedBatch));
 
-	#drawInMemory(): Batch {
-		const { train, turn } = this.#source;
-		const examples = turn?.examples ?? sampleExamples(train, this.#origin.samplingRate);
-		return batchOfExamples(train, examples, this.#rowsPerPerson ?? 1);
+		const fetchBatch = (): Batch => {
+			batch ??= batchOfExamples(train, examples!, rowsPerPerson ?? 1);
+			this.#last = batch;
+			return batch;
+		};
+		const units = {
+			get batch() {
+				return fetchBatch();
+			},
+			inPlace:
+				examples && train.personStarts === undefined ? { records: train, indices: examples } : undefined,
+			expectedBatch,
+			rowsPerPerson,
+			isAttached: this.#isAttached,
+		};
+		return makeSample(units, { ...this.#origin });
 	}
 }
 

@@ -1,4 +1,5 @@
 /** What the dense and the sparse form of a sum over units (unitSums.ts) have in common. */
+import type { Layers } from "../../statistics/exactSummation.ts";
 
 export interface UnitSum {
 	readonly length: number;
@@ -8,9 +9,10 @@ export interface UnitSum {
 
 /** Adds clipped units in whole steps. */
 export interface Clipper {
-	readonly totals: Float64Array;
 	/** Adds the unit with the rows from `start` up to `end`. One that throws or is not finite counts as zeros. */
 	add(start: number, end: number): void;
-	/** Erases the totals and the last unit. */
+	/** Adds the totals so far to `sums`, and starts again from zeros. */
+	moveTotals(sums: Layers): void;
+	/** Ends the sum, after its totals were moved. */
 	close(): void;
 }

@@ -1,4 +1,5 @@
 /** Clips and adds units that touch few coordinates, in time proportional to their terms. */
+import { addTerms } from "../../statistics/exactSummation.ts";
 import type { Clipper, UnitSum } from "./clipper.ts";
 
 /** A vector that starts as zeros, and can only be added to. */
@@ -61,7 +62,6 @@ export function openSparseClipper({ length, bound }: UnitSum, steps: number, add
 	};
 	const collector = new Collector(terms);
 	return {
-		totals,
 		add(start, end) {
 			let share = 1 / (end - start);
 			try {
@@ -86,9 +86,12 @@ export function openSparseClipper({ length, bound }: UnitSum, steps: number, add
 			const factor = steps / Math.max(bound, Math.sqrt(squares));
 			for (let i = 0; i < count; i++) totals[indices[i]!]! += Math.floor(values[i]! * factor + 0.5);
 		},
+		moveTotals(sums) {
+			addTerms(sums, totals);
+			totals.fill(0);
+		},
 		close() {
 			terms.values.fill(0);
-			totals.fill(0);
 		},
 	};
 }

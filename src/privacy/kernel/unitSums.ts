@@ -3,7 +3,7 @@
  * function returns or throws, one unit moves the integers by at most {@link sensitivityOf}. README.md has the proof.
  */
 import { AlthingError } from "../../../crypto/error.ts";
-import { addTerms, emptyLayers, type Layers, roundedSums } from "../../statistics/exactSummation.ts";
+import { emptyLayers, type Layers, roundedSums } from "../../statistics/exactSummation.ts";
 import type { UnitSum } from "./clipper.ts";
 import { openDenseClipper, type WriteUnit } from "./denseUnits.ts";
 import { type AddRow, openSparseClipper } from "./sparseUnits.ts";
@@ -31,7 +31,7 @@ const UNITS_PER_DOUBLE = 2 ** 16;
 export const MAX_COORDINATE = 2 ** 49;
 /** Covers floating-point error in a norm of up to {@link MAX_LENGTH} coordinates, and in rescaling a total. */
 const MARGIN = 1 + 2 ** -20;
-/** A vector and the totals then fit in the memory of a WebAssembly instance. */
+/** A vector then fits in a WebAssembly memory. */
 const MAX_LENGTH = 2 ** 26;
 /** Within this range, underflow cannot hide a relevant part of a norm. */
 const MIN_BOUND = 1e-100;
@@ -63,17 +63,15 @@ export function addUnits(sum: UnitSum, unitStarts: Uint32Array, vectors: UnitVec
 	if (!canClip(sum))
 		throw new AlthingError("privacy.misuse", `A sum's bound must be from ${MIN_BOUND} to ${MAX_BOUND}.`);
 
-	const { totals, add, close } =
+	const { add, moveTotals, close } =
 		typeof vectors === "function"
 			? openDenseClipper(sum, FINE_SCALE, vectors)
 			: openSparseClipper(sum, FINE_SCALE, vectors.addRow);
 	for (let unit = 0; unit + 1 < unitStarts.length; unit++) {
 		add(unitStarts[unit]!, unitStarts[unit + 1]!);
-		if ((unit + 1) % UNITS_PER_DOUBLE > 0) continue;
-		addTerms(sums, totals);
-		totals.fill(0);
+		if ((unit + 1) % UNITS_PER_DOUBLE === 0) moveTotals(sums);
 	}
-	addTerms(sums, totals);
+	moveTotals(sums);
 	close();
 }
 

@@ -26,34 +26,78 @@ export interface TermMapper {
 	map(row: Row): void;
 }
 
-/** The i32 that describe a vector to `combine`. */
+/** The i32 that describe a vector or a table to the kernel, and the doubles that a curve takes there. */
 const FIELDS = 4;
+const CURVE_LENGTH = 22;
+const PLAN_FIELDS = 9;
 
 export function createTermMapper(basis: Basis, means: Float64Array, maps: readonly TermMap[]): TermMapper {
-	const { entries, locate } = basis;
+	const { inputs, curves, categories, plain } = basis;
 	const layout = new Layout();
-	const [placesAt, partsAt] = [layout.reserve(entries), layout.reserve(entries)];
+	const reserveWords = (count: number) => layout.reserve(count / 2);
+	// The last feature stays 0, as the flag of a curve that has none.
+	const featuresAt = reserveWords(inputs + 1);
+	const curvesAt = layout.reserve(CURVE_LENGTH * curves.length);
+	const categoriesAt = reserveWords(3 * categories.length + 2 * plain.length);
+	const entriesAt = layout.reserve(2 * (2 * curves.length + categories.length + plain.length));
+	const [planAt, tablesAt] = [reserveWords(PLAN_FIELDS), reserveWords(FIELDS * maps.length)];
+	const squaresAt = layout.reserve(maps.length);
 	const tables = maps.map((map) => layOutTable(layout, basis, map));
+
 	const { wasm, buffer } = layout.instantiate();
+	const writeWords = (at: number, words: readonly number[]): number => {
+		new Int32Array(buffer, at).set(words);
+		return at + 4 * words.length;
+	};
+	const addressOf = (input: number) => featuresAt + 4 * input;
+	for (const [i, { input, hasFlag, bends }] of curves.entries()) {
+		const at = curvesAt + 8 * CURVE_LENGTH * i;
+		writeWords(at, [addressOf(input), addressOf(hasFlag ? input + 1 : inputs)]);
+		writeBends(buffer, at, bends);
+	}
+	const plainAt = writeWords(
+		categoriesAt,
+		categories.flatMap(({ input, size, firstVector }) => [addressOf(input), size, firstVector]),
+	);
+	const plainEnd = writeWords(
+		plainAt,
+		plain.flatMap(({ input, vector }) => [addressOf(input), vector]),
+	);
+	const tablesEnd = writeWords(
+		tablesAt,
+		tables.flatMap(({ vectorsAt, offsetAt, outAt, bytes }) => [vectorsAt, offsetAt, outAt, bytes]),
+	);
+	const curvesEnd = curvesAt + 8 * CURVE_LENGTH * curves.length;
+	writeWords(planAt, [
+		curvesAt,
+		curvesEnd,
+		categoriesAt,
+		plainAt,
+		plainEnd,
+		entriesAt,
+		tablesAt,
+		tablesEnd,
+		squaresAt,
+	]);
 	for (const [i, table] of tables.entries()) fillTable(buffer, table, basis, means, maps[i]!);
 
-	const [places, parts] = [
-		new Int32Array(buffer, placesAt, entries),
-		new Float64Array(buffer, partsAt, entries),
-	];
-	const squares = new Float64Array(maps.length);
-	const { combine } = wasm;
+	const features = new Float32Array(buffer, featuresAt, inputs);
+	const { map } = wasm;
 	return {
 		images: tables.map(({ outAt }, i) => new Float64Array(buffer, outAt, maps[i]!.length)),
-		squares,
+		squares: new Float64Array(buffer, squaresAt, maps.length),
 		map(row) {
-			locate(row, places, parts);
-			for (let i = 0; i < tables.length; i++) {
-				const { vectorsAt, offsetAt, outAt, bytes } = tables[i]!;
-				squares[i] = combine(entries, placesAt, partsAt, vectorsAt, offsetAt, outAt, bytes);
-			}
+			features.set(row.features);
+			map(planAt);
 		},
 	};
+}
+
+function writeBends(buffer: ArrayBuffer, curveAt: number, bends: Float64Array): void {
+	const starts = bends.subarray(0, -1);
+	const slopes = starts.map((bend, k) => (bends[k + 1]! > bend ? 1 / (bends[k + 1]! - bend) : 0));
+	new Float32Array(buffer, curveAt + 16).set([...starts.subarray(1), Number.NaN]);
+	new Float64Array(buffer, curveAt + 48).set([...starts, ...slopes]);
 }
 
 /** The addresses of one map's vectors. */

@@ -6,20 +6,12 @@ import { ROW_VECTORS_KERNEL } from "./vectorsBytes.ts";
 /** vectors.wat documents what each function reads and writes. */
 interface Exports {
 	readonly memory: WasmMemory;
-	combine(
-		entries: number,
-		placesAt: number,
-		partsAt: number,
-		vectorsAt: number,
-		offsetAt: number,
-		outAt: number,
-		bytes: number,
-	): number;
+	map(planAt: number): void;
 	multiply(leftAt: number, leftBytes: number, rightAt: number, rightBytes: number, outAt: number): void;
 	square(at: number, bytes: number, outAt: number): void;
 }
 
-/** `combine` works on whole strips of this many values. */
+/** The kernel combines whole strips of this many values. */
 export const STRIP = 8;
 
 export function roundToStrips(length: number): number {
