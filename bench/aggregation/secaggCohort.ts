@@ -26,7 +26,7 @@ import {
 } from "./secaggSetting.ts";
 
 /** The coordinator's traffic in one kind of message. */
-export interface Traffic {
+interface Traffic {
 	messages: number;
 	bytesSent: number;
 	bytesReceived: number;

@@ -3,7 +3,7 @@ import type { MerkleTree } from "../../../crypto/primitives/merkle.ts";
 import { SEALED_SHARE_BYTES, sharingTree } from "../../../crypto/sharing/verifiableSharing.ts";
 
 /** An encrypted share with its Merkle path. Both are empty for a mate that holds no share. */
-export interface EncryptedShare {
+interface EncryptedShare {
 	readonly sealed: Uint8Array;
 	readonly path: Uint8Array;
 }
