@@ -33,6 +33,7 @@ import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import type { ClosedJobs } from "./state/closedJobs.ts";
+import { DueModels } from "./state/dueModels.ts";
 import { type JobStates, MISSED } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
@@ -104,8 +105,7 @@ export class JobProgress {
 	readonly #lacking = new Map<string, string>();
 	/** Writes the records of each job's last round, unless that has begun. */
 	readonly #recorders = new Map<string, () => Promise<void>>();
-	/** Records the model of each job's last round, if that round did not. */
-	readonly #unrecorded = new Map<string, () => Promise<void>>();
+	readonly #dueModels = new DueModels();
 	/** The changes of state that are still being written. */
 	readonly #changes = new Set<Promise<void>>();
 
@@ -206,7 +206,7 @@ export class JobProgress {
 			{ dataset: spec.data.set, jobId, round },
 			traitsOf(spec).promise,
 		);
-		await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
+		await this.#recordModel(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 
 		// Recovery has completed the history from the journal.
 		const view = await history.at(jobId, round);
@@ -309,17 +309,19 @@ export class JobProgress {
 		await keeping.recordJob(job, state, state === "completed" ? new Date().toISOString() : undefined);
 		const data = { state, ...(reason === undefined ? {} : { reason }) };
 		this.#publish(job, { type: "job.state", data });
+		// The wait may be long, and its model can be exported meanwhile.
+		if (state === "waiting" && !job.paused) await this.#keepLastModel(job);
 	}
 
 	async #keepLastModel(job: JobRuntime): Promise<void> {
 		// Only the next round's decision certifies a round, and an hour of training may come before it.
 		const model = job.paused ? job.uncertifiedModel : undefined;
 		try {
-			await this.#unrecorded.get(job.jobId)?.();
+			await this.#dueModels.flush(job.jobId);
 			if (model === undefined) return;
 
 			const spending = await this.#parts.keeping.spendingOf(job);
-			await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
+			await this.#recordModel(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 		} catch (error) {
 			this.#options.log.error(
 				{ job: job.jobId, err: error },
@@ -515,6 +517,10 @@ export class JobProgress {
 		const rounds = finished.endsJob ? round + 1 : mostRounds;
 		// The final evaluation is a release like any other, but does not count as a round.
 		const isEvaluation = round === rounds;
+		// A round may be reported after its job has stopped running.
+		const isModelDue =
+			(traitsOf(job.spec).model?.isRecordedAfter?.(round + 1) ?? true) ||
+			this.#parts.states.of(job.jobId) !== "running";
 		const epsilonSpent = spending?.epsilon ?? 0;
 		const view: RoundView = withKnownEpsilon(job, roundViewOf(finished, epsilonSpent));
 
@@ -527,7 +533,7 @@ export class JobProgress {
 			traitsOf(job.spec).localMetrics
 				? history.putUncertified(job.jobId, view)
 				: history.put(job.jobId, view),
-			finished.lacksState || this.#recordModel(job, finished, epsilonSpent),
+			finished.lacksState || this.#recordModel(job, finished, epsilonSpent, isModelDue),
 		]);
 
 		if (!isEvaluation) this.#measure(finished);
@@ -569,15 +575,8 @@ export class JobProgress {
 		this.#forget(job.jobId);
 	}
 
-	/** Records a round's model now, or leaves that to the end of the job in case no later round does. */
-	async #recordModel(job: JobRuntime, model: RoundModel, epsilonSpent: number): Promise<void> {
-		const record = () => this.#options.onRound(job, model, epsilonSpent);
-		const isDue = traitsOf(job.spec).model?.isRecordedAfter?.(model.round + 1) ?? true;
-		// A round may be reported after its job has ended.
-		if (isDue || this.#parts.states.hasEnded(job.jobId)) {
-			this.#unrecorded.delete(job.jobId);
-			await record();
-		} else this.#unrecorded.set(job.jobId, record);
+	#recordModel(job: JobRuntime, model: RoundModel, epsilonSpent: number, isDue = true): Promise<void> {
+		return this.#dueModels.offer(job.jobId, () => this.#options.onRound(job, model, epsilonSpent), isDue);
 	}
 
 	#forget(jobId: string): void {
@@ -585,7 +584,7 @@ export class JobProgress {
 		this.#announcedMs.delete(jobId);
 		this.#lacking.delete(jobId);
 		this.#recorders.delete(jobId);
-		this.#unrecorded.delete(jobId);
+		this.#dueModels.forget(jobId);
 		Promise.all([runs.forget(jobId), work.forget(jobId)]).catch((error: unknown) =>
 			this.#options.log.error({ job: jobId, err: error }, "could not release an ended job's resources"),
 		);

@@ -7,7 +7,7 @@ import type { Model, Store } from "../../store/index.ts";
 export type DescentStore = Pick<Store, "audit" | "jobs" | "models">;
 
 /**
- * Logs a job's model after a round, because participants can export and build on the model of any round. The
+ * Logs a job's model after a round, because participants can export and build on any recorded model. The
  * round does not wait for the write: a journal failure stops the node, and {@link completedDescent} restores
  * a lost entry.
  */

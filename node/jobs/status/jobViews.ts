@@ -95,16 +95,17 @@ interface Known {
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	readonly peers: readonly PeerState[];
 	readonly hasEnded: boolean;
+	readonly isRunning: boolean;
 }
 
 type Detail = Omit<JobDetail, keyof JobSummary>;
 
 /** Returns the details that `job show` adds to the summary, apart from the result. */
-export function detailOf(job: JobRuntime, { history, answers, peers, hasEnded }: Known): Detail {
+export function detailOf(job: JobRuntime, { history, answers, peers, isRunning }: Known): Detail {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
 	const { promise, model, localMetrics } = traitsOf(job.spec);
 	const hasModel = ({ round, stoppedEarly }: RoundView) =>
-		model?.isFinalOnly ? stoppedEarly : hasEnded || (model?.isRecordedAfter?.(round + 1) ?? true);
+		model?.isFinalOnly ? stoppedEarly : !isRunning || (model?.isRecordedAfter?.(round + 1) ?? true);
 	return {
 		...(localMetrics && { localMetrics }),
 		...(promise === undefined

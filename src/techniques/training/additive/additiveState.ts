@@ -1,9 +1,11 @@
 /** An additive model's part of the global state. All of it follows from revealed sums. */
 
 import { z } from "zod";
+import type { Encodable } from "../../../../crypto/encoding/cborWriter.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import type { RowStatistic } from "../../../jobs/kernel/statistic.ts";
 import { allFinite } from "../../../learning/finite.ts";
+import { float64ToBytes } from "../../../learning/littleEndian.ts";
 import { calibrationSchema, initialCalibration } from "../automatic/calibration.ts";
 import type { UnitMeans } from "../automatic/measuring.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
@@ -65,6 +67,18 @@ export const additiveStateSchema = z.strictObject({
 });
 
 export type AdditiveState = Readonly<z.output<typeof additiveStateSchema>>;
+
+/** Returns what the schema decodes. The schema's own encoder takes several times as long, in every round. */
+export function encodeAdditiveState(state: AdditiveState): Encodable {
+	return encodeVectors(state);
+}
+
+function encodeVectors(value: unknown): Encodable {
+	if (value instanceof Float64Array) return float64ToBytes(value);
+	if (Array.isArray(value)) return value.map(encodeVectors);
+	if (typeof value !== "object" || value === null) return value as Encodable;
+	return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, encodeVectors(part)]));
+}
 
 /** What a job's specification says about its additive model. */
 export interface AdditivePlan {

@@ -56,10 +56,11 @@ function testSetMetrics({ data }: JobSpec): string[] {
 
 /**
  * Whether a running job with a compact state records its model after this many rounds. A record needs the hash of the
- * network, which costs more than the rest of a round's public step. So the job records only at the interval of its
- * evaluations, whether or not it has a learning curve, and its checkpoints and last model.
+ * network, which costs more than the rest of a round's public step. So the job records only the models on its learning
+ * curve, its checkpoints and its last.
  */
 export function isRecordedAfter({ training }: Pick<JobSpec, "training">, rounds: number): boolean {
-	const intervals = [training.evaluateEveryRounds, training.keep?.every];
-	return rounds >= training.rounds || intervals.some((every) => every !== undefined && rounds % every === 0);
+	const isOnCurve = training.finalEvaluationShare !== 1 && rounds % training.evaluateEveryRounds === 0;
+	const isKept = training.keep?.every !== undefined && rounds % training.keep.every === 0;
+	return isOnCurve || isKept || rounds >= training.rounds;
 }

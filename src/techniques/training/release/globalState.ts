@@ -17,7 +17,7 @@ import {
 	optimizerStateParts,
 } from "../../../learning/optimizer.ts";
 import type { DecoderState } from "../../../privacy/correlatedNoise/decoder.ts";
-import { additiveStateSchema } from "../additive/additiveState.ts";
+import { additiveStateSchema, encodeAdditiveState } from "../additive/additiveState.ts";
 import { networkOf } from "../additive/network.ts";
 import { automaticStateSchema } from "../automatic/automaticState.ts";
 import { finiteVector } from "../automatic/storedVectors.ts";
@@ -212,7 +212,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(standings === undefined ? {} : { standings: float64ToBytes(standings) }),
 		...(compression === undefined ? {} : { compression }),
 		...(state.automatic && { automatic: z.encode(automaticStateSchema, state.automatic) as never }),
-		...(state.additive && { additive: z.encode(additiveStateSchema, state.additive) }),
+		...(state.additive && { additive: encodeAdditiveState(state.additive) }),
 		...(state.best && { best: z.encode(bestModelSchema, state.best) }),
 		...(state.server && { server: z.encode(serverStateSchema, state.server) as never }),
 	});

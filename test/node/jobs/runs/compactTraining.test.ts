@@ -23,7 +23,7 @@ async function startJob(members: number, training: object) {
 			technique: "federated_learning",
 			data: { set: "visits", description: schema },
 			model: { kind: "additive" },
-			training: { finalEvaluationShare: 1, ...training },
+			training: { finalEvaluationShare: 0.5, ...training },
 			privacy: { epsilon: 2, delta: 1e-6 },
 		}),
 	);
@@ -43,7 +43,7 @@ it("records the models that it evaluates or keeps, and its last", SLOW, async ()
 });
 
 it("records the model of its last round when it is aborted", SLOW, async () => {
-	const { all, id } = await startJob(3, { rounds: 500, evaluateEveryRounds: 500 });
+	const { all, id } = await startJob(3, { rounds: 500, evaluateEveryRounds: 1, finalEvaluationShare: 1 });
 	const { jobs, models, store } = all.nodes[0]!;
 	await vi.waitUntil(async () => (await jobs.show({ job: id })).history.length >= 3, { timeout: 30_000 });
 	expect((await jobs.show({ job: id })).model).toBeUndefined();
@@ -55,4 +55,19 @@ it("records the model of its last round when it is aborted", SLOW, async () => {
 	expect(certified.at(-1)!.round).toBe(history.at(-1)!.round);
 	expect(await store.blobs.has(toHex(certified.at(-1)!.stateHash))).toBe(true);
 	expect(all.fatal).toEqual([]);
+});
+
+it("records the model of its last round while it waits for members", SLOW, async () => {
+	const { all, id } = await startJob(3, { rounds: 500, finalEvaluationShare: 1 });
+	const { jobs, models } = all.nodes[0]!;
+	await vi.waitUntil(async () => (await jobs.show({ job: id })).history.length >= 3, { timeout: 30_000 });
+	all.isolate(0);
+
+	await vi.waitFor(
+		async () => {
+			const { state, history, model } = await jobs.show({ job: id });
+			expect([state, model, models.at(-1)?.round]).toEqual(["waiting", id, history.at(-1)!.round]);
+		},
+		{ timeout: 60_000 },
+	);
 });

@@ -3,7 +3,10 @@ import { describe, expect, it } from "vitest";
 import { z } from "zod";
 import { bucketOfText, unlistedCode } from "../../../../../src/data/features/buckets.ts";
 import { FeatureEncoder } from "../../../../../src/data/features/featureEncoder.ts";
-import { additiveStateSchema } from "../../../../../src/techniques/training/additive/additiveState.ts";
+import {
+	additiveStateSchema,
+	encodeAdditiveState,
+} from "../../../../../src/techniques/training/additive/additiveState.ts";
 import type { Axis } from "../../../../../src/techniques/training/additive/cells/axes.ts";
 import { newGroup } from "../../../../../src/techniques/training/additive/cells/groups.ts";
 import { networkOf } from "../../../../../src/techniques/training/additive/network.ts";
@@ -228,8 +231,10 @@ describe.each([
 	});
 
 	it("survive a restart in any round", SLOW, () => {
-		for (const state of found().states)
-			expect(additiveStateSchema.parse(z.encode(additiveStateSchema, state))).toEqual(state);
+		for (const state of found().states) {
+			expect(encodeAdditiveState(state)).toEqual(z.encode(additiveStateSchema, state));
+			expect(additiveStateSchema.parse(encodeAdditiveState(state))).toEqual(state);
+		}
 	});
 
 	it("give a finite model from noise alone, and if any phase is void", SLOW, () => {
