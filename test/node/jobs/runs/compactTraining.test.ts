@@ -11,7 +11,7 @@ const schema = {
 const csv = ["age,ill", ...Array.from({ length: 500 }, (_, i) => `${i / 5},${i < 250 ? "no" : "yes"}`)].join(
 	"\n",
 );
-const SLOW = { tags: ["slow", "extended"], timeout: 120_000 };
+const SLOW = { tags: "slow", timeout: 120_000 };
 
 async function startJob(members: number, training: object) {
 	const policy = { techniques: ["federated_learning" as const], maximumParameters: 10_000 };
