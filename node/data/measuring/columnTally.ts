@@ -59,6 +59,14 @@ interface Meaning {
 	readonly isDoubtful?: true;
 }
 
+interface Remembered {
+	readonly meaning: Meaning;
+	/** See {@link ColumnTally.firstCells}. */
+	count: number;
+	/** The repetitions that {@link ColumnTally.addAll} has yet to count. */
+	uncounted: number;
+}
+
 export interface TallyOptions {
 	readonly format: ColumnFormat;
 	readonly publicRows: number;
@@ -89,7 +97,7 @@ export class ColumnTally {
 	readonly #forms = new Array<number>(FORMS.length).fill(0);
 	readonly #words = new Map(PUBLIC_WORDS.map((word) => [word, 0]));
 	readonly #keys = new FrequentValues();
-	readonly #meanings = new Map<string, { readonly meaning: Meaning; count: number }>();
+	readonly #meanings = new Map<string, Remembered>();
 	readonly #missingWords = new Set<string>();
 	readonly #number: CellCode;
 	readonly #day: CellCode;
@@ -110,14 +118,34 @@ export class ColumnTally {
 	}
 
 	add(cell: string): void {
-		const meaning = this.#meaningOf(cell, 1);
-		this.kinds[meaning.kind]++;
-		if (meaning.isDoubtful) this.doubtfulCells++;
+		this.#count(this.#meaningOf(cell, 1), 1);
+	}
+
+	/** Adds many cells, and counts the repetitions of each at once. */
+	addAll(cells: readonly string[]): void {
+		const repeated: Remembered[] = [];
+		for (const cell of cells) {
+			const known = this.#meanings.get(cell);
+			if (known === undefined) this.#count(this.#learn(cell, 1), 1);
+			else {
+				if (this.#meanings.size < MAX_REMEMBERED) known.count++;
+				if (known.uncounted++ === 0) repeated.push(known);
+			}
+		}
+		for (const known of repeated) {
+			this.#count(known.meaning, known.uncounted);
+			known.uncounted = 0;
+		}
+	}
+
+	#count(meaning: Meaning, times: number): void {
+		this.kinds[meaning.kind] += times;
+		if (meaning.isDoubtful) this.doubtfulCells += times;
 		if (meaning.kind === "number" && Number.isInteger(meaning.value)) this.#addWhole(meaning);
-		if (meaning.cell >= 0) this.#cells[meaning.cell]!++;
-		if (meaning.form !== undefined) this.#forms[FORMS.indexOf(meaning.form)]!++;
-		if (this.#isValue(meaning)) this.#addValue(meaning.text);
-		if (meaning.bucket !== undefined) this.#addToBucket(meaning.bucket);
+		if (meaning.cell >= 0) this.#cells[meaning.cell]! += times;
+		if (meaning.form !== undefined) this.#forms[FORMS.indexOf(meaning.form)]! += times;
+		if (this.#isValue(meaning)) this.#addValue(meaning.text, times);
+		if (meaning.bucket !== undefined) this.#addToBucket(meaning.bucket, times);
 	}
 
 	/** Returns a consumer for a second pass if there were too many values to count exactly in one. */
@@ -197,17 +225,18 @@ export class ColumnTally {
 		);
 	}
 
-	#addToBucket(bucket: number): void {
+	#addToBucket(bucket: number, times: number): void {
 		this.#buckets ??= new Uint32Array(BUCKETS);
-		if (this.#buckets[bucket]! < this.#options.repeatFloor!) this.#buckets[bucket]!++;
-		else this.repeats++;
+		const first = Math.min(times, this.#options.repeatFloor! - this.#buckets[bucket]!);
+		this.#buckets[bucket]! += first;
+		this.repeats += times - first;
 	}
 
-	#addValue(text: string): void {
+	#addValue(text: string, times: number): void {
 		this.#byKey = undefined;
 		const count = this.#words.get(text);
-		if (count === undefined) this.#keys.add(text);
-		else this.#words.set(text, count + 1);
+		if (count === undefined) this.#keys.add(text, times);
+		else this.#words.set(text, count + times);
 	}
 
 	#addWhole({ value }: Meaning): void {
@@ -225,13 +254,15 @@ export class ColumnTally {
 	/** @param count what the cell adds to {@link firstCells} */
 	#meaningOf(cell: string, count: number): Meaning {
 		const known = this.#meanings.get(cell);
-		const hasRoom = this.#meanings.size < MAX_REMEMBERED;
-		if (known !== undefined && hasRoom) known.count += count;
-		if (known !== undefined) return known.meaning;
+		if (known === undefined) return this.#learn(cell, count);
+		if (this.#meanings.size < MAX_REMEMBERED) known.count += count;
+		return known.meaning;
+	}
 
+	#learn(cell: string, count: number): Meaning {
 		const meaning = this.#withBucket(this.#read(normalText(cell)));
 		if (isMissingWord(meaning.text)) this.#missingWords.add(meaning.text);
-		if (hasRoom) this.#meanings.set(cell, { meaning, count });
+		if (this.#meanings.size < MAX_REMEMBERED) this.#meanings.set(cell, { meaning, count, uncounted: 0 });
 		return meaning;
 	}
 

@@ -37,7 +37,7 @@ import { oneRowOfEach } from "./personRows.ts";
 export interface FileTallies {
 	/** The number of rows that were tallied: all of them, or one of each person. */
 	readonly rows: number;
-	/** The histogram of each undeclared column. */
+	/** The histogram of each undeclared column, except those named like identifiers. */
 	readonly columns: ReadonlyMap<string, ColumnTally>;
 	/** The number of rows in the file. Registration validates them all, and so do the next three. */
 	readonly allRows: number;
@@ -74,8 +74,8 @@ export interface UndescribedFile {
 	tally(plan: MeasuringPlan): Promise<FileTallies>;
 }
 
-/** @param isDrawn whether the histograms count the cell's row */
-type CellReader = (cell: string, isDrawn: boolean) => void;
+/** Reads a chunk of a column. @param drawn those of its cells that the histograms count */
+type CellReader = (cells: readonly string[], drawn: readonly string[]) => void;
 
 /**
  * Opens a file or folder for the duration of `use`.
@@ -114,9 +114,9 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		let first = 0;
 		for await (const chunk of texts.chunks(places)) {
 			for (const [index, place] of places.entries()) {
-				const read = readers.get(texts.columns[place]!.name)!;
-				let row = first;
-				for (const cell of chunk[index]!) read(cell, isDrawn === undefined || isDrawn[row++] === 1);
+				const cells = chunk[index]!;
+				const drawn = isDrawn === undefined ? cells : cells.filter((_, row) => isDrawn[first + row] === 1);
+				readers.get(texts.columns[place]!.name)!(cells, drawn);
 			}
 			first += chunk[0]!.length;
 		}
@@ -171,23 +171,24 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		for (const name of plan.header) {
 			const declared = plan.declared.get(name);
 			if (declared === undefined) {
+				// No schema gets an identifier, and its cells are the slowest to count because none repeats.
+				if (name !== plan.label && isIdentifierName(name)) continue;
 				const findsBounds = bounded.has(name);
 				const isLabel = name === plan.label;
 				const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
-				const repeatFloor =
-					plan.maxCodeColumns > 0 && !isLabel && !isIdentifierName(name) ? plan.repeatFloor : undefined;
+				const repeatFloor = plan.maxCodeColumns > 0 && !isLabel ? plan.repeatFloor : undefined;
 				const column = new ColumnTally({ ...options, repeatFloor });
 				const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
 				if (isLabel) everyLabel = whole ?? column;
 				columns.set(name, column);
-				readers.set(name, (cell, isDrawn) => {
-					if (isDrawn) column.add(cell);
-					whole?.add(cell);
+				readers.set(name, (cells, drawnCells) => {
+					column.addAll(drawnCells);
+					whole?.addAll(cells);
 				});
 			} else if (declared.kind !== "ignored") {
 				const codeOfCell = codeOf({ ...declared, name }, formatOf.get(name));
 				readable.set(name, 0);
-				readers.set(name, (cell) => {
+				const read = (cell: string) => {
 					const code = codeOfCell(cell);
 					const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
 					if (isReadable) readable.set(name, readable.get(name)! + 1);
@@ -197,21 +198,22 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 					if (mayBeTimed && dateFormOf(normalText(cell), formatOf.get(name)?.dateFormat) === "moment")
 						timedDates.add(name);
 					if (name === plan.label && Number.isNaN(code)) missingLabels++;
-				});
+				};
+				readers.set(name, (cells) => cells.forEach(read));
 			}
 		}
 		const spellings = new Set<string>();
 		const readLabel = readers.get(plan.label ?? "");
 		if (readLabel !== undefined && everyLabel !== undefined)
-			readers.set(plan.label!, (cell, isDrawn) => {
-				if (spellings.size <= MAX_SPELLINGS) spellings.add(cell);
-				readLabel(cell, isDrawn);
+			readers.set(plan.label!, (cells, drawnCells) => {
+				for (const cell of cells) if (spellings.size <= MAX_SPELLINGS) spellings.add(cell);
+				readLabel(cells, drawnCells);
 			});
 		await pass(readers, drawn?.isDrawn);
 		requireOneSpelling(source, plan.label, spellings);
 		const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
 			const read = columns.get(name)!.secondPass();
-			return read === undefined ? [] : [[name, (cell, isDrawn) => isDrawn && read(cell)]];
+			return read === undefined ? [] : [[name, (_, drawnCells) => drawnCells.forEach(read)]];
 		});
 		await pass(new Map(again), drawn?.isDrawn);
 		const ofColumns = texts.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);

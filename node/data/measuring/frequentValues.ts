@@ -15,18 +15,22 @@ export class FrequentValues {
 		return this.#state === "lossy";
 	}
 
-	add(value: string): void {
+	add(value: string, times = 1): void {
 		const { counts } = this;
 		const count = counts.get(value);
-		if (count !== undefined) counts.set(value, count + 1);
-		else if (this.#state === "recounting") return;
-		else if (counts.size < COUNTED_VALUES) counts.set(value, 1);
-		else this.#forgetOneOfEach();
+		if (count !== undefined) counts.set(value, count + times);
+		else if (this.#state !== "recounting") this.#addNew(value, times);
 	}
 
 	recount(): void {
 		this.#state = "recounting";
 		for (const value of this.counts.keys()) this.counts.set(value, 0);
+	}
+
+	#addNew(value: string, times: number): void {
+		let left = times;
+		for (; left > 0 && this.counts.size >= COUNTED_VALUES; left--) this.#forgetOneOfEach();
+		if (left > 0) this.counts.set(value, left);
 	}
 
 	#forgetOneOfEach(): void {

@@ -23,12 +23,15 @@ interface Estimate {
 
 /** Nobody lists more categories in a flag. */
 const MAX_LISTED = 50;
+const AS_IDENTIFIERS = "Left out as identifiers or row numbers: @.";
 const START_OVER = "run `althing data rm`, and train";
 
 /** Returns one warning for each reason for which columns are left out. */
 export function leftOutWarnings({ plan, tallies, schema: { ignore = [] } }: Estimate): string[] {
 	const left = ignore.filter((name) => !plan.declared.has(name));
-	const byReason = Map.groupBy(left, (name) => whyLeftOut(plan, name, tallies.columns.get(name)!));
+	const byReason = Map.groupBy(left, (name) =>
+		isIdentifierName(name) ? AS_IDENTIFIERS : whyLeftOut(plan, name, tallies.columns.get(name)!),
+	);
 	return [...byReason].map(([reason, names]) => reason.replace("@", () => names.join(", ")));
 }
 
@@ -37,8 +40,7 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 	const units = plan.person === undefined ? "records" : "persons";
 	const { number, date, text } = tally.kinds;
 	const filled = number + date + text + tally.doubtfulCells;
-	if (isIdentifierName(name) || (number > text && numbersRows(tally)))
-		return "Left out as identifiers or row numbers: @.";
+	if (number > text && numbersRows(tally)) return AS_IDENTIFIERS;
 	if (filled === 0)
 		return plan.isShared
 			? "Left out at all members, because they are empty in your file: @. To use one that others have, train again with its range in --bounds, or its values in --categories."

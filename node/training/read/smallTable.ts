@@ -10,7 +10,7 @@ import { isDoubtfulWord } from "../../../src/data/features/cellCodes.ts";
 import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { MIDDLE } from "../../../src/data/features/middles.ts";
-import { isCodeName, isIdentifierName } from "../../../src/data/identifierNames.ts";
+import { isCodeName } from "../../../src/data/identifierNames.ts";
 import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { valuesAmong } from "../../data/describing/distinctValues.ts";
 import { type ColumnChoice, labelChoice, proposalText } from "../../data/describing/proposal.ts";
@@ -138,7 +138,6 @@ export function undeclaredColumns({ label }: MeasuringPlan, { columns }: FileTal
 	return [...columns].flatMap(([name, tally]): OpenColumn[] => {
 		if (name === label) return [{ name, kind: isQuantity(tally) ? "number" : "category" }];
 		const { number, date, text } = tally.kinds;
-		if (isIdentifierName(name)) return [];
 		if (number > Math.max(date, text)) {
 			if (numbersRows(tally)) return [];
 			return [{ name, kind: isCodeName(name) ? "category" : "number" }];

@@ -14,6 +14,8 @@ function grammar(mark: string, grouper: string): RegExp {
 }
 
 const GRAMMARS = { point: grammar(".", ","), comma: grammar(",", "."), unknown: grammar(".", "") };
+/** The most common numbers, which need no grammar and always fit a float32. */
+const PLAIN = /^-?\d{1,18}(?:\.\d+)?$/;
 
 /**
  * Reads a decimal number. Digits may be grouped in threes, and a grouped number never starts with 0, so `0,850` is not
@@ -23,6 +25,8 @@ const GRAMMARS = { point: grammar(".", ","), comma: grammar(",", "."), unknown: 
  * @returns the nearest float64; undefined for any other text, and beyond the range of float32, which models take
  */
 export function numberIn(text: string, decimal?: DecimalMark): number | undefined {
+	if (decimal !== "comma" && PLAIN.test(text)) return Number(text);
+
 	const parts = GRAMMARS[decimal ?? "unknown"].exec(halfWidth(text));
 	if (parts === null) return undefined;
 	const [, sign, whole = "", grouper, fraction = "", exponent = ""] = parts;

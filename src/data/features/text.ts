@@ -3,8 +3,11 @@ import { z } from "zod";
 
 /** Normalizes text for comparison: NFC, without surrounding blanks. */
 export function normalText(text: string): string {
-	return text.normalize("NFC").trim();
+	// Normalizing calls into ICU, which costs several times more than this test.
+	return (NOT_ASCII.test(text) ? text.normalize("NFC") : text).trim();
 }
+
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 const FULL_WIDTH = /[\uff01-\uff5e\u3000]/;
 const FULL_WIDTH_OFFSET = 0xfee0;

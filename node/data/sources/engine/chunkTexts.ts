@@ -87,6 +87,21 @@ export function textsOf(vector: Vector, rows: number, decode = wholeText): strin
 	return texts;
 }
 
+/** Returns a function like {@link textsOf} for the chunks of one column, which gives a repeated cell the same string. */
+export function repeatedTextsOf(dictionary: CellDictionary): (vector: Vector, rows: number) => string[] {
+	const known: string[] = [];
+	return (vector, rows) => {
+		const cells = new ChunkCells(vector, rows);
+		const texts = new Array<string>(rows);
+		for (let row = 0; row < rows; row++) {
+			const number = cells.numberIn(dictionary, row);
+			if (dictionary.isNew) known[number] = wholeText(cells.seek(row).bytes, cells.start, cells.end);
+			texts[row] = known[number]!;
+		}
+		return texts;
+	};
+}
+
 /** Returns a decoder that slices long ASCII cells from one string. It is faster, but a kept slice keeps them all. */
 export function slicingDecoder(): typeof wholeText {
 	let run: Buffer | undefined;

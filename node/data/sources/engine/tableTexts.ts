@@ -1,9 +1,10 @@
 /** Reads a table's cells as text, for detecting number and date formats. */
-import bindings from "@duckdb/node-bindings";
+import bindings, { type Vector } from "@duckdb/node-bindings";
 import type { CellGroup, SourceTexts } from "../../../../src/data/columns.ts";
 import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
 import { standInFor } from "../../../../src/data/formats/standIns.ts";
-import { SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
+import { MAX_NARROW_COLUMNS } from "../../files/limits.ts";
+import { repeatedTextsOf, SHORT_BYTES, slicingDecoder, textsOf, wholeText } from "./chunkTexts.ts";
 import { engineChunks } from "./engineChunks.ts";
 import type { LockedEngine } from "./lockedEngine.ts";
 import { sqlName } from "./sql.ts";
@@ -48,6 +49,19 @@ function sparingDecoder(columns: number, hasStandIns: boolean): typeof wholeText
 	};
 }
 
+/** @param hasStandIns undefined if the caller may keep any cell, which must then be no slice of a longer string */
+function chooseReader(
+	columns: number,
+	hasStandIns: boolean | undefined,
+): (vector: Vector, rows: number) => string[] {
+	if (hasStandIns !== undefined) {
+		const decode = sparingDecoder(columns, hasStandIns);
+		return (vector, rows) => textsOf(vector, rows, decode);
+	}
+	// A wide table often has few records, and then its dictionaries would be larger than its cells.
+	return columns > MAX_NARROW_COLUMNS ? textsOf : repeatedTextsOf(new CellDictionary(columns));
+}
+
 function groupsIn(engine: LockedEngine, table: Table, places: readonly number[]): AsyncIterable<CellGroup[]> {
 	const names = places.map((place) => `t${place}`);
 	const texts = places.map((place) => `${valueTextSql(table.columns[place]!)} AS t${place}`);
@@ -87,11 +101,9 @@ export function tableTexts(engine: LockedEngine, table: Table): SourceTexts {
 			(table.records ?? 0) < MIN_GROUPED_RECORDS ? undefined : (places) => groupsIn(engine, table, places),
 		chunks(places, withStandIns) {
 			const selected = places.map((place) => valueTextSql(table.columns[place]!));
-			const decoders = places.map((place) =>
-				withStandIns ? sparingDecoder(places.length, withStandIns.has(place)) : wholeText,
-			);
+			const readers = places.map((place) => chooseReader(places.length, withStandIns?.has(place)));
 			return engineChunks(engine, table, selected, (chunk, rows) =>
-				decoders.map((decode, i) => textsOf(bindings.data_chunk_get_vector(chunk, i), rows, decode)),
+				readers.map((read, i) => read(bindings.data_chunk_get_vector(chunk, i), rows)),
 			);
 		},
 	};
