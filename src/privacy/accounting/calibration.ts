@@ -98,7 +98,7 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	const excess =
 		(tolerance: number) =>
 		(logMultiplier: number): number => {
-			const { upper } = pldEpsilon(eventOf(Math.exp(logMultiplier)), delta, { tolerance, upperOnly: true });
+			const upper = boundEpsilon(eventOf(Math.exp(logMultiplier)), delta, tolerance);
 			return Math.max(-20, Math.min(20, Math.log(upper / epsilon)));
 		};
 	const coarse = excess(COARSE_BOUNDS);
@@ -115,9 +115,26 @@ export function calibrate({ epsilon, delta, eventOf, guess = 1 }: CalibrationTar
 	const fine = justBelowZero(excess(FINE_BOUNDS), rough, slope < -0.02 ? slope : -1);
 	// Bounds on different grids differ in the fifth digit, so verify the exact value that is returned.
 	for (let multiplier = roundedUp(Math.exp(fine)); ; multiplier = roundedUp(multiplier * (1 + 1e-5))) {
-		if (pldEpsilon(eventOf(multiplier), delta, { tolerance: FINE_BOUNDS, upperOnly: true }).upper <= epsilon)
-			return multiplier;
+		if (boundEpsilon(eventOf(multiplier), delta, FINE_BOUNDS) <= epsilon) return multiplier;
 	}
+}
+
+/** A job is planned several times before it starts, and each search then visits the same dozen events. */
+const knownBounds = new Map<string, number>();
+const MAX_KNOWN_BOUNDS = 256;
+const MAX_KEY_LENGTH = 1024;
+
+function boundEpsilon(event: PrivacyEvent, delta: number, tolerance: number): number {
+	const key = JSON.stringify([event, delta, tolerance]);
+	const known = knownBounds.get(key);
+	if (known !== undefined) return known;
+
+	const { upper } = pldEpsilon(event, delta, { tolerance, upperOnly: true });
+	// JSON writes every number that is not finite as null.
+	if (key.length > MAX_KEY_LENGTH || key.includes("null")) return upper;
+	if (knownBounds.size >= MAX_KNOWN_BOUNDS) knownBounds.delete(knownBounds.keys().next().value!);
+	knownBounds.set(key, upper);
+	return upper;
 }
 
 const LEAST = Math.log(MIN_MULTIPLIER);
