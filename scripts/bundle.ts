@@ -26,17 +26,25 @@ const SCRIPTS = [
 	"node/jobs/runs/mpc/partyWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
-	"node/training/fileWorker.ts",
 	"node/training/runs/jointWorker.ts",
 	"testnet/attacks/attackingNode.ts",
 ];
+
+/**
+ * Scripts that get a bundle of their own. The shared bundle is cut into a file for each set of entries that need a module, so
+ * this one would load over 400 files, mostly for code that it never calls, while a user waits.
+ */
+const SEPARATE_SCRIPTS = ["node/training/fileWorker.ts"];
+
+const nameScripts = (paths: readonly string[]) =>
+	Object.fromEntries(paths.map((path) => [basename(path, ".ts"), path]));
 
 const ENTRIES = {
 	althing: "node/cli/main.ts",
 	compilerFault: "node/lifecycle/compilerFault.ts",
 	index: "node/index.ts",
 	testnet: "testnet/launch.ts",
-	...Object.fromEntries(SCRIPTS.map((path) => [basename(path, ".ts"), path])),
+	...nameScripts(SCRIPTS),
 };
 
 /** Modules that only define their exports and can be dropped if none is used: ours, and some libraries. */
@@ -68,13 +76,26 @@ const OWN_ASSETS = ["node/data/cluster/rayDriver.py", ...COMPILED_FILES, "node/e
  * @param onnxRuntime the specifier from which the bundle imports ONNX Runtime
  */
 export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"): Promise<Contents> {
+	const inputs = [ENTRIES, nameScripts(SEPARATE_SCRIPTS)];
+	const sources: string[] = [];
+	for (const input of inputs)
+		sources.push(...bundledSources(await bundleEntries(input, directory, onnxRuntime)));
+	sources.push(...(await bundleWeb(join(directory, "dashboard"))));
+	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...OWN_ASSETS].map((path) => ({
+		from: join(root, path),
+		to: join(directory, basename(path)),
+	}));
+	return { sources: [...new Set(sources)], copies: copyFiles(copies) };
+}
+
+function bundleEntries(input: Record<string, string>, directory: string, onnxRuntime: string) {
 	const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
 		readonly dependencies: Readonly<Record<string, string>>;
 	};
-	const built = await build({
+	return build({
 		cwd: root,
 		platform: "node",
-		input: ENTRIES,
+		input,
 		// One entry may load on demand a module that another imports statically.
 		checks: { ineffectiveDynamicImport: false },
 		// TensorFlow.js finds its WebAssembly modules through this CommonJS variable.
@@ -105,10 +126,4 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 			comments: { legal: true, annotation: false, jsdoc: false },
 		},
 	});
-	const dashboard = await bundleWeb(join(directory, "dashboard"));
-	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...OWN_ASSETS].map((path) => ({
-		from: join(root, path),
-		to: join(directory, basename(path)),
-	}));
-	return { sources: [...bundledSources(built), ...dashboard], copies: copyFiles(copies) };
 }

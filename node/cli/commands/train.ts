@@ -241,7 +241,6 @@ async function runTraining(
 	const { reportText } = await import("../train/result/reportText.ts");
 	const { withCost } = await import("../../training/spending.ts");
 	const { train } = await import("../train/train.ts");
-	const { embeddedColumns } = await import("../data/encoders.ts");
 	const isAloneOnFile = file !== undefined && !options.federation;
 	try {
 		if (isAloneOnFile)
@@ -249,7 +248,7 @@ async function runTraining(
 		await requireOutputFolder(options);
 		if (options.format === "tfjs" && (options.text?.length || options.image?.length))
 			throw misuse("A model of text or images has no TensorFlow.js format. Omit --format.");
-		const embedded = isAloneOnFile ? await embeddedColumns(session, options) : undefined;
+		const embedded = isAloneOnFile ? await chooseEncoders(session, options) : undefined;
 
 		const trainAt = (client: RpcClient) => train(session, client, file, { ...options, embedded });
 		const trained = isAloneOnFile
@@ -259,6 +258,12 @@ async function runTraining(
 	} catch (error) {
 		throw withCost(error);
 	}
+}
+
+/** Encoders need the node's configuration, and with it every technique, so they are loaded only for their flags. */
+async function chooseEncoders(session: Session, flags: EmbeddingFlags) {
+	if (![flags.text, flags.image, flags.encoder].some((values) => values?.length)) return [];
+	return (await import("../data/encoders.ts")).embeddedColumns(session, flags);
 }
 
 function declaring(flags: string, description: string): Option {

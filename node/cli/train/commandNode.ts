@@ -7,7 +7,6 @@ import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { isStartedBySystemd } from "../operations/background.ts";
-import { initialize, PLACEHOLDER_ORGANIZATION } from "../operations/initialize.ts";
 import {
 	chooseNewPassphrase,
 	describeStoredPassphrase,
@@ -59,6 +58,7 @@ async function createNode(
 	out.note(`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`);
 	const { passphrase, isGenerated } = await chooseNewPassphrase(directory, file);
 	if (isGenerated) out.alwaysNote(describeStoredPassphrase(await storePassphrase(directory, passphrase)));
+	const { initialize, PLACEHOLDER_ORGANIZATION } = await import("../operations/initialize.ts");
 	await initialize({ directory, organization: PLACEHOLDER_ORGANIZATION, passphrase });
 	return passphrase;
 }

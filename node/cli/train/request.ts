@@ -7,9 +7,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
 import { isAddress } from "../../data/sources/address.ts";
 import { readInput } from "../common/inputFile.ts";
-import { namedSchema } from "../data/addDataset.ts";
 import { IMAGE_TABLE } from "../data/imageListing.ts";
-import { isDictionary } from "../data/redcap.ts";
 import { givenGrounds } from "../data/statement/completion.ts";
 import { waitForKey } from "../jobs/waitForOption.ts";
 import type { TrainOptions } from "./options.ts";
@@ -50,7 +48,10 @@ async function describeFile(
 ): Promise<TrainStartRequest["file"]> {
 	const { description, mapping, person, bounds, categories, ignore, embedded, sheet, headerLine, stream } =
 		options;
-	const schema = description === undefined ? undefined : await namedSchema(description);
+	const schema =
+		description === undefined
+			? undefined
+			: await (await import("../data/addDataset.ts")).namedSchema(description);
 	return {
 		path,
 		// The table of a folder of images has the same name in every folder.
@@ -81,6 +82,8 @@ async function readMappingText(
 	out: Follower["out"],
 ) {
 	const { mapping: file, description, sheet } = options;
+	if ((file ?? description) === undefined) return undefined;
+	const { isDictionary } = await import("../data/redcap.ts");
 	if (!(await isDictionary(file ?? description))) return file && readInput(file);
 	const { mappingParam } = await import("../data/mappingFile.ts");
 	const warn = (warning: string) => out.note(`warning: ${warning}`);

@@ -10,7 +10,6 @@ import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { shortId } from "../common/text.ts";
 import { planText } from "../jobs/planText.ts";
-import { askDeclarations, createDeclarationError, withTemplate } from "./declaring.ts";
 import { runSteps } from "./fileSteps.ts";
 import type { TrainOptions } from "./options.ts";
 import { followProposal } from "./proposal.ts";
@@ -51,6 +50,7 @@ async function startDeclaring(
 			return await runSteps(follower, await buildRequest(file, options, follower.out), options);
 		} catch (error) {
 			if (!hasCode(error, "train.too_few_records") || !("open" in error.facts)) throw error;
+			const { askDeclarations, createDeclarationError, withTemplate } = await import("./declaring.ts");
 			const undeclared = error.facts as Undeclared;
 			if (follower.spent.description > 0 || !isInteractive(follower.out))
 				throw options.federation

@@ -18,7 +18,6 @@ import { heldOutMetrics } from "../../../api/jobs/metrics.ts";
 import type { Spent, StartedTraining } from "../../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
 import { shortId } from "../../common/text.ts";
-import { bucketLegend } from "../../models/bucketLegend.ts";
 import { exportModel, type WrittenFile } from "../../models/modelExport.ts";
 import { qualityWarnings } from "../baseline.ts";
 import type { ExportOptions } from "../options.ts";
@@ -96,8 +95,10 @@ export async function reportModel(
 	const isUnsigned = options.federation && !(await isSigned(client, job));
 	const model = await exportTrainedModel(client, started, options);
 	const detail = await client.call("job.show", { job });
-	if (detail.bucketNames !== undefined && !out.json)
+	if (detail.bucketNames !== undefined && !out.json) {
+		const { bucketLegend } = await import("../../models/bucketLegend.ts");
 		for (const line of await bucketLegend(client, await client.call("model.show", { job }))) out.note(line);
+	}
 
 	const hasRecords = !isRecipient(detail);
 	const coverage = options.federation ? detail.coverage : undefined;
