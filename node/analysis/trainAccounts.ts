@@ -20,13 +20,18 @@ import { type Protected, unitOf, withUnit } from "../../src/privacy/budget/units
 import { latticeSlack } from "../../src/privacy/integerNoise.ts";
 import { slackEpsilon } from "../../src/privacy/slack.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
+import type {
+	ModelChoice,
+	PlannedJob,
+	TrainingRequest,
+} from "../../src/techniques/training/job/plannedJob.ts";
 import type { TrainService } from "../api/jobs/train.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
 import type { NodeConfig } from "../config/schema.ts";
 import { dataUsed } from "../data/auditEntries.ts";
-import type { Datasets } from "../data/datasets.ts";
+import type { Datasets, Reservation } from "../data/datasets.ts";
 import { detailOf } from "../data/datasetViews.ts";
 import { chargedTo } from "../data/deliveries/selection.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
@@ -57,12 +62,15 @@ export interface TrainAccountsOptions {
 }
 
 type Params<Method extends keyof TrainService> = Parameters<TrainService[Method]>[0];
+export type OpenedFile = NonNullable<Params<"open">["file"]>;
 type Measurement = Params<"charge">["measurement"];
 
 const MECHANISM = "discrete Gaussian with thresholds";
 /** An upper bound on the number of noisy counts in a measurement. */
 const MAX_COUNTS = 1e9;
 const DRAFT = "draft";
+/** The group of tasks in the worker pool. */
+const PLANS = "plans of files";
 
 export class TrainAccounts implements TrainService {
 	readonly #options: TrainAccountsOptions;
@@ -73,14 +81,28 @@ export class TrainAccounts implements TrainService {
 		this.#options = options;
 	}
 
+	/** Starts the threads that will read a file and plan its job, so that they load their code beside the file's own thread. */
+	startThreads(): void {
+		const { datasets, pool } = this.#options;
+		datasets.streams.startReader();
+		// The first real task reports any failure.
+		if (pool.load().running === 0) pool.run({ kind: "load" }, { group: PLANS }).catch(() => {});
+	}
+
+	/** Starts the pass that {@link open} needs for a file. It opens no account, and `signal` discards it. */
+	readAhead(dataset: string, file: OpenedFile, signal: AbortSignal): void {
+		this.#options.datasets.readAhead(buildReservation(dataset, file), signal);
+	}
+
+	/** Plans a job on the thread that will check it, where the accountant's results are reused. */
+	async planModel(request: TrainingRequest, choice: ModelChoice): Promise<PlannedJob> {
+		const answer = await this.#options.pool.run({ kind: "planJob", request, choice }, { group: PLANS });
+		return answerOf(answer, "plannedJob").planned;
+	}
+
 	async open({ dataset, file, delta = DEFAULT_DELTA }: Params<"open">): ReturnType<TrainService["open"]> {
-		if (file !== undefined) {
-			const { path, header, label, person, decimal, encoding, layout, mapping, sheet, stream } = file;
-			const only = label ?? header.find((name) => name !== person && !isIdentifierName(name));
-			const description = headerSchema(dataset, header, { only, person });
-			const reading = { name: dataset, path, description, decimal, encoding, layout, mapping, sheet, stream };
-			this.#reserved.set(dataset, await this.#options.datasets.reserve(reading));
-		}
+		if (file !== undefined)
+			this.#reserved.set(dataset, await this.#options.datasets.reserve(buildReservation(dataset, file)));
 		const opened = await this.#unchanged(dataset);
 		const { warnings = [] } = detailOf(opened, { jobs: [] });
 		const account = this.#options.budgets.ledger.account(dataset);
@@ -269,4 +291,11 @@ function costsOfMeasurement({ noiseMultiplier, selectionDelta }: Measurement) {
 
 function refused({ code, reason }: { readonly code: string; readonly reason: string }): AlthingError {
 	return new AlthingError(code, `The node refuses this training: ${reason.replace(/\.$/, "")}.`);
+}
+
+function buildReservation(name: string, file: OpenedFile): Reservation {
+	const { path, header, label, person, decimal, encoding, layout, mapping, sheet, stream } = file;
+	const only = label ?? header.find((column) => column !== person && !isIdentifierName(column));
+	const description = headerSchema(name, header, { only, person });
+	return { name, path, description, decimal, encoding, layout, mapping, sheet, stream };
 }

@@ -128,6 +128,7 @@ export function servicesOf(
 		offers: parts.membership.offers,
 		jobs,
 	});
+	const accounts = new TrainAccounts({ self, config, store, pool, datasets, budgets });
 	const services: RpcServices = {
 		node: {
 			status,
@@ -193,12 +194,13 @@ export function servicesOf(
 			trainers,
 		}),
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
-		train: new TrainAccounts({ self, config, store, pool, datasets, budgets }),
+		train: accounts,
 		trainings: () => {
 			trainings ??= import("../training/trainings.ts").then(
 				({ Trainings }) =>
 					new Trainings({
 						store,
+						accounts,
 						joint: onDemand.jointTrainings,
 						offers: parts.membership.offers,
 						fileTrainings: models.costs.fileTrainings,

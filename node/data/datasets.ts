@@ -39,6 +39,7 @@ import {
 } from "./firstReading.ts";
 import { updateStatement } from "./processingStatement.ts";
 import { publicSizes, requireCapacity } from "./publicSize.ts";
+import { ReadsAhead } from "./readsAhead.ts";
 import {
 	DATASETS,
 	hasImages,
@@ -61,6 +62,20 @@ export type { RegisteredDataset } from "./registered.ts";
 
 /** A dataset's name, which stands for all its deliveries, or the dataset with the deliveries to read. */
 type Chosen = string | RegisteredDataset;
+
+export type Reservation = Pick<
+	NewDataset,
+	| "name"
+	| "path"
+	| "description"
+	| "decimal"
+	| "encoding"
+	| "layout"
+	| "mapping"
+	| "sheet"
+	| "stream"
+	| keyof BudgetOverride
+>;
 
 type RemovalListener = (name: string, actor: string | undefined) => Promise<void>;
 
@@ -103,6 +118,10 @@ export class Datasets implements DataService {
 	readonly #removalListeners: RemovalListener[] = [];
 	/** Jobs on the same dataset share one copy of its records. */
 	readonly #shared = new SharedWhileHeld<SplitDataset>();
+	/** A file's split and twin depend on the other datasets. */
+	readonly #ahead = new ReadsAhead<Reservation, ReadDataset>(() =>
+		this.#registered().map((one) => this.deliveries.whole(one)),
+	);
 
 	private constructor(
 		store: Store,
@@ -315,29 +334,26 @@ export class Datasets implements DataService {
 	 * remembered like those of a removed dataset.
 	 * @throws AlthingError `data.exists`, or a read error
 	 */
-	async reserve(
-		params: Pick<
-			NewDataset,
-			| "name"
-			| "path"
-			| "description"
-			| "decimal"
-			| "encoding"
-			| "layout"
-			| "mapping"
-			| "sheet"
-			| "stream"
-			| keyof BudgetOverride
-		>,
-		context?: CallContext,
-	): Promise<RegisteredDataset> {
-		// The schema does not say yet which columns name images, and the first charge precedes the one that does.
-		const seeksImages = this.#registered().some(hasImages);
-		const read = await this.#readTable(this.#unread(params), params, { seeksImages });
+	async reserve(params: Reservation, context?: CallContext): Promise<RegisteredDataset> {
+		const unread = this.#unread(params);
+		const read = (await this.#ahead.take(params)) ?? (await this.#readReserved(unread, params));
 		return this.#assignBudgetAndKeep(read, params, context, async (reserved) => {
 			await this.#collection.put(keyName(reserved.name), reserved);
 			this.#removed.set(reserved.name, reserved);
 		});
+	}
+
+	/**
+	 * Starts the pass of a {@link reserve} that is likely to follow. It stores nothing, and leaves errors to that call.
+	 * @param signal ends the pass, and discards its result
+	 */
+	readAhead(params: Reservation, signal: AbortSignal): void {
+		this.#ahead.start(params, async () => this.#readReserved(this.#unread(params), params, signal), signal);
+	}
+
+	#readReserved(unread: DeclaredDataset, params: Reservation, signal?: AbortSignal): Promise<ReadDataset> {
+		// The schema does not say yet which columns name images, and the first charge precedes the one that does.
+		return this.#readTable(unread, params, { seeksImages: this.#registered().some(hasImages), signal });
 	}
 
 	/** @throws AlthingError `data.exists`, `data.bad_budget_choice`, or as {@link declaredDataset} */
@@ -357,12 +373,13 @@ export class Datasets implements DataService {
 	async #readTable(
 		{ mapping, ...unread }: DeclaredDataset,
 		params: NewDataset,
-		{ seeksImages = false } = {},
+		{ seeksImages = false, signal }: { seeksImages?: boolean; signal?: AbortSignal | undefined } = {},
 	): ReturnType<typeof readTable> {
 		return readTable(unread, {
 			location: { ...locate({ ...params, path: unread.path }), ...(mapping && { mapping }) },
 			stream: params.stream ?? false,
 			seeksImages,
+			signal,
 			streams: this.streams,
 			settings: this.#streaming,
 			registered: this.#registered,

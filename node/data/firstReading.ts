@@ -71,6 +71,7 @@ interface TableReading extends ReadingContext {
 	readonly stream: boolean;
 	/** See `SurveyedSet`. */
 	readonly seeksImages?: boolean;
+	readonly signal?: AbortSignal | undefined;
 	/** The grown datasets, once for each set of their records that may have been copied. */
 	readonly copiable: () => readonly RegisteredDataset[];
 	/** Finds the versions of datasets that share person ids with a sketch. */
@@ -103,6 +104,7 @@ export async function readTable(
 		location,
 		stream,
 		seeksImages = false,
+		signal,
 		withSamePersons,
 	}: TableReading,
 ): Promise<ReadDataset & { readonly summary: DataSummary }> {
@@ -111,17 +113,20 @@ export async function readTable(
 	const before = registered().find((other) => other.name === name);
 	const reading = earlierReading(registered().find((other) => other.path === path) ?? before);
 	const survey = (splitKey: Uint8Array, split: SplitKind) =>
-		streams.survey({
-			location,
-			description,
-			splitKey,
-			split,
-			settings,
-			sketchKey,
-			stated,
-			seeksImages,
-			earlier: reading,
-		});
+		streams.survey(
+			{
+				location,
+				description,
+				splitKey,
+				split,
+				settings,
+				sketchKey,
+				stated,
+				seeksImages,
+				earlier: reading,
+			},
+			signal,
+		);
 	const splitLike = async (earlier: RegisteredDataset | undefined) => {
 		const { splitKey } = earlier ?? unread;
 		const surveyed = await survey(splitKey, nextSplit(earlier, declared));

@@ -16,6 +16,8 @@ import { nothingSpent, withCost } from "./spending.ts";
 /** Calls a method with the rights of a call's caller. */
 export type CallOnBehalf = (context: CallContext, method: MethodName, params: unknown) => Promise<unknown>;
 
+/** @param ended aborts when the run is over */
+type StepsFor = (context: CallContext, ended: AbortSignal) => NodeSteps;
 type OnStarted = (request: FileRequest, started: StartedTraining) => Promise<void>;
 
 interface FileRun {
@@ -24,6 +26,7 @@ interface FileRun {
 	/** Only this token may answer. */
 	readonly tokenId: string;
 	readonly thread: WorkerPool<FileTask, FileHalt>;
+	readonly ending: AbortController;
 	spent: Spent;
 	/** Set while it waits for an answer. */
 	expiry?: NodeJS.Timeout | undefined;
@@ -36,11 +39,11 @@ const PAUSE_MS = 3_600_000;
 
 export class FileRuns {
 	readonly #call: CallOnBehalf;
-	readonly #stepsFor: (context: CallContext) => NodeSteps;
+	readonly #stepsFor: StepsFor;
 	readonly #onStarted: OnStarted;
 	readonly #runs = new Map<string, FileRun>();
 
-	constructor(call: CallOnBehalf, stepsFor: (context: CallContext) => NodeSteps, onStarted: OnStarted) {
+	constructor(call: CallOnBehalf, stepsFor: StepsFor, onStarted: OnStarted) {
 		this.#onStarted = onStarted;
 		this.#call = call;
 		this.#stepsFor = stepsFor;
@@ -62,7 +65,14 @@ export class FileRuns {
 			script: new URL("./fileWorker.ts", import.meta.url),
 			threads: 1,
 		});
-		const run = { id: toHex(randomBytes(16)), request, tokenId, thread, spent: nothingSpent() };
+		const run = {
+			id: toHex(randomBytes(16)),
+			request,
+			tokenId,
+			thread,
+			ending: new AbortController(),
+			spent: nothingSpent(),
+		};
 		this.#runs.set(run.id, run);
 		return this.#advance(run, { kind: "start", request }, context);
 	}
@@ -102,7 +112,7 @@ export class FileRuns {
 					if (halt.outcome.started !== undefined) await this.#onStarted(run.request, halt.outcome.started);
 					return { spent, ...withWarnings(halt.outcome, unseen) };
 				}
-				if (halt.kind === "call" || halt.kind === "node") task = await this.#answer(halt, context);
+				if (halt.kind === "call" || halt.kind === "node") task = await this.#answer(run, halt, context);
 				else if (stepwise) {
 					run.expiry = setTimeout(() => void this.#end(run), PAUSE_MS).unref();
 					return { spent, paused: { run: run.id, step: halt.step } };
@@ -119,12 +129,16 @@ export class FileRuns {
 		}
 	}
 
-	async #answer(halt: Extract<FileHalt, { kind: "call" | "node" }>, context: CallContext): Promise<FileTask> {
+	async #answer(
+		{ ending }: FileRun,
+		halt: Extract<FileHalt, { kind: "call" | "node" }>,
+		context: CallContext,
+	): Promise<FileTask> {
 		try {
 			const value =
 				halt.kind === "call"
 					? await this.#call(context, halt.method, halt.params)
-					: await Reflect.apply(this.#stepsFor(context)[halt.name], undefined, halt.inputs);
+					: await Reflect.apply(this.#stepsFor(context, ending.signal)[halt.name], undefined, halt.inputs);
 			return { kind: "answer", value };
 		} catch (error) {
 			if (!(error instanceof AlthingError)) throw error;
@@ -132,7 +146,8 @@ export class FileRuns {
 		}
 	}
 
-	async #end({ id, thread }: FileRun): Promise<void> {
+	async #end({ id, thread, ending }: FileRun): Promise<void> {
+		ending.abort();
 		this.#runs.delete(id);
 		await thread.stop();
 	}

@@ -4,6 +4,12 @@ import type { SchemaSources } from "../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import type { ProposedRange } from "../../src/jobs/keys/proposedRanges.ts";
 import type { FilterLimits } from "../../src/privacy/accounting/filter.ts";
+import type {
+	ModelChoice,
+	PlannedJob,
+	TrainingRequest,
+} from "../../src/techniques/training/job/plannedJob.ts";
+import type { OpenedFile } from "../analysis/trainAccounts.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { JobCheck } from "../api/jobs/jobStatus.ts";
 import type { Proposed } from "../api/jobs/jointTraining.ts";
@@ -41,10 +47,14 @@ export interface NodeSteps {
 	 * @throws AlthingError if the charter or this organization's policy forbids such a training, whatever the file holds
 	 */
 	requireAllowed(options: TrainOptions): Promise<{ readonly smallestCell: number }>;
+	/** Starts the pass of `train.open` for a file, and returns at once. Nothing is stored until that call. */
+	readAhead(dataset: string, file: OpenedFile): Promise<void>;
 	findReading(dataset: string): Promise<FileReading | undefined>;
 	saveReading(reading: FileReading): Promise<void>;
 	/** Registers the members' dataset here, and proposes the job that they approve. */
 	publish(publication: Publication): Promise<Proposed>;
+	/** Plans the job of one model from public values, without checking it. */
+	planModel(request: TrainingRequest, choice: ModelChoice): Promise<PlannedJob>;
 	/** Plans a job without `model`, and returns this organization's verdict on it. */
 	planJob(job: JsonObject, wishes: Wishes): Promise<JobCheck>;
 	/** Stores the terms from which the node works out the model's cost. */

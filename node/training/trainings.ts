@@ -5,6 +5,7 @@ import { labelName } from "../../src/data/derivation/effectiveSchema.ts";
 import { columnsOf } from "../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { DEFAULT_DELTA } from "../../src/techniques/training/job/openTraining.ts";
+import type { TrainAccounts } from "../analysis/trainAccounts.ts";
 import type { CallContext } from "../api/call.ts";
 import type { JsonObject } from "../api/common.ts";
 import type { DraftRequest, SchemaDraft } from "../api/data/schemaDraft.ts";
@@ -42,6 +43,7 @@ import { findTrainedSchema, type SchemaFinder } from "./trainedData.ts";
 
 export interface TrainingsOptions {
 	readonly store: Pick<Store, "collection">;
+	readonly accounts: Pick<TrainAccounts, "startThreads" | "readAhead" | "planModel">;
 	readonly joint: Pick<JointTrainings, "parts" | "publish" | "describe" | "inTurn">;
 	readonly offers: SchemaFinder;
 	readonly call: CallOnBehalf;
@@ -62,7 +64,7 @@ export class Trainings implements TrainingService {
 		this.#earlier = new EarlierTrainings(options.store, options.joint.parts);
 		this.#files = new FileRuns(
 			options.call,
-			(context) => this.#stepsFor(context),
+			(context, ended) => this.#stepsFor(context, ended),
 			(request, started) => this.#earlier.record(request, started),
 		);
 	}
@@ -170,7 +172,10 @@ export class Trainings implements TrainingService {
 		requireConsistentFile(request);
 
 		const found = request.federation ? await findEarlierRun(joint.parts, request) : undefined;
-		if (found === undefined) return this.#files.start(request, context);
+		if (found === undefined) {
+			this.#options.accounts.startThreads();
+			return this.#files.start(request, context);
+		}
 		const { dataset: data, earlier } = found;
 		if (earlier === "same")
 			return { spent: nothingSpent(), proposed: { ...(await joint.describe(data)), earlier, notices: [] } };
@@ -269,8 +274,9 @@ export class Trainings implements TrainingService {
 		return { call: ((method, params) => this.#options.call(context, method, params)) as RpcClient["call"] };
 	}
 
-	#stepsFor(context: CallContext): NodeSteps {
-		const { store, joint, fileTrainings } = this.#options;
+	/** @param ended aborts when the run is over */
+	#stepsFor(context: CallContext, ended = context.signal): NodeSteps {
+		const { store, accounts, joint, fileTrainings } = this.#options;
 		const { parts } = joint;
 		const readings = store.collection(FILE_READINGS);
 		return {
@@ -278,6 +284,8 @@ export class Trainings implements TrainingService {
 				await requireAllowed(parts, options, context);
 				return { smallestCell: Math.max(MIN_NAMED_UNITS, parts.rules()?.privacyFloor.smallestCell ?? 0) };
 			},
+			readAhead: async (dataset, file) => accounts.readAhead(dataset, file, ended),
+			planModel: (request, choice) => accounts.planModel(request, choice),
 			findReading: (dataset) => readings.get(dataset),
 			// The store takes no undefined values.
 			saveReading: (reading) => readings.put(reading.dataset, JSON.parse(JSON.stringify(reading))),

@@ -2,7 +2,6 @@
 
 import type { Rows } from "../../../src/data/batches/plannedBatches.ts";
 import { cohortSizes } from "../../../src/data/derivation/cohortSource.ts";
-import { streamedSums } from "../../../src/techniques/queries/streamedSums.ts";
 import {
 	groupingOf,
 	reading,
@@ -23,6 +22,7 @@ import type { MapTask, StreamResult } from "./streamTasks.ts";
 export async function runMapTask(task: MapTask, signal: AbortSignal): Promise<StreamResult> {
 	switch (task.kind) {
 		case "sums": {
+			const { streamedSums } = await import("../../../src/techniques/queries/streamedSums.ts");
 			const { set, query } = task;
 			const cells = await reading(
 				set,

@@ -222,6 +222,8 @@ export type StreamTask =
 	/** Compares the training set of a cohort with a minimum size. */
 	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
+	/** Loads the code that surveys a file. */
+	| { readonly kind: "load" }
 	| { readonly kind: "digest"; readonly file: DataFile }
 	| ({ readonly kind: "durations"; readonly location: StreamedLocation } & Pick<
 			StreamedSet,
@@ -291,4 +293,5 @@ export type StreamResult =
 	| { readonly kind: "durations"; readonly durations: Durations }
 	| { readonly kind: "stored"; readonly embeddings: StoredEmbeddings[] }
 	| { readonly kind: "embedded"; readonly embeddings: Float32Array[] }
+	| { readonly kind: "loaded" }
 	| { readonly kind: "closed" };

@@ -6,9 +6,6 @@ import type { RecordSource } from "../../../src/data/columns.ts";
 import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
-import { columnIn, passOver } from "../../../src/techniques/psi/lists/keyPasses.ts";
-import { decodeLocalState, INITIAL_LOCAL_STATE } from "../../../src/techniques/training/local/localState.ts";
-import { decodeGlobalState } from "../../../src/techniques/training/release/globalState.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
 import { digestOf } from "../sources/fileDigest.ts";
 import { withVersions } from "../sources/location.ts";
@@ -73,6 +70,9 @@ async function run(
 ): Promise<TaskOutcome<StreamResult>> {
 	const { signal, executor } = mapper;
 	switch (task.kind) {
+		case "load":
+			await Promise.all([import("./surveySet.ts"), import("../sources/fileSource.ts")]);
+			return { result: { kind: "loaded" } };
 		case "survey": {
 			const { surveySet } = await import("./surveySet.ts");
 			return { result: { kind: "surveyed", surveyed: await surveySet(task.set, signal, executor) } };
@@ -114,6 +114,10 @@ async function run(
 			return { result: { kind: "records", records }, transfer: buffers };
 		}
 		case "round": {
+			const { decodeGlobalState } = await import("../../../src/techniques/training/release/globalState.ts");
+			const { decodeLocalState, INITIAL_LOCAL_STATE } = await import(
+				"../../../src/techniques/training/local/localState.ts"
+			);
 			const state = decodeGlobalState(task.state, task.plan.parameterCount);
 			const { parameterCount, shared } = task.plan;
 			const counts = { parameterCount, sharedCount: shared.count };
@@ -183,6 +187,7 @@ async function run(
 			return { result: { kind: "minimum", isMet } };
 		}
 		case "keys": {
+			const { columnIn, passOver } = await import("../../../src/techniques/psi/lists/keyPasses.ts");
 			const { description } = task.set;
 			const pass = (source: RecordSource) => passOver(source, description, task.pass, signal);
 			const keysOnly = columnIn(task.pass) === undefined && description.derivation === undefined;

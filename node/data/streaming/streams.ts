@@ -134,8 +134,15 @@ export class DataStreams {
 	 * Runs the registration pass over a new dataset.
 	 * @throws AlthingError `data.*`
 	 */
-	async survey(set: SurveyedSet): Promise<Surveyed> {
-		return answer(await this.#once({ kind: "survey", set }), "surveyed").surveyed;
+	async survey(set: SurveyedSet, signal?: AbortSignal): Promise<Surveyed> {
+		return answer(await this.#once({ kind: "survey", set }, signal), "surveyed").surveyed;
+	}
+
+	/** Starts a thread for a survey that is about to come. It ends like any idle thread, and the survey reports any failure. */
+	startReader(): void {
+		// The thread is returned at once, so that an early survey takes it instead of starting another.
+		const load = async (thread: StreamThread) => void thread.run({ kind: "load" }).catch(() => {});
+		this.#pool.using(load).catch(() => {});
 	}
 
 	/**

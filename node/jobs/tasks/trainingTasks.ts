@@ -50,6 +50,8 @@ export type WorkerTask =
 			readonly question: Question;
 			readonly asked: Asked;
 	  }
+	/** Loads the code that plans and trains a default model. */
+	| { readonly kind: "load" }
 	| { readonly kind: "forget"; readonly jobId: string };
 
 export type WorkerResult =

@@ -13,6 +13,7 @@ import type { Technique } from "../../../src/jobs/technique.ts";
 import { createTrainer } from "../../../src/learning/trainer.ts";
 import { tightAnswer } from "../../../src/privacy/budget/statement.ts";
 import { isSplineJob } from "../../../src/techniques/boostedSplines/job/opaque.ts";
+import { centralTraining } from "../../../src/techniques/training/central/technique.ts";
 import { chooseBackend } from "../../../src/techniques/training/job/backendChoice.ts";
 import type { JobSpec } from "../../../src/techniques/training/job/jobSchema.ts";
 import { modelOf } from "../../../src/techniques/training/plan/plan.ts";
@@ -30,8 +31,9 @@ type WorkerTasks = Readonly<
 >;
 
 async function techniqueOf(spec: Specification): Promise<Technique> {
-	const isNetwork = spec.technique === training.name && !isTreeJob(spec) && !isSplineJob(spec);
-	if (isNetwork && runsOnSums(spec as JobSpec)) return training;
+	const isNetwork = !isTreeJob(spec) && !isSplineJob(spec);
+	if (isNetwork && spec.technique === training.name && runsOnSums(spec as JobSpec)) return training;
+	if (isNetwork && spec.technique === centralTraining.name) return centralTraining;
 	return (await uninterrupted(() => import("../../../src/catalog/techniques.ts"))).techniqueOf(spec);
 }
 
@@ -122,6 +124,10 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};
 		}
+		case "load":
+			await uninterrupted(() => import("../../../src/techniques/training/job/plannedJob.ts"));
+			await uninterrupted(() => import("../../../src/techniques/training/workerTasks.ts"));
+			return { result: { kind: "done" } };
 		case "forget": {
 			await sites.forget(task.jobId);
 			return { result: { kind: "done" } };

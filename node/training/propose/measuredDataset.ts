@@ -28,8 +28,8 @@ import { isExactReading } from "../../data/measuring/measuringPlan.ts";
 import { addDataset } from "../../rpc/addDataset.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { isCohortError, trainedSchema } from "../cohort.ts";
-import { measuredLayout } from "../read/fileFormat.ts";
 import { LUCKY_SIGMAS } from "../read/filePlan.ts";
+import { describeOpening } from "../read/opening.ts";
 import type { CountedFile } from "../read/readFile.ts";
 import { tooFewRecords, undeclaredColumns } from "../read/smallTable.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
@@ -51,26 +51,10 @@ export async function addMeasured(
 	beforeUse: () => Promise<void>,
 ): Promise<Prepared> {
 	const { client, node, path, options } = run;
-	const { person, decimal, sheet } = options;
-	const { dataset: name, plan, tallies, isLabelOptional, hidden, doubts, fileFormats } = counted;
+	const { dataset: name, plan, tallies, isLabelOptional, hidden, doubts } = counted;
 
 	const { label } = plan;
-	const reading = {
-		...(sheet === undefined ? {} : { sheet }),
-		...(decimal === undefined ? {} : { decimal }),
-		...(options.encoding && { encoding: options.encoding }),
-		...measuredLayout(fileFormats, options.layout),
-		// Unlike a schema's `ignore`, a mapping stays at this node.
-		...(hidden.length > 0 && { mapping: { ignore: [...hidden] } }),
-	};
-	const file = {
-		path,
-		header: [...plan.header],
-		...(label === undefined ? {} : { label }),
-		...(person === undefined ? {} : { person }),
-		...(options.stream && { stream: true }),
-		...reading,
-	};
+	const { reading, file } = describeOpening(run, counted);
 	const { filter, warnings, ...size } = await client.call("train.open", { dataset: name, file });
 	run.warnings.push(...warnings, ...tallies.warnings);
 
@@ -103,7 +87,7 @@ export async function addMeasured(
 			const schema = before.measurement === undefined ? trained : anonymizeSchema(trained);
 			const shares = planShares(options, trained, size, isMeasured ? [ownMeasurement] : []);
 			const sized = { dataset: name, schema, publicTrainingRows: size.publicTrainingRows, shares, filter };
-			const checkWith = prepareEarlyCheck(run, sized, before);
+			const checkWith = await prepareEarlyCheck(run, sized, before);
 			for (const stream of options.stream ? [true] : [false, true]) {
 				try {
 					await checkWith(stream);

@@ -52,6 +52,7 @@ export interface Planned {
 /**
  * Returns the measuring plan. Charges nothing.
  * @param smallestCell without noise, the fewest records or persons that hold a named value
+ * @param beforeTally called once the flags fit the header
  * @throws AlthingError `train.*`, `data.*`, `expression.*`
  */
 export async function planFile(
@@ -59,6 +60,7 @@ export async function planFile(
 	name: string,
 	file: UndescribedFile,
 	smallestCell = MIN_NAMED_UNITS,
+	beforeTally?: (planned: Pick<Planned, "plan" | "hidden">) => Promise<void>,
 ): Promise<Planned> {
 	const { publicRows } = file;
 	const { person, time, federation: isShared } = options;
@@ -115,6 +117,7 @@ export async function planFile(
 	if (toMeasure > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe("The file", toMeasure);
 
 	const plan = planned();
+	await beforeTally?.({ plan, hidden });
 	const tallies = await file.tally(plan);
 	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
 	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);

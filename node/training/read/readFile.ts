@@ -27,6 +27,7 @@ import { listSchemaLosses } from "./describedLosses.ts";
 import { confirmHeader, hiddenKeysWarning, inheritanceFrom, showFormat } from "./fileFormat.ts";
 import { type Planned, planFile } from "./filePlan.ts";
 import { requireImages } from "./imageCheck.ts";
+import { describeOpening } from "./opening.ts";
 import { findOwnReading, type Opened, openIfReusable } from "./reusable.ts";
 import {
 	fitsFlags,
@@ -166,7 +167,11 @@ async function countCells(
 		options,
 		async (file) => {
 			if (request.outline === undefined) await confirmHeader(run, file);
-			return { ...(await planFile(options, dataset, file, smallestCell)), fileFormats: file.fileFormats };
+			const { fileFormats } = file;
+			// The node's own pass over the file runs beside the tally.
+			const beforeTally = (planned: Pick<Planned, "plan" | "hidden">) =>
+				run.node.readAhead(dataset, describeOpening(run, { ...planned, fileFormats }).file);
+			return { ...(await planFile(options, dataset, file, smallestCell, beforeTally)), fileFormats };
 		},
 	);
 

@@ -1,7 +1,7 @@
 /** Has the node check a private training before anything is charged for it, while its dataset may not be registered yet. */
 
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
-import { modelChoices, plannedJob } from "../../../src/techniques/training/job/plannedJob.ts";
+import { modelChoices } from "../../../src/techniques/training/job/plannedJob.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
 import { buildWishes } from "../models.ts";
 import { isPrivate, type PrivateOptions } from "../options.ts";
@@ -17,25 +17,27 @@ type Sized = Omit<Prepared, "stream">;
  * @param before the measurement of the schema, if it is not charged yet
  * @throws AlthingError `train.epsilon_too_small`, `job.invalid`; the function throws as {@link check}
  */
-export function prepareEarlyCheck(
+export async function prepareEarlyCheck(
 	run: Run,
 	sized: Sized,
 	before: Pick<ParamsOf<"train.check">, "measurement"> = {},
-): (stream: boolean) => Promise<void> {
+): Promise<(stream: boolean) => Promise<void>> {
 	const { options } = run;
 	if (!isPrivate(options)) return async () => {};
 
 	const { dataset, shares } = sized;
 	const queries = { queryEpsilon: shares.sizeEpsilon, medianEpsilon: shares.medianEpsilon };
-	const spec = planSmallestJob(options, sized);
+	const spec = await planSmallestJob(run, options, sized);
 	return (stream) => check(run, sized, { dataset, spec, stream, ...queries, ...before });
 }
 
-export function checkEarly(run: Run, prepared: Prepared): Promise<void> {
-	return prepareEarlyCheck(run, prepared)(prepared.stream);
+export async function checkEarly(run: Run, prepared: Prepared): Promise<void> {
+	const checkWith = await prepareEarlyCheck(run, prepared);
+	await checkWith(prepared.stream);
 }
 
-function planSmallestJob(
+async function planSmallestJob(
+	{ node }: Run,
 	options: PrivateOptions,
 	{ dataset, schema, publicTrainingRows, shares, filter }: Sized,
 ) {
@@ -50,7 +52,7 @@ function planSmallestJob(
 		ledger: filter,
 		before: listReleases(shares),
 	};
-	const { job } = plannedJob(request, modelChoices(request).at(-1));
+	const { job } = await node.planModel(request, modelChoices(request).at(-1)!);
 	return { ...job, data: { ...job.data, description: schema } };
 }
 

@@ -1,5 +1,5 @@
 /** The check of `althing train` before its first charge. */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { TrainAccounts } from "../../../node/analysis/trainAccounts.ts";
 import { nodeConfigSchema } from "../../../node/config/schema.ts";
 import { gaussian } from "../../../src/privacy/accounting/events.ts";
@@ -54,4 +54,19 @@ it("refuses a folder that has unregistered records", { timeout: 120_000 }, async
 
 	await site.write("visits/3.csv", visits(numbers(300)));
 	await expect(check()).rejects.toThrow(/such as 3\.csv\. .*data extend visits.*train --data visits/);
+});
+
+it("opens no account by reading ahead, and reads the file only once", { timeout: 120_000 }, async () => {
+	const { site, accounts } = await registerFolder();
+	const text = visits(numbers(1000, 300));
+	const file = { path: await site.write("other.csv", text), header: text.split("\n")[0]!.split(",") };
+	const survey = vi.spyOn(site.datasets.streams, "survey");
+
+	accounts.readAhead("other", file, new AbortController().signal);
+	await vi.waitFor(() => expect(survey).toHaveResolved(), { timeout: 60_000 });
+	expect(site.budgets.ledger.account("other")).toBeUndefined();
+
+	await accounts.open({ dataset: "other", file });
+	expect(site.budgets.ledger.account("other")).toBeDefined();
+	expect(survey).toHaveBeenCalledOnce();
 });

@@ -70,6 +70,8 @@ export class ScriptedNode {
 	#buildSteps(): NodeSteps {
 		return {
 			requireAllowed: async () => ({ smallestCell: 10 }),
+			readAhead: async () => {},
+			planModel: async (request, choice) => plannedJob(request, choice),
 			findReading: async (dataset) => this.#readings.get(dataset),
 			saveReading: async (reading) => void this.#readings.set(reading.dataset, reading),
 			publish: async (publication) => ({ dataset: String(this.published.push(publication)) }) as never,
