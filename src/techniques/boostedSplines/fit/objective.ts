@@ -75,10 +75,11 @@ export class Objective {
 	/** After {@link derive}, returns two sums whose ratio is the dispersion: of the squared gradients, and of the Hessians. */
 	sumDispersion(rows: Int32Array): [number, number] {
 		const outputs = this.#outputs;
-		let [squares, hessians] = [0, 0];
+		let squares = 0;
+		let hessians = 0;
 		for (let i = 0; i < rows.length; i++)
 			for (let at = rows[i]! * outputs, end = at + outputs; at < end; at++) {
-				squares += this.gradients[at]! ** 2;
+				squares += this.gradients[at]! * this.gradients[at]!;
 				hessians += this.hessians[at]!;
 			}
 		return [squares, hessians];

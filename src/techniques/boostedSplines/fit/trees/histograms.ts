@@ -11,6 +11,7 @@ import { binRows, SiteLane } from "./siteLane.ts";
 const MIN_CLASS_SHARE = 0.01;
 /** A tree has fewer nodes than this. */
 const MAX_NODES = 256;
+const INPUTS_AT_ONCE = 2;
 
 export function sumLane(
 	site: SiteRows,
@@ -39,18 +40,29 @@ export function sumLane(
 	const values = writeChannels(site, state, objective, rows, channels);
 	const binned = binRows(site, state.design);
 	const sorted = site.keep("sorted rows", () => new Int32Array(site.count));
-	const byBin = new Float64Array(MAX_BINS * (channels + 2));
+	const binWidth = channels + 2;
+	const byBin = new Float64Array(INPUTS_AT_ONCE * MAX_BINS * binWidth);
 	for (const [tree, nodes] of Map.groupBy(request.nodes, (node) => node.tree)) {
 		const starts = sortRows(rows, place(tree), sorted);
 		for (const { node, histograms } of nodes) {
 			const own = sorted.subarray(starts[node]!, starts[node + 1]!);
-			for (const histogram of histograms) {
-				const { shares } = state.design.bins[histogram.input]!;
-				const bins = binned.subarray(histogram.input * site.count, (histogram.input + 1) * site.count);
-				byBin.fill(0, 0, shares.length * (channels + 2));
-				if (channels === 1) addSingle(own, bins, values, byBin);
-				else addChannels(own, bins, values, channels + 2, byBin);
-				joinBins(histogram, shares.length, byBin, channels + 2, take((histogram.starts.length + 1) * width));
+			for (let first = 0; first < histograms.length; ) {
+				const isGrouped = channels === 1 && histograms.length - first > 1;
+				const group = histograms.slice(first, first + (isGrouped ? INPUTS_AT_ONCE : 1));
+				const [bins, others] = group.map(({ input }) =>
+					binned.subarray(input * site.count, (input + 1) * site.count),
+				);
+				byBin.fill(0);
+				if (isGrouped) addSingleTwice(own, bins!, others!, values, byBin);
+				else if (channels === 1) addSingle(own, bins!, values, byBin);
+				else addChannels(own, bins!, values, binWidth, byBin);
+
+				for (const [i, histogram] of group.entries()) {
+					const { shares } = state.design.bins[histogram.input]!;
+					const cells = take((histogram.starts.length + 1) * width);
+					joinBins(histogram, shares.length, byBin.subarray(i * MAX_BINS * binWidth), binWidth, cells);
+				}
+				first += group.length;
 			}
 		}
 	}
@@ -91,10 +103,21 @@ function writeChannels(
 ): Float64Array {
 	const { outputs } = site.setting;
 	const width = channels + 2;
-	const values = site.keep("channels", () => new Float64Array(site.count * width)).fill(0);
+	const values = site.keep("channels", () => new Float64Array(site.count * width));
+	const { weights } = site;
+	if (outputs === 1) {
+		for (let i = 0; i < rows.length; i++) {
+			const row = rows[i]!;
+			values[3 * row] = gradients[row]!;
+			values[3 * row + 1] = hessians[row]!;
+			values[3 * row + 2] = weights[row]!;
+		}
+		return values;
+	}
+
+	values.fill(0);
 	const draw = createDraws(-pass - 2);
 	const factors = new Float64Array(outputs).map((_, k) => {
-		if (outputs === 1) return 1;
 		const share = target.classShares[k]!;
 		return (draw() < 0.5 ? -1 : 1) / Math.sqrt(Math.max(share * (1 - share), MIN_CLASS_SHARE));
 	});
@@ -105,7 +128,7 @@ function writeChannels(
 			values[row * width + channelOf[k]!]! += factors[k]! * gradients[row * outputs + k]!;
 			values[row * width + channels]! += (factors[k]! * factors[k]! * hessians[row * outputs + k]!) / outputs;
 		}
-		values[row * width + channels + 1] = site.weights[row]!;
+		values[row * width + channels + 1] = weights[row]!;
 	}
 	return values;
 }
@@ -128,6 +151,31 @@ function addSingle(rows: Int32Array, bins: Uint8Array, values: Float64Array, sum
 		sums[at]! += values[3 * row]!;
 		sums[at + 1]! += values[3 * row + 1]!;
 		sums[at + 2]! += values[3 * row + 2]!;
+	}
+}
+
+/** Like {@link addSingle} for two inputs, which share the reads of each row. The second one's sums start at bin `MAX_BINS`. */
+function addSingleTwice(
+	rows: Int32Array,
+	bins: Uint8Array,
+	others: Uint8Array,
+	values: Float64Array,
+	sums: Float64Array,
+): void {
+	const offset = 3 * MAX_BINS;
+	for (let i = 0; i < rows.length; i++) {
+		const row = rows[i]!;
+		const gradient = values[3 * row]!;
+		const hessian = values[3 * row + 1]!;
+		const weight = values[3 * row + 2]!;
+		const at = 3 * bins[row]!;
+		const other = offset + 3 * others[row]!;
+		sums[at]! += gradient;
+		sums[at + 1]! += hessian;
+		sums[at + 2]! += weight;
+		sums[other]! += gradient;
+		sums[other + 1]! += hessian;
+		sums[other + 2]! += weight;
 	}
 }
 

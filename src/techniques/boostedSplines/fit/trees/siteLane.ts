@@ -28,8 +28,8 @@ export class SiteLane {
 	readonly #outputs: number;
 	readonly #binned: Uint8Array;
 	readonly #rows: Int32Array;
-	/** By the number of a tree, the node that each row has reached. A node keeps its index while its tree grows. */
-	readonly #places = new Map<number, Uint8Array>();
+	/** By the number of a tree, each row's node, and the splits passed so far. A node keeps its index while its tree grows. */
+	readonly #places = new Map<number, { readonly places: Uint8Array; readonly passed: Set<number> }>();
 	#trees = 0;
 
 	/** Returns the site's view of a lane, with all its finished trees. A new view gives the same bits as one that was kept. */
@@ -55,22 +55,25 @@ export class SiteLane {
 
 	/** Moves the rows down a tree as far as it has grown, and returns each row's node. */
 	place(tree: number, nodes: readonly object[]): Uint8Array {
-		const places = this.#places.get(tree) ?? new Uint8Array(this.#count);
-		this.#places.set(tree, places);
-		// For each node: its left child or 0, the start of its input's bins, and the two words of its mask.
-		const table = new Uint32Array(4 * nodes.length);
-		for (const [i, node] of nodes.entries())
-			if (isSplit(node)) table.set([node.left, node.input * this.#count, ~node.low, ~node.high], 4 * i);
-		const [rows, binned] = [this.#rows, this.#binned];
-		for (let i = 0; i < rows.length; i++) {
-			const row = rows[i]!;
-			let node = places[row]!;
-			for (let left = table[4 * node]!; left !== 0; left = table[4 * node]!) {
-				const bin = binned[table[4 * node + 1]! + row]!;
-				node = left + ((table[4 * node + 2 + (bin >> 5)]! >>> (bin & 31)) & 1);
-			}
-			places[row] = node;
+		const known = this.#places.get(tree) ?? {
+			places: new Uint8Array(this.#count),
+			passed: new Set<number>(),
+		};
+		this.#places.set(tree, known);
+		const { places, passed } = known;
+
+		const table = new Int32Array(4 * nodes.length);
+		// The splits below each node that no row has passed yet, along its longest path.
+		const levels = new Int32Array(nodes.length);
+		for (let i = nodes.length - 1; i >= 0; i--) {
+			const node = nodes[i]!;
+			table.set(isSplit(node) ? [node.left, node.input, ~node.low, ~node.high] : [i], 4 * i);
+			if (!isSplit(node) || passed.has(i)) continue;
+			levels[i] = 1 + Math.max(levels[node.left]!, levels[node.left + 1]!);
+			passed.add(i);
 		}
+		for (let level = Math.max(...levels); level > 0; level--)
+			moveDown(this.#rows, this.#binned, this.#count, table, places);
 		return places;
 	}
 
@@ -87,5 +90,24 @@ export class SiteLane {
 				for (let k = 0; k < outputs; k++) scores[row * outputs + k]! += values[places[row]! * outputs + k]!;
 			}
 		}
+	}
+}
+
+/**
+ * Moves each row down one level. A leaf leads to itself, so the loop has no branch that depends on a row.
+ * @param table for each node: its left child, its input, and the two words of the mask of bins that go right
+ */
+function moveDown(
+	rows: Int32Array,
+	binned: Uint8Array,
+	count: number,
+	table: Int32Array,
+	places: Uint8Array,
+) {
+	for (let i = 0; i < rows.length; i++) {
+		const row = rows[i]!;
+		const at = 4 * places[row]!;
+		const bin = binned[table[at + 1]! * count + row]!;
+		places[row] = table[at]! + ((table[at + 2 + (bin >> 5)]! >> (bin & 31)) & 1);
 	}
 }
