@@ -18,7 +18,7 @@ import {
 	type RunningFit,
 } from "./jobState.ts";
 import { countElements, createWords, cutParts, decodeTotals, encodeValues } from "./ringSums.ts";
-import { applyToTests, contributeToTests, EMPTY_TALLY, settleTests } from "./testRounds.ts";
+import { EMPTY_TALLY, TestRounds } from "./testRounds.ts";
 
 type Fitting = JobStateIn<"fitting">;
 type Fold = Fitting["folds"][number];
@@ -39,6 +39,7 @@ export class SplineRounds {
 	readonly #setting: TestSetting;
 	/** The main fit, and then the fold of each site. A fit that has ended frees its memory. */
 	readonly #fits = new Map<number, FitRounds>();
+	readonly #tests: TestRounds;
 	#own: OwnSite | undefined;
 
 	/** @param sites the peer ids of all participants if they are left out in turn, and otherwise none */
@@ -47,6 +48,7 @@ export class SplineRounds {
 		const { smallestCell } = this.#fitSetting;
 		const { label, person } = spec.data.description;
 		this.#setting = { label, hasPersons: person !== undefined, smallestCell, participants, sites };
+		this.#tests = new TestRounds(this.#setting);
 	}
 
 	/** Estimates the memory that this object keeps between rounds. */
@@ -74,7 +76,7 @@ export class SplineRounds {
 				return this.#contributeToFits(state, records, index);
 			case "testing":
 				this.#own ??= new OwnSite(records, index, membership);
-				return contributeToTests(this.#setting, state, this.#own);
+				return this.#tests.contribute(state, this.#own);
 			case "done":
 				return createWords(state.length);
 		}
@@ -105,7 +107,7 @@ export class SplineRounds {
 	}
 
 	#advance(state: Exclude<JobState, { phase: "done" }>, words: Uint32Array): JobState {
-		if (state.phase === "testing") return applyToTests(this.#setting, state, words);
+		if (state.phase === "testing") return this.#tests.apply(state, words);
 		if (state.phase === "sizes") {
 			const main = buildInitialFit(this.#fitSetting);
 			const allAreLarge = decodeTotals(SMALL_SITES, words, this.#setting.participants)?.[0] === 0;
@@ -147,7 +149,7 @@ export class SplineRounds {
 		}
 		if (main.status === "running" || length > 0) return { phase: "fitting", length, main, folds };
 
-		return settleTests(this.#setting, {
+		return this.#tests.settle({
 			phase: "testing",
 			tested: main.tested,
 			final: main.final,

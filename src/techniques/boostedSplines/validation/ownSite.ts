@@ -13,7 +13,7 @@ import type { PooledQuestion } from "../../../learning/performance/pooled/settin
 import { findFollowUpEnd, interpolateHazard, predictRisks } from "../../../learning/survival/survivalForm.ts";
 import { sumOf } from "../../../statistics/sumOf.ts";
 import { decodeModel } from "../model/encoding.ts";
-import { predict } from "../model/model.ts";
+import { type BoostedSplinesModel, predict } from "../model/model.ts";
 
 export interface Membership {
 	/** This organization's peer id. */
@@ -48,7 +48,10 @@ export class OwnSite {
 
 	/** Returns the test set with a model's predictions. The arguments must be the same in every call. */
 	scoreTestSet(model: Uint8Array, question: PooledQuestion): ScoredRows {
-		this.#testRows ??= selectRows(scoreRecords(this.#records, model, question), listTestRows(this.#records));
+		if (this.#testRows === undefined) {
+			const rows = listTestRows(this.#records);
+			this.#testRows = selectRows(scoreRecords(this.#records, model, question, rows), rows);
+		}
 		return this.#testRows;
 	}
 
@@ -69,10 +72,30 @@ function listTestRows({ rows, heldOut, personStarts }: CodedRecords): Uint32Arra
 	return Uint32Array.from(chosen);
 }
 
-function scoreRecords(records: CodedRecords, encoded: Uint8Array, question: PooledQuestion): ScoredRows {
+/** Returns [all rows, outputs], with zeros outside the chosen rows. */
+function predictChosen(model: BoostedSplinesModel, { rows, features }: CodedRecords, chosen: Uint32Array) {
+	const [columns, outputs] = [model.columns, model.intercept.length];
+	const codes = new Float64Array(chosen.length * columns);
+	for (const [i, row] of chosen.entries())
+		codes.set(features.subarray(row * columns, (row + 1) * columns), i * columns);
+
+	const predicted = predict(model, codes);
+	const all = new Float64Array(rows * outputs);
+	for (const [i, row] of chosen.entries())
+		all.set(predicted.subarray(i * outputs, (i + 1) * outputs), row * outputs);
+	return all;
+}
+
+/** @param chosen the only rows whose predictions are valid, if not all */
+function scoreRecords(
+	records: CodedRecords,
+	encoded: Uint8Array,
+	question: PooledQuestion,
+	chosen?: Uint32Array,
+): ScoredRows {
 	const { features, labels } = records;
 	const model = decodeModel(encoded);
-	const outputs = predict(model, features);
+	const outputs = chosen === undefined ? predict(model, features) : predictChosen(model, records, chosen);
 	const persons = weighPersons(records);
 	if (question.task !== "survival")
 		return { ...persons, predictions: splitColumns(outputs, model.intercept.length), outcomes: labels };
