@@ -75,6 +75,7 @@ data:
 training:
   backend: onnx # or tfjs
   threads: 1
+  # sampleThreads: 2 # for a large sample of a private additive model; by default one for each core, up to 8
 
 jobs:
   running: 100 # maximum number of concurrent jobs; the rest wait in a queue

@@ -24,6 +24,7 @@ const SCRIPTS = [
 	"node/data/streaming/streamWorker.ts",
 	"node/jobs/reporting/typesettingWorker.ts",
 	"node/jobs/runs/mpc/partyWorker.ts",
+	"node/jobs/tasks/sampleWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
 	"node/training/runs/jointWorker.ts",

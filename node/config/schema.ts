@@ -357,6 +357,14 @@ const training = z
 			.max(256)
 			.default(1)
 			.describe("The number of worker threads for training and cryptography."),
+		sampleThreads: z
+			.int()
+			.min(1)
+			.max(256)
+			.optional()
+			.describe(
+				"The most threads among which one worker thread divides a large sample of a private additive model, itself included. By default, it is the processor's cores divided by `training.threads`, from 1 to 8. The result does not depend on it.",
+			),
 	})
 	.describe("Local training.");
 

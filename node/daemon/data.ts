@@ -1,5 +1,6 @@
 /** Opens the parts that work on the organization's own data: worker threads, budgets, datasets, models and trainers. */
 
+import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { hasCode } from "../../crypto/error.ts";
 import { WARM_BYTES } from "../../src/jobs/jobCache.ts";
@@ -29,6 +30,7 @@ import { embeddingsFolderOf } from "../data/sources/embeddingFile.ts";
 import { encodersFolderOf } from "../encoders/installed.ts";
 import { FormerJobs } from "../jobs/formerJobs.ts";
 import { LocalStates } from "../jobs/tasks/localStates.ts";
+import type { WorkerSettings } from "../jobs/tasks/sampleHelpers.ts";
 import { answerOf, type WorkerResult, type WorkerTask } from "../jobs/tasks/trainingTasks.ts";
 import { emptyFolder } from "../lifecycle/dataDirectory.ts";
 import type { Part } from "../lifecycle/lifecycle.ts";
@@ -78,10 +80,16 @@ export interface LocalParts {
 	readonly trainers: Trainers;
 }
 
+/** Each further thread takes memory, and saves less of a round than the one before. */
+const MAX_DEFAULT_SAMPLE_THREADS = 8;
+
 export function startWorkers(node: NodeContext): Pool {
+	const { threads, sampleThreads } = node.config.training;
+	const coresEach = Math.min(MAX_DEFAULT_SAMPLE_THREADS, Math.floor(availableParallelism() / threads));
 	return createWorkerPool<WorkerTask, WorkerResult>({
 		script: new URL("../jobs/tasks/trainingWorker.ts", import.meta.url),
-		threads: node.config.training.threads,
+		threads,
+		workerData: { sampleThreads: sampleThreads ?? coresEach } satisfies WorkerSettings,
 		youngGenerationMiB: 6,
 		mayEndIdle: () => (node.later.jobs?.running ?? 0) === 0,
 		maximumMemoryMiB: threadMemoryMiB(node),

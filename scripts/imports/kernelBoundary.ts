@@ -70,10 +70,10 @@ const POWERS: readonly Power[] = [
 	{
 		verb: "make or open a sample or a sum without noise",
 		modules:
-			/^src\/(?:privacy|jobs)\/kernel\/(?:custody|boundedSums|sumCells|encodeCells|samples|sampleSums|rowSums|momentSums|testSums|unitShares)\.ts$/,
+			/^src\/(?:privacy|jobs)\/kernel\/(?:custody|boundedSums|sumCells|encodeCells|samples|sampleSums|rowSums|sharedSums|momentSums|testSums|unitShares)\.ts$/,
 		code: /\bas\s+(?:BoundedSum|CellSum)\b/g,
 		holders: [
-			...under("node/", "data/streaming/slots jobs/tasks/roundCharges"),
+			...under("node/", "data/streaming/slots jobs/tasks/roundCharges jobs/tasks/sampleWorker"),
 			...under("src/techniques/", "evaluation/heldOutPass queries/streamedSums study/rounds/privateSums"),
 			...under(
 				"src/techniques/training/",

@@ -11,6 +11,7 @@ import type { Disclosure } from "./disclosure.ts";
 import type { Effort } from "./effort.ts";
 import type { JobCache } from "./jobCache.ts";
 import type { JobPlan } from "./jobPlan.ts";
+import type { SampleHelpers } from "./kernel/sharedSums.ts";
 import type { OwnRecords, Unfit } from "./ownRecords.ts";
 import type { PartedModel } from "./partedModel.ts";
 import type { Participation } from "./participation.ts";
@@ -128,8 +129,9 @@ export interface Technique<
 	/**
 	 * Loads the functions that worker threads run for this technique. Only worker threads call it.
 	 * @param cache keeps a job's state from one task to the next
+	 * @param helpers the threads that may share a large sample
 	 */
-	workerTasks(cache: JobCache): Promise<object>;
+	workerTasks(cache: JobCache, helpers?: SampleHelpers): Promise<object>;
 }
 
 export interface Protocols<Resolved> {

@@ -4,6 +4,7 @@
  * so each of these imports is uninterrupted.
  */
 
+import { workerData } from "node:worker_threads";
 import { AlthingError } from "../../../crypto/error.ts";
 import { JobCache, WARM_BYTES } from "../../../src/jobs/jobCache.ts";
 import { freezePrivacyKeys } from "../../../src/jobs/kernel/frozenKeys.ts";
@@ -21,10 +22,13 @@ import { runsOnSums, training } from "../../../src/techniques/training/technique
 import { isTreeJob } from "../../../src/techniques/trees/job/treeKinds.ts";
 import { uninterrupted } from "../../../src/uninterrupted.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
+import { createSampleHelpers, type WorkerSettings } from "./sampleHelpers.ts";
 import type { WorkerResult, WorkerTask } from "./trainingTasks.ts";
 
 /** The cached state of this worker's jobs. */
 const sites = new JobCache(WARM_BYTES);
+const { sampleThreads = 1 } = (workerData ?? {}) as Partial<WorkerSettings>;
+const helpers = sampleThreads > 1 ? createSampleHelpers(sampleThreads - 1) : undefined;
 const workerTasks = new Map<Technique, Promise<WorkerTasks>>();
 type WorkerTasks = Readonly<
 	Record<string, ((job: LocalJob, task: unknown) => Promise<LocalOutcome<unknown>>) | undefined>
@@ -45,7 +49,8 @@ async function atSite({
 	freezePrivacyKeys(job.spec);
 	const technique = await techniqueOf(job.spec);
 	const tasks =
-		workerTasks.get(technique) ?? uninterrupted(() => technique.workerTasks(sites) as Promise<WorkerTasks>);
+		workerTasks.get(technique) ??
+		uninterrupted(() => technique.workerTasks(sites, helpers) as Promise<WorkerTasks>);
 	workerTasks.set(technique, tasks);
 	const perform = (await tasks)[name];
 	if (perform === undefined)

@@ -1,9 +1,9 @@
 /** Shows a technique's function one row at a time, and bounds each unit whatever the function writes. */
 import type { Batch } from "../../learning/batch.ts";
-import { makeSum, misuse, type OpenSample } from "../../privacy/kernel/custody.ts";
+import { makeSum, misuse, type OpenSample, type Origin } from "../../privacy/kernel/custody.ts";
 import type { BoundedSum } from "../../privacy/kernel/opaque.ts";
 import type { AddRow, SparseVector } from "../../privacy/kernel/sparseUnits.ts";
-import { clippedSum, type WriteUnit } from "../../privacy/kernel/unitSums.ts";
+import { clippedSum, type UnitVectors, type WriteUnit } from "../../privacy/kernel/unitSums.ts";
 import { valuesOf } from "../../privacy/values.ts";
 import type { SampledUnits } from "./samples.ts";
 import type { Row, RowStatistic, SparseRows, WriteRow } from "./statistic.ts";
@@ -22,21 +22,34 @@ type WriteAt = (index: number, into: Float64Array) => void;
 
 /** Adds the units' vectors, each clipped to norm 1. @throws AlthingError `privacy.misuse` */
 export function sumRows({ units, origin }: OpenSample<SampledUnits>, rowFunction: RowFunction): BoundedSum {
-	const { length, write } = rowFunction;
+	const { length } = rowFunction;
 	const { records, indices } = units.inPlace ?? { records: units.batch };
-	const vectors =
-		typeof write === "function"
-			? averageRows(openRows(records, rowFunction, indices), length)
-			: { addRow: openSparseRows(records, { ...rowFunction, write }, indices) };
-	const starts = records.personStarts ?? listRowStarts(indices?.length ?? records.rows);
-	const totals = clippedSum({ length, bound: 1 }, starts, vectors);
+	const vectors = openUnits(records, rowFunction, indices);
+	const starts = records.personStarts ?? listRowStarts(0, indices?.length ?? records.rows);
+	return boundRowSum(clippedSum({ length, bound: 1 }, starts, vectors), origin);
+}
+
+/** @param totals of units that were clipped to norm 1 */
+export function boundRowSum(totals: Float64Array, origin: Origin): BoundedSum {
 	return makeSum({ totals: valuesOf(totals), bound: UNIT_BOUND, origin });
 }
 
-function listRowStarts(rows: number): Uint32Array {
-	const starts = new Uint32Array(rows + 1);
-	for (let row = 1; row <= rows; row++) starts[row] = row;
+/** Returns the starts of the units that are the rows from `first` up to `end`. */
+export function listRowStarts(first: number, end: number): Uint32Array {
+	const starts = new Uint32Array(end - first + 1);
+	for (let i = 0; i < starts.length; i++) starts[i] = first + i;
 	return starts;
+}
+
+/** Returns what gives the kernel each unit's vector. @throws AlthingError as {@link openRows} */
+export function openUnits(
+	batch: Batch,
+	rowFunction: RowFunction,
+	indices: Int32Array | undefined,
+): UnitVectors {
+	const { length, write } = rowFunction;
+	if (typeof write === "function") return averageRows(openRows(batch, rowFunction, indices), length);
+	return { addRow: openSparseRows(batch, { ...rowFunction, write }, indices) };
 }
 
 function averageRows(writeAt: WriteAt, length: number): WriteUnit {

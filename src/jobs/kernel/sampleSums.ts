@@ -10,8 +10,9 @@ import type { BoundedSum, Sample } from "../../privacy/kernel/opaque.ts";
 import { type Values, type Vector, valuesOf } from "../../privacy/values.ts";
 import { sumMoments } from "./momentSums.ts";
 import { CHUNK_ROWS, reachOfRecord } from "./recordReach.ts";
-import { mapFeatures, sumRows } from "./rowSums.ts";
+import { mapFeatures } from "./rowSums.ts";
 import type { SampledUnits } from "./samples.ts";
+import { type SampleHelpers, sumRowsInThreads } from "./sharedSums.ts";
 import type { GradientStatistic, Statistic, WriteRow } from "./statistic.ts";
 
 /** What computes a job's sums. */
@@ -21,6 +22,7 @@ export interface Engine {
 	/** As the plan asks. The bound allows only for what the trainer does of it. */
 	readonly summation?: Summation | undefined;
 	readonly canaries?: WriteRow | undefined;
+	readonly helpers?: SampleHelpers | undefined;
 	/** Receives a model-sized vector behind the sum, so that it can be freed once it is encoded. */
 	readonly onComputed?: ((vector: Vector) => void) | undefined;
 }
@@ -60,7 +62,9 @@ async function sumUnits(
 	if (statistic.kind === "gradients") return await sumGradients(sample, statistic, engine);
 
 	const own = { ...statistic, width: engine.model.inputs, canaries: engine.canaries };
-	return scaleSum(own.kind === "rows" ? sumRows(sample, own) : sumMoments(sample, own), own.factor);
+	const sum =
+		own.kind === "rows" ? await sumRowsInThreads(sample, own, engine.helpers) : sumMoments(sample, own);
+	return scaleSum(sum, own.factor);
 }
 
 async function sumGradients(

@@ -28,6 +28,8 @@ export interface RowStatistic {
 	readonly length: number;
 	readonly write: WriteRow | SparseRows;
 	readonly factor: number;
+	/** Plain, public data from which another thread can build the same statistic, to help with a large sample. */
+	readonly recipe?: unknown;
 }
 
 /**

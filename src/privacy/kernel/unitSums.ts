@@ -83,7 +83,12 @@ export function addUnits(sum: UnitSum, unitStarts: Uint32Array, vectors: UnitVec
 export function clippedSum(sum: UnitSum, unitStarts: Uint32Array, vectors: UnitVectors): Float64Array {
 	const layers = emptyLayers(sum.length);
 	addUnits(sum, unitStarts, vectors, layers);
-	return roundedSums(layers).map((total) => (total / FINE_SCALE) * sum.bound);
+	return convertSteps(layers, sum.bound);
+}
+
+/** Converts the sums of {@link addUnits} from fine steps to the units of the vectors. */
+export function convertSteps(sums: Layers, bound: number): Float64Array {
+	return roundedSums(sums).map((total) => (total / FINE_SCALE) * bound);
 }
 
 /** Converts the sum of all of this participant's clipped vectors from fine steps to integer units. */

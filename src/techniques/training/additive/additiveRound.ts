@@ -68,11 +68,19 @@ export function additiveLength(terms: Terms): number {
 	return Math.max(...PHASES.map((phase) => findRules(terms, phase).length(terms)));
 }
 
+/** The arguments of {@link additiveStatistic}. */
+export interface AdditiveRecipe {
+	readonly job: AdditiveJob;
+	readonly state: AdditiveState;
+	readonly round: number;
+}
+
 /** Describes what a participant sums in a round, counted from 0. */
 export function additiveStatistic(job: AdditiveJob, state: AdditiveState, round: number): RowStatistic {
 	const now = roundOf(job, state, round);
 	const write = findRules(job.terms, now.state.phase).writer(now);
-	return { kind: "rows", length: lengthIn(now), write, factor: exampleNorm(job.spec) };
+	const recipe: AdditiveRecipe = { job, state, round };
+	return { kind: "rows", length: lengthIn(now), write, factor: exampleNorm(job.spec), recipe };
 }
 
 /**
