@@ -61,7 +61,7 @@ export const large: Bench<Options> = {
 					rows.push(
 						...(await measure({
 							members,
-							job: largeJob(length, rounds[0] ?? 4, budget),
+							job: checkJobSpec(largeJobFile(length, rounds[0] ?? 4, budget)),
 							timeoutMs: (minutes[0] ?? 20) * 60_000,
 						})),
 					);
@@ -106,11 +106,12 @@ export function largeJobFile(parameters: number, rounds: number, epsilon: number
 	};
 }
 
-function largeJob(parameters: number, rounds: number, epsilon: number): JobSpec {
-	return checkJobSpec({
-		...largeJobFile(parameters, rounds, epsilon),
-		aggregation: { phaseTimeoutMs: 300_000, contributionTimeoutMs: 600_000 },
-	});
+/** The default of `policy.maximumParameters`. */
+const DEFAULT_PARAMETERS = 30_000_000;
+
+/** Returns the limits that an operator raises for a model of this size. */
+function largePolicy(parameters: number): Record<string, number> {
+	return parameters > DEFAULT_PARAMETERS ? { maximumParameters: parameters, maximumMemoryMiB: 2 ** 16 } : {};
 }
 
 async function measure({
@@ -179,8 +180,7 @@ async function start(daemons: readonly Daemon[], job: JobSpec, signal: AbortSign
 					autoApproveJobs: true,
 					autoApproveMembers: true,
 					maximumDelta: 1e-5,
-					maximumParameters: 2 ** 30,
-					maximumMemoryMiB: 2 ** 16,
+					...largePolicy(parametersOf((job.model as { readonly hidden: readonly number[] }).hidden)),
 				},
 				budgets: { epsilon: 100, delta: 1e-3 },
 				health: { port: 0 },
