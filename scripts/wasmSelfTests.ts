@@ -208,7 +208,7 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		],
 		write(0, doubles(16, 0.1)),
 		write(32768, Float32Array.from(doubles(16, 0.7))),
-		...["finiteSingles 64", "finiteDoubles 128", "add 64", "descend 64 0.3"],
+		...["finiteSingles 64", "finiteDoubles 128", "add 64", "descend 64 0.3", "blend 64 0.9 0.1"],
 		write(0, Float32Array.from(doubles(16, 0.2))),
 		"descendSingles 64 0.3",
 		write(0, Float64Array.of(Number.POSITIVE_INFINITY)),

@@ -10,7 +10,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import { forEachBlock, type Values, valuesOf } from "../privacy/values.ts";
 import { allFinite } from "./finite.ts";
 import { float32AsBytes, float32InBytes } from "./littleEndian.ts";
-import { descend } from "./vectors/passes.ts";
+import { blend, descend } from "./vectors/passes.ts";
 
 export interface OptimizerSettings {
 	/** Step size, > 0. */
@@ -152,10 +152,9 @@ type Move = (
 
 const heavyBall: Move = ({ momentum }, { velocity }, block, from, next) => {
 	if (momentum === 0) return;
-	for (let i = 0; i < block.length; i++) {
-		next.velocity[from + i] = momentum * velocity[from + i]! + block[i]!;
-		block[i] = next.velocity[from + i]!;
-	}
+	const moved = next.velocity.subarray(from, from + block.length);
+	blend(moved, momentum, velocity.subarray(from), 1, block);
+	block.set(moved);
 };
 
 const scaled: Move = ({ momentum, adaptive }, { velocity, squares, step }, block, from, next) => {

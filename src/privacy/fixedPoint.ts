@@ -273,6 +273,16 @@ export function decodedValues(
 	};
 }
 
+/** Takes four values at a time, for the reason given in values.ts. */
 function decodeInto(values: Float64Array, ring: Uint32Array, shift: number, scale: number): void {
-	for (let i = 0; i < values.length; i++) values[i] = ((ring[i]! << shift) >> shift) / scale;
+	const words = new Int32Array(ring.buffer, ring.byteOffset, ring.length);
+	const end = values.length;
+	let i = 0;
+	for (; i < end % 4; i++) values[i] = ((words[i]! << shift) >> shift) / scale;
+	for (; i < end; i += 4) {
+		values[i] = ((words[i]! << shift) >> shift) / scale;
+		values[i + 1] = ((words[i + 1]! << shift) >> shift) / scale;
+		values[i + 2] = ((words[i + 2]! << shift) >> shift) / scale;
+		values[i + 3] = ((words[i + 3]! << shift) >> shift) / scale;
+	}
 }

@@ -1,6 +1,9 @@
 /**
  * Lazy vectors that are computed block by block when read. This avoids materializing a whole model-sized
  * vector in double precision.
+ *
+ * The loops take four values at a time, in the order of a plain loop. Once a thread has transferred a buffer, V8 checks its
+ * arrays again in every iteration, which takes longer than the arithmetic.
  */
 import { releaseBuffer } from "../../crypto/encoding/releaseMemory.ts";
 
@@ -73,7 +76,14 @@ export function scaled(values: Values, factor: number, end = values.length): Val
 
 function multiply(block: Float64Array, factor: number, count: number): void {
 	const end = Math.min(block.length, count);
-	for (let i = 0; i < end; i++) block[i]! *= factor;
+	let i = 0;
+	for (; i < end % 4; i++) block[i]! *= factor;
+	for (; i < end; i += 4) {
+		block[i]! *= factor;
+		block[i + 1]! *= factor;
+		block[i + 2]! *= factor;
+		block[i + 3]! *= factor;
+	}
 }
 
 /** Divides every value, which rounds differently from multiplying by the reciprocal. */
@@ -82,7 +92,15 @@ export function divided(values: Values, divisor: number): Values {
 }
 
 function divide(block: Float64Array, divisor: number): void {
-	for (let i = 0; i < block.length; i++) block[i]! /= divisor;
+	const end = block.length;
+	let i = 0;
+	for (; i < end % 4; i++) block[i]! /= divisor;
+	for (; i < end; i += 4) {
+		block[i]! /= divisor;
+		block[i + 1]! /= divisor;
+		block[i + 2]! /= divisor;
+		block[i + 3]! /= divisor;
+	}
 }
 
 /** Returns the lazy vectors one after another. */
@@ -113,10 +131,18 @@ export function normOf(values: Values): number {
 	return Math.sqrt(squares);
 }
 
-/** A sum in a closure's variable would be allocated anew for every value. */
+/** A sum in a closure's variable, or one that V8 does not know to be a number, would be allocated anew for every value. */
 function plusSquares(before: number, block: Float64Array): number {
-	let squares = before;
-	for (let i = 0; i < block.length; i++) squares += block[i]! * block[i]!;
+	const end = block.length;
+	let squares = +before;
+	let i = 0;
+	for (; i < end % 4; i++) squares += block[i]! * block[i]!;
+	for (; i < end; i += 4) {
+		squares += block[i]! * block[i]!;
+		squares += block[i + 1]! * block[i + 1]!;
+		squares += block[i + 2]! * block[i + 2]!;
+		squares += block[i + 3]! * block[i + 3]!;
+	}
 	return squares;
 }
 

@@ -37,11 +37,20 @@ export function validatedNorm(
 	const words = new Int32Array(values.buffer, values.byteOffset, values.length);
 	const shift = 32 - modulusBits;
 	let squares = 0;
-	for (let i = 0; i < coordinates; i++) {
-		const centred = (words[i]! << shift) >> shift;
-		squares += centred * centred;
+	let i = 0;
+	for (; i < coordinates % 4; i++) squares += squareOf(words[i]!, shift);
+	for (; i < coordinates; i += 4) {
+		squares += squareOf(words[i]!, shift);
+		squares += squareOf(words[i + 1]!, shift);
+		squares += squareOf(words[i + 2]!, shift);
+		squares += squareOf(words[i + 3]!, shift);
 	}
 	return Math.sqrt(squares);
+}
+
+function squareOf(word: number, shift: number): number {
+	const centred = (word << shift) >> shift;
+	return centred * centred;
 }
 
 /** Returns the number of bounds that a proof can choose from. */

@@ -10,6 +10,7 @@ interface Exports {
 	finiteDoubles(bytes: number): number;
 	add(bytes: number): void;
 	descend(bytes: number, rate: number): void;
+	blend(bytes: number, kept: number, added: number): void;
 	descendSingles(bytes: number, rate: number): void;
 }
 
@@ -36,6 +37,27 @@ export function addTo(sum: Float64Array, terms: Float32Array): void {
 		singles.set(terms.subarray(from, from + block.length));
 		wasm.add(block.length * singles.BYTES_PER_ELEMENT);
 		block.set(doubles.subarray(0, block.length));
+	}
+}
+
+/**
+ * next = kept x before + added x terms, for as many values as there are terms.
+ * @param next may be `before`
+ */
+export function blend(
+	next: Float32Array,
+	kept: number,
+	before: Float32Array,
+	added: number,
+	terms: Float64Array,
+): void {
+	const { wasm, singles, doubles } = passes();
+	for (let from = 0; from < terms.length; from += doubles.length) {
+		const block = terms.subarray(from, from + doubles.length);
+		doubles.set(block);
+		singles.set(before.subarray(from, from + block.length));
+		wasm.blend(block.length * singles.BYTES_PER_ELEMENT, kept, added);
+		next.set(singles.subarray(0, block.length), from);
 	}
 }
 

@@ -44,7 +44,20 @@
             (f64x2.mul (local.get $rates) (v128.load (i32.shl (local.get $at) (i32.const 1)))))))
       (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (local.get $bytes)))))
 
-  ;; The same, with singles in the place of the doubles.
+  ;; singles = kept * singles + added * doubles, computed in double precision; $bytes of the singles.
+  (func (export "blend") (param $bytes i32) (param $kept f64) (param $added f64)
+    (local $at i32) (local $keeps v128) (local $adds v128)
+    (local.set $keeps (f64x2.splat (local.get $kept)))
+    (local.set $adds (f64x2.splat (local.get $added)))
+    (loop $next
+      (v128.store64_lane offset=32768 0 (local.get $at)
+        (f32x4.demote_f64x2_zero
+          (f64x2.add
+            (f64x2.mul (local.get $keeps) (f64x2.promote_low_f32x4 (v128.load64_zero offset=32768 (local.get $at))))
+            (f64x2.mul (local.get $adds) (v128.load (i32.shl (local.get $at) (i32.const 1)))))))
+      (br_if $next (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (local.get $bytes)))))
+
+  ;; As "descend", with singles in the place of the doubles.
   (func (export "descendSingles") (param $bytes i32) (param $rate f64)
     (local $at i32) (local $rates v128)
     (local.set $rates (f64x2.splat (local.get $rate)))

@@ -4,6 +4,7 @@
  * certified norms of the previous round (runningBound.ts).
  */
 
+import { blend } from "../../../learning/vectors/passes.ts";
 import { divided, forEachBlock, normOf, scaled, type Values, valuesOf } from "../../../privacy/values.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { boundedWeightOf, weightedWithin } from "../plan/boundedWeight.ts";
@@ -80,15 +81,10 @@ function averaged(update: Values, momentum: Float32Array | undefined, decay: num
 	const next = new Float32Array(update.length + 1);
 	const before = momentum?.length === next.length ? momentum : next;
 	forEachBlock(update, (block, from) =>
-		averageInto(next.subarray(from), before.subarray(from), block, decay),
+		blend(next.subarray(from), decay, before.subarray(from), 1 - decay, block),
 	);
 	next[update.length] = decay * before[update.length]! + (1 - decay);
 	return next;
-}
-
-function averageInto(next: Float32Array, before: Float32Array, block: Float64Array, decay: number): void {
-	const weight = 1 - decay;
-	for (let i = 0; i < block.length; i++) next[i] = decay * before[i]! + weight * block[i]!;
 }
 
 function corrected(momentum: Float32Array): Values {

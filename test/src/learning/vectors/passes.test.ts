@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { allFinite } from "../../../../src/learning/finite.ts";
-import { addTo, descend } from "../../../../src/learning/vectors/passes.ts";
+import { addTo, blend, descend } from "../../../../src/learning/vectors/passes.ts";
 import { randomParameters } from "../reference.ts";
 
 /** Around the ends of vectors and of blocks. */
@@ -30,6 +30,16 @@ describe.each([
 			expect(parameters).toEqual(expected);
 		}
 	});
+});
+
+test("a blend gives the bits of a plain loop, also in place, and leaves what lies behind it", () => {
+	for (const length of LENGTHS) {
+		const before = randomParameters(length + 1, 1, 1);
+		const terms = new Float64Array(length).map((_, i) => Math.cos(i));
+		const expected = before.map((value, i) => (i < length ? 0.9 * value + 0.3 * terms[i]! : value));
+		blend(before, 0.9, before, 0.3, terms);
+		expect(before).toEqual(expected);
+	}
 });
 
 test("a sum gives the bits of a plain loop, and leaves what lies behind it", () => {
