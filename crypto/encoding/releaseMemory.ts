@@ -10,5 +10,5 @@ export function releaseMemory(array: Uint8Array | Uint32Array | BigUint64Array):
 
 /** Frees the array's entire underlying buffer, even if the array covers only part of it. */
 export function releaseBuffer({ buffer }: ArrayBufferView): void {
-	if (buffer instanceof ArrayBuffer) buffer.transfer(0);
+	if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0);
 }

@@ -160,6 +160,8 @@ export type TrainingOutput =
 	  }
 	/** The blobs with these hashes (hex) can be deleted. */
 	| { readonly kind: "obsolete"; readonly blobs: readonly string[] }
+	/** The masked sums of closed rounds. The job reads them no more, but a peer may still be receiving one. */
+	| { readonly kind: "spent"; readonly vectors: readonly Uint8Array[] }
 	| { readonly kind: "done"; readonly rounds: number };
 
 export type Collector = EffectCollector<

@@ -79,8 +79,8 @@ export async function trainOverEpochs(
 ): Promise<LocalModel> {
 	requireCount("number of epochs", plan.epochs);
 	requireCount("local batch size", plan.batchSize);
-	const parameters = start.slice();
-	const descent = new SteadyDescent(trainer, plan, parameters);
+	const parameters = new Float32Array(start.length);
+	const descent = new SteadyDescent(trainer, plan, parameters, start);
 	let steps = 0;
 	for (let number = 0; number < plan.epochs; number++) {
 		await epoch(number, async (batch) => {
@@ -90,6 +90,7 @@ export async function trainOverEpochs(
 	}
 
 	descent.requireFinite();
+	if (steps === 0) parameters.set(start);
 	if (!allFinite(parameters)) throw diverged();
 	return { parameters, steps };
 }
@@ -104,9 +105,14 @@ export class SteadyDescent {
 	readonly #parameters: Float32Array;
 	#descent: Descent;
 	#failure: unknown;
+	#start: Float32Array | undefined;
 
-	/** @param parameters updated in place by every step */
-	constructor(trainer: Trainer, rule: DescentRule, parameters: Float32Array) {
+	/**
+	 * @param parameters updated in place by every step
+	 * @param start the first step copies it to `parameters`, once its gradient no longer needs the memory
+	 */
+	constructor(trainer: Trainer, rule: DescentRule, parameters: Float32Array, start?: Float32Array) {
+		this.#start = start;
 		this.#trainer = trainer;
 		this.#rule = rule;
 		this.#parameters = parameters;
@@ -118,6 +124,7 @@ export class SteadyDescent {
 			await this.#descend(batch);
 		} catch (error) {
 			if (!hasCode(error, "learning.not_finite")) throw error;
+			this.#copyStart();
 			// A trainer refuses such parameters before it computes anything.
 			const wasQuick = !allFinite(this.#parameters);
 			this.#failure ??= error;
@@ -129,8 +136,10 @@ export class SteadyDescent {
 
 	async #descend(batch: Batch): Promise<void> {
 		if (this.#trainer.gradientParts !== undefined) {
+			const parts = await this.#trainer.gradientParts(this.#start ?? this.#parameters, batch);
+			this.#copyStart();
 			let from = 0;
-			for (const part of await this.#trainer.gradientParts(this.#parameters, batch)) {
+			for (const part of parts) {
 				this.#descent.step(part, batch.rows, from);
 				from += part.length;
 				discard(part);
@@ -138,11 +147,17 @@ export class SteadyDescent {
 			return;
 		}
 
+		this.#copyStart();
 		const { sum, buffers } = await this.#trainer.gradientSum(this.#parameters, batch);
 		this.#descent.step(sum, batch.rows);
 		if (buffers !== undefined) this.#parameters.set(buffers, sum.length - buffers.length);
 		// A float32 sum comes from an attached trainer, which releases it itself.
 		if (sum instanceof Float64Array) discard(sum);
+	}
+
+	#copyStart(): void {
+		if (this.#start !== undefined) this.#parameters.set(this.#start);
+		this.#start = undefined;
 	}
 
 	/** @throws AlthingError `learning.not_finite` if a step has diverged */
@@ -193,8 +208,17 @@ export function lazyDescent(start: Float32Array, parameters: Float32Array): Valu
 	};
 }
 
+/** Takes four values at a time, for the reason given in values.ts. */
 function subtractInto(into: Float64Array, left: Float32Array, right: Float32Array): void {
-	for (let i = 0; i < into.length; i++) into[i] = left[i]! - right[i]!;
+	const end = into.length;
+	let i = 0;
+	for (; i < end % 4; i++) into[i] = left[i]! - right[i]!;
+	for (; i < end; i += 4) {
+		into[i] = left[i]! - right[i]!;
+		into[i + 1] = left[i + 1]! - right[i + 1]!;
+		into[i + 2] = left[i + 2]! - right[i + 2]!;
+		into[i + 3] = left[i + 3]! - right[i + 3]!;
+	}
 }
 
 /** @throws AlthingError `learning.not_finite` when training has diverged */

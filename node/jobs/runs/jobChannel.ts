@@ -33,6 +33,8 @@ interface JobChannelOptions<Message, Task, Result, Output>
 	readonly onFault?: RunSurroundings["onFault"];
 	/** Whether messages may overtake earlier payloads. The protocol must accept them in any order. */
 	readonly anyOrder?: boolean;
+	/** Takes over a stored blob that the machine no longer needs. By default, its memory is freed. */
+	readonly takeSpent?: (blob: ByteParts) => void;
 }
 
 export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array | PersistedStep<ByteParts>> {
@@ -55,6 +57,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 			decode,
 			execute,
 			anyOrder: overtakes,
+			takeSpent = (blob) => partsOf(blob).forEach(releaseMemory),
 			...options
 		}: JobChannelOptions<Message, Task, Result, Output>,
 	) {
@@ -81,7 +84,7 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 				// for its blob.
 				blobsWritten = Promise.all([blobsWritten, blob && blobs.put(blob)]).then(() => {});
 				await blobsWritten;
-				if (blob !== undefined && isBlobSpent === true) partsOf(blob).forEach(releaseMemory);
+				if (blob !== undefined && isBlobSpent === true) takeSpent(blob);
 				await journal.append(name, record);
 			},
 			send: this.send,
@@ -126,6 +129,12 @@ export class JobChannel<Message, Task, Result, Output, Step extends Uint8Array |
 		} finally {
 			sending.delete(blob);
 		}
+	}
+
+	/** Frees the memory of payloads, except those that are still in transit. */
+	release(blobs: readonly Uint8Array[]): void {
+		const sending = [...this.#sending.values()];
+		for (const blob of blobs) if (!sending.some((toOne) => toOne.has(blob))) releaseMemory(blob);
 	}
 
 	start(): void {

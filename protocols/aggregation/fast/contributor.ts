@@ -39,6 +39,8 @@ export class FastContributor {
 	/** The slices that are masked, until all are. */
 	readonly #masked = new Map<number, Masked>();
 	#isGiven = false;
+	/** The caller's vectors, until they are dropped or taken. */
+	#vectors: readonly Uint32Array[] = [];
 	/** Set for good if the input has noise for this session only. It holds the vector that any other session gets. */
 	#fallback: { values: Uint32Array | undefined } | undefined;
 
@@ -81,6 +83,7 @@ export class FastContributor {
 
 		this.#isGiven = true;
 		this.#given = input;
+		this.#vectors = [...new Set([values, input])];
 		if (isSized) this.#fallback = { values };
 		this.isWithinBound =
 			screening !== undefined && validatedNorm(input, screening, modulusBits) <= screening.normBound;
@@ -133,12 +136,18 @@ export class FastContributor {
 		out.send(coordinator, input, isScattered ? undefined : first.packed);
 	}
 
-	/** Drops the input, because the round's sum is decided. */
-	dropInput(): void {
+	/**
+	 * Drops the input, because the round's sum is decided.
+	 * @returns its long vectors, which nothing reads once this session's sum is being unmasked
+	 */
+	dropInput(): readonly (Uint8Array | Uint32Array)[] {
+		const spent = this.#context.isScattered ? [...this.#vectors, ...(this.packed ?? [])] : [];
+		this.#vectors = [];
 		this.packed = undefined;
 		this.#masked.clear();
 		this.#given = undefined;
 		if (this.#fallback !== undefined) this.#fallback.values = undefined;
+		return spent;
 	}
 
 	/** Moves the input out, for use in a full session. */

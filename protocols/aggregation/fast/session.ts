@@ -146,10 +146,10 @@ export class FastSession {
 	/** Starts unmasking, once the decision is on disk. A hash that names no fast proposal reveals nothing. */
 	decided(proposalHash: Uint8Array): FastEffects {
 		this.stop();
-		this.#contributor?.dropInput();
+		const spent = this.#contributor?.dropInput() ?? [];
 		return this.#step((out) => {
 			out.timer(DEADLINE_TIMER, null);
-			this.#unmasker.decide(proposalHash, out);
+			this.#unmasker.decide(proposalHash, spent, out);
 		});
 	}
 

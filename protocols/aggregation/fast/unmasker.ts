@@ -39,6 +39,8 @@ export class FastUnmasker {
 	/** The unmasked sum, while input validation checks it. */
 	#sum: Uint32Array | undefined;
 	#requests = 0;
+	/** This node's input, plain and masked, until the task that unmasks frees it. */
+	#spent: readonly (Uint8Array | Uint32Array)[] = [];
 
 	constructor(context: FastContext, voter: FastVoter, validation: FastValidation | undefined) {
 		this.#context = context;
@@ -74,8 +76,10 @@ export class FastUnmasker {
 		for (const mate of mates) out.send(mate, message);
 	}
 
-	decide(proposalHash: Uint8Array, out: FastOutbox): void {
+	decide(proposalHash: Uint8Array, spent: readonly (Uint8Array | Uint32Array)[], out: FastOutbox): void {
 		this.#decided = proposalHash;
+		// Any other decision would keep the input in memory for the rest of the round.
+		if (this.#voter.has(proposalHash)) this.#spent = spent;
 		const { config, isScattered, mates } = this.#context;
 		out.timer(REQUEST_TIMER, FIRST_REQUEST_MS + vectorTimeMs(config, isScattered ? 1 : mates.length));
 	}
@@ -110,7 +114,9 @@ export class FastUnmasker {
 		const { sid, config } = this.#context;
 		const { length, modulusBits } = config;
 		const masks = { sid, selfSeeds, edges: [], secrets: [] };
-		out.work(UNMASK_WORK, { kind: "unmask", packed: this.#voter.sum.parts, masks, length, modulusBits });
+		const vectors = { packed: this.#voter.sum.parts, spent: this.#spent };
+		this.#spent = [];
+		out.work(UNMASK_WORK, { kind: "unmask", ...vectors, masks, length, modulusBits });
 	}
 
 	/** The decided proposal, if this node has it. */

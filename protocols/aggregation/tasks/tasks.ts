@@ -68,6 +68,8 @@ type UnmaskTask = Ring & {
 	readonly kind: "unmask";
 	readonly packed: ByteParts;
 	readonly masks: MaskRemoval;
+	/** Vectors whose memory can be released first, to make room for the sum. */
+	readonly spent?: readonly (Uint8Array | Uint32Array)[] | undefined;
 };
 
 /**
@@ -171,6 +173,7 @@ export async function aggregateInPieces(
 	task: AggregationTask,
 	run: (piece: VectorPiece, transfer: ArrayBuffer[]) => Promise<PieceResult>,
 ): Promise<AggregationTaskResult> {
+	if (task.kind === "unmask") task.spent?.forEach(releaseMemory);
 	const steps = stepsOf(task);
 	let step = steps.next();
 	while (step.done !== true) step = steps.next(await run(step.value, buffersOf(step.value)));

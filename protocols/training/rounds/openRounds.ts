@@ -1,6 +1,8 @@
 /** The rounds whose aggregation is open at this node: the current one, and the previous one, which peers may still unmask. */
+import { partsOf } from "../../../crypto/encoding/byteParts.ts";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { blobName } from "../../../crypto/primitives/blobName.ts";
+import { LARGE_BYTES } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
 import {
 	DEFAULT_TIMING,
@@ -146,6 +148,9 @@ export class OpenRounds {
 	dropBefore(out: Collector, first: number): void {
 		const past = this.numbers.filter((number) => number < first);
 		this.discardSecrets(out, past);
+		const held = past.flatMap((number) => [...(this.#rounds.get(number) as Round).sum.written.held.values()]);
+		const vectors = held.flatMap(partsOf).filter(({ length }) => length >= LARGE_BYTES);
+		if (vectors.length > 0) out.output({ kind: "spent", vectors });
 		for (const number of past) this.#rounds.delete(number);
 	}
 

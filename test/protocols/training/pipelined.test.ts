@@ -54,6 +54,18 @@ describe("a pipelined sum", () => {
 		}
 	});
 
+	test("gives up a masked sum's memory once its round is closed, and no earlier", () => {
+		const length = 3 * 2 ** 14;
+		const fast = { ...PIPELINED.fast, minimumScatteredLength: length };
+		const job = new PipelinedJob({ fast, modulusBits: 32 }, { length, rounds: 3 });
+		job.run();
+		job.check();
+
+		const sizes = job.outputs(0, "spent").map(({ vectors }) => vectors.map(({ length }) => length));
+		// Round 0 is a full session, and peers may still unmask round 2.
+		expect(sizes).toEqual([[4 * length], Array(3).fill((4 * length) / 3)]);
+	});
+
 	test("keeps all slices that reach a member before it has applied the last sum", () => {
 		const job = new PipelinedJob(PIPELINED, {
 			taskMs: (index, { kind }) => (index === 1 && kind === "apply" ? 900 : 1),

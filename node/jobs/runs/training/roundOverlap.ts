@@ -13,7 +13,7 @@ import type { Overlap } from "../../../machineDriver.ts";
 /** Tasks that use neither the ledger nor this node's private state. */
 const INDEPENDENT: readonly TrainingTask["kind"][] = ["aggregate", "apply", "beacon"];
 /** Outputs that may pass a round that is being recorded. A round may not: recovery completes the records of the last one only. */
-const QUEUED: readonly TrainingOutput["kind"][] = ["stage", "coordinator", "obsolete"];
+const QUEUED: readonly TrainingOutput["kind"][] = ["stage", "coordinator", "obsolete", "spent"];
 
 export function roundOverlap(spec: ResolvedSpecification): Overlap<TrainingTask, TrainingOutput> {
 	// Training from a private state first settles that state on disk.

@@ -1,7 +1,7 @@
 /** Runs a job whose rounds use secure aggregation and BFT consensus (protocols/training). */
 
-import type { ByteParts } from "../../../../crypto/encoding/byteParts.ts";
-import { toHex } from "../../../../crypto/encoding/cbor.ts";
+import { type ByteParts, joined } from "../../../../crypto/encoding/byteParts.ts";
+import { equalBytes, toHex } from "../../../../crypto/encoding/cbor.ts";
 import { releaseMemory } from "../../../../crypto/encoding/releaseMemory.ts";
 import { AlthingError } from "../../../../crypto/error.ts";
 import { packedSize } from "../../../../crypto/masking/ringPacking.ts";
@@ -94,6 +94,8 @@ class TrainingRun implements Run {
 	#failedAggregations = { round: 0, iterations: new Set<number>() };
 	/** The answer of a last state that is kept on disk. */
 	#storedAnswer: object | undefined;
+	/** The large state that was stored last, until a task takes it. Training would otherwise read it back at once. */
+	#justStored: Uint8Array | undefined;
 	readonly #source = new StateSource({
 		read: async (state) => (await this.#read(state)).state,
 		send: (to, message, blob): Promise<void> => this.#channel.send(to, message, blob),
@@ -290,6 +292,7 @@ class TrainingRun implements Run {
 		this.#stopping.abort(new AlthingError("job.stopped", "the job has stopped on this node"));
 		await this.#channel.stop();
 		this.#source.stop();
+		this.#keepJustStored(undefined);
 		// The next run can recompute the initial state, unless a void first round made it that round's result.
 		if (this.#machine.lastRound !== undefined || !this.#machine.isDecided(0)) await this.#forgetInitial();
 	}
@@ -319,12 +322,25 @@ class TrainingRun implements Run {
 	/** @throws AlthingError `training.lost_state` */
 	async #read(state: JobState): Promise<{ readonly state: Uint8Array; readonly ownsState: boolean }> {
 		if (state instanceof Uint8Array) return { state, ownsState: false };
-		const bytes = await this.#node.blobs.get(toHex(state.hash));
+		const bytes = this.#takeJustStored(state.hash) ?? (await this.#node.blobs.get(toHex(state.hash)));
 		if (bytes !== undefined) return { state: bytes, ownsState: true };
 		throw new AlthingError(
 			"training.lost_state",
 			"the global model is damaged or missing on disk. Resume the job to fetch it from another participant",
 		);
+	}
+
+	#keepJustStored(state: Uint8Array | undefined): void {
+		if (this.#justStored !== undefined) releaseMemory(this.#justStored);
+		this.#justStored = state;
+	}
+
+	#takeJustStored(hash: Uint8Array): Uint8Array | undefined {
+		const state = this.#justStored;
+		if (state === undefined || !equalBytes(hashOf(state), hash)) return undefined;
+		this.#justStored = undefined;
+		// The task may overwrite the bytes, so it gets a view whose hash is not remembered.
+		return state.subarray();
 	}
 
 	#open(stateBytes: number) {
@@ -338,6 +354,7 @@ class TrainingRun implements Run {
 			name: channelOf({ name: NAME }, this.#started.jobId),
 			// A coordinator's messages must get through while it sends a large model.
 			anyOrder: true,
+			takeSpent: (state) => this.#keepJustStored(joined(state)),
 			encode: encodeTrainingMessage,
 			decode: (body) => decodeWithin(stateBytes, body),
 			execute: async (task) => {
@@ -457,7 +474,11 @@ class TrainingRun implements Run {
 			case "obsolete":
 				for (const hash of output.blobs) postpone(() => blobs.delete(hash));
 				return;
+			case "spent":
+				this.#channel.release(output.vectors);
+				return;
 			case "done":
+				this.#keepJustStored(undefined);
 				await this.#loadAnswer();
 				await onEvent({ kind: "done", failure: this.#failure() });
 				return;

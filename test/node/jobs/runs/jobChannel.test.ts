@@ -36,6 +36,9 @@ it("sends a payload that is on its way no second time, and again when it is aske
 	// Others want it, too, and another message may bring the same bytes.
 	expect(await said("c", "turn 1")).toEqual(["b turn 1", "c turn 1"]);
 	expect(await said("b", "turn 2")).toHaveLength(3);
+	const idle = new Uint8Array(9);
+	channel.release([blob, idle]);
+	expect([blob.length, idle.length]).toEqual([9, 0]);
 	for (const { arrive } of sent) arrive();
 	await new Promise(setImmediate);
 	expect(await said("b", "turn 1")).toHaveLength(4);

@@ -67,7 +67,9 @@ describe.each([16, 29])("a vector of several pieces mod 2^%i", (modulusBits) => 
 			{ survivor: "a", gone: "b", seed: KEY },
 			{ survivor: "b", gone: "a", seed: OTHER },
 		];
-		const opened = await run({ kind: "unmask", packed: masked.packed, masks: { ...masks, edges }, ...ring });
+		const vectors = { packed: masked.packed, spent: [total, input] };
+		const opened = await run({ kind: "unmask", ...vectors, masks: { ...masks, edges }, ...ring });
+		expect(total.length).toBe(0);
 		if (opened.kind !== "unmask") throw new Error(opened.kind);
 		expect(Buffer.compare(new Uint8Array(opened.sum.buffer), new Uint8Array(values.buffer))).toBe(0);
 	});
