@@ -25,6 +25,8 @@ export interface FederatedJob {
 	/** The perceptron's layer widths, from features to classes. */
 	readonly widths: readonly number[];
 	readonly expectedBatch: number;
+	/** Whether FLARE's filters convert models and updates to float16. */
+	readonly isQuantized?: boolean;
 }
 
 export interface SharedJob {

@@ -1,6 +1,6 @@
 /** The peers' pinned versions, and their installation into a cache folder: the only step that uses the network. */
 import { execFile } from "node:child_process";
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -8,6 +8,8 @@ import { promisify } from "node:util";
 const PYTHON_PINS = {
 	flower: { flwr: "1.42.0", numpy: "2.4.6" },
 	flare: { nvflare: "2.9.0", numpy: "2.4.6" },
+	// FLARE's quantization filters import the last two, although float16 uses neither.
+	quantizing: { nvflare: "2.9.0", numpy: "2.4.6", torch: "2.13.0", bitsandbytes: "0.51.0" },
 	torch: { torch: "2.16.0", opacus: "1.6.0", numpy: "2.4.6" },
 	numeric: { "dp-accounting": "0.6.0", mpyc: "0.11", gmpy2: "2.3.2", scipy: "1.17.1", numpy: "2.4.6" },
 } as const;
@@ -39,15 +41,23 @@ async function installPython(cache: string, environment: PythonEnvironment): Pro
 	const cwd = join(cache, environment);
 	const python = pythonOf(cache, environment);
 	const pins = Object.entries(PYTHON_PINS[environment]);
-	const isInstalled = ([name, version]: [string, string]) =>
-		globSync(`lib/*/site-packages/${name.replaceAll("-", "_")}-${version}.dist-info`, { cwd }).length > 0;
-	if (!pins.every(isInstalled)) {
+	const installed = await listVersions(python, Object.keys(PYTHON_PINS[environment]));
+	if (!pins.every(([, version], index) => installed[index] === version)) {
 		await run("python3", ["-m", "venv", cwd]);
 		const flags = ["--quiet", "--disable-pip-version-check"];
 		await run(python, ["-m", "pip", "install", ...flags, ...pins.map((pin) => pin.join("=="))]);
 	}
 	const { stdout } = await run(python, ["--version"]);
 	return { python: stdout.replace("Python", "").trim(), ...PYTHON_PINS[environment] };
+}
+
+/** Asks the interpreter, so that an environment may inherit a large package. Empty if one is missing. */
+async function listVersions(python: string, names: readonly string[]): Promise<string[]> {
+	const script = "import importlib.metadata as m, sys; print(*map(m.version, sys.argv[1:]))";
+	return await run(python, ["-c", script, ...names]).then(
+		({ stdout }) => stdout.trim().split(" "),
+		() => [],
+	);
 }
 
 async function installPsi(cache: string): Promise<Record<string, string>> {

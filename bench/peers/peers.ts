@@ -15,7 +15,7 @@ import { distant, loopback, validated } from "./rows/distant.ts";
 import { federation } from "./rows/federation.ts";
 import { idle, jobs } from "./rows/fleet.ts";
 import { sum } from "./rows/sum.ts";
-import { largest, noise, server, slow, transfer } from "./rows/transfer.ts";
+import { largest, noise, quantized, server, slow, transfer } from "./rows/transfer.ts";
 import { Runner } from "./runner.ts";
 import { requireSandbox } from "./sandbox.ts";
 import { cellsOf, emulationCells, publishedCells, publishedWithLimit } from "./table.ts";
@@ -29,6 +29,7 @@ const SUSTAINED: Record<Sustained, Comparison> = {
 	loopback,
 	transfer,
 	server,
+	quantized,
 	noise,
 	slow,
 	largest,

@@ -46,7 +46,17 @@ const SECTIONS = {
 	goals: ["accuracyGoals"],
 	tables: ["accuracy"],
 	survival: ["survival"],
-	sustained: ["distant", "validated", "loopback", "transfer", "server", "noise", "slow", "largest"],
+	sustained: [
+		"distant",
+		"validated",
+		"loopback",
+		"transfer",
+		"server",
+		"quantized",
+		"noise",
+		"slow",
+		"largest",
+	],
 } as const;
 /** The sections of each page, by its path in the repository. */
 const PAGES = {

@@ -114,7 +114,11 @@ export function measureFlare(
 	timeoutMs = TIMEOUT_MS,
 ): Promise<Outcome> {
 	const setting = { sites: links?.sites ?? SITES, jobs: [job], pollSeconds: FLARE_POLL_SECONDS.deployed };
-	const program = { ...runner.python("flare", "flare_deployment", setting), links, timeoutMs };
+	const program = {
+		...runner.python(job.isQuantized ? "quantizing" : "flare", "flare_deployment", setting),
+		links,
+		timeoutMs,
+	};
 	return follow(runner, work, "FLARE", program, schedule);
 }
 

@@ -21,8 +21,10 @@ const LARGEST: Workload = { parameters: 100_000_000, links: { ...LINKS, sites: 3
 
 const SERVER_MEGABITS = 1000;
 const EPSILON = 8;
-/** Without noise the ring has 32 bits. With noise it may have more or fewer. */
-const VALUE_BYTES = 4;
+/** Without noise, the narrow ring of up to five sites has 16 bits. With noise it may have fewer. */
+const VALUE_BYTES = 2;
+/** FLARE sends float32 values, which are twice as long. */
+const TIMEOUT_FACTOR = 2;
 /** The default of `policy.maximumParameters`. An operator who wants a larger model raises it, and the memory. */
 const DEFAULT_PARAMETERS = 30_000_000;
 /** FLARE's plain SGD on all records. */
@@ -57,7 +59,15 @@ export const transfer = comparison(STANDARD, ["flare"], async (runs) => {
 });
 
 export const server = comparison(STANDARD, ["flare"], async (runs) => [
-	runs.round(", FLARE's server at 1 Gbit/s", await runs.althing(), [await runs.flare(SERVER_MEGABITS)]),
+	runs.round(", FLARE's server at 1 Gbit/s", await runs.althing(), [
+		await runs.flare({ megabits: SERVER_MEGABITS }),
+	]),
+]);
+
+export const quantized = comparison(STANDARD, ["quantizing"], async (runs) => [
+	runs.round(", FLARE with its own 16-bit quantization", await runs.althing(), [
+		await runs.flare({ isQuantized: true }),
+	]),
 ]);
 
 export const noise = comparison(STANDARD, [], async (runs) => {
@@ -146,7 +156,8 @@ class Runs {
 		return outcome;
 	}
 
-	async flare(serverMegabitsPerSecond = this.#links.megabitsPerSecond): Promise<Outcome> {
+	/** @param options.megabits the rate of the server's link */
+	async flare({ megabits = this.#links.megabitsPerSecond, isQuantized = false } = {}): Promise<Outcome> {
 		const { runner, variation } = this.#conditions;
 		if (variation.side === "althing") return { system: "FLARE", figures: {} };
 
@@ -154,10 +165,10 @@ class Runs {
 		const { data, model } = largeJobFile(this.#parameters, rounds, 0);
 		const { records, inputs, test } = await shareRecords(data.set, this.#links.sites, runner.folder);
 		const widths = [inputs, ...model.hidden, test.labelNames.length];
-		const job = { ...FLARE_STEP, name: data.set, rounds, widths, records };
+		const job = { ...FLARE_STEP, name: data.set, rounds, widths, records, isQuantized };
 
-		const name = `${this.#name}, server at ${serverMegabitsPerSecond}`;
-		const links = { ...this.#links, serverMegabitsPerSecond };
+		const name = `${this.#name}, server at ${megabits}${isQuantized ? ", quantized" : ""}`;
+		const links = { ...this.#links, serverMegabitsPerSecond: megabits };
 		return await measureFlare(runner, name, job, this.#schedule, links, this.#timeoutMs);
 	}
 
@@ -179,6 +190,6 @@ class Runs {
 	/** Allows for rounds in which one link carries every site's vector both ways, at half its rate. */
 	get #timeoutMs(): number {
 		const vectors = 2 * this.#links.sites * (roundsOf(this.#schedule) + 1);
-		return TIMEOUT_MS + Math.ceil(2000 * vectors * this.#vectorSeconds);
+		return TIMEOUT_MS + Math.ceil(2000 * TIMEOUT_FACTOR * vectors * this.#vectorSeconds);
 	}
 }
