@@ -29,6 +29,7 @@ export const WASM_TEXTS: Readonly<Record<string, string>> = {
 	"src/data/regularRows/regularRows": "REGULAR_ROWS_KERNEL",
 	"src/data/hashing/wordsHash": "WORDS_HASH_KERNEL",
 	"src/learning/engine/sparseUnits": "SPARSE_UNITS_KERNEL",
+	"src/learning/compression/hadamard": "HADAMARD_KERNEL",
 	"src/learning/vectors/passes": "PASSES_KERNEL",
 	"src/privacy/kernel/denseUnits": "DENSE_UNITS_KERNEL",
 	"src/techniques/training/additive/rows/vectors": "ROW_VECTORS_KERNEL",

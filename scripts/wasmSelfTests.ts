@@ -201,6 +201,16 @@ export const SELF_TESTS: Readonly<Record<string, string>> = {
 		write(544, Int32Array.of(384, bitsOf(0.1), bitsOf(Number.NEGATIVE_INFINITY), 1, 256, bitsOf(-3))),
 		"computeUnits 512 568",
 	),
+	"src/learning/compression/hadamard": selfTest(
+		[
+			[0, 65536],
+			[67584, 32],
+		],
+		write(0, Float32Array.from(doubles(16, 70.3))),
+		fill(65536, 16),
+		fill(69632, 64),
+		...["flip 0.75", "transform", "round 16384 65535", "widen 32768 16"],
+	),
 	"src/learning/vectors/passes": selfTest(
 		[
 			[0, 128],

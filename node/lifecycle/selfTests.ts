@@ -4,6 +4,7 @@ import { passesSelfTest, selfTestFailed } from "../../crypto/kernels/wasmModule.
 import { failingPrimitives } from "../../crypto/selfTest.ts";
 import { WORDS_HASH_KERNEL } from "../../src/data/hashing/wordsHashBytes.ts";
 import { REGULAR_ROWS_KERNEL } from "../../src/data/regularRows/regularRowsBytes.ts";
+import { HADAMARD_KERNEL } from "../../src/learning/compression/hadamardBytes.ts";
 import { SPARSE_UNITS_KERNEL } from "../../src/learning/engine/sparseUnitsBytes.ts";
 import { PASSES_KERNEL } from "../../src/learning/vectors/passesBytes.ts";
 import { DENSE_UNITS_KERNEL } from "../../src/privacy/kernel/denseUnitsBytes.ts";
@@ -14,6 +15,7 @@ const KERNELS = [
 	REGULAR_ROWS_KERNEL,
 	WORDS_HASH_KERNEL,
 	PASSES_KERNEL,
+	HADAMARD_KERNEL,
 	SPARSE_UNITS_KERNEL,
 	DENSE_UNITS_KERNEL,
 	WASM_NOISE_KERNEL,

@@ -5,7 +5,7 @@
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { ModulusBits } from "../../crypto/masking/ringPacking.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
-import type { ApplyTask, ContributeTask, RoundOutput } from "../../src/jobs/sumRounds.ts";
+import type { ApplyTask, ContributeTask, NarrowRound, RoundOutput } from "../../src/jobs/sumRounds.ts";
 import type { Noised, Released } from "../../src/privacy/kernel/opaque.ts";
 import type { SelectionRule } from "../../src/techniques/training/selection/select.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
@@ -34,6 +34,7 @@ export type TrainingTask =
 			readonly generation: number;
 			readonly state: JobState;
 			readonly fastSet?: ContributeTask["fastSet"];
+			readonly isNarrow?: boolean;
 	  }
 	/** Buffered rounds: train from a model version, and keep the update. */
 	| { readonly kind: "prepare"; readonly version: number; readonly state: JobState }
@@ -79,6 +80,8 @@ export type TrainingTaskResult =
 			readonly leftOut?: readonly number[];
 			/** Whether the job ends with this state. */
 			readonly finished?: boolean;
+			/** Whether the sum did not fit its narrow ring. */
+			readonly isDiscarded?: boolean;
 	  }
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };
@@ -133,6 +136,8 @@ export type TrainingOutput =
 			readonly isVerified: boolean;
 			/** Set if this node unmasked the sum in a fast session. */
 			readonly isFast?: boolean;
+			/** Set if this node took part in the round, and its ring was narrow. */
+			readonly narrow?: NarrowRound;
 			/**
 			 * The participants asked to contribute. For a buffered round, or one that this node missed, its
 			 * survivors.
@@ -197,6 +202,8 @@ export interface JobParticipants {
 	readonly modulusBits: ModulusBits;
 	/** Returns the number of coordinates in the round that starts from a state. `length` is then their maximum. */
 	readonly lengthFrom?: ((state: Uint8Array) => number) | undefined;
+	/** Returns the narrower ring of the round that starts from a state, which applies unless the last sum was lost. */
+	readonly narrowFrom?: ((state: Uint8Array) => NarrowRound | undefined) | undefined;
 	/**
 	 * The vector shape of the last round, if it only evaluates the final model. That round has no public parts,
 	 * no input validation and no stale contributions.

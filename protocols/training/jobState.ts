@@ -3,6 +3,7 @@
  * several large models per job in memory would leave no room for the sums.
  */
 import { sha256 } from "../../crypto/primitives/hash.ts";
+import type { NarrowRound } from "../../src/jobs/sumRounds.ts";
 import type { ValidationRules } from "../aggregation/configuration/validationRules.ts";
 
 export type JobState = Uint8Array | StoredState;
@@ -15,11 +16,14 @@ export interface StoredState {
 	readonly screening: ValidationRules | undefined;
 	/** The length of that round's vector, if it depends on the state. */
 	readonly length?: number;
+	/** The narrow ring that this round may use. */
+	readonly narrow?: NarrowRound | undefined;
 }
 
 interface Screened {
 	readonly screening?: ((state: Uint8Array) => ValidationRules) | undefined;
 	readonly lengthFrom?: ((state: Uint8Array) => number) | undefined;
+	readonly narrowFrom?: ((state: Uint8Array) => NarrowRound | undefined) | undefined;
 }
 
 /**
@@ -28,10 +32,15 @@ interface Screened {
  */
 export function storedState(
 	state: Uint8Array,
-	{ screening, lengthFrom }: Screened,
+	{ screening, lengthFrom, narrowFrom }: Screened,
 	hash: Uint8Array = sha256(state),
 ): StoredState {
-	return { hash, screening: screening?.(state), ...(lengthFrom && { length: lengthFrom(state) }) };
+	return {
+		hash,
+		screening: screening?.(state),
+		...(lengthFrom && { length: lengthFrom(state) }),
+		...(narrowFrom && { narrow: narrowFrom(state) }),
+	};
 }
 
 export function hashOfState(state: JobState): Uint8Array {
@@ -41,6 +50,10 @@ export function hashOfState(state: JobState): Uint8Array {
 /** Returns the length of the vector in the round that starts from a state, if the job's rounds differ in it. */
 export function findVectorLength(state: JobState, { lengthFrom }: Screened): number | undefined {
 	return state instanceof Uint8Array ? lengthFrom?.(state) : state.length;
+}
+
+export function findNarrowRound(state: JobState, { narrowFrom }: Screened): NarrowRound | undefined {
+	return state instanceof Uint8Array ? narrowFrom?.(state) : state.narrow;
 }
 
 export function validationRulesFrom(state: JobState, { screening }: Screened): ValidationRules | undefined {

@@ -5,6 +5,7 @@
 
 import { MAX_VALIDATIONS } from "../../crypto/aggregation/leakageBound.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
+import type { NarrowRound } from "../../src/jobs/sumRounds.ts";
 import {
 	historyWithJoined,
 	type ParticipantRecord,
@@ -24,10 +25,12 @@ import { rankMembers } from "../election/index.ts";
 import type { Checkpoint } from "./checkpoint.ts";
 import type { TrainingJobOptions } from "./contract.ts";
 import { isFinal } from "./ending.ts";
-import { findVectorLength, validationRulesFrom } from "./jobState.ts";
+import { findNarrowRound, findVectorLength, validationRulesFrom } from "./jobState.ts";
 import { canBeSecured, cohortOfSelected } from "./selectedCohort.ts";
 
 export class RoundRules {
+	/** Set if the round uses a narrow ring. A lost sum may not have fitted it, so the next one does not. */
+	readonly narrow: NarrowRound | undefined;
 	readonly #options: TrainingJobOptions;
 	readonly #checkpoint: Checkpoint;
 	readonly #isEvaluation: boolean;
@@ -41,8 +44,11 @@ export class RoundRules {
 	/** @param checkpoint the checkpoint that the round starts from */
 	constructor(options: TrainingJobOptions, checkpoint: Checkpoint, isAgreed: () => boolean = () => false) {
 		this.#isEvaluation = options.evaluationRing !== undefined && checkpoint.round === options.rounds - 1;
-		const length = findVectorLength(checkpoint.state, options) ?? options.length;
-		const own = this.#isEvaluation ? evaluationOptions(options) : { ...options, length };
+		const mayNarrow = !this.#isEvaluation && checkpoint.lost === undefined;
+		this.narrow = mayNarrow ? findNarrowRound(checkpoint.state, options) : undefined;
+		const length = this.narrow?.length ?? findVectorLength(checkpoint.state, options) ?? options.length;
+		const { modulusBits } = this.narrow ?? options;
+		const own = this.#isEvaluation ? evaluationOptions(options) : { ...options, length, modulusBits };
 		this.#options = own.fixedSet ? { ...own, minimumSurvivors: own.electorate.members.length } : own;
 		this.#checkpoint = checkpoint;
 		this.#isAgreed = isAgreed;
@@ -79,6 +85,7 @@ export class RoundRules {
 	}
 
 	get #screening(): ReturnType<typeof validationRulesFrom> {
+		if (this.narrow !== undefined) return this.narrow.screening;
 		return this.#isEvaluation ? undefined : validationRulesFrom(this.#checkpoint.state, this.#options);
 	}
 

@@ -65,7 +65,7 @@ export const TRUSTED: readonly TrustedPart[] = [
 			...under(
 				"src/techniques/training/",
 				"workerTasks local/contribution local/noisedReport local/rehearsal release/metricPacking",
-				"release/bufferMeans evaluation/finalContribution quality/networkOutputs quality/networkTally",
+				"release/bufferMeans release/narrow/noisedRing plan/narrowPlan evaluation/finalContribution quality/networkOutputs quality/networkTally",
 				"quality/qualitySum",
 			),
 			...under("src/techniques/queries/", "streamedSums"),

@@ -47,7 +47,7 @@ const TOPICS: readonly Topic[] = [
 	{ text: "the result", items: "result log_rank" },
 	{ text: "the model", items: "model estimates" },
 	{ text: "the model that is validated", items: "validated_model" },
-	{ text: "pooled totals", items: "aggregate column_statistics" },
+	{ text: "pooled totals", items: "aggregate column_statistics narrow_sums" },
 	{ text: "test scores", items: "held_out_metrics held_out_quality" },
 	{ text: "the number of shared records", items: "common_count" },
 	{ text: "a column's total over shared records", items: "common_sum" },

@@ -30,6 +30,8 @@ export interface JobPlan {
 	 * precision.
 	 */
 	readonly sumWidth?: "wide" | "coarse" | undefined;
+	/** Only for a large model: the bits that a value of an update takes, and why, as a clause. */
+	readonly ring?: { readonly bits: number; readonly reason: string } | undefined;
 	/** How the job reads a dataset that does not fit in memory. */
 	readonly passes: Passes;
 	/**

@@ -17,6 +17,8 @@ export interface SumPlan extends JobPlan {
 	readonly modulusBits: ModulusBits;
 	/** Returns the number of coordinates in the round that starts from a global state. `length` is then their maximum. */
 	readonly lengthFrom?: (state: Uint8Array) => number;
+	/** Returns the narrower ring that the round from a global state may use instead, if there is one. */
+	readonly narrowFrom?: (state: Uint8Array) => NarrowRound | undefined;
 	/** Returns how far a job with the trait `reportsProgress` has come. */
 	readonly progressAt?: (state: Uint8Array) => PlannedProgress;
 	/** The size of the last round's vector, if that round only evaluates the final model. */
@@ -49,6 +51,12 @@ export interface SumPlan extends JobPlan {
 	readonly storesLargeStates?: boolean;
 }
 
+/** The shape of a round whose sum may not fit its ring. The round after a lost sum uses the plan's own ring. */
+export interface NarrowRound extends Pick<SumPlan, "length" | "modulusBits"> {
+	/** Replaces the plan's rules of input validation. */
+	readonly screening?: InputRules;
+}
+
 /** The rules of input validation for one round (protocols/aggregation/inputValidation). */
 export interface InputRules {
 	/** The number of leading coordinates that hold the update. */
@@ -59,6 +67,8 @@ export interface InputRules {
 	readonly privateInputs?: true;
 	/** The check must not reveal the norms of the inputs. */
 	readonly hidesLengths?: true;
+	/** The ring is too narrow for the projections of an input. */
+	readonly isNarrow?: true;
 	readonly reputation?: {
 		readonly attackers: number;
 		readonly scores: Float64Array;
@@ -87,6 +97,8 @@ export interface ContributeTask {
 	readonly ownsState?: boolean;
 	/** Present if a fast session asks for the contribution. */
 	readonly fastSet?: FastSet | undefined;
+	/** The round uses the ring of {@link SumPlan.narrowFrom}. */
+	readonly isNarrow?: boolean | undefined;
 	/** The contribution must be noise alone, because the job's epsilon does not allow another with records. */
 	readonly omitsRecords?: boolean;
 	/** With correlated noise, this participant's past sums. They are transferred to the worker and back. */
@@ -147,6 +159,8 @@ export interface OpenedSum {
 	readonly survivors: number;
 	/** Present if a fast session made the sum. It is the same at every participant. */
 	readonly fastSet?: FastSet | undefined;
+	/** The round used the ring of {@link SumPlan.narrowFrom}. */
+	readonly isNarrow?: boolean | undefined;
 	/** With input validation, the estimated L2 norms of the survivors' vectors, in integer units. */
 	readonly norms?: readonly number[] | undefined;
 	/**
@@ -175,6 +189,8 @@ export interface AppliedSum {
 	readonly leftOut?: readonly number[];
 	/** The job ends with this state, although its plan allows more rounds. Requires the trait `finishesEarly`. */
 	readonly finished?: boolean;
+	/** The sum did not fit its narrow ring, so the state is unchanged and the round is void. */
+	readonly isDiscarded?: boolean;
 }
 
 const VALUE_BYTES = 4;

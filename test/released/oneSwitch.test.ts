@@ -111,7 +111,7 @@ describe("since 0.4.0, this build has added", { tags: ["core"] }, () => {
 		expect(
 			added.filter(
 				(key) =>
-					!["edition", ...METHOD_KEYS].includes(key) &&
+					!["edition", "aggregation.narrowRing", ...METHOD_KEYS].includes(key) &&
 					![FEATURE_KEY, TRAINER_KEY, VALIDATION_KEY].some((pattern) => pattern.test(key)),
 			),
 			advice,

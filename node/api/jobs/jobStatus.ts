@@ -102,6 +102,8 @@ export const jobCheck = z.object({
 			parameters: count.optional(),
 			/** The size of a round's largest message. */
 			messageBytes: z.number(),
+			/** For a large model, the bits that a value of an update takes in secure aggregation, and why. */
+			ring: z.object({ bits: count, reason: z.string() }).optional(),
 			/** The job's privacy guarantee. Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number(), ...unitFields }).optional(),
 			disclosure: jobDetail.shape.disclosure,

@@ -19,11 +19,12 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 					...problems.flatMap(({ nextStep }) => (nextStep ? printable(nextStep.text) : [])),
 				].join("\n");
 	if (cost === undefined) return verdict;
-	const { disclosure, participants, rounds, budget, derivation = [] } = cost;
+	const { disclosure, participants, rounds, budget, ring, derivation = [] } = cost;
 	const costs = fields([
 		...derivation.map(({ label, value }) => [capitalized(label), value] as const),
 		["Participants", participants],
 		["Rounds", cost.finishesEarly ? `at most ${rounds}` : rounds],
+		...(ring === undefined ? [] : [["Ring", `${ring.bits} bits: ${ring.reason}`] as const]),
 		...(budget === undefined ? [] : [["Cost here", costText(budget)] as const]),
 	]);
 	return [

@@ -169,6 +169,7 @@ export async function judgeDraft(
 			...(finishesEarly && { finishesEarly }),
 			parameters: model?.parameters(),
 			messageBytes: plan.messageBytes,
+			...(plan.ring && { ring: plan.ring }),
 			promise: promise && { ...promise, ...unitOf(promise) },
 			disclosure: jobDisclosure(job, submitter),
 			...(derivation.length === 0 ? {} : { derivation }),

@@ -211,7 +211,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		problems{ ${MESSAGE} key line analysis{ index message } nextStep{ purpose text *job method *params } }
 		schemas{ members{ ${MEMBER} self fit message ${DIFFERENCES} } needed enough summary }
 		cost{ participants rounds finishesEarly parameters messageBytes promise{ ${COST} unit sitesPerPerson }
-			${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
+			ring{ bits reason } ${DISCLOSURE} derivation{ label value } ${BUDGET} ledgerEpsilon declaredSize }`,
 	"train.plan": `${PLAN} *schema warnings`,
 	"train.start": `spent{ description size training } -paused -proposed -delivered
 		started{ job dataset plan{ ${PLAN} *schema warnings } epsilonBefore cohortSize }`,

@@ -14,7 +14,7 @@ import type { BufferRules, IdleSeats } from "../cohort/admission.ts";
 import type { CohortParameters } from "../cohort/cohortParameters.ts";
 import type { PublicComputations } from "../wire/computations.ts";
 import { MAX_COHORT } from "../wire/limits.ts";
-import type { ValidationOutcome, ValidationRules } from "./validationRules.ts";
+import { projectionBits, type ValidationOutcome, type ValidationRules } from "./validationRules.ts";
 
 export interface RelayingOptions {
 	/** Whether a member has the capability `edition-5`. */
@@ -211,6 +211,7 @@ export function checkConfig(config: AggregationConfig): void {
 		if (screening.privateInputs !== true && coordinates < least)
 			refuse(`inputs of ${coordinates} coordinates are too short for reputation, which requires ${least}`);
 		if (reputation !== undefined) {
+			if (screening.isNarrow) refuse("reputation cannot be combined with a narrow ring");
 			const { attackers, scores, standings, direction } = reputation;
 			if (!Number.isInteger(attackers) || attackers < 0)
 				refuse(`screening.reputation.attackers must be 0 or more, not ${attackers}`);
@@ -227,7 +228,7 @@ export function checkConfig(config: AggregationConfig): void {
 		}
 		// Above this bound, garbage could pass: 16 uniform projections are short with probability 0.235
 		// (sqrt(50.5) bound / 2^m)^16.
-		const largest = largestProjectedNorm(config.modulusBits);
+		const largest = largestProjectedNorm(projectionBits(screening, config.modulusBits));
 		if (!(normBound > 0 && normBound <= largest))
 			refuse(`screening.normBound must be above 0 and at most ${largest}, not ${normBound}`);
 	}

@@ -15,6 +15,11 @@ export interface ValidationRules {
 	readonly privateInputs?: boolean | undefined;
 	/** Set when noise protects only the sum, so that not even a length class may be revealed. */
 	readonly hidesLengths?: boolean | undefined;
+	/**
+	 * Set when the projections of an honest input would wrap the ring. They are then taken mod 2^32, and compared with the
+	 * unmasked sum instead of the masked inputs (inputValidation/README.md).
+	 */
+	readonly isNarrow?: boolean | undefined;
 	/** Also excludes inputs whose alignment with earlier sums is persistently too low or too high. */
 	readonly reputation?: ReputationRules | undefined;
 }
@@ -51,6 +56,11 @@ export function validatedNorm(
 function squareOf(word: number, shift: number): number {
 	const centred = (word << shift) >> shift;
 	return centred * centred;
+}
+
+/** Returns the width of the ring in which projections are stated. */
+export function projectionBits({ isNarrow }: ValidationRules, modulusBits: ModulusBits): ModulusBits {
+	return isNarrow ? 32 : modulusBits;
 }
 
 /** Returns the number of bounds that a proof can choose from. */

@@ -5,7 +5,7 @@
 import { equalBytes } from "../../../crypto/encoding/cbor.ts";
 import { packRing, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import type { PeerId } from "../../contract.ts";
-import type { Offence, ValidationOutcome } from "../configuration/validationRules.ts";
+import { type Offence, projectionBits, type ValidationOutcome } from "../configuration/validationRules.ts";
 import type { ValidationTranscript } from "../wire/messages.ts";
 import { type Evaluation, sortedOffenders } from "./evaluation.ts";
 import { projectionsOf } from "./reputation.ts";
@@ -40,7 +40,8 @@ export function outcomeOf(
 	evaluation: Evaluation,
 	opened: RevealedMasks,
 ): ValidationOutcome {
-	const { sharing, modulusBits, rules } = scope;
+	const { sharing, rules } = scope;
+	const modulusBits = projectionBits(rules, scope.modulusBits);
 	const offences = new Map(evaluation.offenders.map(({ peer, offence }) => [peer, offence]));
 	const count = projectionsOf(rules);
 	const total = new Uint32Array(count);
@@ -67,8 +68,11 @@ export function outcomeOf(
 			total[k] = (total[k] as number) + value;
 	}
 	// The stated projections must add up to the masked sum's. Otherwise the proposer, which held the inputs,
-	// let a false statement pass.
-	if (!equalBytes(packRing(total, modulusBits), opened.sum)) blame(proposer, "wrong_input");
+	// let a false statement pass. In a narrow ring it could not have known, and an honest sum may have wrapped.
+	if (!equalBytes(packRing(total, modulusBits), opened.sum)) {
+		if (rules.isNarrow) sound = false;
+		else blame(proposer, "wrong_input");
+	}
 	// Unlike the projections, this check is exact: it is the triangle inequality.
 	if (opened.sumNorm > survivors.length * rules.normBound) sound = false;
 	const norms = survivors.map((survivor) => evaluation.norms.get(survivor) ?? 0);

@@ -114,8 +114,9 @@ export class ValidationCoordinator {
 		return this.#projecting([input]);
 	}
 
+	/** In a narrow ring, nothing can be compared before the sum is unmasked. */
 	#projecting(vectors: readonly ByteParts[]): AggregationTask {
-		return signsTask(this.#scope, this.#basis, vectors, []);
+		return signsTask(this.#scope, this.#basis, this.#scope.rules.isNarrow ? [] : vectors, []);
 	}
 
 	/** Returns the task that verifies the unchecked proofs, if any. */
@@ -139,6 +140,7 @@ export class ValidationCoordinator {
 	compared(result: Extract<AggregationTaskResult, { kind: "signs" }> | undefined, out: Outbox): boolean {
 		if (this.#inputs === undefined) {
 			this.#evaluate();
+			if (this.#scope.rules.isNarrow) return result !== undefined;
 			const [sum] = result?.vectors ?? [];
 			return sum !== undefined && equalBytes(sum, this.#statedSum());
 		}
@@ -158,7 +160,8 @@ export class ValidationCoordinator {
 
 	#compare(peer: PeerId, projections: Uint8Array | undefined, out: Outbox): boolean {
 		const { input } = this.#statements.get(peer) as ValidationStatement;
-		if (projections !== undefined && equalBytes(input, projections)) return true;
+		if (this.#scope.rules.isNarrow || (projections !== undefined && equalBytes(input, projections)))
+			return true;
 		this.#liars.add(peer);
 		out.fault(peer, "wrong_statement", `${peer} stated projections that do not match its masked input.`);
 		return false;

@@ -334,8 +334,13 @@ export class InputValidator {
 		const screening = this.transcriptOf(proposal);
 		if (scope === undefined || screening === undefined) return undefined;
 		const basis = basisOf(commitmentOf(scope.sharing, screening));
-		const dropped = [...droppedMaskKeys(masks)].map(({ key }) => key);
-		return signsTask(scope, basis, [maskedSum], [...selfMaskKeys(masks), ...dropped]);
+		const [own, dropped] = [selfMaskKeys(masks), [...droppedMaskKeys(masks)]];
+		const keys = [...own, ...dropped.map(({ key }) => key)];
+		const signs = [
+			...own.map(() => 1 as const),
+			...dropped.map(({ survivor, gone }) => (survivor < gone ? 1 : -1)),
+		];
+		return signsTask(scope, basis, [maskedSum], keys, signs);
 	}
 
 	/** Computes the outcome from the result of {@link openedTask}. */

@@ -3,17 +3,21 @@ import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
 import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import type { Sharing } from "../cohort/cohort.ts";
-import { lengthClassesOf, revealsProjections } from "../configuration/validationRules.ts";
+import { lengthClassesOf, projectionBits, revealsProjections } from "../configuration/validationRules.ts";
 import type { AggregationTask } from "../tasks/tasks.ts";
 import type { ValidationStatement } from "../wire/messages.ts";
 import { type Basis, DOMAIN, matesOf, type ValidationScope } from "./transcript.ts";
 
-/** Returns the task that projects vectors, and the masks that keys expand to, onto a basis. */
+/**
+ * Returns the task that projects vectors, and the masks that keys expand to, onto a basis.
+ * @param signs with which the masks are in the vectors, which only a narrow ring needs; all added by default
+ */
 export function signsTask(
 	{ rules, length, modulusBits }: ValidationScope,
 	{ seed, hash }: Basis,
 	vectors: readonly ByteParts[],
 	keys: readonly Uint8Array[],
+	signs: readonly (1 | -1)[] = keys.map(() => 1),
 ): Extract<AggregationTask, { kind: "signs" }> {
 	return {
 		kind: "signs",
@@ -26,6 +30,7 @@ export function signsTask(
 		vectors,
 		keys,
 		...(revealsProjections(rules) ? {} : { committedOver: hash }),
+		...(rules.isNarrow && { narrowSigns: signs }),
 		length,
 		modulusBits,
 	};
@@ -53,6 +58,7 @@ export function proofTask(
 		coordinates: rules.coordinates,
 		packed,
 		masks: keys.map((key, i) => ({ key, sign: signs[i] as 1 | -1 })),
+		...(rules.isNarrow && { isNarrow: true }),
 		length,
 		modulusBits,
 	};
@@ -75,7 +81,7 @@ export function verificationTask(
 			},
 		),
 		length,
-		modulusBits,
+		modulusBits: projectionBits(rules, modulusBits),
 	};
 }
 

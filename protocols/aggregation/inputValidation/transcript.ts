@@ -12,6 +12,7 @@ import { maskMates, type Sharing } from "../cohort/cohort.ts";
 import type { AggregationConfig } from "../configuration/configuration.ts";
 import {
 	lengthClassesOf,
+	projectionBits,
 	revealsProjections,
 	type ValidationRules,
 } from "../configuration/validationRules.ts";
@@ -117,7 +118,8 @@ export function statementFlaw(
 	if (!equalBytes(statement.sid, sharing.roster.sid)) return "it belongs to another session";
 	if (!equalBytes(statement.commitment, basis)) return "it is about other inputs";
 	const told = revealsProjections(rules);
-	const packed = (bytes: Uint8Array) => isPacked(bytes, modulusBits, projectionsOf(rules));
+	const packed = (bytes: Uint8Array) =>
+		isPacked(bytes, projectionBits(rules, modulusBits), projectionsOf(rules));
 	const sound = told ? packed : ({ length }: Uint8Array) => length === ELEMENT_BYTES;
 	const expected = matesOf(sharing, author).size;
 	if (mates.length !== expected || !packed(input) || ![self, ...mates].every(sound))

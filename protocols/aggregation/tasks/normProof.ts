@@ -3,8 +3,10 @@
  * pairwise mask know its key, so they compute the same commitment.
  */
 import { integerOf } from "../../../crypto/encoding/littleEndian.ts";
+import { applyMasks } from "../../../crypto/masking/maskStream.ts";
 import { type ModulusBits, unpackRing } from "../../../crypto/masking/ringPacking.ts";
 import { SIGN_PROJECTIONS, SQUARES_LIMIT } from "../../../crypto/masking/signProjection.ts";
+import { hashFields } from "../../../crypto/primitives/hash.ts";
 import { type Element, hashToScalar } from "../../../crypto/primitives/ristretto255.ts";
 import { commitVector } from "../../../crypto/proofs/commitment.ts";
 import {
@@ -44,6 +46,13 @@ interface Ring {
 
 function blindingOf(key: Uint8Array, basis: Uint8Array): Uint8Array {
 	return hashToScalar("althing/screening/blinding/1", basis, key);
+}
+
+/** In a narrow ring, returns the words that stand in for the projections of a mask. */
+export function derivePad(key: Uint8Array, basis: Uint8Array): Uint32Array {
+	const pad = new Uint32Array(SIGN_PROJECTIONS);
+	applyMasks(pad, 32, [hashFields("althing/screening/pad/1", basis, key)], []);
+	return pad;
 }
 
 /** Returns the deterministic commitment to a mask's projections. */

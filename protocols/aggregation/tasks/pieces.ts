@@ -76,6 +76,15 @@ export type VectorPiece =
 	  })
 	/** Checks that the first vector is the sum of the others. Consumes the vectors. */
 	| (Part & { readonly kind: "check"; readonly packed: readonly Uint8Array[] })
+	/** Unmasks a part of a vector, and projects its first `coordinates` as signed integers, mod 2^32. Consumes the part. */
+	| (Part & {
+			readonly kind: "projectUnmasked";
+			readonly seed: Uint8Array;
+			readonly packed: readonly Uint8Array[];
+			readonly add: readonly Uint8Array[];
+			readonly subtract: readonly Uint8Array[];
+			readonly coordinates: number;
+	  })
 	/** Hashes a whole packed vector, which is transferred to the worker and back. */
 	| { readonly kind: "digest"; readonly packed: Uint8Array }
 	/** Commits to projections of masks. */
@@ -120,6 +129,8 @@ export function runPiece(piece: VectorPiece): PieceResult {
 			for (const buffer of buffersOf(piece)) buffer.transfer(0);
 			return { kind: "checked", isSum };
 		}
+		case "projectUnmasked":
+			return { kind: "projected", projections: [projectUnmasked(piece)] };
 		case "digest":
 			return { kind: "digested", packed: piece.packed, hash: sha256(piece.packed) };
 		case "commit":
@@ -172,6 +183,22 @@ function added(piece: Extract<VectorPiece, { kind: "add" }>): PieceResult {
 	const packed = packedSum({ values, packed: [] }, modulusBits, count, room());
 	releaseMemory(values);
 	return { kind: "packed", packed };
+}
+
+function projectUnmasked(piece: Extract<VectorPiece, { kind: "projectUnmasked" }>): Uint32Array {
+	const { seed, modulusBits, first, coordinates } = piece;
+	const { values } = added({ ...piece, kind: "add", as: "values" }) as Extract<
+		PieceResult,
+		{ kind: "values" }
+	>;
+	extendSigns(new Int32Array(values.buffer, values.byteOffset, coordinates), 32 - modulusBits);
+	const projections = projectSigns(seed, values.subarray(0, coordinates), 32, first);
+	releaseMemory(values);
+	return projections;
+}
+
+function extendSigns(words: Int32Array, shift: number): void {
+	for (let i = 0; i < words.length; i++) words[i] = (words[i]! << shift) >> shift;
 }
 
 type ProjectPiece = Extract<VectorPiece, { kind: "project" }>;

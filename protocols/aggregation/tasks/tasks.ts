@@ -14,11 +14,12 @@ import {
 	unpackRing,
 } from "../../../crypto/masking/ringPacking.ts";
 import { PROJECTIONS } from "../../../crypto/masking/ringProjection.ts";
+import { SIGN_PROJECTIONS } from "../../../crypto/masking/signProjection.ts";
 import { wordCount } from "../../../crypto/masking/wideRing.ts";
 import { rememberHash } from "../../../crypto/primitives/hash.ts";
 import type { PeerId } from "../../contract.ts";
 import { pairSeeds, selfMaskKeysOf } from "../wire/sessionId.ts";
-import type { NormStatement } from "./normProof.ts";
+import { derivePad, type NormStatement } from "./normProof.ts";
 import {
 	addInto,
 	buffersOf,
@@ -33,6 +34,11 @@ import {
 interface Ring {
 	readonly length: number;
 	readonly modulusBits: ModulusBits;
+}
+
+interface SignedMask {
+	readonly sign: 1 | -1;
+	readonly key: Uint8Array;
 }
 
 /** The seeds of the masks in a decided sum. */
@@ -85,6 +91,11 @@ type SignsTask = Ring & {
 	readonly keys: readonly Uint8Array[];
 	/** The basis hash, if the masks' projections are committed to rather than revealed. */
 	readonly committedOver?: Uint8Array | undefined;
+	/**
+	 * Set in a narrow ring, where pads stand in for the projections of masks. It has the sign with which each key's mask
+	 * is in the vectors.
+	 */
+	readonly narrowSigns?: readonly (1 | -1)[] | undefined;
 };
 
 export type AggregationTask =
@@ -122,7 +133,8 @@ export type AggregationTask =
 			readonly coordinates: number;
 			readonly packed: ByteParts;
 			/** The masks that were added to or subtracted from the input. */
-			readonly masks: readonly { readonly sign: 1 | -1; readonly key: Uint8Array }[];
+			readonly masks: readonly SignedMask[];
+			readonly isNarrow?: boolean | undefined;
 	  })
 	/** Verifies norm proofs. */
 	| (Ring & {
@@ -344,13 +356,50 @@ function partOfRows(rows: Rows, { first, count }: VectorPart): Rows {
 	return { ...rows, direction: { seed, values: values.slice(first, first + count) } };
 }
 
+/**
+ * Does for a narrow ring what {@link project} does with signs. A masked vector yields the projections of the unmasked one,
+ * mod 2^32, under the pads of its masks. A mask yields its pad.
+ */
+function* projectNarrow(
+	task: Ring & { readonly seed: Uint8Array; readonly coordinates: number },
+	basis: Uint8Array,
+	vectors: readonly ByteParts[],
+	masks: readonly SignedMask[],
+): Steps<Uint32Array[]> {
+	const { seed, coordinates } = task;
+	const pads = masks.map(({ key }) => derivePad(key, basis));
+	const keysWith = (sign: 1 | -1) => masks.filter((mask) => mask.sign === sign).map(({ key }) => key);
+	const removal = { kind: "projectUnmasked", seed, add: keysWith(-1), subtract: keysWith(1) } as const;
+
+	const totals: Uint32Array[] = [];
+	for (const vector of vectors) {
+		requireVector(vector, task);
+		const total = Uint32Array.from({ length: SIGN_PROJECTIONS }, (_, row) =>
+			masks.reduce((sum, { sign }, i) => sum + sign * pads[i]![row]!, 0),
+		);
+		for (const part of partsOf(task, 1, coordinates)) {
+			const some = {
+				packed: packedParts([vector], part),
+				coordinates: Math.min(part.count, coordinates - part.first),
+			};
+			const { projections } = answer(yield { ...part, ...some, ...removal }, "projected");
+			addInto(total, projections[0] as Uint32Array, 32);
+		}
+		totals.push(total);
+	}
+	return [...totals, ...pads];
+}
+
 function* signs(task: SignsTask): Steps<AggregationTaskResult> {
-	const { coordinates, committedOver: basis, vectors, keys, modulusBits } = task;
+	const { coordinates, committedOver: basis, vectors, keys, narrowSigns } = task;
 	const { seed, direction } = task;
 	const rows = { kind: "signs", seed, direction } as const;
-	const projected = yield* project(task, rows, { packed: vectors, keys, coordinates });
+	const signed = narrowSigns && keys.map((key, i) => ({ key, sign: narrowSigns[i] as 1 | -1 }));
+	const projected = yield* signed === undefined
+		? project(task, rows, { packed: vectors, keys, coordinates })
+		: projectNarrow(task, basis as Uint8Array, vectors, signed);
 	const ofKeys = projected.slice(vectors.length);
-	const packed = (projections: Uint32Array) => packRing(projections, modulusBits);
+	const packed = (projections: Uint32Array) => packRing(projections, signed ? 32 : task.modulusBits);
 	const result = { kind: "signs", vectors: projected.slice(0, vectors.length).map(packed) } as const;
 	if (basis === undefined || keys.length === 0) return { ...result, keys: ofKeys.map(packed) };
 	const masks = keys.map((key, i) => ({ key, projections: ofKeys[i] as Uint32Array }));
@@ -358,9 +407,12 @@ function* signs(task: SignsTask): Steps<AggregationTaskResult> {
 }
 
 function* normProof(task: Extract<AggregationTask, { kind: "proveNorm" }>): Steps<AggregationTaskResult> {
-	const { seed, coordinates, packed, masks, modulusBits, normBound, author, basis, lengthClasses } = task;
+	const { seed, coordinates, packed, masks, isNarrow, normBound, author, basis, lengthClasses } = task;
+	const modulusBits = isNarrow ? 32 : task.modulusBits;
 	const given = { packed: [packed], keys: masks.map(({ key }) => key), coordinates };
-	const [own, ...ofMasks] = yield* project(task, { kind: "signs", seed }, given);
+	const [own, ...ofMasks] = yield* isNarrow
+		? projectNarrow(task, basis, [packed], masks)
+		: project(task, { kind: "signs", seed }, given);
 	const input = packRing(own as Uint32Array, modulusBits);
 	const projected = masks.map((mask, i) => ({ ...mask, projections: ofMasks[i] as Uint32Array }));
 	const ring = { modulusBits, normBound };

@@ -15,6 +15,8 @@ import type { JobState } from "../jobState.ts";
 interface Source {
 	readonly state: JobState;
 	readonly version?: number;
+	/** Whether the round uses the narrow ring that its state allows. */
+	readonly isNarrow?: boolean;
 }
 
 /** The vector is dropped once a session has it. {@link RoundSum.provideInput} passes it to later sessions. */
@@ -74,7 +76,7 @@ export class Contribution {
 		this.#computing = true;
 		const round = this.#round;
 		const generation = this.#generation;
-		const { state, version } = source;
+		const { state, version, isNarrow } = source;
 		if (version === undefined)
 			out.work(`contribute/${this.#nameOf(round)}`, {
 				kind: "contribute",
@@ -82,6 +84,7 @@ export class Contribution {
 				generation,
 				state,
 				...(fastSet && { fastSet }),
+				...(isNarrow && { isNarrow }),
 			});
 		else out.work(`finish/${this.#nameOf(round)}`, { kind: "finish", round, version, state });
 	}

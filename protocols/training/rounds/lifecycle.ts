@@ -284,6 +284,7 @@ export class RoundLifecycle {
 			generation: round?.start.generation ?? chain.head.generation,
 			opened: rounds.openedIn(content),
 			...(outcome === "released" && round?.released?.isFast && { isFast: true }),
+			...(round?.rules.narrow && { narrow: round.rules.narrow }),
 			isVerified: rounds.decidedIn(content.round) !== undefined,
 			invited:
 				round !== undefined && outcome === "released" ? round.rules.askedIn(attempt, survivors) : survivors,

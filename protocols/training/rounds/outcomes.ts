@@ -76,6 +76,7 @@ export class Outcomes {
 			sum,
 			survivors: survivors.length,
 			fastSet: released.fastSet,
+			...(round.rules.narrow && { isNarrow: true }),
 			norms: screening?.norms,
 			alignments: screening?.alignments && members.map((member) => screening.alignments?.get(member)),
 			shown: released.publicParts && { parts: released.publicParts, beacon },
@@ -135,6 +136,12 @@ export class Outcomes {
 		}
 		if (result.kind !== "applied") return;
 		const { survivors, beacon, iteration, screening, publicParts, proposer } = released;
+		// The next round starts from the same model, so it needs the same survivors, as after any lost sum.
+		if (result.isDiscarded) {
+			const offenders = screening?.offenders.map(({ peer }) => peer) ?? [];
+			this.#voidWithBeacon(out, round, { iteration, lost: survivors, offenders }, nowMs);
+			return;
+		}
 		const content: RoundResult = {
 			jobId: this.#job.jobId,
 			round: start.round,

@@ -59,7 +59,7 @@ export class OwnInput {
 			this.#offer(out, nowMs);
 			return;
 		}
-		this.#contribution.begin(head, { state: head.state });
+		this.#contribution.begin(head, { state: head.state, isNarrow: rules.narrow !== undefined });
 	}
 
 	/**

@@ -26,6 +26,7 @@ import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "./job/jobSpec.ts";
 import { isForApp, type Loop, loopGuarantee, loopOf } from "./job/loopChoice.ts";
+import { mayNarrow } from "./job/narrowChoice.ts";
 import { clipsExamples, personBounds } from "./job/privacyChoice.ts";
 import { appendsSums, usesAllRecords } from "./job/statisticsChoice.ts";
 import { followsDeclaredSizes } from "./plan/declaredBatch.ts";
@@ -73,7 +74,12 @@ export function trainingDisclosure(spec: ResolvedJobSpec): Disclosure {
 	const released =
 		training.schedule === "gossip"
 			? [individual(privacy, "own_contribution", gossiped, NEIGHBORS)]
-			: [...contributionItems(spec), ...aggregateItems(spec), ...lossReports(privacy, selection)];
+			: [
+					...contributionItems(spec),
+					...aggregateItems(spec),
+					...narrowItems(spec),
+					...lossReports(privacy, selection),
+				];
 	const conditions = conditionsOf(spec);
 	const statement = statementOf(
 		[
@@ -228,6 +234,14 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 		default:
 			return [];
 	}
+}
+
+/** With noise, the rounded shares reveal no more than their exact sum would (release/narrow/README.md). */
+function narrowItems(spec: ResolvedJobSpec): DisclosedItem[] {
+	if (spec.privacy.mechanism !== "none" || !mayNarrow(spec)) return [];
+	const exact = loopOf(spec) === undefined ? "any buffers" : "the tensors of fewer than 16,384 values";
+	const what = `in rounds with a narrow ring, the metrics, the weights, ${exact} and checksums of the update, ${summedOver(spec.aggregation)} in pieces of a few bits, whose totals depend on how the sums are split among the participants; also the number of participants whose update is far out of the ring's range`;
+	return [aggregated("narrow_sums", what, spec.privacy)];
 }
 
 /** How an app's replies state their weight. */

@@ -40,6 +40,7 @@ import { jobSpecHash, type ResolvedJobSpec, resolveJobSpec, validated } from "./
 import { flowerOf, isForApp, loopGuarantee, loopOf } from "./job/loopChoice.ts";
 import { requireTokens, withErrorReports } from "./job/modelChoice.ts";
 import { monitoredMetric } from "./job/monitoredMetric.ts";
+import { dropUnsupportedNarrowRing } from "./job/narrowChoice.ts";
 import { keepsLocalState } from "./job/personalizationChoice.ts";
 import { personBounds, recordRate } from "./job/privacyChoice.ts";
 import { requireNoRetiredOptions, withoutRetiredOptions } from "./job/retiredOptions.ts";
@@ -56,6 +57,7 @@ import {
 } from "./plan/charges.ts";
 import { expectedBatchOf, fitsPublicBatch, followsDeclaredSizes } from "./plan/declaredBatch.ts";
 import { trainingFootprint } from "./plan/footprint.ts";
+import { describeRing } from "./plan/narrowPlan.ts";
 import { networkModel, roundPasses } from "./plan/opaque.ts";
 import { globalParameterCount, modelOf, noiseLevelOf, planHash, planTraining } from "./plan/plan.ts";
 import { requireProjectionRoom } from "./plan/projectionRoom.ts";
@@ -63,6 +65,7 @@ import { splitShareOf, type TrainingPlan, widestFastSet } from "./plan/trainingP
 import { bufferOf } from "./release/bufferedRounds.ts";
 import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
+import { describeNarrowRound } from "./release/narrow/scales.ts";
 import { inputValidationRules } from "./release/robustUpdate.ts";
 import { sharedChoiceOf, validatesInputs } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
@@ -80,7 +83,9 @@ export const training: TrainingTechnique = {
 	replaced: withoutRetiredOptions,
 	proposed: (spec, allSupport) => {
 		const stamped = stampEdition(dropUnsupportedAdapter(spec, allSupport("edition-5")), allSupport);
-		const evaluated = withSingleMomentum(withFinalEvaluation(stamped, allSupport("full-metrics")));
+		const evaluated = withSingleMomentum(
+			withFinalEvaluation(dropUnsupportedNarrowRing(stamped), allSupport("full-metrics")),
+		);
 		const filled = withFilledVoidRounds(evaluated, allSupport("filled-void-rounds"));
 		return withErrorReports(fillFittingDefaults(filled, allSupport), allSupport("error-reports"));
 	},
@@ -304,11 +309,16 @@ function requireRoomForDeclared(spec: ResolvedJobSpec, who: Participation, plan:
 
 function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan): SumPlan {
 	const stateOf = (state: Uint8Array) => decodeGlobalState(state, plan.parameterCount);
+	const { modulusBits, wrapProbability } = plan.narrow?.kind === "noised" ? plan.narrow : plan.encoding;
 	return {
 		...commonPlan(spec, who, plan),
 		length: plan.length,
-		modulusBits: plan.encoding.modulusBits,
-		wrapProbability: plan.encoding.wrapProbability,
+		modulusBits,
+		wrapProbability,
+		ring: describeRing(spec, plan),
+		...(plan.narrow?.kind === "scaled" && {
+			narrowFrom: (state: Uint8Array) => describeNarrowRound({ spec, plan }, stateOf(state)),
+		}),
 		publicBytes: publicBytesOf(plan),
 		evaluationRing: plan.final && finalRing(plan.final),
 		...(validatesInputs(spec)

@@ -64,7 +64,9 @@ import {
 	parametersInState,
 	withNetwork,
 } from "./release/globalState.ts";
-import { applyRelease } from "./release/release.ts";
+import { applyOpenedSum } from "./release/narrow/narrowRelease.ts";
+import { dropLowBits } from "./release/narrow/noisedRing.ts";
+import { planScaledRound } from "./release/narrow/scales.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
 import { validatesInputs } from "./robustness/robustnessChoice.ts";
 
@@ -160,7 +162,7 @@ export function trainingWorkerTasks(
 			const state = decodeGlobalState(before, globalParameterCount(plan));
 			const applied = ownsLoop
 				? applyLoopRound(job, state, released, inPlace)
-				: applyRelease({ spec, plan, state, ...released, inPlace });
+				: applyOpenedSum(job, state, released, inPlace);
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
 			return {
@@ -272,7 +274,10 @@ async function contribute(
 		streamed,
 		task.fastSet,
 		task.omitsRecords,
+		task.isNarrow ? planScaledRound(job, state, round) : undefined,
 	);
+	if (plan.narrow?.kind === "noised")
+		for (const noised of fast ? [vector, fast.vector] : [vector]) dropLowBits(noised, plan.narrow);
 	const output = { vector, publicPart, ...(fast && { fast }) };
 	if (plan.report !== undefined) {
 		const { lossSum, examples } = await trainer.evaluate(state.parameters, data.heldOut, plan.lossBound);
@@ -329,14 +334,23 @@ async function contributeLoop(
 	attached: AttachedTrainer,
 	data: LocalData,
 	job: Job,
-	{ round, state, ownsState }: ContributeTask,
+	{ round, state, ownsState, isNarrow }: ContributeTask,
 ): Promise<LocalOutcome<LocalContribution>> {
 	const { spec, plan } = job;
 	const server = keepsServerState(spec) ? decodeGlobalState(state, plan.parameterCount).server : undefined;
 	const loop = isForApp(spec)
 		? appLoop(spec, attached.askApp.bind(attached), server)
 		: epochLoop(job, attached, data);
-	const vector = await loopContribution(job, round, parametersInState(state, plan.parameterCount), loop);
+	const narrow = isNarrow
+		? planScaledRound(job, decodeGlobalState(state, plan.parameterCount), round)
+		: undefined;
+	const vector = await loopContribution(
+		job,
+		round,
+		parametersInState(state, plan.parameterCount),
+		loop,
+		narrow,
+	);
 
 	attached.releaseAnswers();
 	if (ownsState === true) releaseMemory(state);

@@ -132,7 +132,7 @@ function folded(text: string) {
 }
 
 function Cost({ cost, plan }: { readonly cost: NonNullable<Check["cost"]>; readonly plan: Check["plan"] }) {
-	const { budget, parameters, participants, rounds, finishesEarly, messageBytes } = cost;
+	const { budget, parameters, participants, rounds, finishesEarly, messageBytes, ring } = cost;
 	const derivation = Object.entries(labeledFacts(cost.derivation)).map(([label, text]) => [
 		label,
 		folded(text),
@@ -155,6 +155,7 @@ function Cost({ cost, plan }: { readonly cost: NonNullable<Check["cost"]>; reado
 				Work: `${finishesEarly ? "At most " : ""}${counted(rounds, "round")} at ${counted(participants, "organization")}`,
 				Parameters: parameters && `${plan?.exact ? "At most " : ""}${formatCount(parameters)}`,
 				"Update size": participants > 1 && messageBytes > 0 && formatBytes(messageBytes),
+				Ring: ring && `${ring.bits} bits: ${ring.reason}`,
 			}}
 		/>
 	);

@@ -501,7 +501,7 @@ class TrainingRun implements Run {
 		const { coordinator = this.#machine.coordinator, attempt, outcome, survivors } = content;
 		const usage = { ...this.#channel.usage(content.round), coordinator, term: attempt };
 		const charges = await this.#work.settle(jobId, round, settlementOf(spec));
-		const { length, modulusBits, wrapProbability } = plan;
+		const { length, modulusBits, wrapProbability } = { ...plan, ...round.narrow };
 		await onEvent({ kind: "continues", round: content.round });
 		await onEvent({
 			kind: "round",

@@ -157,7 +157,7 @@ export class TrainingWork {
 	async #contribute(
 		job: ChargedJob,
 		progress: Progress,
-		{ round, state, ownsState, fastSet }: Worked<"contribute">,
+		{ round, state, ownsState, fastSet, isNarrow }: Worked<"contribute">,
 		correlated: CorrelatedRounds | undefined,
 		onAway?: () => void,
 	): Promise<Noised<RoundOutput>> {
@@ -175,6 +175,7 @@ export class TrainingWork {
 				round,
 				state,
 				fastSet,
+				isNarrow,
 				...(this.#site.charges.mustOmitRecords(job, round) && { omitsRecords: true }),
 				...(ownsState === undefined ? {} : { ownsState }),
 				...(history === undefined ? {} : { history }),

@@ -45,6 +45,12 @@ const aggregationSchema = z.strictObject({
 		.describe(
 			"Whether the participants sum a large update in slices, which are masked and added while others travel. The submitting node sets it for a large model if every member supports it.",
 		),
+	narrowRing: z
+		.boolean()
+		.optional()
+		.describe(
+			"A model of a million parameters or more sums its updates in the narrowest ring whose rounding error does not matter, where its other settings allow that. Set `false` to keep the full ring: up to 32 bits, or 64 for a trainer's own loop.",
+		),
 	updateNormBound: z
 		.number()
 		.positive()

@@ -42,6 +42,7 @@ import { putBuffers } from "../release/bufferMeans.ts";
 import { encodePublicPart } from "../release/clearUpdate.ts";
 import { type GlobalState, withNetwork } from "../release/globalState.ts";
 import { metricGrid, putMetrics } from "../release/metricPacking.ts";
+import { encodeScaled, type ScaledRound } from "../release/narrow/scaledRing.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
@@ -168,6 +169,7 @@ export class LocalTrainer {
 	 * @param streamed replaces the records if they do not fit in memory
 	 * @param fastSet the members of the fast session that asks for the vector, if one does
 	 * @param omitsRecords see `ContributeTask`
+	 * @param narrow the encoding of a round without noise in the narrow ring
 	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
 	 *   expected batch allows, `learning.*`
 	 */
@@ -178,6 +180,7 @@ export class LocalTrainer {
 		streamed?: StreamedRound,
 		fastSet?: FastSet,
 		omitsRecords = false,
+		narrow?: ScaledRound,
 	): Promise<Contribution> {
 		requireNoRetiredOptions(this.#spec);
 		const [spec, plan] = [this.#spec, this.#plan];
@@ -207,14 +210,10 @@ export class LocalTrainer {
 			? await this.evaluate(round, state, own, streamed)
 			: undefined;
 
-		const vector = new Uint32Array(plan.length);
-		const { mechanism, ...shown } = await this.#encodeUpdate(
-			work,
-			update,
-			sigma,
-			vector.subarray(0, plan.layout.update),
-		);
-		computed.forEach(discard);
+		const vector = new Uint32Array(narrow?.ring.length ?? plan.length);
+		const { mechanism, ...shown } = narrow
+			? { mechanism: "none" as const }
+			: await this.#encodeUpdate(work, update, sigma, vector.subarray(0, plan.layout.update));
 		const { uncappedCurve } = plan;
 		putMetrics(
 			plan,
@@ -227,6 +226,12 @@ export class LocalTrainer {
 			vector.set(encodeUncapped(collectSums(evaluation), uncappedCurve), uncappedCurve.first);
 		}
 		if (buffers !== undefined) putBuffers(plan, buffers, vector);
+		if (narrow !== undefined) {
+			noise.noteExact();
+			const exact = vector.slice(plan.layout.update, plan.length);
+			encodeScaled(narrow, update as Values, exact, vector, this.#roundingWords);
+		}
+		computed.forEach(discard);
 
 		const vectors =
 			split === undefined || mechanism === "none"

@@ -16,14 +16,14 @@ import {
 	type Moments,
 	markNotFinite,
 	NO_RECORDS,
-	type UncappedLayout,
 	uncappedLength,
 	uncappedMetrics,
 } from "../evaluation/uncappedEvaluation.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
-import { isForApp, keepsServerState, loopOf } from "../job/loopChoice.ts";
+import { keepsServerState, loopOf } from "../job/loopChoice.ts";
 import type { AppReply } from "../local/appMessages.ts";
+import { countMetricSums, countTestSums, layOutSums, listAppMetrics } from "../plan/loopLayout.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { maxErrorOf } from "../release/labelUnit.ts";
 import type { LoggedMean } from "../release/serverState.ts";
@@ -33,29 +33,6 @@ import { markTrainingMetric } from "./trainingMetrics.ts";
 export interface LoopReply extends AppReply {
 	/** The sums over the node's test set, after an `epoch=` loop's evaluation. */
 	readonly tested?: NamedEvaluation;
-}
-
-/** The loss, the score and the number of the records in the node's test set. */
-const TEST_SUMS = 3;
-/** The sums of such limbs are exact in doubles for 2^21 participants. */
-const LIMB_BITS = 32;
-
-/** Returns the number of coordinates before the update's weight. */
-export function countMetricSums(spec: ResolvedJobSpec): number {
-	if (isUncapped(spec)) return uncappedLength(layOutSums(spec)) + listAppMetrics(spec).length;
-	return countTestSums(spec) + 2 * namedMetricsOf(spec.training).length;
-}
-
-function listAppMetrics(spec: ResolvedJobSpec): string[] {
-	return isForApp(spec) ? namedMetricsOf(spec.training).map(({ name }) => name) : [];
-}
-
-function countTestSums(spec: ResolvedJobSpec): number {
-	return loopOf(spec) === "epoch" ? TEST_SUMS : 0;
-}
-
-function layOutSums({ training }: ResolvedJobSpec): UncappedLayout {
-	return { limbBits: LIMB_BITS, named: namedMetricsOf(training), hasSquares: true };
 }
 
 /**

@@ -4,11 +4,22 @@
  * The vector is [ metrics (loopMetrics.ts) | weight | weight x update ], where a weight is the number of examples or steps
  * in the loop's reply. The final evaluation ends after `weight`. Nothing is clipped or noised. A participant whose values
  * could overflow the sum sends nothing. If the app's own server code takes the step, serverStep.ts extends the vector.
+ * In a narrow ring, the large tensors leave this vector and are rounded (narrowLoop.ts).
  */
 
 import { toWide, WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
+import type { OpenedSum } from "../../../jobs/sumRounds.ts";
 import { applyGradient, integerPower, type OptimizerSettings } from "../../../learning/optimizer.ts";
-import { concatenated, part, scaled, valuesOf, whole } from "../../../privacy/values.ts";
+import {
+	concatenated,
+	divided,
+	normOf,
+	part,
+	scaled,
+	type Values,
+	valuesOf,
+	whole,
+} from "../../../privacy/values.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
 import { isUncapped } from "../evaluation/uncappedJobs.ts";
 import { bufferCount } from "../job/bufferChoice.ts";
@@ -17,18 +28,21 @@ import { rateFactorsOf } from "../job/learningRateFactors.ts";
 import { keepsServerState, loopOf } from "../job/loopChoice.ts";
 import { monitoredMetric } from "../job/monitoredMetric.ts";
 import { optimizerOf } from "../job/trainingChoice.ts";
+import { countMetricSums } from "../plan/loopLayout.ts";
 import { evaluatesCurve } from "../plan/plan.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import type { GlobalState } from "../release/globalState.ts";
+import { decodeScaled, encodeScaled, type ScaledRound } from "../release/narrow/scaledRing.ts";
+import { planScaledRound, updateNarrowState } from "../release/narrow/scales.ts";
 import { bestAfter, stopsEarly } from "./earlyStopping.ts";
 import {
-	countMetricSums,
 	encodeLoopSums,
 	type LoopReply,
 	listCappedSums,
 	listLoggedMeans,
 	loopMetrics,
 } from "./loopMetrics.ts";
+import { mergeSegments, omitSegments } from "./narrowLoop.ts";
 import { applyServerRound, countStepSums, encodeStep } from "./serverStep.ts";
 import { selectModelMetrics } from "./trainingMetrics.ts";
 import { encodeFixedPoint, readMeanUpdate } from "./weightedUpdate.ts";
@@ -50,6 +64,7 @@ export function loopRing(spec: ResolvedJobSpec, parameters: number) {
 
 /**
  * Evaluates the round's starting model and then trains it, which is the order of Flower's messages.
+ * @param narrow the encoding of a round in the narrow ring
  * @throws AlthingError as `loop`; `learning.not_finite` if a value is too large for the sum
  */
 export async function loopContribution(
@@ -57,6 +72,7 @@ export async function loopContribution(
 	round: number,
 	parameters: Float32Array,
 	loop: LocalLoop,
+	narrow?: ScaledRound,
 ): Promise<Uint32Array> {
 	const isFinal = isFinalEvaluation(spec.training, round);
 	const evaluates = isFinal || evaluatesCurve(spec, plan, round);
@@ -64,10 +80,14 @@ export async function loopContribution(
 	const trained = isFinal ? undefined : await loop.train(round, parameters);
 
 	// The reply to a step has a model in place of an update, and its weight is that of its evaluation.
-	const { weight = 0, delta = new Float32Array() } = trained?.delta === undefined ? {} : trained;
-	const update = concatenated([valuesOf(Float64Array.of(weight)), scaled(valuesOf(delta), weight)]);
+	const { weight = 0, delta = new Float32Array(narrow ? parameters.length : 0) } =
+		trained?.delta === undefined ? {} : trained;
+	const weighted = scaled(valuesOf(delta), weight);
+	const exact = narrow ? omitSegments(weighted, narrow.ring) : weighted;
+	const update = concatenated([valuesOf(Float64Array.of(weight)), exact]);
 	const replies = [evaluated, trained].filter((reply) => reply !== undefined);
-	const words = new Uint32Array(2 * loopRing(spec, isFinal ? 0 : parameters.length).length);
+	const length = narrow?.ring.exactValues ?? loopRing(spec, isFinal ? 0 : parameters.length).length;
+	const words = new Uint32Array(2 * length);
 	if (isUncapped(spec)) {
 		const sums = encodeLoopSums(spec, replies, isFinal);
 		toWide(sums, words);
@@ -81,30 +101,75 @@ export async function loopContribution(
 
 	if (trained !== undefined && spec.training.serverStep !== undefined)
 		encodeStep(trained, parameters, words.subarray(2 * (countMetricSums(spec) + 1)));
-	return words;
+	if (narrow === undefined) return words;
+
+	const vector = new Uint32Array(narrow.ring.length);
+	encodeScaled(narrow, weighted, words, vector);
+	return vector;
 }
 
 /**
  * Applies the sum of a training round. A job that stops early keeps the model that the round has evaluated, and
  * discards the round's update.
- * @param inPlace whether the next state may overwrite the vectors of `state`
+ * @param inPlace whether the sum and the vectors of `state` may be overwritten
  * @throws AlthingError `learning.not_finite`
  */
 export function applyLoopRound(
 	job: Job,
 	state: GlobalState,
-	{ round, sum }: { readonly round: number; readonly sum: Uint32Array },
+	opened: Opened,
 	inPlace = false,
-): { state: GlobalState; metrics: Record<string, number>; finished?: true } {
-	if (job.spec.training.serverStep !== undefined) return applyServerRound(job, state, { round, sum });
+): { state: GlobalState; metrics: Record<string, number>; finished?: true; isDiscarded?: true } {
+	const { round } = opened;
+	if (job.spec.training.serverStep !== undefined) return applyServerRound(job, state, opened);
 
+	const decoded = decodeSum(job, state, opened, inPlace);
+	if (decoded === undefined) return { state, metrics: {}, isDiscarded: true };
+	const { sum, weight, norms } = decoded;
 	const metrics = loopMetrics(job, sum);
 	const compared = selectModelMetrics(metrics, monitoredMetric(job.spec)?.name);
 	const best = bestAfter(job.spec, state, round, compared);
 	if (stopsEarly(job.spec, best))
 		return { state, metrics: { ...selectModelMetrics(metrics), stoppedEarly: 1 }, finished: true };
 
-	return { state: { ...stepped(job.spec, state, round, sum, inPlace), ...(best && { best }) }, metrics };
+	const { survivors = job.plan.participants, isNarrow = false } = opened;
+	const narrow = norms && weight > 0 && updateNarrowState(job, state, { norms, survivors, isNarrow });
+	const next = stepped(job.spec, state, round, decoded, inPlace);
+	return { state: { ...next, ...(best && { best }), ...(narrow && { narrow }) }, metrics };
+}
+
+type Opened = Pick<OpenedSum, "round" | "sum" | "isNarrow"> & Partial<Pick<OpenedSum, "survivors">>;
+
+interface DecodedSum {
+	/** Begins with the metrics, in the full ring. */
+	readonly sum: Uint32Array;
+	readonly weight: number;
+	readonly mean: Values;
+	/** If the job has a narrow ring, the L2 norms of its segments' sums. */
+	readonly norms: readonly number[] | undefined;
+}
+
+/** @returns undefined if the sum does not fit its narrow ring */
+function decodeSum(job: Job, state: GlobalState, opened: Opened, inPlace: boolean): DecodedSum | undefined {
+	const readFrom = (sum: Uint32Array) => ({
+		sum,
+		...readMeanUpdate(sum.subarray(2 * countMetricSums(job.spec))),
+	});
+	const narrow = opened.isNarrow ? planScaledRound(job, state, opened.round) : undefined;
+	if (narrow === undefined) {
+		const full = readFrom(opened.sum);
+		const segments = job.plan.narrow?.kind === "scaled" ? job.plan.narrow.segments : undefined;
+		const norms = segments?.map(
+			({ offset, length }) => full.weight * normOf(part(full.mean, offset, length)),
+		);
+		return { ...full, norms };
+	}
+
+	const decoded = decodeScaled(narrow, inPlace ? opened.sum : opened.sum.slice());
+	if (decoded === undefined) return undefined;
+	const { sum, weight, mean } = readFrom(decoded.exact);
+	const means = decoded.segments.map((segment) => divided(segment, weight));
+	return { sum, weight, mean: mergeSegments(mean, means, narrow.ring), norms: decoded.norms };
 }
 
 /** Steps the global model by the weighted mean update. It stays as it is if no participant had examples. */
@@ -112,10 +177,9 @@ function stepped(
 	spec: ResolvedJobSpec,
 	state: GlobalState,
 	round: number,
-	sum: Uint32Array,
+	{ sum, weight, mean }: DecodedSum,
 	inPlace: boolean,
 ): GlobalState {
-	const { weight, mean } = readMeanUpdate(sum.subarray(2 * countMetricSums(spec)));
 	if (weight <= 0) return state;
 
 	const buffers = bufferCount(spec);

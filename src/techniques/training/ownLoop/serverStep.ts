@@ -17,11 +17,12 @@ import { forEachBlock, normOf, valuesOf } from "../../../privacy/values.ts";
 import { namedMetricsOf } from "../evaluation/namedMetrics.ts";
 import { countCoordinates, decodeRealSums, encodeRealSums } from "../evaluation/realSums.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
+import { countMetricSums } from "../plan/loopLayout.ts";
 import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import type { GlobalState } from "../release/globalState.ts";
 import type { ServerState } from "../release/serverState.ts";
 import { bestAfter } from "./earlyStopping.ts";
-import { countMetricSums, type LoopReply, listLoggedMeans, loopMetrics } from "./loopMetrics.ts";
+import { type LoopReply, listLoggedMeans, loopMetrics } from "./loopMetrics.ts";
 import { markTrainingMetric } from "./trainingMetrics.ts";
 import { readMeanUpdate } from "./weightedUpdate.ts";
 

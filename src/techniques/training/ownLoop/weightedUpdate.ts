@@ -2,15 +2,14 @@
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
 import { divided, forEachBlock, part, type Values, valueAt } from "../../../privacy/values.ts";
+import { LOOP_SCALE } from "../plan/loopLayout.ts";
 
-/** Integer units for a value of 1. Rounding moves a mean by at most 2^-25 x participants / the total weight. */
-const SCALE = 2 ** 24;
 /** Half of the ring's positive range. */
 const MAX_SUM = 2 ** 62;
 
 /** @throws AlthingError `learning.not_finite` if a value is too large for the sum */
 export function encodeFixedPoint(values: Values, participants: number, words: Uint32Array): void {
-	const largest = Math.floor(MAX_SUM / SCALE / participants);
+	const largest = Math.floor(MAX_SUM / LOOP_SCALE / participants);
 	forEachBlock(values, (block, from) => {
 		if (!roundWithin(block, largest))
 			throw new AlthingError(
@@ -25,7 +24,7 @@ export function encodeFixedPoint(values: Values, participants: number, words: Ui
 function roundWithin(block: Float64Array, largest: number): boolean {
 	for (let i = 0; i < block.length; i++) {
 		if (!(Math.abs(block[i]!) <= largest)) return false;
-		const units = block[i]! * SCALE;
+		const units = block[i]! * LOOP_SCALE;
 		const below = Math.floor(units);
 		// `Math.round` takes a branch here, which the processor cannot predict.
 		block[i] = below + Number(units - below >= 0.5);
@@ -43,5 +42,5 @@ export function readMeanUpdate(words: Uint32Array): { readonly weight: number; r
 		read: (from, into) => fromWide(words.subarray(2 * from, 2 * (from + into.length)), into),
 	};
 	const units = valueAt(sums, 0);
-	return { weight: units / SCALE, mean: divided(part(sums, 1, sums.length - 1), units) };
+	return { weight: units / LOOP_SCALE, mean: divided(part(sums, 1, sums.length - 1), units) };
 }

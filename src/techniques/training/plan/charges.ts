@@ -79,19 +79,30 @@ function noiseSlack(
 ): number {
 	const { parameterSigma, metricSigma } = plan.noise[level]!;
 	return privacy.mechanism === "distributed_gaussian"
-		? slackDelta({
-				...slack,
-				samplerDistance: slack.samplerDistance * drawsPerShare(plan),
-				sigmaLocal: parameterSigma,
-				length: plan.length,
-				maximumContributors: who.participants,
-			})
+		? narrowingSlack(plan, who, slack.epsilon) +
+				slackDelta({
+					...slack,
+					samplerDistance: slack.samplerDistance * drawsPerShare(plan),
+					sigmaLocal: parameterSigma,
+					length: plan.length,
+					maximumContributors: who.participants,
+				})
 		: slackDelta({
 				...slack,
 				sigmaLocal: metricSigma,
 				length: (plan.length + (plan.publicValues ?? 0)) * plan.localSteps * sitesOf(privacy),
 				maximumContributors: 1,
 			});
+}
+
+/**
+ * The sum of shares that were rounded one by one can be simulated from their exact sum, up to the distance that the same
+ * shares would have from a single Gaussian on the narrow grid (release/narrow/README.md).
+ */
+function narrowingSlack({ narrow, length }: TrainingPlan, who: Participation, epsilon: number): number {
+	if (narrow?.kind !== "noised") return 0;
+	const shares = { sigmaLocal: narrow.shareUnits, maximumContributors: who.participants };
+	return slackDelta({ ...shares, length, samplerDistance: 0, epsilon });
 }
 
 /** A share may be drawn in two parts. */

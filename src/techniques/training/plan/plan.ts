@@ -37,6 +37,7 @@ import { withBufferSection } from "./bufferSection.ts";
 import { hashedCompression, planCompression } from "./compressionPlan.ts";
 import { declaredBatchOf } from "./declaredBatch.ts";
 import { planReports } from "./lossReports.ts";
+import { withNarrowRing } from "./narrowPlan.ts";
 import { planLocalNoise } from "./noise/localNoisePlan.ts";
 import { hasRoomForBound, withRoomForBound } from "./noise/sharedNoiseBound.ts";
 import { planSharedNoise } from "./noise/sharedNoisePlan.ts";
@@ -111,7 +112,7 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	if (training.schedule === "gossip") return noised;
 
 	const plan = isUncapped(spec) && noised.evaluations > 0 ? addUncappedCurve(noised) : noised;
-	return buffers > 0 ? withBufferSection(plan, buffers) : plan;
+	return withNarrowRing(spec, buffers > 0 ? withBufferSection(plan, buffers) : plan);
 }
 
 function addUncappedCurve(plan: TrainingPlan): TrainingPlan {
@@ -221,6 +222,7 @@ export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Particip
 			...(publicValues === undefined ? {} : { publicValues }),
 			...(onShares === undefined ? {} : { threshold: onShares.threshold, circuits: [...onShares.circuits] }),
 			encoding,
+			...(plan.narrow && { narrowBits: plan.narrow.modulusBits }),
 			noise: noise.map((level) => ({ ...level })),
 			withinUnit,
 			localSteps,

@@ -76,6 +76,31 @@ export interface RoundCircuits {
 	readonly vectorBytes: number;
 }
 
+/** The ring of every round of a job with distributed noise, which keeps the high bits of the full ring. */
+export interface NoisedRing {
+	readonly kind: "noised";
+	readonly modulusBits: number;
+	readonly droppedBits: number;
+	/** The standard deviation of the smallest noise share, in units of this ring. */
+	readonly shareUnits: number;
+	readonly wrapProbability: number;
+}
+
+/** The ring of a job without noise, for the rounds in which the last sum gives a scale. */
+export interface ScaledRing {
+	readonly kind: "scaled";
+	readonly modulusBits: number;
+	/** The length of the aggregated vector. */
+	readonly length: number;
+	/** The parts of the update that are rotated and rounded, each with its own scale. */
+	readonly segments: readonly { readonly offset: number; readonly length: number }[];
+	/** The number of the full vector's other values, which are summed exactly, in limbs. */
+	readonly exactValues: number;
+	/** The width of the full ring. */
+	readonly fullBits: number;
+	readonly limbBits: number;
+}
+
 export interface TrainingPlan extends PlannedBatch {
 	readonly model: Model;
 	/** Present for an additive model. */
@@ -107,7 +132,10 @@ export interface TrainingPlan extends PlannedBatch {
 	readonly figures: MetricPlan;
 	/** Undefined without compression. */
 	readonly compression: CompressionPlan | undefined;
+	/** The full ring. */
 	readonly encoding: EncodingPlan;
+	/** Present if the vector travels in a narrower ring (release/narrow/README.md). */
+	readonly narrow?: NoisedRing | ScaledRing;
 	/**
 	 * One entry per level of the noise schedule. The levels share the rounds equally, unless there is an
 	 * `allocation`.

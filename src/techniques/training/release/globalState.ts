@@ -35,6 +35,7 @@ import type { TrainingPlan } from "../plan/trainingPlan.ts";
 import { validatesInputs } from "../robustness/robustnessChoice.ts";
 import { type BestModel, bestModelSchema } from "./bestModel.ts";
 import { type CompressionState, compressionStateSchema, initialCompression } from "./compressionState.ts";
+import { type NarrowState, narrowStateSchema } from "./narrowState.ts";
 import { globalOptimizerOf, type Optimized } from "./optimizers.ts";
 import { type ServerState, serverStateSchema } from "./serverState.ts";
 
@@ -63,6 +64,8 @@ export interface GlobalState extends Optimized {
 	readonly best?: BestModel;
 	/** For an app's server code, from the first round on. */
 	readonly server?: ServerState;
+	/** With a narrow ring without noise, from the first round on. */
+	readonly narrow?: NarrowState;
 }
 
 /**
@@ -197,6 +200,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 			state.automatic ??
 			state.additive ??
 			state.best ??
+			state.narrow ??
 			state.server) !== undefined;
 	const optimizerParts = optimizerStateParts(optimizer);
 	const rest = encodeCanonical({
@@ -215,6 +219,7 @@ function partsOf(state: GlobalState): Uint8Array[] {
 		...(state.additive && { additive: encodeAdditiveState(state.additive) }),
 		...(state.best && { best: z.encode(bestModelSchema, state.best) }),
 		...(state.server && { server: z.encode(serverStateSchema, state.server) as never }),
+		...(state.narrow && { narrow: state.narrow }),
 	});
 	const header = Uint32Array.of(extended ? EXTENDED_MAGIC : PLAIN_MAGIC, parameters.length);
 	const plain = [words(header), float32AsBytes(parameters)];
@@ -238,6 +243,7 @@ const restSchema = z.strictObject({
 	additive: additiveStateSchema.optional(),
 	best: bestModelSchema.optional(),
 	server: serverStateSchema.optional(),
+	narrow: narrowStateSchema.optional(),
 });
 
 /**
@@ -288,6 +294,7 @@ export function decodeGlobalState(bytes: Uint8Array, parameterCount: number): Gl
 				...(rest.data.additive && { additive: rest.data.additive }),
 				...(rest.data.best && { best: rest.data.best }),
 				...(rest.data.server && { server: rest.data.server }),
+				...(rest.data.narrow && { narrow: rest.data.narrow }),
 			};
 		}
 		default:

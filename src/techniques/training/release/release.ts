@@ -43,6 +43,8 @@ interface Release extends OpenedSum {
 	readonly state: GlobalState;
 	/** Whether the next state may overwrite the vectors of `state`. */
 	readonly inPlace?: boolean;
+	/** The sum of the updates in real units, if it is decoded already. It replaces the first coordinates of `sum`. */
+	readonly update?: Values | undefined;
 }
 
 export function applyRelease(input: Release): {
@@ -55,7 +57,9 @@ export function applyRelease(input: Release): {
 	const { metrics: figures, weights } = takeMetrics(plan, sum);
 	const compression =
 		plan.compression === undefined ? undefined : roundCompression(plan.compression, state.compression, round);
-	const { estimate, ...decoded } = releasedValues(plan, state, round, sum, compression);
+	const { estimate, ...decoded } = input.update
+		? { estimate: input.update }
+		: releasedValues(plan, state, round, sum, compression);
 	const phase = clusterPhase(spec.personalization, spec.training, round);
 	const units = unitsOf(spec, plan, phase, state, {
 		weights,
