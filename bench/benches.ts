@@ -38,6 +38,8 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	audit: async () => (await import("./privacy/audit.ts")).audit as unknown as AnyBench,
 	kernel: async () => (await import("./privacy/kernel/kernel.ts")).kernel as unknown as AnyBench,
 	compression: async () => (await import("./training/compression.ts")).compression as unknown as AnyBench,
+	"narrow-ring": async () =>
+		(await import("./training/narrowRing/narrowRing.ts")).narrowRing as unknown as AnyBench,
 	heterogeneity: async () =>
 		(await import("./training/heterogeneity.ts")).heterogeneity as unknown as AnyBench,
 	folders: async () => (await import("./data/folders.ts")).folders as unknown as AnyBench,
