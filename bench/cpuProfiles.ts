@@ -41,7 +41,7 @@ export async function listTopFunctions(
 	}
 	samples.delete("(idle)");
 
-	const total = samples.values().reduce((sum, own) => sum + own, 0);
+	const total = [...samples.values()].reduce((sum, own) => sum + own, 0);
 	return [...samples]
 		.sort(([, one], [, other]) => other - one)
 		.slice(0, count)

@@ -163,9 +163,11 @@ describe("the measured schema", () => {
 			const { pooled } = measured(files, 20, proposed);
 			const stray = { bucket: bucketOfText("other"), count: sigmas * 20 };
 			const columns = pooled.columns.map((one) =>
-				one.column === "sex" ? { ...one, buckets: [...one.buckets.slice(0, 2), stray] } : one,
+				one.column === "sex" && one.grid === "buckets"
+					? { ...one, buckets: [...one.buckets.slice(0, 2), stray] }
+					: one,
 			);
-			const sex = columnsOf(settleSchema(proposed, TERMS, { ...pooled, columns }, true).features)[2];
+			const sex = columnsOf(settleSchema(proposed, TERMS, { ...pooled, columns }, true).features)[2]!;
 			expect("codes" in sex).toBe(keepsCodes);
 		});
 
