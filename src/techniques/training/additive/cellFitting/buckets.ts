@@ -1,6 +1,7 @@
 /** Counts the buckets of columns of codes. The frequent ones become cells, and all other rows of a column share one more. */
-import { BUCKETS, bucketOfBits } from "../../../../data/features/buckets.ts";
+import { BUCKETS } from "../../../../data/features/buckets.ts";
 import type { AdditiveState, PhaseRound, PhaseRules } from "../additiveState.ts";
+import { readBucket } from "../cells/axes.ts";
 import { newGroup } from "../cells/groups.ts";
 import { columnEffects } from "../effects.ts";
 import { normOf } from "../scorer.ts";
@@ -70,8 +71,8 @@ export const bucketsPhase: PhaseRules = {
 		return {
 			addTerms({ features }, vector) {
 				for (let i = 0; i < columns.length; i++) {
-					const bucket = bucketOfBits(features, columns[i]!.firstBit);
-					vector.add(i * BUCKETS + (bucket ?? 0), bucket === undefined ? 0 : parts[i]!);
+					const bucket = readBucket(features, columns[i]!.firstBit);
+					vector.add(i * BUCKETS + (bucket % BUCKETS), bucket === BUCKETS ? 0 : parts[i]!);
 				}
 			},
 		};

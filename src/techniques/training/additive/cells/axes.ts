@@ -1,7 +1,7 @@
 /** The axes of groups of cells. An axis divides one column into levels, and a row lies at one level or between two. */
 
 import { z } from "zod";
-import { BUCKETS } from "../../../../data/features/buckets.ts";
+import { BUCKET_BITS, BUCKETS } from "../../../../data/features/buckets.ts";
 
 const index = z.int().min(0);
 
@@ -19,4 +19,14 @@ export type Axis = z.output<typeof axisSchema>;
 export function levelCount(axis: Axis): number {
 	if (axis.kind === "knots") return axis.knots.length;
 	return 1 + (axis.kind === "inputs" ? axis.inputs : axis.buckets).length;
+}
+
+/**
+ * Returns the bucket that a row's inputs spell, or {@link BUCKETS} if its cell has none. Unlike `bucketOfBits`, it takes
+ * as long for a blank record as for a real one (../../local/rehearsal.ts).
+ */
+export function readBucket(features: Float32Array, firstBit: number): number {
+	let bucket = 0;
+	for (let bit = 0; bit < BUCKET_BITS; bit++) bucket |= +(features[firstBit + bit]! > 0) << bit;
+	return features[firstBit] === 0 ? BUCKETS : bucket;
 }

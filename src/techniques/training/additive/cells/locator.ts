@@ -1,9 +1,9 @@
 /** Finds a row's cells in several groups. Its time does not depend on the row. */
-import { BUCKET_BITS, BUCKETS } from "../../../../data/features/buckets.ts";
+import { BUCKETS } from "../../../../data/features/buckets.ts";
 import type { Row } from "../../../../jobs/kernel/statistic.ts";
 import { clamp } from "../../../../statistics/clamp.ts";
 import type { Terms } from "../terms.ts";
-import { type Axis, levelCount } from "./axes.ts";
+import { type Axis, levelCount, readBucket } from "./axes.ts";
 import { cellCount, type Group } from "./groups.ts";
 
 /** The entries of the last row that was located: one for each group, and twice as many for each axis of knots in a table. */
@@ -113,11 +113,8 @@ function writePosition(
 		let level = last;
 		for (let i = 0; i < last; i++) level += (i - level) & -+(features[lookup[i]!]! > 0);
 		positions[at] = level;
-	} else if (kind === "buckets") {
-		let bucket = 0;
-		for (let bit = 0; bit < BUCKET_BITS; bit++) bucket |= +(features[input + bit]! > 0) << bit;
-		positions[at] = lookup[features[input] === 0 ? BUCKETS : bucket]!;
-	} else {
+	} else if (kind === "buckets") positions[at] = lookup[readBucket(features, input)]!;
+	else {
 		const value = features[input]!;
 		let k = 0;
 		for (let next = 1; next < last; next++) k += +(value >= knots[next]!);
