@@ -136,7 +136,8 @@ export const training: TrainingTechnique = {
 		return loopOf(spec) === undefined ? sumPlan(spec, who, plan) : loopPlan(spec, who, plan);
 	},
 	unfit,
-	workerTasks: async (sites) => (await import("./workerTasks.ts")).trainingWorkerTasks(sites),
+	workerTasks: async (sites, helpers) =>
+		(await import("./workerTasks.ts")).trainingWorkerTasks(sites, undefined, helpers),
 };
 
 /** Whether a job's rounds use secure aggregation, so that {@link training} runs it without an extension. */

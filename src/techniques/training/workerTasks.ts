@@ -7,6 +7,7 @@ import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
 import { LARGE_BYTES, sha256 } from "../../../crypto/primitives/hash.ts";
 import type { CachedJob, JobCache } from "../../jobs/jobCache.ts";
 import { passedFor, recordsOf } from "../../jobs/kernel/records.ts";
+import type { SampleHelpers } from "../../jobs/kernel/sharedSums.ts";
 import type { LocalJob, LocalOutcome } from "../../jobs/localJob.ts";
 import type { StreamedRound } from "../../jobs/passes.ts";
 import type {
@@ -92,8 +93,9 @@ const NO_RECORDS: LocalData = { train: NONE, heldOut: NONE };
 export function trainingWorkerTasks(
 	sites: JobCache,
 	attached?: AttachedTrainer,
+	helpers?: SampleHelpers,
 ): Required<SumTasks> & OwnModelTasks {
-	const open = (job: Job) => () => openSite(job, attached);
+	const open = (job: Job) => () => openSite(job, attached, helpers);
 	return {
 		contribute: (job: Job, task: ContributeTask) =>
 			sites.use(job, open(job), async (site) => {
@@ -193,7 +195,11 @@ export function trainingWorkerTasks(
 	};
 }
 
-async function openSite(job: Job, attached: AttachedTrainer | undefined): Promise<OpenSite> {
+async function openSite(
+	job: Job,
+	attached: AttachedTrainer | undefined,
+	helpers?: SampleHelpers,
+): Promise<OpenSite> {
 	const { spec, plan, splitKey } = job;
 	const records = recordsOf(job);
 	const parts = records?.kind === "parts" ? records : NO_RECORDS;
@@ -212,6 +218,8 @@ async function openSite(job: Job, attached: AttachedTrainer | undefined): Promis
 			data,
 			trainer,
 			ownLoop: attached,
+			// Whether other threads take part would depend on the size of a cohort.
+			helpers: paddedTo === undefined ? helpers : undefined,
 			participationKey: splitKey,
 			slots: records?.kind === "parts" ? records.slots : undefined,
 		}),

@@ -10,6 +10,7 @@ import { gather } from "../../../data/dataset.ts";
 import { participationSlots, rowsOfRound } from "../../../data/split/participation.ts";
 import { sumSample } from "../../../jobs/kernel/sampleSums.ts";
 import { inUnitOf, Sampler } from "../../../jobs/kernel/samples.ts";
+import type { SampleHelpers } from "../../../jobs/kernel/sharedSums.ts";
 import type { WriteRow } from "../../../jobs/kernel/statistic.ts";
 import { sumCurve } from "../../../jobs/kernel/testSums.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
@@ -121,6 +122,7 @@ export class LocalTrainer {
 	readonly #site: LocalContext;
 	readonly #protectsUnits: boolean;
 	readonly #canaries: WriteRow | undefined;
+	readonly #helpers: SampleHelpers | undefined;
 	readonly #roundingWords: FillWords;
 	readonly #localNoise: ReturnType<typeof localStepNoise> | undefined;
 	/** With correlated noise, each training example's slot in the cycle. */
@@ -145,6 +147,7 @@ export class LocalTrainer {
 		readonly random?: LocalContext["random"];
 		/** For the privacy audit. No private job can release a contribution that was computed with them. */
 		readonly canaries?: WriteRow;
+		readonly helpers?: SampleHelpers | undefined;
 	}) {
 		const { spec, plan } = input;
 		const data = inUnitOf(spec, input.data);
@@ -154,6 +157,7 @@ export class LocalTrainer {
 		const { trainer, ownLoop, random } = input;
 		this.#protectsUnits = spec.privacy.mechanism !== "none" && spec.privacy.unit !== "client";
 		this.#canaries = input.canaries;
+		this.#helpers = input.helpers;
 		const train = this.#protectsUnits ? gather(data.train, new Int32Array(0)) : data.train;
 		this.#site = { spec, plan, train, trainer, ownLoop, random };
 		this.#roundingWords = input.roundingWords ?? systemWords;
@@ -387,7 +391,14 @@ export class LocalTrainer {
 			examples: rowsOfRound(this.#slots!, correlation.minimumSeparation, round),
 		};
 		const source = { train: this.#data.train, streamed, expectedBatch: expectedBatchOf(spec, plan), turn };
-		const engine = { model, trainer, summation, onComputed, canaries: this.#canaries };
+		const engine = {
+			model,
+			trainer,
+			summation,
+			onComputed,
+			canaries: this.#canaries,
+			helpers: this.#helpers,
+		};
 		return sumSample(new Sampler(spec, source).draw(), statistic, engine);
 	}
 
