@@ -36,11 +36,21 @@ export function multiply(left: Float64Array, right: Float64Array, inner = sizeOf
 	const columns = right.length / inner;
 	const result = new Float64Array(rows * columns);
 	for (let i = 0; i < rows; i++)
-		for (let k = 0; k < inner; k++) {
-			const factor = left[i * inner + k]!;
-			for (let j = 0; j < columns; j++) result[i * columns + j]! += factor * right[k * columns + j]!;
-		}
+		for (let k = 0; k < inner; k++)
+			addRow(result, i * columns, right, k * columns, columns, left[i * inner + k]!);
 	return result;
+}
+
+/** With this loop inside {@link multiply}, V8 took up to 0.3 s for a thread's first product of 70 rows. */
+function addRow(
+	sums: Float64Array,
+	to: number,
+	terms: Float64Array,
+	from: number,
+	length: number,
+	factor: number,
+): void {
+	for (let j = 0; j < length; j++) sums[to + j]! += factor * terms[from + j]!;
 }
 
 /** Returns matrix × vector, for shapes [m, n] and [n]. */

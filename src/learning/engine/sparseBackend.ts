@@ -161,8 +161,7 @@ function runProgram(
 	const logits = new Float32Array(rows * outputs);
 	for (let first = 0; first < rows; first += SLOT_ROWS) {
 		const count = Math.min(SLOT_ROWS, rows - first);
-		for (let row = 0; row < count; row++)
-			for (let i = 0; i < inputs; i++) slots[i * SLOT_ROWS + row] = features[(first + row) * inputs + i]!;
+		for (let row = 0; row < count; row++) writeRow(features, (first + row) * inputs, inputs, slots, row);
 		computeUnits(programAt, end);
 		for (let row = 0; row < count; row++)
 			for (let k = 0; k < outputs; k++)
@@ -171,4 +170,15 @@ function runProgram(
 	// The thread's other jobs share this memory.
 	new Uint8Array(memory.buffer, 0, end).fill(0);
 	return logits;
+}
+
+/** Writes one row's features into its lane of the first slots. */
+function writeRow(
+	features: Float32Array,
+	from: number,
+	inputs: number,
+	slots: Float32Array,
+	lane: number,
+): void {
+	for (let i = 0; i < inputs; i++) slots[i * SLOT_ROWS + lane] = features[from + i]!;
 }
