@@ -40,6 +40,9 @@ export function isSumOf(
 
 function bitsIn(words: Int32Array): number {
 	let seen = 0;
-	for (let i = 0; i < words.length; i++) seen |= words[i]!;
+	const end = words.length;
+	let i = 0;
+	for (; i < end % 4; i++) seen |= words[i]!;
+	for (; i < end; i += 4) seen |= words[i]! | words[i + 1]! | words[i + 2]! | words[i + 3]!;
 	return seen;
 }

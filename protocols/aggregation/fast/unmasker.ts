@@ -186,7 +186,7 @@ export class FastUnmasker {
 			this.#sum = result.sum;
 			out.work(
 				UNMASK_WORK,
-				validation.openedTask(transcript, this.#voter.sum.parts, selfMaskKeysOf(sid, seeds)),
+				validation.openedTask(transcript, this.#voter.sum.parts, selfMaskKeysOf(sid, seeds), result.sum),
 			);
 			return;
 		}

@@ -85,8 +85,14 @@ export class FastValidation {
 	}
 
 	/** Returns the task that projects the masked sum and the revealed self masks. */
-	openedTask(transcript: ValidationTranscript, sum: ByteParts, keys: readonly Uint8Array[]): AggregationTask {
-		return signsTask(this.scope, basisOf(commitmentOf(this.scope.sharing, transcript)), [sum], keys);
+	openedTask(
+		transcript: ValidationTranscript,
+		sum: ByteParts,
+		keys: readonly Uint8Array[],
+		unmasked: Uint32Array,
+	): AggregationTask {
+		const basis = basisOf(commitmentOf(this.scope.sharing, transcript));
+		return { ...signsTask(this.scope, basis, [sum], keys), unmasked };
 	}
 
 	/** Returns the outcome of the transcript that last {@link passes}, and reports its offenders. */

@@ -96,6 +96,8 @@ type SignsTask = Ring & {
 	 * is in the vectors.
 	 */
 	readonly narrowSigns?: readonly (1 | -1)[] | undefined;
+	/** The task's one vector without the keys' masks, if it is at hand. A narrow ring then need not remove them again. */
+	readonly unmasked?: Uint32Array | undefined;
 };
 
 export type AggregationTask =
@@ -361,12 +363,12 @@ function partOfRows(rows: Rows, { first, count }: VectorPart): Rows {
  * mod 2^32, under the pads of its masks. A mask yields its pad.
  */
 function* projectNarrow(
-	task: Ring & { readonly seed: Uint8Array; readonly coordinates: number },
+	task: Ring & Pick<SignsTask, "seed" | "coordinates" | "unmasked">,
 	basis: Uint8Array,
 	vectors: readonly ByteParts[],
 	masks: readonly SignedMask[],
 ): Steps<Uint32Array[]> {
-	const { seed, coordinates } = task;
+	const { seed, coordinates, unmasked } = task;
 	const pads = masks.map(({ key }) => derivePad(key, basis));
 	const keysWith = (sign: 1 | -1) => masks.filter((mask) => mask.sign === sign).map(({ key }) => key);
 	const removal = { kind: "projectUnmasked", seed, add: keysWith(-1), subtract: keysWith(1) } as const;
@@ -379,7 +381,8 @@ function* projectNarrow(
 		);
 		for (const part of partsOf(task, 1, coordinates)) {
 			const some = {
-				packed: packedParts([vector], part),
+				values: unmasked?.slice(part.first, part.first + part.count),
+				packed: unmasked === undefined ? packedParts([vector], part) : [],
 				coordinates: Math.min(part.count, coordinates - part.first),
 			};
 			const { projections } = answer(yield { ...part, ...some, ...removal }, "projected");

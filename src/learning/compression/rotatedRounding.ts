@@ -11,8 +11,8 @@ import { hashFields } from "../../../crypto/primitives/hash.ts";
 import type { FillWords } from "../../privacy/samplers/randomWords.ts";
 import type { Values } from "../../privacy/values.ts";
 import { HADAMARD_KERNEL } from "./hadamardBytes.ts";
+import { BLOCK_VALUES, changeSpreadBlocks } from "./spreadBlocks.ts";
 
-export const BLOCK_VALUES = 2 ** 14;
 /** 28 stages and the conversion, each with a relative error of 2^-24. */
 export const SINGLE_ROTATION_ERROR = 2 ** -19;
 /** The number of 32-bit words that check a vector. */
@@ -72,15 +72,13 @@ export function rotateAndRound(
 
 	let fits = true;
 	checksums.fill(0);
-	for (let block = 0; block < count; block++) {
-		gather(words, integers, block);
+	changeSpreadBlocks(words, integers, (block) => {
 		signs.set(signsAt(count + block));
 		wasm.flip(NORMALIZATION);
 		wasm.transform();
 		fill(random);
 		if (wasm.round(block * BLOCK_VALUES, 2 ** modulusBits - 1) === 0) fits = false;
-		scatter(integers, words, block);
-	}
+	});
 
 	integers.fill(0);
 	return fits ? addLanes(checksums) : undefined;
@@ -107,12 +105,10 @@ export function restoreRotated(
 
 	let squares = 0;
 	checksums.fill(0);
-	for (let block = 0; block < count; block++) {
-		gather(words, integers, block);
+	changeSpreadBlocks(words, integers, (block) => {
 		squares += wasm.widen(block * BLOCK_VALUES, 32 - modulusBits);
 		rotateBack(count + block);
-		scatter(integers, words, block);
-	}
+	});
 
 	for (let block = 0; block < count; block++) {
 		integers.set(words.subarray(block * BLOCK_VALUES, (block + 1) * BLOCK_VALUES));
@@ -129,30 +125,6 @@ function deriveSigns(seed: Uint8Array, count: number): (index: number) => Uint32
 	const words = new Uint32Array(2 * count * SIGN_WORDS);
 	applyMasks(words, 32, [hashFields("althing/rotation-signs/2", seed)], []);
 	return (index) => words.subarray(index * SIGN_WORDS, (index + 1) * SIGN_WORDS);
-}
-
-/**
- * Returns how many neighbors a block of the second pass takes at a time. Longer runs use the cache better, but the block
- * must have at least four from every block of the first pass, so that all get about the same share of the norm.
- */
-function chooseRunLength(length: number): number {
-	let run = 16;
-	while (run > 1 && 4 * run * length > BLOCK_VALUES * BLOCK_VALUES) run /= 2;
-	return run;
-}
-
-function gather(words: Int32Array, into: Int32Array, block: number): void {
-	const run = chooseRunLength(words.length);
-	const stride = (run * words.length) / BLOCK_VALUES;
-	for (let at = 0, from = block * run; at < BLOCK_VALUES; at += run, from += stride)
-		for (let i = 0; i < run; i++) into[at + i] = words[from + i]!;
-}
-
-function scatter(from: Int32Array, words: Int32Array, block: number): void {
-	const run = chooseRunLength(words.length);
-	const stride = (run * words.length) / BLOCK_VALUES;
-	for (let at = 0, to = block * run; at < BLOCK_VALUES; at += run, to += stride)
-		for (let i = 0; i < run; i++) words[to + i] = from[at + i]!;
 }
 
 function addLanes(checksums: Uint32Array): Uint32Array {

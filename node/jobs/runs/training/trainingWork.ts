@@ -256,6 +256,8 @@ export class TrainingWork {
 	}
 
 	async #apply(job: ChargedJob, task: Worked<"apply">): Promise<TrainingTaskResult> {
+		// Evaluating and exporting the final model can use the memory.
+		if (task.round + 1 >= traitsOf(job.spec).rounds) this.#momenta.forget(job.jobId);
 		// In a cohort tree, members still have to forward the sum.
 		const isLastUse = traitsOf(job.spec).cohortSize === undefined;
 		const transfer = [...bufferOf(task.state, task.ownsState), ...bufferOf(task.sum, isLastUse)];

@@ -52,6 +52,8 @@ export class UnsentUpdates {
 	}
 
 	forget(jobId: string): void {
+		const { kept, pending } = this.#jobs.get(jobId) ?? {};
+		for (const vector of [kept, pending?.unsent]) if (vector !== undefined) discard(vector);
 		this.#jobs.delete(jobId);
 	}
 }

@@ -2,7 +2,8 @@
 import { MIN_MODULUS_BITS } from "../../../../crypto/masking/ringPacking.ts";
 import { WIDE_BITS } from "../../../../crypto/masking/wideRing.ts";
 import type { JobPlan } from "../../../jobs/jobPlan.ts";
-import { BLOCK_VALUES, CHECKSUMS, padToBlocks } from "../../../learning/compression/rotatedRounding.ts";
+import { CHECKSUMS, padToBlocks } from "../../../learning/compression/rotatedRounding.ts";
+import { BLOCK_VALUES } from "../../../learning/compression/spreadBlocks.ts";
 import { parameterLayout } from "../../../learning/model.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { loopOf } from "../job/loopChoice.ts";

@@ -2,12 +2,12 @@ import { expect, it } from "vitest";
 import { applyMasks } from "../../../../crypto/masking/maskStream.ts";
 import { hashFields } from "../../../../crypto/primitives/hash.ts";
 import {
-	BLOCK_VALUES,
 	padToBlocks,
 	restoreRotated,
 	rotateAndRound,
 	SINGLE_ROTATION_ERROR,
 } from "../../../../src/learning/compression/rotatedRounding.ts";
+import { BLOCK_VALUES } from "../../../../src/learning/compression/spreadBlocks.ts";
 import { fromRing } from "../../../../src/privacy/fixedPoint.ts";
 import { normOf, valuesOf } from "../../../../src/privacy/values.ts";
 import { seededRandomForTests } from "../../../../testnet/simulate/seededRandom.ts";
