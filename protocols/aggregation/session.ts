@@ -201,6 +201,7 @@ export class AggregationSession {
 		}
 		unreachable.add(peer);
 		return this.#step((out) => {
+			this.#participant.connectionLost(peer, out);
 			this.#coordinator?.connectionLost(out);
 			this.#collector?.connectionLost(out);
 		});

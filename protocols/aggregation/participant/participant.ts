@@ -174,6 +174,11 @@ export class Participant {
 		this.#unmasker.expired(timerId, out);
 	}
 
+	connectionLost(peer: PeerId, out: Outbox): void {
+		this.voter.connectionLost(peer, out);
+		this.#unmasker.connectionLost(peer, out);
+	}
+
 	completed(workId: string, result: AggregationTaskResult, out: Outbox): void {
 		if (workId === UNMASK_WORK || workId === OUTCOME_WORK) this.#unmasker.completed(result, out);
 		else if (workId === STATE_WORK) this.validator.completed(result, out);

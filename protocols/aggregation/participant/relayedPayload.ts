@@ -13,7 +13,7 @@ export class RelayedPayload {
 	readonly #timerId: string;
 	#hasFetched = false;
 	/** The request that goes to the payload's source if the relay does not deliver. */
-	#fallback: { readonly source: PeerId; readonly request: Request } | undefined;
+	#fallback: { readonly relay: PeerId; readonly source: PeerId; readonly request: Request } | undefined;
 	/** The members that asked before this node had the payload. */
 	readonly #askers = new Set<PeerId>();
 
@@ -32,14 +32,23 @@ export class RelayedPayload {
 			out.send(source, request);
 			return;
 		}
-		this.#fallback = { source, request };
+		this.#fallback = { relay, source, request };
 		out.send(relay, request);
 		out.timer(this.#timerId, relayTimeMs(this.#context, this.#payload));
 	}
 
 	expired(timerId: string, out: Outbox): void {
-		if (timerId !== this.#timerId || this.#fallback === undefined) return;
+		if (timerId === this.#timerId) this.#askSource(out);
+	}
+
+	connectionLost(peer: PeerId, out: Outbox): void {
+		if (peer === this.#fallback?.relay) this.#askSource(out);
+	}
+
+	#askSource(out: Outbox): void {
+		if (this.#fallback === undefined) return;
 		out.send(this.#fallback.source, this.#fallback.request);
+		out.timer(this.#timerId, null);
 		this.#fallback = undefined;
 	}
 

@@ -69,6 +69,10 @@ export class Unmasker {
 		this.#relayed.expired(timerId, out);
 	}
 
+	connectionLost(peer: PeerId, out: Outbox): void {
+		this.#relayed.connectionLost(peer, out);
+	}
+
 	/** Answers a request for the outcome. A relay sends the secrets as soon as it has verified them. */
 	serve({ proposalHash }: MessageOf<"outcomeRequest">, to: PeerId, out: Outbox): void {
 		if (this.#decided === undefined || !equalBytes(this.#decided, proposalHash) || this.show(to, out)) return;

@@ -101,6 +101,10 @@ export class Voter {
 		this.#relayed.expired(timerId, out);
 	}
 
+	connectionLost(peer: PeerId, out: Outbox): void {
+		this.#relayed.connectionLost(peer, out);
+	}
+
 	/**
 	 * Records a decided proposal, with the signed metas of this node's neighborhood.
 	 * @returns the flaw, or undefined

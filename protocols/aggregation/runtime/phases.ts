@@ -8,7 +8,7 @@ import type { AggregationTaskResult } from "../tasks/tasks.ts";
 import { type AggregationMessage, encodeMessage } from "../wire/messages.ts";
 import type { Context } from "./context.ts";
 import type { Outbox } from "./outbox.ts";
-import { type Ask, queueTimeMs, Turns } from "./turns.ts";
+import { type Ask, QUEUE_MS, Turns } from "./turns.ts";
 import { vectorTimeMs } from "./vectorTime.ts";
 
 /** How long a phase has waited. */
@@ -54,7 +54,7 @@ export class Phases {
 	readonly #timers: { readonly repeat: string; readonly deadline: string };
 	readonly #onEnd: (reason: string | undefined, out: Outbox) => void;
 	#phase: Phase | undefined;
-	#turns = new Turns();
+	#turns: Turns;
 	#waited: Waited = { repetitions: 0, timeouts: 0 };
 	#repeatMs = REPEAT_MS;
 
@@ -66,6 +66,7 @@ export class Phases {
 		this.#context = context;
 		this.#timers = { repeat: `${name}/repeat`, deadline: `${name}/deadline` };
 		this.#onEnd = onEnd;
+		this.#turns = new Turns(context.isSparse);
 	}
 
 	get ended(): boolean {
@@ -80,7 +81,7 @@ export class Phases {
 	enter(phase: Phase, out: Outbox): void {
 		const { phaseTimeoutMs } = this.#context.config;
 		this.#phase = phase;
-		this.#turns = new Turns();
+		this.#turns = new Turns(this.#context.isSparse);
 		this.#waited = { repetitions: 0, timeouts: 0 };
 		const vectorRepeatMs = (phaseTimeoutMs + this.#vectorMsOf(phase)) * VECTOR_REPEAT_SHARE;
 		this.#repeatMs = phase.carriesVectors === true ? Math.max(REPEAT_MS, vectorRepeatMs) : REPEAT_MS;
@@ -91,8 +92,8 @@ export class Phases {
 	}
 
 	#timeoutOf(phase: Phase): number {
-		const { config, members } = this.#context;
-		const queuedMs = phase.inTurns === true ? queueTimeMs(members.length) : 0;
+		const { config, isSparse } = this.#context;
+		const queuedMs = phase.inTurns === true && isSparse ? QUEUE_MS : 0;
 		return (phase.timeoutMs ?? config.phaseTimeoutMs) + this.#vectorMsOf(phase) + queuedMs;
 	}
 

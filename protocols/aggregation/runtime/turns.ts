@@ -7,16 +7,14 @@ import { transferTimeMs } from "./vectorTime.ts";
 
 /** The number of members that may be awaited at a time, however large their requests are. */
 const AT_ONCE = 64;
-/** Further members are asked while the outstanding requests are smaller than this, because each turn costs a round trip. */
+/** On a ring, further members are asked while the outstanding requests are smaller than this, as each turn costs a round trip. */
 const BYTES_AT_ONCE = 32 * 2 ** 20;
 
 /** Sends a request, and returns its size in bytes. */
 export type Ask = (peer: PeerId, again: boolean) => number;
 
-/** Returns how long a request among this many members may wait on the link behind those beyond the first 64. */
-export function queueTimeMs(members: number): number {
-	return members > AT_ONCE ? transferTimeMs(BYTES_AT_ONCE) : 0;
-}
+/** How long a request on a ring may wait on the link behind those beyond the first 64. */
+export const QUEUE_MS = transferTimeMs(BYTES_AT_ONCE);
 
 export class Turns {
 	/** The size of each member's request, starting with the member that was asked longest ago. */
@@ -24,6 +22,12 @@ export class Turns {
 	#allowed = AT_ONCE;
 	/** The number of members that had replied at the last retransmission. */
 	#replied = 0;
+	readonly #mayQueue: boolean;
+
+	/** @param mayQueue whether small requests go to further members at once, which lengthens a phase by {@link QUEUE_MS} */
+	constructor(mayQueue: boolean) {
+		this.#mayQueue = mayQueue;
+	}
 
 	/** Asks further members among those that have not replied, as far as the limits allow. */
 	askNext(missing: readonly PeerId[], ask: Ask): void {
@@ -36,7 +40,7 @@ export class Turns {
 		}
 		let unanswered = missing.length - waiting.length;
 		for (const peer of waiting) {
-			if (unanswered++ >= this.#allowed && bytes >= BYTES_AT_ONCE) return;
+			if (unanswered++ >= this.#allowed && (!this.#mayQueue || bytes >= BYTES_AT_ONCE)) return;
 			bytes += this.#ask(peer, false, ask);
 		}
 	}
@@ -49,7 +53,7 @@ export class Turns {
 		const isMissing = new Set(missing);
 		const silent = [...this.#askedBytes.keys()].filter((peer) => isMissing.has(peer));
 		const replied = this.#askedBytes.size - silent.length;
-		const repeated = replied > this.#replied ? silent.slice(0, AT_ONCE) : silent;
+		const repeated = this.#mayQueue && replied > this.#replied ? silent.slice(0, AT_ONCE) : silent;
 		this.#replied = replied;
 		this.#allowed = Math.max(this.#allowed, silent.length + AT_ONCE);
 		for (const peer of repeated) this.#ask(peer, true, ask);

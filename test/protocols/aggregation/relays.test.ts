@@ -309,3 +309,56 @@ test.each([...LAST_WORDS, "directShare", "sumRequest", "sum", "opening"] as cons
 		expectAgreement(cohort, alive());
 	},
 );
+
+// Spec: AGG-16
+test.each(["sum", "opening"] as const)(
+	"a relay that disconnects before it sends the %s costs no wait",
+	(kind) => {
+		const { cohort } = relayingCohort();
+		let relay: number | undefined;
+		cohort.simulation.intercept(({ from, message }, nowMs) => {
+			if (from === COORDINATOR || message.kind !== kind) return undefined;
+			if (relay === undefined) {
+				const index = PEERS.indexOf(from);
+				relay = index;
+				cohort.simulation.at(nowMs + 100, () => cohort.crash(index));
+			}
+			return from === PEERS[relay] ? [] : undefined;
+		});
+		cohort.simulation.run({ untilMs: 1500 });
+		const others = ALL.filter((index) => index !== relay);
+		expect(others).toHaveLength(PEERS.length - 1);
+		expect(expectAgreement(cohort, others)).toEqual(PEERS);
+	},
+);
+
+// Spec: AGG-15
+test("dealers send no direct shares under a coordinator that cannot list them", () => {
+	const { cohort, sent } = relayingCohort({}, [COORDINATOR]);
+	expectWholeSum(cohort, 2000);
+	expect(sent("directShare")).toHaveLength(0);
+});
+
+// Spec: AGG-15, AGG-16
+test("members that reach only the coordinator get the sum", () => {
+	const { cohort } = relayingCohort();
+	cohort.simulation.intercept(({ from, to }) =>
+		from === COORDINATOR || to === COORDINATOR ? undefined : [],
+	);
+	expectWholeSum(cohort, 6000);
+	expect(blames(cohort)).toEqual([]);
+});
+
+// Spec: AGG-7
+test("a member that got the masked sum from a relay still holds it after a restart", () => {
+	const { cohort, sent } = relayingCohort();
+	let isWithheld = true;
+	cohort.simulation.intercept(({ message }) => (isWithheld && message.kind === "opening" ? [] : undefined));
+	cohort.simulation.run({ untilMs: 1000 });
+	const index = PEERS.indexOf(sent("sum")[0]?.to as PeerId);
+	cohort.crash(index);
+	cohort.restart(index);
+	isWithheld = false;
+	expectWholeSum(cohort, PHASE_MS);
+	expect(sent("sumRequest").filter(({ from }) => from === PEERS[index])).toHaveLength(1);
+});

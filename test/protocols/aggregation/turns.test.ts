@@ -8,6 +8,9 @@ import {
 	sharingTree,
 } from "../../../crypto/sharing/verifiableSharing.ts";
 import { EncryptedShares } from "../../../protocols/aggregation/cohort/encryptedShares.ts";
+import type { Context } from "../../../protocols/aggregation/runtime/context.ts";
+import { Outbox } from "../../../protocols/aggregation/runtime/outbox.ts";
+import { type Phase, Phases } from "../../../protocols/aggregation/runtime/phases.ts";
 import { Turns } from "../../../protocols/aggregation/runtime/turns.ts";
 import { CohortSimulation } from "./cohortSimulation.ts";
 
@@ -36,7 +39,7 @@ test.each([
 	["small", 1000, 200],
 	["omitted", 0, 64],
 ])("%s requests (%i bytes) are awaited %i at a time, and everybody's turn comes", (_, bytes, atOnce) => {
-	const turns = new Turns();
+	const turns = new Turns(true);
 	const missing = new Set(members);
 	const asked: string[] = [];
 	for (let step = 0; missing.size > 0; step++) {
@@ -48,7 +51,7 @@ test.each([
 });
 
 test("those who are silent are asked again, and hold up nobody", () => {
-	const turns = new Turns();
+	const turns = new Turns(true);
 	expect(askedBy(turns, "askNext", members)).toEqual(members.slice(0, 64));
 	expect(askedBy(turns, "askNext", members)).toEqual([]);
 	expect(turns.isOpen(members)).toBe(true);
@@ -59,11 +62,18 @@ test("those who are silent are asked again, and hold up nobody", () => {
 });
 
 test("while replies arrive, a retransmission repeats only the 64 oldest requests", () => {
-	const turns = new Turns();
+	const turns = new Turns(true);
 	expect(askedBy(turns, "askNext", members, 1000)).toEqual(members);
 	expect(askedBy(turns, "askAgain", members.slice(1), 1000)).toEqual(members.slice(1, 65));
 	expect(askedBy(turns, "askAgain", members.slice(2), 1000)).toEqual(members.slice(65, 129));
 	expect(askedBy(turns, "askAgain", members.slice(2), 1000)).toHaveLength(198);
+});
+
+test("where requests may not queue, 64 members are asked at a time, and all silent ones again", () => {
+	const turns = new Turns(false);
+	expect(askedBy(turns, "askNext", members, 1000)).toEqual(members.slice(0, 64));
+	expect(askedBy(turns, "askAgain", members.slice(1), 1000)).toEqual(members.slice(1, 128));
+	expect(askedBy(turns, "askAgain", members.slice(2), 1000)).toEqual(members.slice(2, 192));
 });
 
 test("sealed shares come back whole, with the proof of the tree that their dealer signed", () => {
@@ -112,3 +122,27 @@ test("a cohort of more than 64 gets its small requests at once, and sums exactly
 	}
 	expect(most).toBe(71);
 });
+
+test.each([
+	["a complete graph", { graph: "complete" }, 0],
+	["a ring", { graph: "ring", holders: 6, threshold: 3, mates: 4, windowSurvivors: 1 }, 3355],
+] as const)(
+	"on %s of 70, a phase in turns is prolonged only for the requests that may queue",
+	(_, cohort, ms) => {
+		const peers = members.slice(0, 70);
+		const config = { phaseTimeoutMs: 5000, cohort };
+		const isSparse = cohort.graph === "ring";
+		const context = { config, isSparse, awaited: (some: string[]) => some } as unknown as Context;
+		const out = new Outbox();
+		const phase: Phase = {
+			step: "shares",
+			inTurns: true,
+			missing: () => peers,
+			ask: (peer) => out.send(peer, { kind: "open", sidPre: new Uint8Array(32) }),
+			next: () => undefined,
+		};
+		new Phases(context, "test", () => {}).enter(phase, out);
+		expect(out.effects().setTimer).toContainEqual({ id: "test/deadline", afterMs: 5000 + ms });
+		expect(out.sends).toHaveLength(isSparse ? 70 : 64);
+	},
+);
