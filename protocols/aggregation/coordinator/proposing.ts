@@ -154,9 +154,14 @@ class ProposePhase implements Phase {
 			out.send(peer, this.#records);
 		}
 		const message = { kind: "propose", proposed: this.#proposed, evidence, screening } as const;
-		const relay = again ? undefined : this.#relayOf.get(peer);
-		if (relay === undefined) out.send(peer, message, this.#packed);
-		else out.send(peer, { ...message, relay });
+		const relay = this.#relayOf.get(peer);
+		if (relay === undefined) {
+			out.send(peer, message, this.#packed);
+			return;
+		}
+		out.send(peer, { ...message, relay });
+		// This equals the answer to the member's own request, so a node skips it while that answer is in transit.
+		if (again) out.send(peer, { kind: "sum", sumHash: this.#proposed.proposal.sumHash }, this.#packed);
 	}
 
 	prompt(again: boolean, out: Outbox): void {

@@ -362,3 +362,35 @@ test("a member that got the masked sum from a relay still holds it after a resta
 	expectWholeSum(cohort, PHASE_MS);
 	expect(sent("sumRequest").filter(({ from }) => from === PEERS[index])).toHaveLength(1);
 });
+
+// A node skips a payload only while the same message is still carrying it.
+test.each([
+	["sum", ["propose", "sum"]],
+	["opening", ["opening"]],
+])(
+	"the coordinator repeats the %s in the same message that answered the member's request",
+	(kind, carriers) => {
+		const { cohort, traffic } = relayingCohort();
+		const hasPointer = ({ message }: Envelope<CohortMessage>) =>
+			carriers.includes(message.kind) && "relay" in message;
+		const isCopy = (one: Envelope<CohortMessage>) =>
+			carriers.includes(one.message.kind) && one.blob !== undefined;
+		const served = () => traffic.find(hasPointer)?.to;
+		cohort.simulation.intercept((one) => (one.to === served() && isCopy(one) ? [] : undefined));
+		cohort.simulation.run({ untilMs: PHASE_MS / 3 });
+		const copies = traffic.filter((one) => one.from === COORDINATOR && one.to === served() && isCopy(one));
+		expect(copies.length).toBeGreaterThan(1);
+		expect(new Set(copies.map(({ message }) => message.kind))).toEqual(new Set([kind]));
+		for (const { message, blob } of copies) {
+			expect(message).toEqual(copies[0]?.message);
+			expect(blob).toBe(copies[0]?.blob);
+		}
+	},
+);
+
+// Spec: AGG-16
+test("a retransmission brings the masked sum to a member whose requests are lost", () => {
+	const { cohort } = relayingCohort();
+	cohort.simulation.intercept(({ message }) => (message.kind === "sumRequest" ? [] : undefined));
+	expectWholeSum(cohort, PHASE_MS / 3);
+});
