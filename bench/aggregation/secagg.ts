@@ -59,7 +59,7 @@ export const secagg: Bench<Options> = {
 	libraries: ["cborg"],
 	notes: [
 		"The coordinator runs in one thread and the participants in the others. Every message is encoded, decoded, signed and verified, with no latency. Vector operations, which a node sends to a worker thread, run inline.",
-		"Participants drop out after key exchange and before sending their input. This is the most expensive moment, because their masks must be recovered and removed.",
+		"Participants drop out after key exchange and before sending their input. This is the most expensive moment, because their masks must be recovered and removed. Their links close, so the coordinator does not wait for them. Relays are chosen among the members whose inputs arrived, so no relay drops out. No timer runs, and the critical path has no wait for a silent member.",
 		"Work on identical bytes is done once per thread: signature checks, decoding and hashing of relayed statements, checks of the survivors' certificate and of the opening, unmasking, and parsing keys and ordering the ring. `aloneSeconds` adds back all but the last, giving a participant's cost on its own machine with compiled code. Nothing else is shared. The `spared` columns show each saving.",
 		"Per-participant measurements are means (or maxima, where labeled) over the survivors other than the coordinator. Bytes count both directions. Naive bytes are 4 per parameter, sent once in plaintext.",
 		"coordinatorPeakMiB is the peak growth of the coordinator thread's heap and buffers, sampled three times per stage after garbage collection. It covers per-member state, the coordinator's own participation and messages in transit. Inputs are summed as they arrive.",
@@ -147,6 +147,8 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 		(total, kind) => total + Math.max(...rows.map(({ seconds }) => seconds[kind] ?? 0)),
 		0,
 	);
+	// A relay checks the secrets before its receivers get them and check them again.
+	const relaySeconds = setting.isRelaying && setting.cohort.graph === "ring" ? (shared.opening ?? 0) : 0;
 	const naiveBytes = 4 * setting.length;
 	return {
 		survivors: setting.peers.length - setting.dropped.length,
@@ -155,7 +157,7 @@ function costOf(setting: Setting, run: CohortRun, checkSeconds: number): Row {
 		cpuSecondsPerParticipant: mean(secondsOf),
 		aloneSeconds: alone,
 		coordinatorCpuSeconds: coordinator,
-		criticalSeconds: coordinator + slowest + (alone - mean(secondsOf)),
+		criticalSeconds: coordinator + slowest + (alone - mean(secondsOf)) + relaySeconds,
 		bytesSent: mean(({ sent }) => sent),
 		bytesPerParticipant: mean(({ sent, received }) => sent + received),
 		mostBytes: Math.max(...bytes),

@@ -212,7 +212,8 @@ function deliver({ from, to, body, blob, delays, isOnly }: Packet): void {
 	participant.verifications += verification.asked - verified;
 	for (const [kind, count] of computations.asked)
 		participant.asked.set(kind, (participant.asked.get(kind) ?? 0) + count - (asked.get(kind) ?? 0));
-	perform(to, participant, effects);
+	// A relay that already has the sum answers one hop after the request.
+	perform(to, participant, effects, Math.max(participant.delays, delays));
 }
 
 function countBytes(participant: Participant, direction: "sent" | "received", bytes: number): void {
@@ -220,14 +221,20 @@ function countBytes(participant: Participant, direction: "sent" | "received", by
 	participant.bytes.set(participant.phase, (participant.bytes.get(participant.phase) ?? 0) + bytes);
 }
 
-function perform(peer: PeerId, participant: Participant, effects: RoundEffects): void {
+/** @param delays the length of the longest chain of messages that led to these effects */
+function perform(
+	peer: PeerId,
+	participant: Participant,
+	effects: RoundEffects,
+	delays = participant.delays,
+): void {
 	let last: { readonly message: RoundMessage; readonly body: Uint8Array } | undefined;
 	for (const { to, message, blob } of effects.send ?? []) {
 		if (last?.message !== message)
 			last = { message, body: metered(participant, participant.phase, () => encodeSumMessage(message)) };
 		const { body } = last;
 		countBytes(participant, "sent", body.length + (blob?.length ?? 0));
-		const packet: Packet = { from: peer, to, body, blob, delays: participant.delays + 1 };
+		const packet: Packet = { from: peer, to, body, blob, delays: delays + 1 };
 		(participants.has(to) ? local : outgoing).push(packet);
 	}
 	for (const output of effects.output ?? []) {
