@@ -130,6 +130,18 @@ describe("poissonSample", () => {
 		}
 	});
 
+	it("takes exactly the records whose first byte is at most the threshold's, if they win every tie", () => {
+		const words = new Uint32Array(2001);
+		seededWords(7)(words);
+		const bytes = new Uint8Array(words.buffer).subarray(0, -1);
+		for (const leading of [0, 1, 3, 15, 16, 51, 127, 128, 255]) {
+			const fill = (target: Uint32Array) =>
+				target.length === words.length ? target.set(words) : target.fill(0);
+			const expected = [...bytes.keys()].filter((row) => bytes[row]! <= leading);
+			expect([...poissonSample(bytes.length, (leading + 0.5) / 256, fill)]).toEqual(expected);
+		}
+	});
+
 	it("keeps every record that its coins choose, however many more than expected", () => {
 		expect(poissonSample(100_000, 0.001, (target) => target.fill(0))).toEqual(
 			Int32Array.from(Array(100_000).keys()),
