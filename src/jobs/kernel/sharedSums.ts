@@ -35,8 +35,8 @@ export interface SampleHelpers {
 	offer(sample: SharedSample, count: number): Promise<PartialSum>[];
 }
 
-/** About three milliseconds of work on a table of a dozen columns. */
-const CHUNK_ROWS = 1024;
+/** About a millisecond of work on a table of a dozen columns. */
+const CHUNK_ROWS = 512;
 /** With fewer rows in a round, a thread would hardly win back the time that it takes to start. */
 const MIN_ROWS_PER_THREAD = 6 * CHUNK_ROWS;
 

@@ -1,6 +1,7 @@
 /** A large sample's sum is the same on several threads as on one, and is never released with a part missing or doubled. */
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { createSampleHelpers } from "../../../../node/jobs/tasks/sampleHelpers.ts";
+import { JobCache } from "../../../../src/jobs/jobCache.ts";
 import { sumSample } from "../../../../src/jobs/kernel/sampleSums.ts";
 import { Sampler } from "../../../../src/jobs/kernel/samples.ts";
 import {
@@ -13,6 +14,10 @@ import type { RowStatistic } from "../../../../src/jobs/kernel/statistic.ts";
 import { takeSum } from "../../../../src/privacy/kernel/custody.ts";
 import { whole } from "../../../../src/privacy/values.ts";
 import { additiveStatistic } from "../../../../src/techniques/training/additive/additiveRound.ts";
+import { encodeGlobalState } from "../../../../src/techniques/training/release/globalState.ts";
+import { training } from "../../../../src/techniques/training/technique.ts";
+import type { trainingWorkerTasks } from "../../../../src/techniques/training/workerTasks.ts";
+import { planJob } from "../../../src/jobs/kernel/site.ts";
 import {
 	batchOf,
 	drawsOf,
@@ -22,7 +27,7 @@ import {
 	TWO_CLASSES,
 } from "../../../src/techniques/training/additive/fitting.ts";
 
-const ROWS = 19_000;
+const ROWS = 10_000;
 const job = jobOf(numbers(2, [-9, 9]), TWO_CLASSES, {
 	model: { kind: "additive", cells: 512 },
 	privacy: { epsilon: 2, samplingRate: 1 },
@@ -122,10 +127,27 @@ describe("a sum", () => {
 	it("stays on its thread if the sample is small, the records are not shared, or there is no recipe", async () => {
 		const none = helpWith(() => expect.unreachable());
 		const few = {
-			features: shared.features.subarray(0, 2 * 12_000),
-			labels: shared.labels.subarray(0, 12_000),
+			features: shared.features.subarray(0, 2 * 6000),
+			labels: shared.labels.subarray(0, 6000),
 		};
-		await sum(dense, none, { ...shared, ...few, rows: 12_000 });
+		await sum(dense, none, { ...shared, ...few, rows: 6000 });
 		expect(await sum(dense, none, plain)).toEqual(await sum({ ...dense, recipe: undefined }, none));
 	});
+});
+
+it.each([
+	[undefined, 1],
+	[{ train: { rows: ROWS }, heldOut: { rows: 0 } }, 0],
+])("a round that is padded to %j offers its sample %i times", async (paddedTo, times) => {
+	const keys = { model: "additive", privacy: { samplingRate: 1 }, training: { expectedBatch: ROWS } };
+	const { jobId, spec, planned, state } = planJob(keys);
+	const heldOut = { ...plain, features: new Float32Array(0), labels: new Float32Array(0), rows: 0 };
+	const local = { jobId, spec, plan: planned, paddedTo, records: { kind: "parts", train: shared, heldOut } };
+	const offer = vi.fn(() => []);
+	const cache = new JobCache(2 ** 24);
+	onTestFinished(() => cache.forget(jobId));
+
+	const tasks = (await training.workerTasks(cache, { offer })) as ReturnType<typeof trainingWorkerTasks>;
+	await tasks.contribute(local as never, { round: 1, state: encodeGlobalState(state) });
+	expect(offer).toHaveBeenCalledTimes(times);
 });
