@@ -12,6 +12,7 @@ export const benches: Readonly<Record<string, () => Promise<AnyBench>>> = {
 	decisions: async () => (await import("./aggregation/decisions.ts")).decisions as unknown as AnyBench,
 	adversary: async () => (await import("./adversary/adversary.ts")).adversary as unknown as AnyBench,
 	round: async () => (await import("./daemons/round.ts")).round as unknown as AnyBench,
+	"first-round": async () => (await import("./daemons/firstRound.ts")).firstRound as unknown as AnyBench,
 	trees: async () => (await import("./trees/accuracy.ts")).treeAccuracy as unknown as AnyBench,
 	untuned: async () => (await import("./training/untuned.ts")).untuned as unknown as AnyBench,
 	corpus: async () => (await import("./corpus/corpus.ts")).corpus as unknown as AnyBench,
