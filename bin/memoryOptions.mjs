@@ -9,6 +9,8 @@ import { commandOf } from "./commandLine.mjs";
 const YOUNG_GENERATION = "--max-semi-space-size=4";
 /** By default, the heap may grow to four times its live objects before it is collected. */
 const HEAP_GROWTH = "--heap-growing-percent=50";
+/** About what a thread's code takes. A heap that grows to it by halves is collected several times while the code loads. */
+const THREAD_HEAP = "--initial-old-space-size=24";
 /** By default, V8 13 collects the whole heap for every 64 MiB of typed arrays, which was 40 % of a large round's CPU time. */
 const LARGE_BUFFERS =
 	Number.parseInt(process.versions.node, 10) <= 24 ? ["--external-memory-accounted-in-global-limit"] : [];
@@ -51,5 +53,7 @@ export function applyMemoryOptions(args) {
 		process.execve?.(execPath, [execPath, ...flags, ...execArgv, ...argv.slice(1)], { ...env, ...variables });
 
 	// V8 reads the size whenever a thread starts, and would prefer it to the smaller one that the thread asks for.
-	if (execArgv.includes(YOUNG_GENERATION)) setFlagsFromString("--max-semi-space-size=0");
+	if (!execArgv.includes(YOUNG_GENERATION)) return;
+	setFlagsFromString("--max-semi-space-size=0");
+	setFlagsFromString(THREAD_HEAP);
 }

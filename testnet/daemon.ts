@@ -17,10 +17,12 @@ const START_TIMEOUT_MS = 300_000;
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
 /** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas and no huge pages because many nodes share a machine. */
-const SMALL_HEAP = [
+export const SMALL_HEAP = [
 	"--max-semi-space-size=4",
 	"--heap-growing-percent=50",
 	"--external-memory-accounted-in-global-limit",
+	// A started node's heap has about this limit anyway, and the collections on the way to it take a sixth of the start.
+	"--initial-old-space-size=96",
 ];
 const ONE_ARENA = { MALLOC_ARENA_MAX: "1", GLIBC_TUNABLES: "" };
 

@@ -3,6 +3,7 @@
  * start-up order; they stop in reverse order.
  */
 
+import { flushCompileCache } from "node:module";
 import { join } from "node:path";
 import type { AuditLog } from "../api/compliance/auditLog.ts";
 import type { NodeStatus } from "../api/operations/node.ts";
@@ -66,6 +67,8 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	avoidCompilerFault();
 	// Set on the main thread, because native code does not see a worker's environment.
 	process.env.ORT_DISABLE_TELEMETRY = "1";
+	// Threads load much of the same code, and would otherwise compile it again until a process has ended once.
+	flushCompileCache();
 	requireSelfTests();
 	const directory = await prepareDataDirectory(options.dataDirectory);
 	const configFile = options.configFile ?? join(directory, "node.yaml");
