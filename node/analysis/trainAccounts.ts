@@ -26,6 +26,7 @@ import type {
 	TrainingRequest,
 } from "../../src/techniques/training/job/plannedJob.ts";
 import type { TrainService } from "../api/jobs/train.ts";
+import type { TrainStartRequest } from "../api/jobs/trainings.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
@@ -82,11 +83,16 @@ export class TrainAccounts implements TrainService {
 	}
 
 	/** Starts the threads that will read a file and plan its job, so that they load their code beside the file's own thread. */
-	startThreads(): void {
+	startThreads({
+		epsilon,
+		delta = DEFAULT_DELTA,
+		rounds,
+	}: Pick<TrainStartRequest, "epsilon" | "delta" | "rounds">): void {
 		const { datasets, pool } = this.#options;
 		datasets.streams.startReader();
-		// The first real task reports any failure.
-		if (pool.load().running === 0) pool.run({ kind: "load" }, { group: PLANS }).catch(() => {});
+		if (epsilon === undefined || pool.load().running > 0) return;
+		// The real plan reports any failure.
+		pool.run({ kind: "planAhead", request: { epsilon, delta, rounds } }, { group: PLANS }).catch(() => {});
 	}
 
 	/** Starts the pass that {@link open} needs for a file. It opens no account, and `signal` discards it. */

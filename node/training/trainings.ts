@@ -173,7 +173,7 @@ export class Trainings implements TrainingService {
 
 		const found = request.federation ? await findEarlierRun(joint.parts, request) : undefined;
 		if (found === undefined) {
-			this.#options.accounts.startThreads();
+			this.#options.accounts.startThreads(request);
 			return this.#files.start(request, context);
 		}
 		const { dataset: data, earlier } = found;

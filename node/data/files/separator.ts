@@ -148,6 +148,8 @@ export function rowsOf(
 		row.push(cell);
 		cell = "";
 	};
+	const isSpecial = (letter: string) =>
+		letter === separator || letter === "\n" || letter === "\r" || letter === quote;
 	for (let i = text.startsWith("\ufeff") ? 1 : 0; i < text.length && rows.length < maxRows; i++) {
 		const letter = text[i]!;
 		if (quoted) {
@@ -163,7 +165,12 @@ export function rowsOf(
 			endCell();
 			rows.push(row);
 			row = [];
-		} else cell += letter;
+		} else {
+			// One slice is much cheaper than a string that grows by letters.
+			const start = i;
+			while (i + 1 < text.length && !isSpecial(text[i + 1]!)) i++;
+			cell += text.slice(start, i + 1);
+		}
 	}
 	if (isWhole && (row.length > 0 || cell !== "")) {
 		endCell();

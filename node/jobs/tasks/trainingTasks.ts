@@ -50,8 +50,8 @@ export type WorkerTask =
 			readonly question: Question;
 			readonly asked: Asked;
 	  }
-	/** Loads the code that plans and trains a default model. */
-	| { readonly kind: "load" }
+	/** Loads the code of a default private model, and starts on its plan. */
+	| { readonly kind: "planAhead"; readonly request: Pick<TrainingRequest, "epsilon" | "delta" | "rounds"> }
 	| { readonly kind: "forget"; readonly jobId: string };
 
 export type WorkerResult =

@@ -129,10 +129,14 @@ async function run(task: WorkerTask): Promise<TaskOutcome<WorkerResult>> {
 				result: { kind: "questionAnswer", answer: answerQuestion(task.data, task.question, task.asked) },
 			};
 		}
-		case "load":
-			await uninterrupted(() => import("../../../src/techniques/training/job/plannedJob.ts"));
+		case "planAhead": {
+			const { planAhead } = await uninterrupted(
+				() => import("../../../src/techniques/training/job/plannedJob.ts"),
+			);
 			await uninterrupted(() => import("../../../src/techniques/training/workerTasks.ts"));
+			planAhead(task.request);
 			return { result: { kind: "done" } };
+		}
 		case "forget": {
 			await sites.forget(task.jobId);
 			return { result: { kind: "done" } };

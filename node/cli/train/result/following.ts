@@ -13,6 +13,8 @@ import { printable } from "../../common/text.ts";
 import { isPassing } from "../../jobs/watch.ts";
 
 const POLL_MS = 250;
+/** The first interval once the job is about to end. It doubles with every third poll, up to {@link POLL_MS}. */
+const LAST_POLL_MS = 30;
 /** How often a job without a known number of rounds repeats its estimate. */
 const PROGRESS_MS = 10_000;
 /** How long the members' nodes get to accept a training that an approval covers, before the command says whom it waits for. */
@@ -45,7 +47,8 @@ export async function followJob(
 		if (text !== said) out.note(printable(text));
 		said = text;
 	};
-	for (; ; await setTimeout(POLL_MS, undefined, { signal })) {
+	let [waitMs, lastRound, lastPolls] = [POLL_MS, 0, 0];
+	for (; ; await setTimeout(waitMs, undefined, { signal })) {
 		const status = await client.call("job.status", { job }).catch((error: unknown) => {
 			if (!isShared || !isPassing(error)) throw error;
 			say("Lost the connection to the node; trying again ...");
@@ -53,6 +56,10 @@ export async function followJob(
 		if (status === undefined) continue;
 		const { state, round, rounds, singleOrganization, progress } = status;
 		isShared = !singleOrganization;
+		// At the pace of the last interval, the rounds end within the next one.
+		if (lastPolls > 0 || (round > 0 && 2 * round - lastRound >= rounds))
+			waitMs = Math.min(POLL_MS, LAST_POLL_MS * 2 ** (lastPolls++ / 3));
+		lastRound = round;
 		if (progress !== undefined) {
 			const isDue = progress.phase !== phase || performance.now() - reportedMs >= PROGRESS_MS;
 			if (isDue && round > 0 && !isEnd(state)) {

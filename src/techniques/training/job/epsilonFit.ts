@@ -82,7 +82,7 @@ export function fittedCost(allowance: Allowance, steps: Steps): TrainingCost {
 	const tried: { readonly jobEpsilon: number; readonly used: number; readonly ledgerEpsilon: number }[] = [];
 	let next = FIRST_GUESS * limit;
 	while (tried.length < MAX_TRIES) {
-		const jobEpsilon = Math.min(ceiling, Math.max(JOB_EPSILON.least, Number(next.toPrecision(3))));
+		const jobEpsilon = roundJobEpsilon(next, ceiling);
 		if (tried.some((one) => one.jobEpsilon === jobEpsilon)) break;
 		const { ledgerEpsilon, ownEpsilon } = epsilonsOf(allowance, eventsOf(jobEpsilon, jobDelta, steps));
 		const used = Math.max(ledgerEpsilon, summed.length < before.length ? ownEpsilon : 0) / limit;
@@ -100,6 +100,16 @@ export function fittedCost(allowance: Allowance, steps: Steps): TrainingCost {
 	if (best === undefined) throw epsilonTooSmall(limit);
 	const { jobEpsilon, ledgerEpsilon } = best;
 	return { jobEpsilon, jobDelta, ledgerEpsilon, epsilon: before.length === 0 ? jobEpsilon : limit, delta };
+}
+
+/** Makes the first try of {@link fittedCost}, whose calibration the accountant then remembers on this thread. */
+export function tryFirstGuess(allowance: Allowance, steps: Steps): void {
+	const jobEpsilon = roundJobEpsilon(FIRST_GUESS * allowance.epsilon, JOB_EPSILON.largest);
+	epsilonsOf(allowance, eventsOf(jobEpsilon, allowance.delta, steps));
+}
+
+function roundJobEpsilon(epsilon: number, ceiling: number): number {
+	return Math.min(ceiling, Math.max(JOB_EPSILON.least, Number(epsilon.toPrecision(3))));
 }
 
 /**

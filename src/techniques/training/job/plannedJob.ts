@@ -9,7 +9,7 @@ import type { JobCapability } from "../../../jobs/capabilities.ts";
 import { DEFAULT_SAMPLED_ROWS } from "../../../jobs/keys/personLimits.ts";
 import { TREE_KINDS } from "../../../learning/treeKinds.ts";
 import { cellsFor, curveCount, MAX_CURVES } from "./additiveChoice.ts";
-import { type Allowance, fittedCost, type TrainingCost } from "./epsilonFit.ts";
+import { type Allowance, fittedCost, type TrainingCost, tryFirstGuess } from "./epsilonFit.ts";
 import { checkJobSpec } from "./jobSpec.ts";
 import { DEFAULT_SAMPLING_RATE } from "./privacyChoice.ts";
 
@@ -98,6 +98,12 @@ export function plannedJob(request: TrainingRequest, choice = modelChoices(reque
 	return { job: jobOf(request, model, cost, samplingRate), modelReason: reason, reasons, cost };
 }
 
+/** Does the part of planning a usual table's job that needs no schema, so that {@link plannedJob} is faster afterward. */
+export function planAhead(request: Pick<TrainingRequest, "epsilon" | "delta" | "rounds">): void {
+	const rounds = roundsOf({ kind: "additive" }, request);
+	tryFirstGuess(request, { rounds, samplingRate: DEFAULT_SAMPLING_RATE, composition: "filter" });
+}
+
 /** Returns the models to try, best first. A later one is for a node that refuses those before it. */
 export function modelChoices(request: ModelRequest): ModelChoice[] {
 	const { schema, model, needsTrees, lacked = [] } = request;
@@ -176,7 +182,7 @@ function compositionFor({ trainingRows = 0, countedRows }: TrainingRequest, isOf
 	return trainingRows >= MANY_ROWS && countedRows === undefined && !isOfTrees ? "sum" : "filter";
 }
 
-function roundsOf(model: PlannedModel, { rounds }: TrainingRequest): number {
+function roundsOf(model: PlannedModel, { rounds }: Pick<TrainingRequest, "rounds">): number {
 	return rounds ?? checkJobSpec({ data: { set: "any" }, model, privacy: { epsilon: 1 } }).training.rounds;
 }
 
