@@ -16,7 +16,7 @@ import { type Resnet, startResnet } from "./resnetProcess.ts";
 /** The training images of each site, which are its weight. */
 const RECORDS = [3000, 2400, 1800, 1200, 600];
 const WHO = { participants: RECORDS.length, corruption: 1, minimumSurvivors: 4 };
-const EVALUATE_EVERY_ROUNDS = 2;
+const EVALUATE_EVERY_ROUNDS = 3;
 
 type Options = {
 	readonly rounds: readonly number[];
@@ -29,7 +29,7 @@ export const narrowRing: Bench<Options> = {
 	name: "narrow-ring",
 	summary: "accuracy and rounding error of ResNet-18 with the narrow ring and with the full one",
 	options: {
-		rounds: { description: "rounds of each training", default: [8] },
+		rounds: { description: "rounds of each training", default: [10] },
 		steps: { description: "local steps in a round, of 32 images each", default: [4] },
 		python: { description: "a Python with PyTorch and NumPy", default: "python3" },
 	},
@@ -38,7 +38,7 @@ export const narrowRing: Bench<Options> = {
 		"Five sites of unequal size hold 9,000 of the bundled MNIST images, and 1,000 are the test set. Both trainings have the same start and the same batches. The vectors are added without masks, which do not change a sum.",
 		"Errors are L2 norms over the tensors that the narrow ring rounds, relative to their mean update. They include the rounding of the model to float32. The column for bfloat16 rounds the exact mean update to that type.",
 	],
-	async run({ rounds: [rounds = 8], steps: [steps = 4], python }) {
+	async run({ rounds: [rounds = 10], steps: [steps = 4], python }) {
 		const resnet = await startResnet(python);
 		try {
 			return [
@@ -90,7 +90,7 @@ async function train(
 		const mean = new Float64Array(parameters.length);
 		let [sum, first] = [undefined as Uint32Array | undefined, 0];
 		for (const records of RECORDS) {
-			const delta = await resnet.train(parameters, { first, records, steps, seed: round * total + first });
+			const delta = await resnet.train(parameters, { first, records, steps, round });
 			addScaled(mean, delta, records / total);
 			const reply = { weight: records, metrics: new Map(), delta };
 			const loop = { evaluate: async () => undefined, train: async () => reply };

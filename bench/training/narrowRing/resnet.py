@@ -17,10 +17,14 @@ from torch.nn import functional
 
 DATA = Path(__file__).parents[3] / "data"
 TEST_IMAGES, BATCH, LEARNING_RATE, MOMENTUM = 1000, 32, 0.02, 0.5
+DECAY_PER_ROUND = 0.9
+# With the usual 0.1, the running statistics would lag behind the weights for the whole of so short a training.
+STATISTICS_MOMENTUM = 0.5
 
 
 def convolve(inputs: int, outputs: int, size: int, stride: int) -> nn.Sequential:
-    return nn.Sequential(nn.Conv2d(inputs, outputs, size, stride, size // 2, bias=False), nn.BatchNorm2d(outputs))
+    convolution = nn.Conv2d(inputs, outputs, size, stride, size // 2, bias=False)
+    return nn.Sequential(convolution, nn.BatchNorm2d(outputs, momentum=STATISTICS_MOMENTUM))
 
 
 class Block(nn.Module):
@@ -60,9 +64,9 @@ def load(model: nn.Module, values: Tensor) -> None:
         tensor.copy_(part.view(tensor.shape))
 
 
-def train(model: nn.Module, images: Tensor, labels: Tensor, steps: int, seed: int) -> None:
-    optimizer = torch.optim.SGD(model.parameters(), LEARNING_RATE, MOMENTUM)
-    order = torch.randperm(len(labels), generator=torch.Generator().manual_seed(seed))
+def train(model: nn.Module, images: Tensor, labels: Tensor, steps: int, number: int) -> None:
+    optimizer = torch.optim.SGD(model.parameters(), LEARNING_RATE * DECAY_PER_ROUND**number, MOMENTUM)
+    order = torch.randperm(len(labels), generator=torch.Generator().manual_seed(number))
     for rows in order[: steps * BATCH].split(BATCH):
         optimizer.zero_grad()
         torch.autograd.backward(functional.cross_entropy(model(images[rows]), labels[rows]))
@@ -90,7 +94,7 @@ def serve() -> None:
         model.train(request["kind"] == "train")
         if model.training:
             own = slice(TEST_IMAGES + request["first"], TEST_IMAGES + request["first"] + request["records"])
-            train(model, images[own], labels[own], request["steps"], request["seed"])
+            train(model, images[own], labels[own], request["steps"], request["round"])
             answer({}, flatten(model) - values)
         else:
             with torch.no_grad():

@@ -9,7 +9,7 @@ export interface LocalTraining {
 	readonly first: number;
 	readonly records: number;
 	readonly steps: number;
-	readonly seed: number;
+	readonly round: number;
 }
 
 export type Resnet = Awaited<ReturnType<typeof startResnet>>;
