@@ -14,6 +14,7 @@ import socket
 import struct
 import subprocess
 import sys
+import threading
 import time
 from typing import Any
 
@@ -155,12 +156,24 @@ def answer(control: socket.socket, router: Router) -> None:
         caller.sendall(json.dumps(router.counters()).encode())
 
 
+def watch(command: subprocess.Popen[bytes]) -> int:
+    """Returns a descriptor that becomes readable when the command ends. Conda's Python has no `os.pidfd_open`."""
+    ended, running = os.pipe()
+
+    def wait() -> None:
+        command.wait()
+        os.close(running)
+
+    threading.Thread(target=wait, daemon=True).start()
+    return ended
+
+
 def main() -> None:
     devices = [open_host(host) for host in range(HOSTS)]
     router = Router(devices)
     control = socket.create_server(str(FOLDER / "links.sock"), family=socket.AF_UNIX)
     command = subprocess.Popen(sys.argv[1:])
-    ended = os.pidfd_open(command.pid)
+    ended = watch(command)
     sources = [*devices, control.fileno(), ended]
     while True:
         due_at = router.deliver(time.monotonic())
