@@ -39,7 +39,7 @@ export class FastContributor {
 	/** The slices that are masked, until all are. */
 	readonly #masked = new Map<number, Masked>();
 	#isGiven = false;
-	/** The caller's vectors, until they are dropped or taken. */
+	/** The caller's vectors, until they are dropped or taken. The last is the one that is masked here. */
 	#vectors: readonly Uint32Array[] = [];
 	/** Set for good if the input has noise for this session only. It holds the vector that any other session gets. */
 	#fallback: { values: Uint32Array | undefined } | undefined;
@@ -56,6 +56,11 @@ export class FastContributor {
 
 	get selfSeed(): Uint8Array {
 		return this.dealt.secrets.selfSeed;
+	}
+
+	/** x_u, until it is dropped or taken. */
+	get unmasked(): Uint32Array | undefined {
+		return this.#vectors.at(-1);
 	}
 
 	get isGiven(): boolean {

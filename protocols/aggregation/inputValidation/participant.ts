@@ -58,6 +58,8 @@ const MAX_TRANSCRIPTS = 4;
 interface OwnInput {
 	readonly sharing: Sharing | undefined;
 	readonly packed: ByteParts | undefined;
+	/** The same without its masks, if that is kept. */
+	readonly unmasked?: Uint32Array | undefined;
 	readonly meta: InputMeta | undefined;
 	readonly selfSeed: Uint8Array | undefined;
 	readonly isWithinBound: boolean;
@@ -157,7 +159,7 @@ export class InputValidator {
 
 	#project(basis: Basis, out: Outbox): void {
 		const { scope } = this;
-		const { packed, selfSeed } = this.#contributor;
+		const { packed, unmasked, selfSeed } = this.#contributor;
 		if (scope === undefined || packed === undefined || selfSeed === undefined) return;
 		this.#basis = basis.hash;
 		const { sid } = scope.sharing.roster;
@@ -166,7 +168,7 @@ export class InputValidator {
 		const keys = [selfMaskKey(sid, selfSeed), ...pairSeeds];
 		const task = revealsProjections(scope.rules)
 			? signsTask(scope, basis, [packed], keys)
-			: proofTask(scope, basis, this.#context.self, packed, keys);
+			: { ...proofTask(scope, basis, this.#context.self, packed, keys), unmasked };
 		out.work(STATE_WORK, task);
 	}
 

@@ -46,7 +46,7 @@ export function proofTask(
 	author: PeerId,
 	packed: ByteParts,
 	keys: readonly Uint8Array[],
-): AggregationTask {
+): Extract<AggregationTask, { kind: "proveNorm" }> {
 	const signs = maskSigns(sharing, author);
 	return {
 		kind: "proveNorm",

@@ -137,6 +137,7 @@ export type AggregationTask =
 			/** The masks that were added to or subtracted from the input. */
 			readonly masks: readonly SignedMask[];
 			readonly isNarrow?: boolean | undefined;
+			readonly unmasked?: SignsTask["unmasked"];
 	  })
 	/** Verifies norm proofs. */
 	| (Ring & {
