@@ -10,19 +10,29 @@ const MIN_GROWTH_BYTES = 32 * 2 ** 20;
 
 /** The least that this thread's arrays have taken since the last collection. */
 let leastBytes = getHeapStatistics().external_memory;
-let collect: ((options?: { type: "minor" }) => void) | undefined;
+let collector: typeof collect | undefined;
 
 export function collectGarbageIfLarge(): void {
 	const heldBytes = getHeapStatistics().external_memory;
 	leastBytes = Math.min(leastBytes, heldBytes);
 	if (heldBytes - leastBytes < MIN_GROWTH_BYTES) return;
 
-	if (collect === undefined) {
-		setFlagsFromString("--expose-gc");
-		collect = runInNewContext("gc") as NonNullable<typeof collect>;
-	}
 	// The second collection waits until the arrays that the first has found are freed.
 	collect();
-	collect({ type: "minor" });
+	collectYoungGarbage();
 	leastBytes = getHeapStatistics().external_memory;
+}
+
+/** Frees the arrays that were dropped soon after their allocation. It takes about a millisecond. */
+export function collectYoungGarbage(): void {
+	collect({ type: "minor" });
+}
+
+function collect(options?: { type: "minor" }): void {
+	if (collector === undefined) {
+		setFlagsFromString("--expose-gc");
+		collector = runInNewContext("gc") as typeof collect;
+	}
+	if (options === undefined) collector();
+	else collector(options);
 }

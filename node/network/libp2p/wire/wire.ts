@@ -1,7 +1,7 @@
 /** Framing and backpressure on top of a libp2p stream. */
 import type { Stream } from "@libp2p/interface";
 import { FrameCutter } from "./frames.ts";
-import { releaseSpent } from "./spent.ts";
+import { countReceived, releaseSpent } from "./spent.ts";
 import { inTurn, isBlocked } from "./turns.ts";
 
 /**
@@ -49,6 +49,7 @@ export class Wire {
 			try {
 				const data = event.data;
 				for (const chunk of data instanceof Uint8Array ? [data] : data) {
+					countReceived(chunk.length);
 					this.#take(chunk);
 					releaseSpent(chunk, YAMUX_HEADER_BYTES);
 				}
