@@ -1,6 +1,6 @@
 /** Exports a network in one format, together with its model card. */
 import { toHex } from "../../../crypto/encoding/cbor.ts";
-import { releaseMemory } from "../../../crypto/encoding/releaseMemory.ts";
+import { releaseBuffer } from "../../../crypto/encoding/releaseMemory.ts";
 import { hasCode } from "../../../crypto/error.ts";
 import { hashInTurns } from "../../../crypto/primitives/hash.ts";
 import type { DescribedRecords } from "../../../src/learning/formats/describedRecords.ts";
@@ -70,11 +70,11 @@ export async function fileHashesOf(
 	for (const format of extras.risks ? survivalFormats : networkFormats) {
 		try {
 			for (const { name, bytes } of modelFiles(trained, format, records, extras)) {
-				// An exporter's own buffers take up to three times the file.
+				// An exporter may have rearranged all weights.
 				collectGarbageIfLarge();
 				hashes[name] = toHex(await hashInTurns(bytes));
-				// This buffer is as large as the model, and is not shared.
-				releaseMemory(bytes);
+				// A large file has a buffer of its own. Small ones may share a pool.
+				if (bytes.length > Buffer.poolSize) releaseBuffer(bytes);
 			}
 		} catch (error) {
 			if (!WITHOUT_FILE.some((code) => hasCode(error, code))) throw error;

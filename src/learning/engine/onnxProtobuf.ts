@@ -222,6 +222,9 @@ export function onnxNode(
 	return { opType, input, output: outputs, attribute, ...(domain === undefined ? {} : { domain }) };
 }
 
+/** Room for everything in a file but its weights. The writer grows if it needs more. */
+const SPARE_BYTES = 2 ** 20;
+
 /** Encodes a graph as an ONNX model file. */
 export function encodeOnnxModel(graph: OnnxGraph): Uint8Array {
 	const { operatorSet = OPERATOR_SET } = graph;
@@ -255,7 +258,12 @@ export function encodeOnnxModel(graph: OnnxGraph): Uint8Array {
 			output: graph.outputs.map(value),
 		},
 	};
-	return modelType.encode(modelType.fromObject(message)).finish();
+	const weightBytes = graph.initializers.reduce((sum, { rawData }) => sum + (rawData?.length ?? 0), 0);
+	const isLarge = weightBytes > SPARE_BYTES;
+	// A writer that grows, and the copy that it finishes with, would take twice the file.
+	const writer = protobuf.Writer.create();
+	if (isLarge) writer.buf = Buffer.alloc(weightBytes + SPARE_BYTES);
+	return modelType.encode(modelType.fromObject(message), writer).finish(isLarge);
 }
 
 /**
