@@ -1,13 +1,14 @@
 """ResNet-18 (He et al. 2016) on the bundled MNIST images, as a server for narrowRing.ts.
 
-It first prints the model's tensors as a JSON line, followed by their initial values. Each request is a JSON line and the
-values of all tensors as float32. The answer to `train` is a line and the change of those values, and the answer to
-`evaluate` is a line.
+It first prints the model's tensors as a JSON line, followed by their initial values. Each request is a JSON line and
+the values of all tensors as float32. The answer to `train` is a line and the change of those values, and the answer
+to `evaluate` is a line.
 """
 
 import gzip
 import json
 import sys
+from itertools import pairwise
 from pathlib import Path
 
 import numpy as np
@@ -27,7 +28,7 @@ def convolve(inputs: int, outputs: int, size: int, stride: int) -> nn.Sequential
     return nn.Sequential(convolution, nn.BatchNorm2d(outputs, momentum=STATISTICS_MOMENTUM))
 
 
-class Block(nn.Module):
+class Block(nn.Module):  # type: ignore[misc]
     def __init__(self, inputs: int, outputs: int) -> None:
         super().__init__()
         stride = outputs // inputs
@@ -42,7 +43,7 @@ class Block(nn.Module):
 def build_resnet() -> nn.Sequential:
     widths = [64, 64, 64, 128, 128, 256, 256, 512, 512]
     stem = [convolve(1, 64, 7, 2), nn.ReLU(), nn.MaxPool2d(3, 2, 1)]
-    blocks = [Block(inputs, outputs) for inputs, outputs in zip(widths, widths[1:])]
+    blocks = [Block(inputs, outputs) for inputs, outputs in pairwise(widths)]
     return nn.Sequential(*stem, *blocks, nn.AdaptiveAvgPool2d(1), nn.Flatten(), nn.Linear(512, 10))
 
 
@@ -60,7 +61,7 @@ def flatten(model: nn.Module) -> Tensor:
 
 def load(model: nn.Module, values: Tensor) -> None:
     tensors = list(model.state_dict().values())
-    for tensor, part in zip(tensors, values.split([tensor.numel() for tensor in tensors])):
+    for tensor, part in zip(tensors, values.split([tensor.numel() for tensor in tensors]), strict=True):
         tensor.copy_(part.view(tensor.shape))
 
 
