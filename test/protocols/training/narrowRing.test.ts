@@ -1,6 +1,7 @@
 /** Rounds in a ring that is too narrow for the projections of input validation. */
 import { describe, expect, test } from "vitest";
 import { centredResidue } from "../../../crypto/masking/signProjection.ts";
+import { runAggregationTask } from "../../../protocols/aggregation/index.ts";
 import type { TrainingTask, TrainingTaskResult } from "../../../protocols/training/index.ts";
 import { exactContribution } from "../../src/privacy/kernel/unpaid.ts";
 import { JobSimulation, type JobSimulationOptions } from "./jobSimulation.ts";
@@ -15,10 +16,12 @@ interface Behavior {
 	/** The size of every coordinate of a member's input. */
 	readonly size?: (index: number, round: number) => number;
 	readonly discardedRound?: number;
+	/** The member that proves the norm of an input of zeros in place of its own. */
+	readonly liar?: number;
 }
 
 function runJob(
-	{ size = () => SIZE, discardedRound }: Behavior,
+	{ size = () => SIZE, discardedRound, liar }: Behavior,
 	settings: JobSimulationOptions = {},
 	normBound = NORM_BOUND,
 ) {
@@ -32,6 +35,15 @@ function runJob(
 				task.isNarrow ? word & 0xffff : word,
 			);
 			return exactContribution(vector);
+		}
+		if (task.kind === "aggregate" && task.task.kind === "proveNorm" && task.task.isNarrow && index === liar) {
+			const { masks, length, modulusBits } = task.task;
+			const keysWith = (sign: number) => masks.filter((mask) => mask.sign === sign).map(({ key }) => key);
+			const zeros = { values: new Uint32Array(length), add: keysWith(1), subtract: keysWith(-1) };
+			const { packed } = runAggregationTask({ kind: "mask", ...zeros, length, modulusBits }) as {
+				packed: Uint8Array;
+			};
+			return { kind: "aggregated", result: runAggregationTask({ ...task.task, packed }) };
 		}
 		if (task.kind !== "apply") return undefined;
 		const state = task.state as Uint8Array;
@@ -91,6 +103,20 @@ describe.each([false, true])("with fast rounds: %s", { tags: "slow" }, (fast) =>
 		const { applied, results } = finish();
 		expect(applied).toEqual(["20000 in 32 bits", "16000 in 16 bits", "16000 in 16 bits"]);
 		expect(results[1]!.excluded).toEqual([job.peer(2)]);
+	});
+
+	test("an input that hides behind a false statement is never applied, and is convicted after consent", () => {
+		// The sum is within the survivors' combined bounds, so only the projections can show the lie.
+		const size = (index: number, round: number) => (index === 2 && round > 0 ? -8 * SIZE : SIZE);
+		const { job, finish } = runJob({ size, liar: 2 }, { fast });
+		// A sum without one of the lost sum's contributors could reveal its input.
+		job.run(30_000);
+		expect(job.outputs(0, "round").filter(({ content }) => content.round === 2)).toEqual([]);
+		for (const index of job.running) job.agree(index);
+		const { applied, results } = finish();
+		expect(results[1]).toMatchObject({ outcome: "void", lost: results[0]!.survivors });
+		expect(applied).toEqual(["20000 in 32 bits", "16000 in 32 bits"]);
+		expect(results[2]!.excluded).toEqual([job.peer(2)]);
 	});
 
 	test("a sum that wraps is void without blame, and the next has the full ring", () => {
