@@ -5,7 +5,6 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { overriding } from "../../../src/data/formats/statedFormats.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { TrainStartRequest } from "../../api/jobs/trainings.ts";
-import { isAddress } from "../../data/sources/address.ts";
 import { readInput } from "../common/inputFile.ts";
 import { IMAGE_TABLE } from "../data/imageListing.ts";
 import { givenGrounds } from "../data/statement/completion.ts";
@@ -32,7 +31,8 @@ export async function buildRequest(
 	};
 	if (file === undefined) return request;
 
-	if (isAddress(file))
+	// The parser of addresses loads the readers of credentials, which a plain path does not need.
+	if (file.includes(":") && (await import("../../data/sources/address.ts")).isAddress(file))
 		throw new AlthingError(
 			"data.bad_address",
 			"This command reads a local file or folder. Register a remote source with `althing data add`, and submit a job.",

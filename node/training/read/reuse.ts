@@ -16,7 +16,6 @@ import { fileNamer, mappingShape } from "../../../src/data/mapping/keys.ts";
 import { type DatasetSchema, datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { JsonObject } from "../../api/common.ts";
 import type { Dataset, DatasetDetail } from "../../api/data/datasets.ts";
-import { findSheet } from "../../data/files/workbook/sheetText.ts";
 import { featureOf, labelFeatureOf, labelOf, looksMeasured } from "../../data/measuring/measuredSchema.ts";
 import type { Declaration } from "../../data/measuring/measuringPlan.ts";
 import { fileLabel, hasCohortFlags, isCohortError, trainedSchema } from "../cohort.ts";
@@ -37,7 +36,8 @@ export async function registrationsOf(
 ): Promise<Registration[]> {
 	// Another sheet of the same workbook holds other records.
 	const isWorkbook = datasets.some((set) => set.path === path && set.sheet !== undefined);
-	const sheet = isWorkbook ? (await findSheet(path, options.sheet)).name : undefined;
+	const workbooks = isWorkbook ? await import("../../data/files/workbook/sheetText.ts") : undefined;
+	const sheet = (await workbooks?.findSheet(path, options.sheet))?.name;
 	const ofFile = datasets
 		.filter((set) => set.path === path && set.sheet === sheet)
 		.sort((a, b) => (a.addedAt < b.addedAt ? 1 : -1));

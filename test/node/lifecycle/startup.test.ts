@@ -48,6 +48,7 @@ test.each([
 	{ entry: "althing.js", has: /commander/, lacks: /duckdb|node_modules.(zod|yaml|libsodium)/ },
 	{ entry: "trainingWorker.js", has: /zod/, lacks: /duckdb|libp2p|libsodium|allTechniques/ },
 	{ entry: "streamWorker.js", has: /^src.data/, lacks: /libp2p|libsodium/ },
+	{ entry: "fileWorker.js", has: /duckdb/, lacks: /libp2p|libsodium|allTechniques|yauzl/ },
 ])("$entry starts without what is heavy and seldom used", ({ entry, has, lacks }) => {
 	const text = [...loadedBy(entry === "the daemon" ? daemonChunk() : entry).values()].join("\n");
 	const modules = modulesIn(text);
