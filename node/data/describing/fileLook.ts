@@ -49,35 +49,8 @@ export async function lookInto(
 	copied: readonly string[] = [],
 	wanted?: readonly string[],
 ): Promise<FileLook> {
-	const settings = { ...UNDESCRIBED_READING, ...access };
-	let partitions: Partition = [];
-	const found = await undescribed(file, settings, async (folder, files, take) => {
-		partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
-		take(await sampledFiles(folder, files, settings));
-	});
-
+	const { found, cells: byName, isSkipped } = await countFirstCells(file, copied, wanted, access);
 	const { location, columns, partial } = found;
-	const parts =
-		location.kind === "folder" ? location.files.map((one) => ({ ...location, files: [one] })) : [location];
-	const only = wanted && columns.length > MAX_NARROW_COLUMNS ? new Set(wanted.map(caseless)) : undefined;
-	const isSkipped = (name: string) => only?.has(caseless(name)) === false;
-	const places = columns.flatMap(({ name }, place) => (isSkipped(name) ? [] : place));
-	if (places.length > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe(`Data file ${file.path}`, places.length);
-	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / places.length / parts.length));
-	const cells = columns.map(() => new Map<string, number>());
-	for (const part of parts)
-		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, places, rows, cells));
-
-	const byName = new Map(
-		columns.map(({ name }, place) => {
-			const inPaths = partitions.flatMap((cell) => (cell.name === name ? [[cell.value, 1] as const] : []));
-			return [name, new Map([...inPaths, ...cells[place]!])];
-		}),
-	);
-	const whole = copied.length === 0 ? [] : await allCellsOf(file, copied, settings);
-	for (const [name, counts] of whole) byName.set(name, counts);
-	for (const [name, counts] of byName)
-		byName.set(name, withoutCodes(counts, statedCodeTest(name, file.stated)));
 	const lacking = new Set(partial);
 	const looks = columns.flatMap(({ name, isRowNames, storedUnit }): ColumnLook | [] => {
 		if (isRowNames) return [];
@@ -106,6 +79,45 @@ export async function lookInto(
 		hasHeader,
 		warnings: [...found.warnings, ...lacked, ...ofColumns, ...strays, ...shortYears, ...codes],
 	};
+}
+
+/** Returns the `cells` of {@link lookInto}, without the slow inference of each column's kind. */
+export async function countFirstCells(
+	file: NamedFile,
+	copied: readonly string[],
+	wanted: readonly string[] | undefined,
+	access: FileAccess = {},
+) {
+	const settings = { ...UNDESCRIBED_READING, ...access };
+	let partitions: Partition = [];
+	const found = await undescribed(file, settings, async (folder, files, take) => {
+		partitions = files.flatMap(({ path }) => partitionOf(folder.path, path));
+		take(await sampledFiles(folder, files, settings));
+	});
+
+	const { location, columns } = found;
+	const parts =
+		location.kind === "folder" ? location.files.map((one) => ({ ...location, files: [one] })) : [location];
+	const only = wanted && columns.length > MAX_NARROW_COLUMNS ? new Set(wanted.map(caseless)) : undefined;
+	const isSkipped = (name: string) => only?.has(caseless(name)) === false;
+	const places = columns.flatMap(({ name }, place) => (isSkipped(name) ? [] : place));
+	if (places.length > MAX_DESCRIBED_COLUMNS) throw tooManyToDescribe(`Data file ${file.path}`, places.length);
+	const rows = Math.ceil(Math.min(SAMPLE_ROWS, SAMPLE_CELLS / places.length / parts.length));
+	const cells = columns.map(() => new Map<string, number>());
+	for (const part of parts)
+		await withTexts({ location: part, columns }, settings, (texts) => countCells(texts, places, rows, cells));
+
+	const byName = new Map(
+		columns.map(({ name }, place) => {
+			const inPaths = partitions.flatMap((cell) => (cell.name === name ? [[cell.value, 1] as const] : []));
+			return [name, new Map([...inPaths, ...cells[place]!])];
+		}),
+	);
+	const whole = copied.length === 0 ? [] : await allCellsOf(file, copied, settings);
+	for (const [name, counts] of whole) byName.set(name, counts);
+	for (const [name, counts] of byName)
+		byName.set(name, withoutCodes(counts, statedCodeTest(name, file.stated)));
+	return { found, cells: byName, isSkipped };
 }
 
 /** Counts the cells that stand for a missing value as empty. */

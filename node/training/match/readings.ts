@@ -5,7 +5,7 @@ import { inSchemaUnit } from "../../../src/data/mapping/units.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import type { ProposedRange } from "../../../src/jobs/keys/proposedRanges.ts";
 import type { Proposal } from "../../../src/techniques/queries/proposal.ts";
-import { lookInto } from "../../data/describing/fileLook.ts";
+import { countFirstCells } from "../../data/describing/fileLook.ts";
 import { type NamedFile, UNDESCRIBED_READING, undescribed } from "../../data/describing/undescribed.ts";
 import { listDecodedColumns, type Match, type MatchOptions, matchFile } from "./matchFile.ts";
 import { findCoarseRange, readNumbers } from "./ranges.ts";
@@ -38,7 +38,7 @@ export async function matchFileAt(input: {
 		...(lacksColumns ? [...spare].slice(0, MAX_SPARE_COLUMNS) : []),
 	];
 	const matchWith = async (targets: readonly string[]) => {
-		const { cells } = await lookInto(file, undefined, {}, targets, wanted);
+		const { cells } = await countFirstCells(file, targets, wanted);
 		return matchFile(expected, { header, cells }, options);
 	};
 	const match = await matchWith(byName.targetColumns);
@@ -54,7 +54,7 @@ export async function measureRanges(input: {
 }): Promise<ProposedRange[]> {
 	const { file, schema, mapping = {} } = input;
 	const [inFile, entries] = [fileNamer(mapping), entriesOf(mapping)];
-	const { cells } = await lookInto(file, undefined, {}, [], columnsNamed(schema).map(inFile));
+	const { cells } = await countFirstCells(file, [], columnsNamed(schema).map(inFile));
 	return listDecodedColumns(schema).flatMap(({ name, kind }) => {
 		const entry = entries.get(name) ?? {};
 		const numbers =

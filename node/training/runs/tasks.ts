@@ -1,7 +1,7 @@
 /** The file inspections of a federated training, and of a schema's draft. They run on a worker thread. */
 import { normalText } from "../../../src/data/features/text.ts";
 import type { OutlineRequest } from "../../api/jobs/jointTraining.ts";
-import { type FileLook, lookInto } from "../../data/describing/fileLook.ts";
+import { countFirstCells, type FileLook } from "../../data/describing/fileLook.ts";
 import type { NamedFile } from "../../data/describing/undescribed.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
@@ -38,7 +38,7 @@ export const TASKS = {
 
 	/** Counts each distinct cell in the first records. */
 	async cells(file: NamedFile): Promise<FileLook["cells"]> {
-		return (await lookInto(file, undefined, {}, [], file.given?.columns)).cells;
+		return (await countFirstCells(file, [], file.given?.columns)).cells;
 	},
 
 	draft: draftFile,
