@@ -43,7 +43,10 @@ function runJob(
 			const { packed } = runAggregationTask({ kind: "mask", ...zeros, length, modulusBits }) as {
 				packed: Uint8Array;
 			};
-			return { kind: "aggregated", result: runAggregationTask({ ...task.task, packed }) };
+			return {
+				kind: "aggregated",
+				result: runAggregationTask({ ...task.task, packed, unmasked: undefined }),
+			};
 		}
 		if (task.kind !== "apply") return undefined;
 		const state = task.state as Uint8Array;
