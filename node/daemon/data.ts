@@ -269,6 +269,7 @@ function createModels(
 		},
 		own: (jobId) => localStates.latest(jobId),
 		held: (hash) => later.jobs?.state(hash),
+		recordNewest: async (prefix) => later.jobs?.recordNewestModels(prefix),
 		signature: async (jobId) => later.keyUses?.signatureOf({ kind: "model", jobId }),
 		job: async (job) =>
 			later.jobs?.show({ job }).catch((error: unknown) => {

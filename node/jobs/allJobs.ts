@@ -238,6 +238,11 @@ export class AllJobs implements JobService {
 		return this.#federated()?.state(hash);
 	}
 
+	/** Resolves when the jobs whose ids have this prefix have recorded their newest models. */
+	async recordNewestModels(prefix: string): Promise<void> {
+		await Promise.all(this.#each((jobs) => [jobs.recordNewestModels(prefix)]));
+	}
+
 	/** Returns the ids of the jobs that used a dataset. */
 	using(dataset: string): string[] {
 		return [...this.#former.using(dataset), ...this.#each((jobs) => jobs.known.using(dataset))];

@@ -30,12 +30,17 @@ export async function assembleJobs(options: JobsOptions) {
 	const { known, states, launcher, resumptions, watch } = parts;
 	const unsubscribes = [() => parts.clock.stop(), parts.diskPauses.start()];
 
-	const unrecovered = await parts.recovery.recover();
+	const { models, errors: unrecovered } = await parts.recovery.recover();
 	await parts.work.deleteFilesOfEnded((jobId) => states.hasEnded(jobId));
 	await restoreJobs(options, {
 		...parts,
 		unrecovered,
-		take: (proposal, records) => launcher.open(proposal, records),
+		take(proposal, records) {
+			const job = launcher.open(proposal, records);
+			const model = models.get(job.jobId);
+			if (model !== undefined) void job.guard(() => parts.progress.recoverModel(job, model));
+			return job;
+		},
 		listen: () => unsubscribes.push(...routeMessages(options, parts), watch.start()),
 	});
 

@@ -33,7 +33,7 @@ import { detectOwnDeparture } from "./runtime/ownDeparture.ts";
 import type { Withdrawals } from "./runtime/withdrawals.ts";
 import type { JobEntries } from "./state/auditEntries.ts";
 import type { ClosedJobs } from "./state/closedJobs.ts";
-import { DueModels } from "./state/dueModels.ts";
+import type { DueModels } from "./state/dueModels.ts";
 import { type JobStates, MISSED } from "./state/jobStates.ts";
 import type { MemberAnswers } from "./state/memberAnswers.ts";
 import type { RecordKeeping } from "./state/recordKeeping.ts";
@@ -50,7 +50,7 @@ export interface JobProgressOptions extends CurrentRulesOptions {
 	readonly metrics: NodeMetrics;
 	readonly nowMs: () => number;
 	readonly publish: (event: { type: string; job?: string; data: JsonObject }) => void;
-	/** Called with each round's model, and again after a restart. */
+	/** Called with each model that is recorded, and again after a restart. */
 	readonly onRound: (job: JobRuntime, model: RoundModel, epsilonSpent: number) => Promise<void>;
 }
 
@@ -68,6 +68,7 @@ interface Parts {
 	readonly departures: Departures;
 	readonly withdrawals: Withdrawals;
 	readonly splits: ResultSplits;
+	readonly dueModels: DueModels;
 	/** See diskPauses.ts. */
 	readonly diskPauses: Readonly<Record<"pause" | "pauseIfFull", (job: JobRuntime) => boolean>>;
 	/** Throws if a job's result cannot be presented. */
@@ -105,7 +106,6 @@ export class JobProgress {
 	readonly #lacking = new Map<string, string>();
 	/** Writes the records of each job's last round, unless that has begun. */
 	readonly #recorders = new Map<string, () => Promise<void>>();
-	readonly #dueModels = new DueModels();
 	/** The changes of state that are still being written. */
 	readonly #changes = new Set<Promise<void>>();
 
@@ -199,19 +199,31 @@ export class JobProgress {
 		job: JobRuntime,
 		{ model, session }: Extract<JobEvent, { kind: "restored" }>,
 	): Promise<void> {
-		const { keeping, history } = this.#parts;
-		const { spec, jobId } = job;
+		const { keeping, history, dueModels } = this.#parts;
+		const { jobId } = job;
 		const { round, stateHash } = model;
-		const spending = await keeping.spendingAt(
-			{ dataset: spec.data.set, jobId, round },
-			traitsOf(spec).promise,
-		);
-		await this.#recordModel(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
+		await dueModels.record(jobId, () => this.#recordRestored(job, model));
 
 		// Recovery has completed the history from the journal.
 		const view = await history.at(jobId, round);
 		if (session !== undefined && view !== undefined)
 			await keeping.recoverAttendance(job, view, { ...session, stateHash });
+	}
+
+	/** Makes the journal's last model available after a crash, because the job's run may never open again. */
+	async recoverModel(job: JobRuntime, model: RoundModel): Promise<void> {
+		const { states, dueModels } = this.#parts;
+		if (traitsOf(job.spec).model?.isRecordedAfter === undefined || states.hasEnded(job.jobId)) return;
+		await dueModels.holdBack(job.jobId, toHex(model.stateHash), () => this.#recordRestored(job, model));
+	}
+
+	async #recordRestored(job: JobRuntime, model: RoundModel): Promise<void> {
+		const { spec, jobId } = job;
+		const spending = await this.#parts.keeping.spendingAt(
+			{ dataset: spec.data.set, jobId, round: model.round },
+			traitsOf(spec).promise,
+		);
+		await this.#options.onRound(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 	}
 
 	async #onWithdrawn(
@@ -272,9 +284,10 @@ export class JobProgress {
 		return change;
 	}
 
-	/** Resolves when the changes of state that have begun are written, so that the store can close. */
+	/** Resolves when the changes of state that have begun and the newest models are written, so that the store can close. */
 	async settled(): Promise<void> {
 		await Promise.allSettled(this.#changes);
+		await this.#parts.dueModels.flush();
 	}
 
 	async #change(job: JobRuntime, state: JobState, given: string | undefined, cause: Cause): Promise<void> {
@@ -309,17 +322,15 @@ export class JobProgress {
 		await keeping.recordJob(job, state, state === "completed" ? new Date().toISOString() : undefined);
 		const data = { state, ...(reason === undefined ? {} : { reason }) };
 		this.#publish(job, { type: "job.state", data });
-		// The wait may be long, and its model can be exported meanwhile.
-		if (state === "waiting" && !job.paused) await this.#keepLastModel(job);
 	}
 
 	async #keepLastModel(job: JobRuntime): Promise<void> {
+		await this.#parts.dueModels.flush(job.jobId);
 		// Only the next round's decision certifies a round, and an hour of training may come before it.
 		const model = job.paused ? job.uncertifiedModel : undefined;
-		try {
-			await this.#dueModels.flush(job.jobId);
-			if (model === undefined) return;
+		if (model === undefined) return;
 
+		try {
 			const spending = await this.#parts.keeping.spendingOf(job);
 			await this.#recordModel(job, this.#selectCommonMetrics(job, model), spending?.epsilon ?? 0);
 		} catch (error) {
@@ -576,7 +587,11 @@ export class JobProgress {
 	}
 
 	#recordModel(job: JobRuntime, model: RoundModel, epsilonSpent: number, isDue = true): Promise<void> {
-		return this.#dueModels.offer(job.jobId, () => this.#options.onRound(job, model, epsilonSpent), isDue);
+		const { dueModels } = this.#parts;
+		const record = () => this.#options.onRound(job, model, epsilonSpent);
+		return isDue
+			? dueModels.record(job.jobId, record)
+			: dueModels.holdBack(job.jobId, toHex(model.stateHash), record);
 	}
 
 	#forget(jobId: string): void {
@@ -584,7 +599,6 @@ export class JobProgress {
 		this.#announcedMs.delete(jobId);
 		this.#lacking.delete(jobId);
 		this.#recorders.delete(jobId);
-		this.#dueModels.forget(jobId);
 		Promise.all([runs.forget(jobId), work.forget(jobId)]).catch((error: unknown) =>
 			this.#options.log.error({ job: jobId, err: error }, "could not release an ended job's resources"),
 		);

@@ -170,7 +170,6 @@ export class JobReports {
 	async #known(job: JobRuntime): Promise<Parameters<typeof detailOf>[1]> {
 		return {
 			hasEnded: this.#parts.states.hasEnded(job.jobId),
-			isRunning: this.#parts.states.of(job.jobId) === "running",
 			history: (await this.#parts.history.of(job.jobId)).map((round) => withKnownEpsilon(job, round)),
 			answers: await this.#parts.answers.of(job),
 			peers: this.#options.network.peers(),

@@ -109,6 +109,11 @@ export class Jobs implements Omit<JobService, "check"> {
 		return undefined;
 	}
 
+	/** See {@link DueModels.flush}. */
+	recordNewestModels(prefix: string): Promise<void> {
+		return this.#parts.dueModels.flush(prefix);
+	}
+
 	/** Whether a beacon may be drawn: this node knows that the job's start, or the round's sum, is decided. */
 	isDue({ jobId, round }: BeaconOccasion): boolean {
 		const job = this.known.get(jobId);

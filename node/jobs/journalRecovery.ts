@@ -1,7 +1,7 @@
 /** Crash recovery: reconciles round history, budget charges and audit entries with the journal at startup. */
 import { isStoreFailure } from "../store/index.ts";
 import type { JobsOptions } from "./jobsOptions.ts";
-import type { RunKind } from "./runs/run.ts";
+import type { Recovered, RoundModel, RunKind } from "./runs/run.ts";
 import { type RecordedJob, recordedJob } from "./runs/settlement.ts";
 import { AGREEMENT, agreementKind } from "./runtime/jobRuntime.ts";
 import type { SharedParts } from "./sharedParts.ts";
@@ -19,12 +19,16 @@ export class JournalRecovery {
 
 	/**
 	 * Reconciles each job's round history and budget charges with the journal.
-	 * @returns the errors of the jobs for which that failed, by job id. Their unsettled charges stay spent.
+	 * @returns by job id, the last models, and the errors of the jobs for which it failed. Their unsettled charges stay spent.
 	 * @throws AlthingError if the store has failed
 	 */
-	async recover(): Promise<ReadonlyMap<string, unknown>> {
+	async recover(): Promise<{
+		models: ReadonlyMap<string, RoundModel>;
+		errors: ReadonlyMap<string, unknown>;
+	}> {
 		const { history, runs } = this.#parts;
 		const isComplete = await history.isComplete();
+		const models = new Map<string, RoundModel>();
 		const errors = new Map<string, unknown>();
 
 		const records = isComplete ? this.#options.records : await this.#recordsOfJobs();
@@ -33,7 +37,8 @@ export class JournalRecovery {
 			if (run === undefined) continue;
 			try {
 				const agreement = records.get(agreementKind(run.jobId)) ?? [];
-				await this.recoverJob(run.jobId, run.kind, written, recordedJob(agreement));
+				const { model } = await this.recoverJob(run.jobId, run.kind, written, recordedJob(agreement));
+				if (model !== undefined) models.set(run.jobId, model);
 			} catch (error) {
 				if (isStoreFailure(error)) throw error;
 				this.#options.log.error({ job: run.jobId, err: error }, "could not reconcile a job with the journal");
@@ -42,7 +47,7 @@ export class JournalRecovery {
 		}
 
 		if (!isComplete && errors.size === 0) await history.noteComplete();
-		return errors;
+		return { models, errors };
 	}
 
 	/** Reconciles one job whose run is stopped. @param written its run's records, in order */
@@ -51,7 +56,7 @@ export class JournalRecovery {
 		kind: RunKind,
 		written: readonly Uint8Array[],
 		job: RecordedJob,
-	): Promise<void> {
+	): Promise<Recovered> {
 		const { keeping, states, entries, history } = this.#parts;
 		const recovered = await kind.recover(jobId, written, job);
 
@@ -59,6 +64,7 @@ export class JournalRecovery {
 		// A job may have failed between a round's certificate and its audit entry.
 		if (!states.hasEnded(jobId) || states.isStopped(jobId)) await entries.recover(jobId, recovered);
 		await history.complete(jobId, recovered.rounds);
+		return recovered;
 	}
 
 	/** Replays the whole journal, by record kind. Startup loads only the records that are still needed. */

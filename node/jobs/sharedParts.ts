@@ -19,6 +19,7 @@ import { Withdrawals } from "./runtime/withdrawals.ts";
 import { Shutdown } from "./shutdown.ts";
 import { JobEntries } from "./state/auditEntries.ts";
 import { ClosedJobs } from "./state/closedJobs.ts";
+import { DueModels } from "./state/dueModels.ts";
 import { JobStates } from "./state/jobStates.ts";
 import { MemberAnswers } from "./state/memberAnswers.ts";
 import { RecordKeeping } from "./state/recordKeeping.ts";
@@ -57,6 +58,9 @@ export async function openSharedParts(options: JobsOptions) {
 		absences,
 		known: new KnownJobs(options, { states, closed, setAside, unread, notes }),
 		history: new RoundHistory(store, options.of),
+		dueModels: new DueModels(store.blobs, (job, err) =>
+			log.error({ job, err }, "could not record the model of the job's last round"),
+		),
 		answers: new MemberAnswers(store),
 		keeping: new RecordKeeping(store, options.budgets),
 		entries: new JobEntries(options),

@@ -21,8 +21,9 @@ export class EvaluatedModels {
 	}
 
 	/** Finds any model, for local use. See {@link RecordedModels.find}. */
-	find(name: string): Promise<LoadedModel> {
-		return this.#recorded.find(name);
+	async find(name: string): Promise<LoadedModel> {
+		await this.#recorded.recordNewest(name);
+		return await this.#recorded.find(name);
 	}
 
 	/** Returns undefined unless this organization took part in the job. @param jobId the full id */

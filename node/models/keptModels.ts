@@ -35,6 +35,9 @@ export class KeptModels {
 	 */
 	async find(name: string): Promise<KeptModel> {
 		const [, job = name, round] = NAME.exec(name) ?? [];
+		// A client that names a round has been shown that model, which a newer one would replace.
+		if (round === undefined || Number(round) > (await this.#findRecordedRound(job)))
+			await this.#recorded.recordNewest(job);
 		const latest = await this.#recorded.find(job);
 		const best = await this.#bestOf(latest);
 
@@ -44,6 +47,14 @@ export class KeptModels {
 		throw new AlthingError("model.not_found", notKept(latest, await this.#allOf(latest), round), {
 			model: name,
 		});
+	}
+
+	/** Returns 0 if the job has no record. The lookup that follows reports any error. */
+	#findRecordedRound(job: string): Promise<number> {
+		return this.#recorded.find(job).then(
+			({ record }) => record.round,
+			() => 0,
+		);
 	}
 
 	/** Returns all models of a job by round, ending with the latest. @throws AlthingError as {@link find} */

@@ -170,6 +170,7 @@ export class Models implements ModelService {
 
 	/** Newest first. */
 	async list(): Promise<ModelSummary[]> {
+		await this.#recorded.recordNewest("");
 		const records = await this.#recorded.list();
 		records.sort((a, b) => (a.createdAt < b.createdAt ? 1 : a.createdAt > b.createdAt ? -1 : 0));
 		const models = await Promise.all(records.map((record) => this.#recorded.load(record)));
@@ -177,6 +178,8 @@ export class Models implements ModelService {
 	}
 
 	async computeCost(jobId: string): Promise<ModelCost | undefined> {
+		// Clients poll a job, which must neither slow its rounds nor replace the model that they are using.
+		if ((await this.#recorded.ofJob(jobId)) === undefined) await this.#recorded.recordNewest(jobId);
 		const model = await this.#recorded.ofJob(jobId);
 		return model && (await this.costs.compute(model));
 	}
@@ -349,6 +352,7 @@ export class Models implements ModelService {
 	/** Returns the figures that explain a job's model. There are none without a model. */
 	async figures(jobId: string, hasOwnNames = false): Promise<Figure[]> {
 		if (await this.#recorded.isRemoved(jobId)) return [];
+		await this.#recorded.recordNewest(jobId);
 		const loaded = await this.#recorded.ofJob(jobId);
 		if (loaded === undefined) return [];
 		return await loaded.model.figures(this.#listNames(loaded, await this.#job?.(jobId), hasOwnNames));

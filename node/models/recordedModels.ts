@@ -62,6 +62,8 @@ export interface RecordedModelsOptions {
 	readonly store: Pick<Store, "models" | "blobs" | "collection">;
 	/** Returns the state with this hex hash, if a job still has it in memory. */
 	readonly held?: (hash: string) => Uint8Array | undefined;
+	/** Has the jobs whose ids have this prefix record their newest models, which a running job may hold back. */
+	readonly recordNewest?: (prefix: string) => Promise<void>;
 	/** Returns the jobs that have not completed on this node, newest first. */
 	readonly unfinished?: () => Promise<readonly UnfinishedJob[]>;
 	readonly nowMs?: () => number;
@@ -79,6 +81,8 @@ export const SHORTEST_PREFIX = 4;
 
 export class RecordedModels {
 	readonly checkpoints: Checkpoints;
+	/** Call it once in a request, before the first lookup, because it makes the ids of earlier models invalid. */
+	readonly recordNewest: NonNullable<RecordedModelsOptions["recordNewest"]>;
 	readonly #store: RecordedModelsOptions["store"];
 	readonly #held: NonNullable<RecordedModelsOptions["held"]>;
 	readonly #unfinished: RecordedModelsOptions["unfinished"];
@@ -90,11 +94,18 @@ export class RecordedModels {
 	#holding: Promise<void> | undefined;
 
 	constructor(
-		{ store, held = () => undefined, unfinished, nowMs = Date.now }: RecordedModelsOptions,
+		{
+			store,
+			held = () => undefined,
+			recordNewest = async () => {},
+			unfinished,
+			nowMs = Date.now,
+		}: RecordedModelsOptions,
 		modelOf: (source: ModelSource<ModelSpec>) => JobModel,
 	) {
 		this.#store = store;
 		this.#held = held;
+		this.recordNewest = recordNewest;
 		this.#unfinished = unfinished;
 		this.#nowMs = nowMs;
 		this.#modelOf = modelOf;

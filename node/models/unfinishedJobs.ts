@@ -17,5 +17,5 @@ function explainAbsence(job: UnfinishedJob): string {
 		return `This node missed job ${id}, so it has no model of it. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`;
 	if (isEnd(job.state))
 		return `Job ${id} has no model, because it ended before it produced one (state: ${job.state}). \`althing job show ${id}\` says why.`;
-	return `Job ${id} is ${job.state}, and has no model yet. The default trainings may have one only when they have ended, and other trainings have one after their first round. Follow it with \`althing job watch ${id}\`.`;
+	return `Job ${id} is ${job.state}, and has no model yet. The default training without noise has one only when it has completed, and other trainings after their first round. Follow it with \`althing job watch ${id}\`.`;
 }

@@ -194,7 +194,7 @@ export interface JobModel {
 	readonly spec: Specification;
 	/** Whether there is no model until the round that evaluates it, with which the job ends. */
 	readonly isFinalOnly?: true;
-	/** Present if a running job records its model only after some rounds. A job that waits, ends or restarts records its last. */
+	/** Present if a running job records its model at once only after some rounds, and otherwise on demand. */
 	readonly isRecordedAfter?: (rounds: number) => boolean;
 	/** Returns the number of parameters, or an upper bound for a model that grows. */
 	parameters(): number;

@@ -229,6 +229,8 @@ export interface Recovered {
 	readonly charges: readonly ChargeView[];
 	/** The completed rounds in order, each with the attempt that included this node's input. */
 	readonly rounds: readonly ProvenRound[];
+	/** The model after the last of them, from the kinds of run that may not have recorded it. */
+	readonly model?: RoundModel | undefined;
 }
 
 /** The node's services that every run uses. */

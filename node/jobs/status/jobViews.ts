@@ -95,17 +95,14 @@ interface Known {
 	readonly answers: ReadonlyMap<PeerId, MemberAnswer>;
 	readonly peers: readonly PeerState[];
 	readonly hasEnded: boolean;
-	readonly isRunning: boolean;
 }
 
 type Detail = Omit<JobDetail, keyof JobSummary>;
 
 /** Returns the details that `job show` adds to the summary, apart from the result. */
-export function detailOf(job: JobRuntime, { history, answers, peers, isRunning }: Known): Detail {
+export function detailOf(job: JobRuntime, { history, answers, peers }: Known): Detail {
 	const upgrades = new Map(peers.map(({ peer, upgrade }) => [peer, upgrade]));
 	const { promise, model, localMetrics } = traitsOf(job.spec);
-	const hasModel = ({ round, stoppedEarly }: RoundView) =>
-		model?.isFinalOnly ? stoppedEarly : !isRunning || (model?.isRecordedAfter?.(round + 1) ?? true);
 	return {
 		...(localMetrics && { localMetrics }),
 		...(promise === undefined
@@ -147,7 +144,8 @@ export function detailOf(job: JobRuntime, { history, answers, peers, isRunning }
 		}),
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
-		...(model !== undefined && history.some(hasModel) && { model: job.jobId }),
+		...(model !== undefined &&
+			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
 	};
 }
 

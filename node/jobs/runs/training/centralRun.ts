@@ -48,12 +48,14 @@ export function centralRuns(site: LocalWork): RunKind {
 
 /** Settles the recorded rounds, because a crash may have come between a round's record and its effects. */
 async function recover(jobId: string, records: readonly Uint8Array[], site: LocalWork): Promise<Recovered> {
-	const rounds = records.map(decodeReleased).map(({ round, attempt, metrics }) => {
+	const released = records.map(decodeReleased);
+	const rounds = released.map(({ round, attempt, metrics }) => {
 		return { round, attempt, metrics, survivors: [site.self] };
 	});
 	for (const round of rounds) await site.charges.settle(jobId, { ...round, outcome: "released" });
-	const last = rounds.at(-1);
-	return { rounds, charges: last === undefined ? [] : site.charges.finalCharges(jobId, last.round) };
+	const last = released.at(-1);
+	const charges = last === undefined ? [] : site.charges.finalCharges(jobId, last.round);
+	return { rounds, charges, model: last && modelAfter(last) };
 }
 
 class CentralRun implements Run {

@@ -27,6 +27,7 @@ import { answerOf } from "../../tasks/trainingTasks.ts";
 import type { Recovered } from "../run.ts";
 import type { Settlement } from "../settlement.ts";
 import { CorrelatedRounds } from "./correlatedRounds.ts";
+import { modelAfter } from "./outcome.ts";
 import { UnsentUpdates } from "./unsentUpdates.ts";
 
 /** Tasks within these sizes run on the event loop, which costs less than handing them to a thread. */
@@ -334,19 +335,21 @@ export class TrainingWork {
 	 * Reconciles the ledger with the journal after a restart. A crash may have come between a certificate and
 	 * its effects.
 	 * @param records the job's write-ahead records, in order
-	 * @returns the certified rounds, and the charges of the last one
+	 * @returns the certified rounds, and the charges and model of the last one
 	 */
 	async recover(jobId: string, records: readonly Uint8Array[], settlement: Settlement): Promise<Recovered> {
 		const rounds: RoundResult[] = [];
 		const certified = new CertifiedRounds(settlement.hasCohorts);
+		let last: RoundResult | undefined;
 		for (const writeAhead of records.map(decodeWriteAhead))
 			for (const round of certified.take(writeAhead)) {
 				const { content, opened } = round;
 				await this.settle(jobId, round, settlement);
 				rounds.push({ ...content, attempt: opened ?? content.attempt });
+				last = content;
 			}
-		const last = rounds.at(-1);
-		return { rounds, charges: last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round) };
+		const charges = last === undefined ? [] : this.#site.charges.finalCharges(jobId, last.round);
+		return { rounds, charges, model: last && modelAfter(last) };
 	}
 
 	forget(jobId: string): void {

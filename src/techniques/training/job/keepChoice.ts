@@ -55,12 +55,12 @@ function testSetMetrics({ data }: JobSpec): string[] {
 }
 
 /**
- * Whether a running job with a compact state records its model after this many rounds. A record needs the hash of the
- * network, which costs more than the rest of a round's public step. So the job records only the models on its learning
- * curve, its checkpoints and its last.
+ * Whether a running job with a compact state must record its model at once after this many rounds. A record needs the hash
+ * of the network, which costs more than the rest of a round's public step, so the other models are recorded on demand.
  */
 export function isRecordedAfter({ training }: Pick<JobSpec, "training">, rounds: number): boolean {
-	const isOnCurve = training.finalEvaluationShare !== 1 && rounds % training.evaluateEveryRounds === 0;
-	const isKept = training.keep?.every !== undefined && rounds % training.keep.every === 0;
-	return isOnCurve || isKept || rounds >= training.rounds;
+	const every = training.keep?.every;
+	if (rounds >= training.rounds) return true;
+	// The round after a checkpoint reports that checkpoint's evaluation.
+	return every !== undefined && rounds >= every && rounds % every <= 1;
 }

@@ -1,4 +1,4 @@
-/** A job with a compact state records its model only after some rounds. */
+/** A job with a compact state records most of its models only on demand. */
 import { expect, it, onTestFinished, vi } from "vitest";
 import { toHex } from "../../../../crypto/encoding/cbor.ts";
 import { ComputingNodes } from "./computingNodes.ts";
@@ -30,14 +30,16 @@ async function startJob(members: number, training: object) {
 	return { all, id };
 }
 
-it("records the models that it evaluates or keeps, and its last", SLOW, async () => {
-	const { all, id } = await startJob(3, { rounds: 52, evaluateEveryRounds: 20, keep: { every: 25 } });
+it("records its checkpoints with their evaluations, and its last model", SLOW, async () => {
+	const { all, id } = await startJob(3, { rounds: 52, evaluateEveryRounds: 20, keep: { every: 20 } });
 	await all.answersOf(id);
 
 	for (const { models } of all.nodes) {
+		const after = (rounds: number, of = models) => of.find(({ round }) => round + 1 === rounds);
 		// The last is the final evaluation.
-		await vi.waitFor(() => expect(models.map(({ round }) => round + 1)).toEqual([20, 25, 40, 50, 52, 53]));
-		expect(models[4]!.modelHash).toEqual(all.nodes[0]!.models[4]!.modelHash!);
+		await vi.waitFor(() => expect([20, 40, 52, 53].filter((rounds) => !after(rounds))).toEqual([]));
+		for (const rounds of [21, 41]) expect(after(rounds)?.commonMetrics).toHaveProperty("loss");
+		expect(after(52)!.modelHash).toEqual(after(52, all.nodes[0]!.models)!.modelHash!);
 	}
 	expect(all.fatal).toEqual([]);
 });
@@ -46,7 +48,6 @@ it("records the model of its last round when it is aborted", SLOW, async () => {
 	const { all, id } = await startJob(3, { rounds: 500, evaluateEveryRounds: 1, finalEvaluationShare: 1 });
 	const { jobs, models, store } = all.nodes[0]!;
 	await vi.waitUntil(async () => (await jobs.show({ job: id })).history.length >= 3, { timeout: 30_000 });
-	expect((await jobs.show({ job: id })).model).toBeUndefined();
 	await jobs.abort({ job: id });
 
 	const { history, model } = await jobs.show({ job: id });
@@ -57,17 +58,36 @@ it("records the model of its last round when it is aborted", SLOW, async () => {
 	expect(all.fatal).toEqual([]);
 });
 
-it("records the model of its last round while it waits for members", SLOW, async () => {
+it("records its newest model on demand, and when the node stops", SLOW, async () => {
 	const { all, id } = await startJob(3, { rounds: 500, finalEvaluationShare: 1 });
-	const { jobs, models } = all.nodes[0]!;
-	await vi.waitUntil(async () => (await jobs.show({ job: id })).history.length >= 3, { timeout: 30_000 });
-	all.isolate(0);
+	const { jobs, models, store } = all.nodes[0]!;
+	const lastRound = async () => (await jobs.show({ job: id })).history.at(-1)?.round ?? -1;
+	for (const wanted of [0, 3]) {
+		await vi.waitUntil(async () => (await lastRound()) >= wanted, { timeout: 30_000, interval: 5 });
+		const round = await lastRound();
+		await jobs.recordNewestModels(id.slice(0, 6));
+		expect(models.at(-1)!.round).toBeGreaterThanOrEqual(round);
+	}
 
-	await vi.waitFor(
-		async () => {
-			const { state, history, model } = await jobs.show({ job: id });
-			expect([state, model, models.at(-1)?.round]).toEqual(["waiting", id, history.at(-1)!.round]);
-		},
-		{ timeout: 60_000 },
-	);
+	const round = await lastRound();
+	await jobs.stop();
+	expect(models.at(-1)!.round).toBeGreaterThanOrEqual(round);
+	expect(await store.blobs.has(toHex(models.at(-1)!.stateHash))).toBe(true);
+	expect(all.fatal).toEqual([]);
+});
+
+it("has the journal's last model after a crash, although its run never opens", SLOW, async () => {
+	const { all, id } = await startJob(3, { rounds: 500, finalEvaluationShare: 1 });
+	const { jobs, models, open } = all.nodes[0]!;
+	await vi.waitUntil(async () => (await jobs.show({ job: id })).history.length >= 3, { timeout: 30_000 });
+	await jobs.stop();
+	// A crash would have lost what the node recorded as it stopped.
+	models.length = 0;
+
+	const halted = await open({ isAfterCrash: true, haltsJobs: true });
+	onTestFinished(() => halted.stop());
+	await halted.abort({ job: id });
+	const { history } = await halted.show({ job: id });
+	expect(models.map(({ round }) => round)).toEqual([history.at(-1)!.round]);
+	expect(all.fatal).toEqual([]);
 });

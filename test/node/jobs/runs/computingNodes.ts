@@ -14,6 +14,7 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import type { JobPolicy } from "../../../../node/jobs/admission/judgement.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
+import type { JobsOptions } from "../../../../node/jobs/jobsOptions.ts";
 import type { RoundModel } from "../../../../node/jobs/runs/run.ts";
 import type { Network } from "../../../../node/network/port.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
@@ -42,7 +43,7 @@ export interface TableFile {
 
 interface Node {
 	readonly jobs: Jobs;
-	readonly open: () => Promise<Jobs>;
+	readonly open: (startup?: JobsOptions["startup"]) => Promise<Jobs>;
 	readonly store: Store;
 	readonly budgets: Budgets;
 	readonly network: Network;
@@ -197,7 +198,7 @@ export class ComputingNodes {
 		});
 		const inForce = { ...options.policy, ...policy };
 		const datasets = file ? await this.#registry(store, budgets, file) : options.datasets;
-		const open = async () => {
+		const open = async (startup?: JobsOptions["startup"]) => {
 			const records = new Map<string, Uint8Array[]>();
 			for await (const { kind, body } of store.journal.replay())
 				records.set(kind, [...(records.get(kind) ?? []), body]);
@@ -206,6 +207,7 @@ export class ComputingNodes {
 				charter: () => this.#current ?? this.#charter,
 				datasets,
 				records,
+				...(startup && { startup }),
 				policy: inForce,
 			});
 		};
