@@ -1033,6 +1033,11 @@ class JobCheckResultSchemas(TypedDict):
     summary: str
 
 
+class JobCheckResultCostRing(TypedDict):
+    bits: int
+    reason: str
+
+
 class JobCheckResultCostPromise(TypedDict):
     epsilon: float
     delta: float
@@ -1059,6 +1064,7 @@ class JobCheckResultCost(TypedDict):
     finishesEarly: NotRequired[Literal[True]]
     parameters: NotRequired[int]
     messageBytes: float
+    ring: NotRequired[JobCheckResultCostRing]
     promise: NotRequired[JobCheckResultCostPromise]
     disclosure: NotRequired[SubmittedJobDisclosure]
     derivation: NotRequired[List[JobCheckResultCostDerivation]]

@@ -67,6 +67,7 @@ function openSite() {
 			},
 		},
 		budgets: {
+			spentBy: async () => undefined,
 			charge: async (charges: { chargeId: string; round: number; partition: string; event: unknown }[]) => {
 				if (refuses) throw new Error("budget.exceeded");
 				for (const { chargeId, round, partition, event } of charges) {

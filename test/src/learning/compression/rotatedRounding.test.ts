@@ -15,7 +15,7 @@ import { seededWordsForTests } from "../../privacy/seededWordsForTests.ts";
 
 const seed = new Uint8Array(32).fill(1);
 const LENGTH = 2 * BLOCK_VALUES + 777;
-const words = seededWordsForTests("rotated rounding");
+const words = seededWordsForTests(1);
 
 function draw(from: number, size = 1): Float64Array {
 	const random = seededRandomForTests(from);
