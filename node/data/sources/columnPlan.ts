@@ -108,7 +108,7 @@ export class ColumnPlan {
 				if (frozen.length < codes.length) return { sql: text, reader: new TextColumn(codes, size), into };
 				const shortened = codes.map((code, i) => ofShortened(code, frozen[i]!));
 				if (isWide) return { sql: text, reader: this.#shareReader(shortened, frozen), into };
-				return { sql: shortenedSql(text), reader: new TextColumn(shortened, size, frozen), into };
+				return { sql: shortenedSql(text), reader: this.#createFrozenReader(shortened, size, frozen), into };
 			}),
 		];
 	}
@@ -117,9 +117,17 @@ export class ColumnPlan {
 	#shareReader(codes: readonly CellCode[], frozen: readonly FrozenCode[]): TextColumn {
 		const key = frozen.join();
 		const ofWholeTexts = codes.map((code) => (text: string) => code(shortenText(text)));
-		const reader = this.#sharedReaders.get(key) ?? new TextColumn(ofWholeTexts, 1, frozen);
+		const reader = this.#sharedReaders.get(key) ?? this.#createFrozenReader(ofWholeTexts, 1, frozen);
 		this.#sharedReaders.set(key, reader);
 		return reader;
+	}
+
+	#createFrozenReader(
+		codes: readonly CellCode[],
+		columns: number,
+		frozen: readonly FrozenCode[],
+	): TextColumn {
+		return new TextColumn(codes, columns, frozen, this.#table.notation.decimal === ".");
 	}
 
 	#isNumeric(place: number): boolean {

@@ -13,7 +13,7 @@ import { DECIMAL_MARKS, numberIn } from "../features/numberTexts.ts";
 import { halfWidth, normalText } from "../features/text.ts";
 import { withoutTimeComma } from "../features/timestamps.ts";
 import { RecordTally, type Tallied } from "../recordTally.ts";
-import { ANY_FRACTION, ANY_WHOLE } from "./standIns.ts";
+import { ANY_FRACTION, ANY_GROUPED, ANY_WHOLE } from "./standIns.ts";
 
 /** The evidence of some consecutive records, as plain data. */
 export interface EvidencePart extends Pick<FormatEvidence, "values" | "valuesWithoutFormat" | "texts"> {
@@ -169,6 +169,7 @@ export class NumberEvidence extends FormatEvidence {
 	 */
 	readonly isPlain = { point: true, comma: true };
 	#ofFraction: Finding | undefined;
+	#ofGrouped: Finding | undefined;
 	readonly #isCode: ReturnType<typeof missingCodeTest> | undefined;
 
 	constructor(column: FeatureColumn = ANY_NUMBER, format: ColumnFormat = {}) {
@@ -179,6 +180,10 @@ export class NumberEvidence extends FormatEvidence {
 
 	protected override findingOf(cell: string): Finding {
 		if (cell === ANY_WHOLE) return PLAIN_VALUE;
+		if (cell === ANY_GROUPED) {
+			this.#ofGrouped ??= this.judge(cell);
+			return this.#ofGrouped;
+		}
 		if (cell !== ANY_FRACTION) return super.findingOf(cell);
 		this.#ofFraction ??= this.judge(cell);
 		return this.#ofFraction;
@@ -244,6 +249,12 @@ export class DateEvidence extends FormatEvidence {
 		this.#bounds = column && dayBounds(column);
 		this.#isTimestamp = column?.kind === "timestamp";
 		this.#isCode = missingCodeTest(column ?? ANY_DATE, format);
+		this.takesStandIns = column === undefined && missingCodesOf(ANY_DATE, format).length === 0;
+	}
+
+	protected override findingOf(cell: string): Finding {
+		const isStandIn = cell === ANY_WHOLE || cell === ANY_FRACTION || cell === ANY_GROUPED;
+		return isStandIn && this.takesStandIns ? TEXT : super.findingOf(cell);
 	}
 
 	protected judge(cell: string): Finding {

@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { canonicalText } from "../../../node/data/files/canonicalCell.ts";
 import { BLANKS, legacyRawCodeOf } from "../../../node/data/files/legacyRawCode.ts";
 import { TextScan } from "../../../node/data/files/textScan.ts";
-import { CANONICAL, RAW, readId } from "../../../node/data/sources/columns/idCodes.ts";
+import { CANONICAL, RAW, readDecimal, readId } from "../../../node/data/sources/columns/idCodes.ts";
 import { ofShortened, shortenedSql, shortenText } from "../../../node/data/sources/columns/shortenedTexts.ts";
 import { TextColumn } from "../../../node/data/sources/columns/textColumn.ts";
 import { withTimestamps } from "../../../node/data/sources/columns/timestampCodes.ts";
@@ -54,6 +54,37 @@ it("reads ids from their bytes as from their text", () => {
 	}
 	expect(wrong).toEqual([]);
 	expect(read).toBeGreaterThan(8000);
+});
+
+it.each([
+	{
+		kind: "keys with colons",
+		read: readId,
+		raws: [rawCode, rawWithComma],
+		pattern: /^\d{1,3}(?::\d{0,3}){1,4}(?: pm|z|\.5)?$/,
+	},
+	{ kind: "decimals", read: readDecimal, raws: [rawCode], pattern: /^-?\d{0,9}\.\d{0,9}(?:e1|\.20|%)?$/ },
+])("reads $kind from their bytes as from their text", ({ read, raws, pattern }) => {
+	const codes = new Float64Array(2);
+	const edges = [
+		"9:30",
+		"09:30:15",
+		"1:23::4",
+		"-0.0",
+		"1000.0",
+		"16777217.5",
+		"0.99999999999999",
+		"9007199254740.993",
+	];
+	const texts = [...edges, ...fc.sample(fc.stringMatching(pattern), { seed: 51, numRuns: 10_000 })];
+	const pairs = texts.flatMap((cell) => {
+		const bytes = Buffer.from(`1${cell}1`);
+		if (!read({ bytes, view: viewOf(bytes), start: 1, end: bytes.length - 1 }, codes)) return [];
+		const isRaw = raws.every((raw) => Object.is(codes[RAW], raw(cell)));
+		return { cell, isRight: isRaw && Object.is(codes[CANONICAL], canonicalText(cell)) };
+	});
+	expect(pairs.filter(({ isRight }) => !isRight)).toEqual([]);
+	expect(pairs.length).toBeGreaterThan(2000);
 });
 
 it("reads timestamps as the frozen codes do", () => {
@@ -124,7 +155,7 @@ it("decodes a column as stored datasets were, within the schema and outside it",
 	// So many columns leave each a dictionary that overflows.
 	const within = new TextColumn([rawCode, canonicalText], 10_000);
 	const shortened = [ofShortened(rawCode, RAW), ofShortened(canonicalText, CANONICAL)];
-	const outside = new TextColumn(shortened, 1, [RAW, CANONICAL]);
+	const outside = new TextColumn(shortened, 1, [RAW, CANONICAL], true);
 
 	let rows = 0;
 	for await (const chunk of result) {

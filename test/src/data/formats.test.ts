@@ -6,7 +6,7 @@ import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import type { FeatureColumn } from "../../../src/data/features/featureColumns.ts";
 import { decideFormats } from "../../../src/data/formats/decideFormats.ts";
 import type { Convention } from "../../../src/data/formats/formatChoice.ts";
-import { NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
+import { DateEvidence, NumberEvidence } from "../../../src/data/formats/formatEvidence.ts";
 import { standInFor } from "../../../src/data/formats/standIns.ts";
 import { formatsIn, overriding, sharedSchema } from "../../../src/data/formats/statedFormats.ts";
 import { datasetSchemaShape } from "../../../src/data/schema.ts";
@@ -152,6 +152,21 @@ it("learns as much from a number's stand-in as from the number", () => {
 		{ seed: 28, numRuns: 2000 },
 	);
 	expect(replaced).toBeGreaterThan(100);
+});
+
+it("replaces no number that is a date in a column without a schema", () => {
+	const shownBy = (cell: string, format: { missingValues?: string[] }) => {
+		const evidence = new DateEvidence(undefined, format);
+		evidence.add(cell, 1);
+		return evidence.part();
+	};
+	const cells = ["19800304", "19800304.0", "1980030", "198003041", "-1980", "3.1980", "25.069", "1980.03"];
+	for (const cell of cells) {
+		const standIn = standInFor(Buffer.from(cell), 0, cell.length) ?? cell;
+		// A column with codes takes no shortcut.
+		expect(shownBy(standIn, {}), cell).toEqual(shownBy(cell, { missingValues: ["none of these"] }));
+	}
+	expect(shownBy("19800304", {}).values).toBe(1);
 });
 
 describe("the order of a date", () => {

@@ -1,5 +1,5 @@
 /**
- * The raw and canonical codes of identifiers, straight from their bytes. Ids seldom repeat, so no dictionary helps.
+ * The raw and canonical codes of identifiers and decimals, straight from their bytes. They seldom repeat, so no dictionary helps.
  * The results must equal those of the FROZEN files/legacyRawCode.ts and files/canonicalCell.ts.
  */
 import type { CellBytes } from "../../../../src/data/features/cellBytes.ts";
@@ -11,11 +11,12 @@ export const RAW = 0;
 export const CANONICAL = 1;
 export type FrozenCode = typeof RAW | typeof CANONICAL;
 
-const [MARK, HYPHEN, ZERO, B, E, O, X] = Buffer.from(`${LONG}-0beox`);
+const [MARK, HYPHEN, POINT, COLON, ZERO, B, E, O, X] = Buffer.from(`${LONG}-.:0beox`);
 const LOWER_CASE = 0x20;
 const MONTH_WORDS = new Set(MONTHS.map((name) => Buffer.from(name).readUIntBE(0, 3)));
 /** Longer integers are not exact in a double. */
 const MAX_DIGITS = 15;
+const POWERS_OF_TEN = Array.from({ length: MAX_DIGITS }, (_, exponent) => Number(`1e${exponent}`));
 
 /**
  * Reads a cell if it is a whole number, or letters and digits that are surely no word, number or date.
@@ -26,12 +27,47 @@ export function readId({ bytes, view, start, end }: CellBytes, codes: Float64Arr
 	if (start === end) return false;
 	const afterDigits = endOfDigits(bytes, start, end);
 	if (afterDigits === end) return end - start <= MAX_DIGITS && readInteger(bytes, start, end, codes);
+	if (afterDigits > start && bytes[afterDigits] === COLON)
+		return isKeyWithColons(bytes, start, afterDigits, end) && readDigests(bytes, start, end, codes);
 	const isShort = end - start <= 1 + LONG_DIGITS;
 	if (afterDigits > start ? mayBeValue(bytes, start, afterDigits, end) : !isShort || bytes[start] === HYPHEN)
 		return false;
 	// No word for a missing value or a truth value has a digit.
 	if (!isPlainId(kindsIn(view, bytes[start] === MARK ? start + 1 : start, end))) return false;
+	return readDigests(bytes, start, end, codes);
+}
 
+/**
+ * Reads a cell such as -12.5 of up to 15 digits, in a file whose decimal mark is the point.
+ * @returns as {@link readId}
+ */
+export function readDecimal({ bytes, start, end }: CellBytes, codes: Float64Array): boolean {
+	const first = bytes[start] === HYPHEN ? start + 1 : start;
+	const point = endOfDigits(bytes, first, end);
+	if (point === first || point >= end - 1 || bytes[point] !== POINT || end - first > MAX_DIGITS + 1)
+		return false;
+	if (endOfDigits(bytes, point + 1, end) < end) return false;
+
+	let digits = 0;
+	for (let at = first; at < end; at++) if (at !== point) digits = 10 * digits + bytes[at]! - ZERO!;
+	// Both operands are exact, so the quotient is the nearest double, as a parser returns it.
+	const value = (first > start ? -digits : digits) / POWERS_OF_TEN[end - point - 1]!;
+	codes[RAW] = Math.fround(value);
+	codes[CANONICAL] = canonicalNumber(value);
+	return true;
+}
+
+/** Whether a cell with digits in [start, colon) has only digits and colons, and is no time such as 9:30 or 9:30:15. */
+function isKeyWithColons(bytes: Uint8Array, start: number, colon: number, end: number): boolean {
+	for (let at = colon; at < end; at = endOfDigits(bytes, at + 1, end)) if (bytes[at] !== COLON) return false;
+	return (
+		colon - start > 2 ||
+		(end !== colon + 3 && end !== colon + 6) ||
+		endOfDigits(bytes, colon + 1, end) !== colon + 3
+	);
+}
+
+function readDigests(bytes: Uint8Array, start: number, end: number, codes: Float64Array): true {
 	let high = 0x811c9dc5 | 0;
 	let low = 0x9e3779b1 | 0;
 	for (let at = start; at < end; at++) {

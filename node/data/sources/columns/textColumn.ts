@@ -4,13 +4,14 @@ import type { Floats } from "../../../../src/data/dataset.ts";
 import type { CellCode } from "../../../../src/data/features/cellCodes.ts";
 import { CellDictionary } from "../../../../src/data/features/cellDictionary.ts";
 import { ChunkCells, wholeText } from "../engine/chunkTexts.ts";
-import { type FrozenCode, readId } from "./idCodes.ts";
+import { type FrozenCode, readDecimal, readId } from "./idCodes.ts";
 
 const idCodes = new Float64Array(2);
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
 	readonly #frozen: readonly FrozenCode[] | undefined;
+	readonly #hasDecimalPoint: boolean;
 	readonly #dictionary: CellDictionary;
 	/** For each code, its value for each cell in the dictionary, and after those for each id in the chunk. */
 	#known: Float64Array[] = [];
@@ -22,8 +23,15 @@ export class TextColumn {
 	/**
 	 * @param columns the number of text columns in the pass
 	 * @param frozen which code each of `codes` is, if the column is outside the schema and so may hold ids
+	 * @param hasDecimalPoint whether the raw code reads a point as the decimal mark
 	 */
-	constructor(codes: readonly CellCode[], columns: number, frozen?: readonly FrozenCode[]) {
+	constructor(
+		codes: readonly CellCode[],
+		columns: number,
+		frozen?: readonly FrozenCode[],
+		hasDecimalPoint = false,
+	) {
+		this.#hasDecimalPoint = hasDecimalPoint;
 		this.#codes = codes;
 		this.#frozen = frozen;
 		this.#dictionary = new CellDictionary(columns);
@@ -65,7 +73,8 @@ export class TextColumn {
 	}
 
 	#readId(cells: ChunkCells, row: number, frozen: readonly FrozenCode[]): boolean {
-		if (!readId(cells.seek(row), idCodes)) return false;
+		cells.seek(row);
+		if (!readId(cells, idCodes) && !(this.#hasDecimalPoint && readDecimal(cells, idCodes))) return false;
 		const number = this.#dictionary.capacity + row;
 		this.#numbers[row] = number;
 		for (let i = 0; i < frozen.length; i++) this.#known[i]![number] = idCodes[frozen[i]!]!;
