@@ -1,11 +1,14 @@
 /** Pads a private job's work on a cohort to the time that it would take on the whole dataset. */
 
+import { batchOfExamples } from "../../../data/batches/exampleBatches.ts";
+import { poissonSample } from "../../../data/batches/poissonSampling.ts";
 import { type BlankSizes, blankLike, blankRows } from "../../../data/blankRecords.ts";
 import { maxSampleSize } from "../../../jobs/kernel/recordReach.ts";
 import type { StreamedRound } from "../../../jobs/passes.ts";
 import type { Trainer } from "../../../learning/trainer.ts";
 import { warming } from "../../../learning/warmUp.ts";
 import { Padding, padded } from "../../../privacy/kernel/padding.ts";
+import { discard } from "../../../privacy/values.ts";
 import { workOf } from "../additive/additiveRound.ts";
 import { calibrationRounds } from "../automatic/calibratedNetwork.ts";
 import { isFinalEvaluation } from "../evaluation/evaluationBudget.ts";
@@ -104,6 +107,12 @@ export class Rehearsal {
 		const examples = Math.min(trainingRows, Math.floor(maxSampleSize(trainingRows * rate)));
 		const rowsEach = Math.min(rowsPerPerson ?? 1, Math.ceil(rows / Math.max(1, trainingRows)));
 
+		if (!isStreamed)
+			for (let step = 0; step < stepsPerRound; step++) {
+				poissonSample(trainingRows, rate);
+				drawBlankBatch(this.#plan.model.inputs, examples, rowsPerPerson && rowsEach);
+			}
+
 		const batch = blankRows(this.#plan.model.inputs, {
 			rows: examples * rowsEach,
 			persons: rowsPerPerson && examples,
@@ -116,6 +125,16 @@ export class Rehearsal {
 			...(isStreamed && { evaluation }),
 		};
 	}
+}
+
+/**
+ * Takes as long as a round on records in memory takes to collect its batch, which can be longer than summing it.
+ * @param rowsEach present if the examples are persons. Each gets one more, because choosing among rows is the slower case
+ */
+function drawBlankBatch(width: number, examples: number, rowsEach: number | undefined): void {
+	const records = blankRows(width, { rows: examples * ((rowsEach ?? 0) + 1), persons: rowsEach && examples });
+	const all = new Int32Array(examples).map((_, example) => example);
+	discard(batchOfExamples(records, all, rowsEach ?? 1).features);
 }
 
 function still(spec: ResolvedJobSpec): ResolvedJobSpec {

@@ -12,13 +12,24 @@ import {
 import { trainingWorkerTasks } from "../../../../../src/techniques/training/workerTasks.ts";
 import { digitsJob, type Overrides, WHO } from "../federation.ts";
 
-const clock = vi.hoisted(() => ({ nowMs: 0 }));
+const clock = vi.hoisted(() => ({ nowMs: 0, exampleMs: 0 }));
 vi.mock("node:timers/promises", () => ({
 	setTimeout: async (ms: number) => {
 		clock.nowMs += ms;
 	},
 }));
-afterEach(() => void vi.restoreAllMocks());
+vi.mock(import("../../../../../src/data/batches/exampleBatches.ts"), async (load) => {
+	const real = await load();
+	const batchOfExamples: typeof real.batchOfExamples = (records, examples, rowsPerPerson) => {
+		clock.nowMs += clock.exampleMs * examples.length;
+		return real.batchOfExamples(records, examples, rowsPerPerson);
+	};
+	return { ...real, batchOfExamples };
+});
+afterEach(() => {
+	vi.restoreAllMocks();
+	clock.exampleMs = 0;
+});
 
 /** Makes each call of the model take 100 ms and 10 ms for each row. */
 function slowModel(): void {
@@ -81,6 +92,13 @@ it.each<[string, Overrides]>([
 	slowModel();
 	const empty = await durationsMs(overrides, 0);
 	for (const rows of [1, 20]) expect(await durationsMs(overrides, rows)).toEqual(empty);
+});
+
+it("takes as long for any cohort if collecting a batch is slower than the model", async () => {
+	slowModel();
+	clock.exampleMs = 1000;
+	const overrides = { training: { rounds: 3 }, privacy: { ...PRIVACY, samplingRate: 0.9 } };
+	expect(await durationsMs(overrides, 20)).toEqual(await durationsMs(overrides, 0));
 });
 
 it("without padding, one record shows", async () => {
