@@ -214,6 +214,8 @@ export class JobProgress {
 	async recoverModel(job: JobRuntime, model: RoundModel): Promise<void> {
 		const { states, dueModels } = this.#parts;
 		if (traitsOf(job.spec).model?.isRecordedAfter === undefined || states.hasEnded(job.jobId)) return;
+		// A recipient follows the rounds without their states.
+		if (job.isRecipient) return;
 		await dueModels.holdBack(job.jobId, toHex(model.stateHash), () => this.#recordRestored(job, model));
 	}
 
