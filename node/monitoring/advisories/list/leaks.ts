@@ -713,4 +713,17 @@ export const LEAKS: readonly Advisory[] = [
 		requires: [["study", "exact"]],
 		unchecked: "The node does not repeat the trials of earlier studies.",
 	},
+	{
+		id: "ALT-147",
+		severity: "low",
+		since: "0.3.0+store9",
+		fixed: "0.5.0",
+		fixes: ["97579710"],
+		subject: "a private additive model with `data.where` or derived columns",
+		fault:
+			"whether the cohort was large, because the padding of a round left out the time to draw its batch, and a large cohort could overrun it",
+		remedy:
+			"Review who submitted such jobs. The [padding](../explanation/disclosure.md#running-time) now includes that time.",
+		concerns: [["network", "private", "derived"]],
+	},
 ];
