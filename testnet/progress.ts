@@ -181,6 +181,7 @@ function describe(
 		case "job.fault":
 			return `fault of ${typeof peer === "string" ? nameOf(peer) : "somebody"}: ${message}`;
 		case "job.epsilon_exceeded":
+		case "job.ring":
 			return String(message);
 		case "job.state":
 			return `the job is ${state}${reason === undefined ? "" : `: ${reason}`}`;

@@ -82,6 +82,8 @@ export type TrainingTaskResult =
 			readonly finished?: boolean;
 			/** Whether the sum did not fit its narrow ring. */
 			readonly isDiscarded?: boolean;
+			/** Whether that ring has rounded it more coarsely than bfloat16 would. */
+			readonly isCoarse?: boolean;
 	  }
 	| { readonly kind: "drawn"; readonly beacon: Uint8Array }
 	| { readonly kind: "aggregated"; readonly result: AggregationTaskResult };

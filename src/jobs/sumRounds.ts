@@ -191,6 +191,8 @@ export interface AppliedSum {
 	readonly finished?: boolean;
 	/** The sum did not fit its narrow ring, so the state is unchanged and the round is void. */
 	readonly isDiscarded?: boolean;
+	/** The sum was applied, although its narrow ring has rounded it more coarsely than bfloat16 would. */
+	readonly isCoarse?: boolean;
 }
 
 const VALUE_BYTES = 4;

@@ -302,6 +302,7 @@ export const EVENT_FIELDS: Readonly<Record<string, string>> = {
 	"job.stage": "message round attempt stage",
 	"job.retry": "message round attempt reason peer",
 	"job.results_differ": "message round",
+	"job.ring": "message round",
 	"job.waits": "message round reason",
 	"job.skipped": "message from to",
 	"job.withdrawn": `${MESSAGE} round reason`,

@@ -239,7 +239,7 @@ function contributionItems({ privacy, robustness }: ResolvedJobSpec): DisclosedI
 /** With noise, the rounded shares reveal no more than their exact sum would (release/narrow/README.md). */
 function narrowItems(spec: ResolvedJobSpec): DisclosedItem[] {
 	if (spec.privacy.mechanism !== "none" || !mayNarrow(spec)) return [];
-	const exact = loopOf(spec) === undefined ? "any buffers" : "the tensors of fewer than 16,384 values";
+	const exact = `any buffers${loopOf(spec) === undefined ? "" : ", the tensors of fewer than 16,384 values"}`;
 	const what = `in rounds with a narrow ring, the metrics, the weights, ${exact} and checksums of the update, ${summedOver(spec.aggregation)} in pieces of a few bits, whose totals depend on how the sums are split among the participants; also the number of participants whose update is far out of the ring's range`;
 	return [aggregated("narrow_sums", what, spec.privacy)];
 }

@@ -172,6 +172,7 @@ export function trainingWorkerTasks(
 					...applied,
 					state: after,
 					metrics: { ...applied.metrics },
+					...(released.isNarrow && applied.state.narrow?.isCoarse && { isCoarse: true }),
 				}),
 				transfer: [after.buffer as ArrayBuffer],
 			};

@@ -54,3 +54,13 @@ export function trainingEvent(
 			return undefined;
 	}
 }
+
+/** Reports a round that its narrow ring has harmed. @param round counted from 0 */
+export function describeRingEvent(round: number, harm: "void" | "coarse"): JobEventData {
+	const what =
+		harm === "void"
+			? "is void and has not changed the model: its sum did not fit the narrow ring, failed input validation or was lost"
+			: "had a much smaller sum than expected, so its rounding error exceeds that of bfloat16";
+	const message = `round ${round + 1} ${what}. The job continues with the full ring. To avoid this in a new job, set aggregation.narrowRing to false`;
+	return { type: "job.ring", data: { message, round } };
+}

@@ -57,7 +57,7 @@ import { RoundBlobs } from "./roundBlobs.ts";
 import { explainShortfall, lackedForRounds } from "./roundMinimum.ts";
 import { roundOverlap } from "./roundOverlap.ts";
 import { decodeWithin, maximumStateBytes, StateSource } from "./stateSource.ts";
-import { trainingEvent } from "./trainingEvents.ts";
+import { describeRingEvent, trainingEvent } from "./trainingEvents.ts";
 import { isStored, machineOf, participantsOf } from "./trainingMachine.ts";
 import { TrainingWork } from "./trainingWork.ts";
 
@@ -370,6 +370,7 @@ class TrainingRun implements Run {
 						const planned = this.#started.plan.progressAt?.(result.state);
 						if (planned !== undefined) this.#estimator.noteRound(planned, this.#node.nowMs());
 						this.#channel.endRound(task.round);
+						if (result.isCoarse) await this.#reportRing(task.round, "coarse");
 					}
 					if (task.kind === "charge") await this.#node.onEvent({ kind: "rejoined", round: task.round });
 					return result;
@@ -503,6 +504,9 @@ class TrainingRun implements Run {
 		const charges = await this.#work.settle(jobId, round, settlementOf(spec));
 		const { length, modulusBits, wrapProbability } = { ...plan, ...round.narrow };
 		await onEvent({ kind: "continues", round: content.round });
+		// A round that was given up has no sum, whatever its ring.
+		if (round.narrow !== undefined && content.lost !== undefined)
+			await this.#reportRing(content.round, "void");
 		await onEvent({
 			kind: "round",
 			postpone,
@@ -538,6 +542,12 @@ class TrainingRun implements Run {
 		const isLast = this.#machine.done && content.round + 1 === this.round;
 		this.#noteState(content.round, content.stateHash);
 		postpone(() => this.#roundBlobs.releaseBefore(content.round, isLast));
+	}
+
+	async #reportRing(round: number, harm: "void" | "coarse"): Promise<void> {
+		const event = describeRingEvent(round, harm);
+		this.#node.log.warn({ round }, String(event.data.message));
+		await this.#node.onEvent({ kind: "told", event });
 	}
 
 	/** Notes the state that a round has produced. */

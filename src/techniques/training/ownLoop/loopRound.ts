@@ -45,7 +45,7 @@ import {
 import { mergeSegments, omitSegments } from "./narrowLoop.ts";
 import { applyServerRound, countStepSums, encodeStep } from "./serverStep.ts";
 import { selectModelMetrics } from "./trainingMetrics.ts";
-import { encodeFixedPoint, readMeanUpdate } from "./weightedUpdate.ts";
+import { encodeFixedPoint, readMeanUpdate, requireEncodable } from "./weightedUpdate.ts";
 
 /** One participant's loop. Rounds count from 0, and both methods get the model that the round starts from. */
 export interface LocalLoop {
@@ -103,6 +103,8 @@ export async function loopContribution(
 		encodeStep(trained, parameters, words.subarray(2 * (countMetricSums(spec) + 1)));
 	if (narrow === undefined) return words;
 
+	// Such an update would void the round, and the next one would then wait for this participant, which would refuse it.
+	requireEncodable(delta, weight, plan.participants);
 	const vector = new Uint32Array(narrow.ring.length);
 	encodeScaled(narrow, weighted, words, vector);
 	return vector;

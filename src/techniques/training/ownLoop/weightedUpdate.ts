@@ -1,7 +1,7 @@
 /** The fixed-point form in which a loop's weight and weighted update are summed (loopRound.ts). */
 import { AlthingError } from "../../../../crypto/error.ts";
 import { fromWide, toWide } from "../../../../crypto/masking/wideRing.ts";
-import { divided, forEachBlock, part, type Values, valueAt } from "../../../privacy/values.ts";
+import { divided, forEachBlock, part, type Values, type Vector, valueAt } from "../../../privacy/values.ts";
 import { LOOP_SCALE } from "../plan/loopLayout.ts";
 
 /** Half of the ring's positive range. */
@@ -9,15 +9,29 @@ const MAX_SUM = 2 ** 62;
 
 /** @throws AlthingError `learning.not_finite` if a value is too large for the sum */
 export function encodeFixedPoint(values: Values, participants: number, words: Uint32Array): void {
-	const largest = Math.floor(MAX_SUM / LOOP_SCALE / participants);
+	const largest = findLargestValue(participants);
 	forEachBlock(values, (block, from) => {
-		if (!roundWithin(block, largest))
-			throw new AlthingError(
-				"learning.not_finite",
-				`A change of a parameter, or a metric, times the number of examples exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
-			);
+		if (!roundWithin(block, largest)) throw tooLarge(largest);
 		toWide(block, words.subarray(2 * from));
 	});
+}
+
+/** @throws AlthingError as {@link encodeFixedPoint} would for `weight` x `delta` */
+export function requireEncodable(delta: Vector, weight: number, participants: number): void {
+	const largest = findLargestValue(participants);
+	for (let i = 0; i < delta.length; i++)
+		if (!(Math.abs(delta[i]! * weight) <= largest)) throw tooLarge(largest);
+}
+
+function findLargestValue(participants: number): number {
+	return Math.floor(MAX_SUM / LOOP_SCALE / participants);
+}
+
+function tooLarge(largest: number): AlthingError {
+	return new AlthingError(
+		"learning.not_finite",
+		`A change of a parameter, or a metric, times the number of examples exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
+	);
 }
 
 /** Rounds to integer units in place, as `Math.round` does. @returns false if a value exceeds `largest` or is NaN */

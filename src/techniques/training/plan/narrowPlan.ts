@@ -5,6 +5,7 @@ import type { JobPlan } from "../../../jobs/jobPlan.ts";
 import { CHECKSUMS, padToBlocks } from "../../../learning/compression/rotatedRounding.ts";
 import { BLOCK_VALUES } from "../../../learning/compression/spreadBlocks.ts";
 import { parameterLayout } from "../../../learning/model.ts";
+import { bufferCount } from "../job/bufferChoice.ts";
 import type { ResolvedJobSpec } from "../job/jobSpec.ts";
 import { loopOf } from "../job/loopChoice.ts";
 import { findNarrowObstacle, hasLargeModel, mayNarrow } from "../job/narrowChoice.ts";
@@ -49,7 +50,7 @@ export function describeRing(spec: ResolvedJobSpec, plan: TrainingPlan): JobPlan
 	const reason =
 		narrow.kind === "noised"
 			? "its rounding error is under a tenth of the noise"
-			: `its rounding error is under that of bfloat16; the first round, and any round after a sum that did not fit, has ${fullBits} bits`;
+			: `its rounding error is under that of bfloat16 while the updates change gradually; the first round, and any round after a sudden change, has ${fullBits} bits`;
 	return { bits: narrow.modulusBits, reason };
 }
 
@@ -99,10 +100,11 @@ function planScaledRing(spec: ResolvedJobSpec, plan: TrainingPlan): ScaledRing |
 	const isLoop = loopOf(spec) !== undefined;
 	const fullBits = countFullBits(spec, plan);
 	const fullLength = isLoop ? countMetricSums(spec) + 1 + plan.parameterCount : plan.length;
-	// A norm bound needs one scale for the whole update. A loop has neither a bound nor a list of its buffers.
+	const firstBuffer = plan.parameterCount - bufferCount(spec);
+	// A norm bound needs one scale for the whole update. A loop has no bound, and an app does not list its buffers.
 	const segments = isLoop
 		? parameterLayout(plan.model).flatMap(({ offset, length }) =>
-				length < BLOCK_VALUES ? [] : [{ offset, length }],
+				length < BLOCK_VALUES || offset >= firstBuffer ? [] : [{ offset, length }],
 			)
 		: [{ offset: 0, length: plan.layout.update }];
 

@@ -8,6 +8,8 @@ export const narrowStateSchema = z.strictObject({
 	setbacks: z.int().min(0),
 	/** With a norm bound, whether every update of the last round was far below it. */
 	isBoundLoose: z.boolean(),
+	/** Whether the last sum was too short for the scales that its round had, or would have had in the narrow ring. */
+	isCoarse: z.boolean(),
 });
 
 export type NarrowState = z.infer<typeof narrowStateSchema>;

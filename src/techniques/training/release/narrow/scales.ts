@@ -5,7 +5,7 @@ import { padToBlocks, SINGLE_ROTATION_ERROR } from "../../../../learning/compres
 import type { ResolvedJobSpec } from "../../job/jobSpec.ts";
 import { loopOf } from "../../job/loopChoice.ts";
 import { LOOP_SCALE } from "../../plan/loopLayout.ts";
-import { RANGE_DEVIATIONS } from "../../plan/narrowPlan.ts";
+import { BFLOAT16_ERROR, RANGE_DEVIATIONS } from "../../plan/narrowPlan.ts";
 import type { TrainingPlan } from "../../plan/trainingPlan.ts";
 import { validatesInputs } from "../../robustness/robustnessChoice.ts";
 import type { GlobalState } from "../globalState.ts";
@@ -30,7 +30,7 @@ const ABSENCE_DECAY = 0.9;
 /** Returns the encoding of a round that starts from a state; undefined if the round must use the full ring. */
 export function planScaledRound(job: Job, state: State, round: number): ScaledRound | undefined {
 	const ring = job.plan.narrow;
-	const scales = chooseScales(job, state);
+	const scales = state.narrow?.isCoarse ? undefined : chooseScales(job, state);
 	return ring?.kind === "scaled" && scales !== undefined ? { ring, round, scales } : undefined;
 }
 
@@ -51,9 +51,10 @@ export function describeNarrowRound({ spec, plan }: Job, state: State): NarrowRo
 function chooseScales({ spec, plan }: Job, state: State): number[] | undefined {
 	const [ring, expected] = [plan.narrow, state.narrow];
 	if (ring?.kind !== "scaled" || expected?.norms.length !== ring.segments.length) return undefined;
-	if (expected.setbacks >= MAX_SETBACKS) return undefined;
+	// A sum of zeros, as at the start of a warm-up, says nothing about the next one.
+	if (expected.setbacks >= MAX_SETBACKS || expected.norms.every((norm) => norm === 0)) return undefined;
 
-	const finest = MAX_REFINEMENT * (loopOf(spec) === undefined ? plan.encoding.scale : LOOP_SCALE);
+	const finest = MAX_REFINEMENT * findFullScale({ spec, plan });
 	const bound = validatesInputs(spec) ? siteNormBound(spec, state) : 0;
 	// A bound that is still falling from its initial value says nothing about the updates.
 	const longestInput = expected.isBoundLoose ? 0 : bound;
@@ -66,6 +67,23 @@ function chooseScales({ spec, plan }: Job, state: State): number[] | undefined {
 			(0.99 * largestProjectedNorm(32)) / bound,
 		];
 		return Math.fround(Math.min(finest, ...limits));
+	});
+}
+
+function findFullScale({ spec, plan }: Job): number {
+	return loopOf(spec) === undefined ? plan.encoding.scale : LOOP_SCALE;
+}
+
+/** Whether a state's scales give some segment of a sum a larger error than both bfloat16 and the full ring. */
+function isTooCoarse(job: Job, state: State, { norms, survivors }: Measured): boolean {
+	const [ring, scales] = [job.plan.narrow, chooseScales(job, state)];
+	if (ring?.kind !== "scaled" || scales === undefined) return false;
+
+	return ring.segments.some(({ length }, index) => {
+		const [norm, scale] = [norms[index]!, scales[index]!];
+		// Stochastic rounding has a variance of 1/6, twice that of rounding to nearest. It keeps zeros exact.
+		const error = Math.sqrt((survivors * length) / 6) / scale;
+		return norm > 0 && error > BFLOAT16_ERROR * norm && scale < Math.SQRT2 * findFullScale(job);
 	});
 }
 
@@ -84,10 +102,11 @@ export function updateNarrowState({ spec, plan }: Job, state: State, measured: M
 	const { norms, survivors, isNarrow, inputNorms } = measured;
 	const before = state.narrow;
 	const kept = survivors < plan.participants ? ABSENCE_DECAY : 0;
-	const isSetback = before !== undefined && !isNarrow;
+	const isSetback = !isNarrow && planScaledRound({ spec, plan }, state, 0) !== undefined;
 	return {
 		norms: norms.map((norm, index) => Math.max(norm, kept * (before?.norms[index] ?? 0))),
 		setbacks: Math.min(MAX_SETBACKS, (before?.setbacks ?? 0) + Number(isSetback)),
 		isBoundLoose: inputNorms?.every((norm) => norm < LOOSE_SHARE * siteNormBound(spec, state)) ?? false,
+		isCoarse: isTooCoarse({ spec, plan }, state, measured),
 	};
 }

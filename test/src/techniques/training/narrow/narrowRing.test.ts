@@ -86,6 +86,13 @@ describe("the choice of a ring", () => {
 		expect(proposed.aggregation).not.toHaveProperty("narrowRing");
 	});
 
+	it("does not round a loop's large buffers", () => {
+		const usual = flowerJob({ edition: 5 });
+		const tensors = { layout: [["w", [1_000_000]]], buffers: [["counts", [20_000]]] };
+		const spec = { ...usual, model: { ...usual.model, ...tensors } } as ResolvedJobSpec;
+		expect(planTraining(spec, WHO).narrow).toMatchObject({ segments: [{ offset: 0, length: 1_000_000 }] });
+	});
+
 	it("discloses the limbs of a job without noise", () => {
 		const idsOf = (spec: ResolvedJobSpec) => training.disclosure(spec).items.map(({ id }) => id);
 		expect(idsOf(largeJob(EXACT))).toContain("narrow_sums");
@@ -131,17 +138,19 @@ function openRounds(spec: ResolvedJobSpec, attached?: object) {
 	return {
 		plan,
 		initial: plan.initialState("job", new Uint8Array(32), start),
-		async run(round: number, state: Uint8Array, mayNarrow = true) {
+		async run(round: number, state: Uint8Array, mayNarrow = true, present = [0, 1, 2]) {
 			const narrow = mayNarrow ? plan.narrowFrom?.(state) : undefined;
 			const { modulusBits } = narrow ?? plan;
 			const task = { round, state, isNarrow: narrow !== undefined };
 			const vectors = [];
-			for (const { job, tasks } of sites) vectors.push(vectorOf((await tasks.contribute(job, task)).result));
+			for (const { job, tasks } of present.map((site) => sites[site]!))
+				vectors.push(vectorOf((await tasks.contribute(job, task)).result));
 			const sum = new Uint32Array(vectors[0]!.length);
 			for (const vector of vectors) addInto(sum, vector, modulusBits);
 			reduce(sum, modulusBits);
 
-			const { result } = await sites[0]!.tasks.apply(sites[0]!.job, { ...task, sum, survivors: 3 });
+			const opened = { ...task, sum, survivors: present.length };
+			const { result } = await sites[0]!.tasks.apply(sites[0]!.job, opened);
 			const before = parametersInState(state, planned.parameterCount);
 			const step = Float64Array.from(
 				parametersInState(result.state, before.length),
@@ -266,6 +275,51 @@ describe("rounds", { tags: "slow" }, () => {
 				({ state } = await run(round + 1, state, false));
 			}
 			expect(plan.narrowFrom?.(state)).toBeUndefined();
+		});
+
+		it("refuse a change that the full ring would refuse, because the round after a void one would need it", async () => {
+			const growth = { factor: 1 };
+			const { run, initial } = openApp(growth);
+			const { state } = await run(0, initial);
+			// The small tensors stay within the limit.
+			const saved = deltas[0]![7]!;
+			deltas[0]![7] = 1e12;
+			try {
+				for (const mayNarrow of [false, true])
+					await expect(run(1, state, mayNarrow)).rejects.toMatchObject({ code: "learning.not_finite" });
+			} finally {
+				deltas[0]![7] = saved;
+			}
+		});
+
+		it("report a sum that is too short for its scale, and use the full ring while the largest site is away", async () => {
+			const { run, initial } = openApp({ factor: 1 });
+			const { state } = await run(0, initial);
+			const coarse = await run(1, state, true, [1, 2]);
+			const next = await run(2, coarse.state, true, [1, 2]);
+			const returned = await run(3, next.state);
+			const last = await run(4, returned.state);
+
+			const rounds = [coarse, next, returned, last];
+			expect(rounds.map(({ narrow }) => narrow?.modulusBits)).toEqual([16, undefined, undefined, 16]);
+			expect(rounds.map(({ isCoarse = false }) => isCoarse)).toEqual([true, false, false, false]);
+			expect(distance(tensorOf(last.step, "first"), tensorOf(mean, "first"))).toBeLessThan(BFLOAT16_ERROR);
+		});
+
+		it.each([
+			["keep shrinking", [1, 0.1, 0.01, 0.001, 0.001, 0.001], [64, 16, 64, 64, 64, 16]],
+			["start at zero", [0, 1, 1], [64, 64, 16]],
+		])("lose no round if the updates %s", async (_, factors, widths) => {
+			const growth = { factor: 1 };
+			const { run, initial } = openApp(growth);
+			let state = initial;
+			for (const [round, factor] of factors.entries()) {
+				growth.factor = factor;
+				const result = await run(round, state);
+				expect([round, result.narrow?.modulusBits ?? 64]).toEqual([round, widths[round]]);
+				expect(result.isDiscarded).toBeUndefined();
+				({ state } = result);
+			}
 		});
 	});
 });
