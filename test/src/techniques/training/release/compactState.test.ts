@@ -50,8 +50,8 @@ it("stores no network, and opens as the network of its additive model", async ()
 });
 
 it.each([
-	[30, true],
-	[31, false],
+	[30, false],
+	[36, true],
 	[35, true],
 	[49, true],
 	[50, true],
