@@ -215,7 +215,8 @@ export function onnxNode(
 		if (typeof value === "string") return { name, type: 3, s: encoder.encode(value) };
 		if ("float" in value) return { name, type: 1, f: value.float };
 		if ("floats" in value) return { name, type: 6, floats: value.floats };
-		if ("texts" in value) return { name, type: 8, strings: value.texts.map((text) => encoder.encode(text)) };
+		// Short buffers share a pool, which matters for tables of thousands of characters.
+		if ("texts" in value) return { name, type: 8, strings: value.texts.map((text) => Buffer.from(text)) };
 		return { name, type: 7, ints: value };
 	});
 	const outputs = typeof output === "string" ? [output] : output;

@@ -14,6 +14,9 @@ const UNSETTLED_RANGES = [
 ] as const;
 /** No later character has a case, a decomposition or a combining class. */
 const LAST_CODE_POINT = 0x2fa1f;
+/** Every range above consists of whole blocks of this size. */
+const BLOCK_POINTS = 16;
+const MARK_OR_BLANK = /[\p{M}\s]/u;
 
 /** An RE2 class of the characters that the tables do not cover. */
 export const UNSETTLED = `[${UNSETTLED_RANGES.map((range) => range.map((point) => `\\x{${point.toString(16)}}`).join("-")).join("")}]`;
@@ -37,16 +40,21 @@ export interface CharacterTables {
 let tables: CharacterTables | undefined;
 
 export function characterTables(): CharacterTables {
-	tables ??= tablesOf(settledCharacters());
+	tables ??= tablesOf(listAffectedCharacters());
 	return tables;
 }
 
-function settledCharacters(): string[] {
+/** Returns the settled characters that a table may list. Whole blocks are tested first, because most hold none. */
+function listAffectedCharacters(): string[] {
 	const characters: string[] = [];
-	for (let point = 0; point <= LAST_CODE_POINT; point++) {
-		const isSurrogate = point >= 0xd800 && point <= 0xdfff;
-		if (!isSurrogate && !UNSETTLED_RANGES.some(([first, last]) => point >= first && point <= last))
-			characters.push(String.fromCodePoint(point));
+	const points = new Array<number>(BLOCK_POINTS);
+	for (let start = 0; start <= LAST_CODE_POINT; start += BLOCK_POINTS) {
+		const isSurrogate = start >= 0xd800 && start <= 0xdfff;
+		if (isSurrogate || UNSETTLED_RANGES.some(([first, last]) => start >= first && start <= last)) continue;
+
+		for (let i = 0; i < BLOCK_POINTS; i++) points[i] = start + i;
+		const block = String.fromCodePoint(...points);
+		if (MARK_OR_BLANK.test(block) || foldedText(block) !== block) characters.push(...block);
 	}
 	return characters;
 }
@@ -63,7 +71,10 @@ function tablesOf(characters: readonly string[]): CharacterTables {
 	};
 	const rankAt = (end: 0 | -1) => table((one) => ranks.get([...one.normalize("NFD")].at(end)!));
 	return {
-		folds: table((one) => (foldedText(one) === one ? undefined : foldedText(one))),
+		folds: table((one) => {
+			const folded = foldedText(one);
+			return folded === one ? undefined : folded;
+		}),
 		blanks: table((one) => (one.trim() === "" ? 1 : undefined)),
 		firstRanks: rankAt(0),
 		lastRanks: rankAt(-1),
