@@ -35,6 +35,7 @@ export type TrainingTask =
 			readonly state: JobState;
 			readonly fastSet?: ContributeTask["fastSet"];
 			readonly isNarrow?: boolean;
+			readonly length?: number;
 	  }
 	/** Buffered rounds: train from a model version, and keep the update. */
 	| { readonly kind: "prepare"; readonly version: number; readonly state: JobState }
@@ -204,6 +205,8 @@ export interface JobParticipants {
 	readonly modulusBits: ModulusBits;
 	/** Returns the number of coordinates in the round that starts from a state. `length` is then their maximum. */
 	readonly lengthFrom?: ((state: Uint8Array) => number) | undefined;
+	/** The same for a job in which a round's number decides. The task `contribute` then states it. */
+	readonly lengthIn?: ((round: number) => number) | undefined;
 	/** Returns the narrower ring of the round that starts from a state, which applies unless the last sum was lost. */
 	readonly narrowFrom?: ((state: Uint8Array) => NarrowRound | undefined) | undefined;
 	/**

@@ -31,6 +31,8 @@ import { canBeSecured, cohortOfSelected } from "./selectedCohort.ts";
 export class RoundRules {
 	/** Set if the round uses a narrow ring. A lost sum may not have fitted it, so the next one does not. */
 	readonly narrow: NarrowRound | undefined;
+	/** The length of the round's vector, if its number decides that. */
+	readonly scheduledLength: number | undefined;
 	readonly #options: TrainingJobOptions;
 	readonly #checkpoint: Checkpoint;
 	readonly #isEvaluation: boolean;
@@ -46,7 +48,12 @@ export class RoundRules {
 		this.#isEvaluation = options.evaluationRing !== undefined && checkpoint.round === options.rounds - 1;
 		const mayNarrow = !this.#isEvaluation && checkpoint.lost === undefined;
 		this.narrow = mayNarrow ? findNarrowRound(checkpoint.state, options) : undefined;
-		const length = this.narrow?.length ?? findVectorLength(checkpoint.state, options) ?? options.length;
+		this.scheduledLength = this.#isEvaluation ? undefined : options.lengthIn?.(checkpoint.round);
+		const length =
+			this.narrow?.length ??
+			this.scheduledLength ??
+			findVectorLength(checkpoint.state, options) ??
+			options.length;
 		const { modulusBits } = this.narrow ?? options;
 		const own = this.#isEvaluation ? evaluationOptions(options) : { ...options, length, modulusBits };
 		this.#options = own.fixedSet ? { ...own, minimumSurvivors: own.electorate.members.length } : own;

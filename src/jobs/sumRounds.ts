@@ -17,6 +17,8 @@ export interface SumPlan extends JobPlan {
 	readonly modulusBits: ModulusBits;
 	/** Returns the number of coordinates in the round that starts from a global state. `length` is then their maximum. */
 	readonly lengthFrom?: (state: Uint8Array) => number;
+	/** Returns the number of coordinates that suffice in a round. A driver that uses it states it in {@link ContributeTask}. */
+	readonly lengthIn?: (round: number) => number;
 	/** Returns the narrower ring that the round from a global state may use instead, if there is one. */
 	readonly narrowFrom?: (state: Uint8Array) => NarrowRound | undefined;
 	/** Returns how far a job with the trait `reportsProgress` has come. */
@@ -99,6 +101,8 @@ export interface ContributeTask {
 	readonly fastSet?: FastSet | undefined;
 	/** The round uses the ring of {@link SumPlan.narrowFrom}. */
 	readonly isNarrow?: boolean | undefined;
+	/** The vector must have this length, which {@link SumPlan.lengthIn} has returned. */
+	readonly length?: number | undefined;
 	/** The contribution must be noise alone, because the job's epsilon does not allow another with records. */
 	readonly omitsRecords?: boolean;
 	/** With correlated noise, this participant's past sums. They are transferred to the worker and back. */

@@ -17,6 +17,8 @@ interface Source {
 	readonly version?: number;
 	/** Whether the round uses the narrow ring that its state allows. */
 	readonly isNarrow?: boolean;
+	/** The length of the vector, if the round's number decides it. */
+	readonly length?: number | undefined;
 }
 
 /** The vector is dropped once a session has it. {@link RoundSum.provideInput} passes it to later sessions. */
@@ -76,7 +78,7 @@ export class Contribution {
 		this.#computing = true;
 		const round = this.#round;
 		const generation = this.#generation;
-		const { state, version, isNarrow } = source;
+		const { state, version, isNarrow, length } = source;
 		if (version === undefined)
 			out.work(`contribute/${this.#nameOf(round)}`, {
 				kind: "contribute",
@@ -85,6 +87,7 @@ export class Contribution {
 				state,
 				...(fastSet && { fastSet }),
 				...(isNarrow && { isNarrow }),
+				...(length !== undefined && { length }),
 			});
 		else out.work(`finish/${this.#nameOf(round)}`, { kind: "finish", round, version, state });
 	}

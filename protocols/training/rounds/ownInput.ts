@@ -59,7 +59,11 @@ export class OwnInput {
 			this.#offer(out, nowMs);
 			return;
 		}
-		this.#contribution.begin(head, { state: head.state, isNarrow: rules.narrow !== undefined });
+		this.#contribution.begin(head, {
+			state: head.state,
+			isNarrow: rules.narrow !== undefined,
+			length: rules.scheduledLength,
+		});
 	}
 
 	/**

@@ -29,7 +29,7 @@ import {
 } from "./evaluation/evaluationBudget.ts";
 import { finalMechanism, finalRing, tallyBytes, testRecordRoom } from "./evaluation/finalEvaluation.ts";
 import { dropUnsupportedAdapter } from "./job/adapterChoice.ts";
-import { cellsOf, isAdditive, scheduleOf } from "./job/additiveChoice.ts";
+import { cellsOf, isAdditive, isCompact, scheduleOf } from "./job/additiveChoice.ts";
 import { isAutomatic, MEASURING_ROUNDS } from "./job/automaticChoice.ts";
 import { bufferCount } from "./job/bufferChoice.ts";
 import { unfitForCycles, withFilledVoidRounds } from "./job/correlationChoice.ts";
@@ -67,6 +67,7 @@ import { publicBytesOf } from "./release/clearUpdate.ts";
 import { decodeGlobalState, encodeGlobalState, initialState } from "./release/globalState.ts";
 import { describeNarrowRound } from "./release/narrow/scales.ts";
 import { inputValidationRules } from "./release/robustUpdate.ts";
+import { findRoundLength } from "./release/shortRounds.ts";
 import { sharedChoiceOf, validatesInputs } from "./robustness/robustnessChoice.ts";
 import { contributorsOf } from "./selection/cohort.ts";
 
@@ -320,6 +321,7 @@ function sumPlan(spec: ResolvedJobSpec, who: Participation, plan: TrainingPlan):
 		...(plan.narrow?.kind === "scaled" && {
 			narrowFrom: (state: Uint8Array) => describeNarrowRound({ spec, plan }, stateOf(state)),
 		}),
+		...(isCompact(spec) && { lengthIn: (round: number) => findRoundLength(plan, round) }),
 		publicBytes: publicBytesOf(plan),
 		evaluationRing: plan.final && finalRing(plan.final),
 		...(validatesInputs(spec)

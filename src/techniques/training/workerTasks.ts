@@ -69,6 +69,7 @@ import { applyOpenedSum } from "./release/narrow/narrowRelease.ts";
 import { dropLowBits } from "./release/narrow/noisedRing.ts";
 import { planScaledRound } from "./release/narrow/scales.ts";
 import { siteNormBound } from "./release/robustUpdate.ts";
+import { restoreLength } from "./release/shortRounds.ts";
 import { validatesInputs } from "./robustness/robustnessChoice.ts";
 
 type Job = LocalJob<ResolvedJobSpec, TrainingPlan>;
@@ -104,7 +105,7 @@ export function trainingWorkerTasks(
 				if (isTallyRound(job, round)) return await contributeTally(site, job, task);
 
 				// One rehearsal times full and fast rounds, so it draws the most noise.
-				const rehearsed = { round, state, fastSet: widestFastSet(job.plan) };
+				const rehearsed = { round, state, fastSet: widestFastSet(job.plan), length: task.length };
 				const streamed = passedFor(job, task.streamed, "round")?.round;
 				const contribution = await onSite(site, round, streamed, (one, part) =>
 					contribute(one, job, one === site ? task : rehearsed, part),
@@ -164,7 +165,7 @@ export function trainingWorkerTasks(
 			const state = decodeGlobalState(before, globalParameterCount(plan));
 			const applied = ownsLoop
 				? applyLoopRound(job, state, released, inPlace)
-				: applyOpenedSum(job, state, released, inPlace);
+				: applyOpenedSum(job, state, { ...released, sum: restoreLength(job, released.sum) }, inPlace);
 			if (inPlace) releaseMemory(released.sum);
 			const after = inPlace ? encodeGlobalStateInto(before, applied.state) : encodeGlobalState(applied.state);
 			return {
@@ -284,6 +285,7 @@ async function contribute(
 		task.fastSet,
 		task.omitsRecords,
 		task.isNarrow ? planScaledRound(job, state, round) : undefined,
+		task.length,
 	);
 	if (plan.narrow?.kind === "noised")
 		for (const noised of fast ? [vector, fast.vector] : [vector]) dropLowBits(noised, plan.narrow);

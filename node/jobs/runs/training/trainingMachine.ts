@@ -41,6 +41,7 @@ export function participantsOf(
 		modulusBits: plan.modulusBits,
 		...(plan.publicBytes === undefined ? {} : { publicBytes: plan.publicBytes }),
 		lengthFrom: plan.lengthFrom,
+		lengthIn: plan.lengthIn,
 		narrowFrom: plan.narrowFrom,
 		evaluationRing: plan.evaluationRing,
 		screening: plan.screening,

@@ -158,7 +158,7 @@ export class TrainingWork {
 	async #contribute(
 		job: ChargedJob,
 		progress: Progress,
-		{ round, state, ownsState, fastSet, isNarrow }: Worked<"contribute">,
+		{ round, state, ownsState, fastSet, isNarrow, length }: Worked<"contribute">,
 		correlated: CorrelatedRounds | undefined,
 		onAway?: () => void,
 	): Promise<Noised<RoundOutput>> {
@@ -177,6 +177,7 @@ export class TrainingWork {
 				state,
 				fastSet,
 				isNarrow,
+				length,
 				...(this.#site.charges.mustOmitRecords(job, round) && { omitsRecords: true }),
 				...(ownsState === undefined ? {} : { ownsState }),
 				...(history === undefined ? {} : { history }),

@@ -16,7 +16,7 @@ import {
 import { calibrationPhase } from "./calibrationPhase.ts";
 import { bucketsPhase } from "./cellFitting/buckets.ts";
 import { codesPhase, fitPhase, isCellTurn, tablesPhase } from "./cellFitting/cellPhases.ts";
-import { curvesPhase } from "./descent.ts";
+import { curvesPhase, jointPhase } from "./descent.ts";
 import { labelPhase } from "./labelScale.ts";
 import { covariancesPhase, meansPhase } from "./moments.ts";
 import { quantilesPhase } from "./quantiles.ts";
@@ -63,9 +63,17 @@ export function workOf({ terms, schedule }: AdditivePlan, round: number): string
 	return phase === "tables" ? `${phase} ${round}` : phase;
 }
 
-/** Returns the number of values that a participant sends in each round. */
+/** Returns the number of values in the longest round. */
 export function additiveLength(terms: Terms): number {
 	return Math.max(...PHASES.map((phase) => findRules(terms, phase).length(terms)));
+}
+
+/** Returns the most values that a round's sum has, whatever the state. */
+export function boundRoundLength({ terms, schedule }: AdditivePlan, round: number): number {
+	const phase = phaseOf(schedule, round);
+	const isDescent =
+		(phase === "joint" || phase === "cells") && !isCellTurn(phase, schedule[phase] - round - 1);
+	return (isDescent ? jointPhase : findRules(terms, phase)).length(terms);
 }
 
 /** The arguments of {@link additiveStatistic}. */

@@ -46,6 +46,7 @@ import { metricGrid, putMetrics } from "../release/metricPacking.ts";
 import { encodeScaled, type ScaledRound } from "../release/narrow/scaledRing.ts";
 import { robustUpdate } from "../release/robustUpdate.ts";
 import { roundCompression } from "../release/roundCompression.ts";
+import { countUpdateValues, shortenVector } from "../release/shortRounds.ts";
 import { clearChoiceOf } from "../robustness/robustnessChoice.ts";
 import type { OwnLoop } from "./attachedTrainer.ts";
 import type { LocalData } from "./localData.ts";
@@ -174,6 +175,7 @@ export class LocalTrainer {
 	 * @param fastSet the members of the fast session that asks for the vector, if one does
 	 * @param omitsRecords see `ContributeTask`
 	 * @param narrow the encoding of a round without noise in the narrow ring
+	 * @param length that of a short round's vector (release/shortRounds.ts)
 	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
 	 *   expected batch allows, `learning.*`
 	 */
@@ -185,6 +187,7 @@ export class LocalTrainer {
 		fastSet?: FastSet,
 		omitsRecords = false,
 		narrow?: ScaledRound,
+		length = this.#plan.length,
 	): Promise<Contribution> {
 		requireNoRetiredOptions(this.#spec);
 		const [spec, plan] = [this.#spec, this.#plan];
@@ -214,29 +217,30 @@ export class LocalTrainer {
 			? await this.evaluate(round, state, own, streamed)
 			: undefined;
 
-		const vector = new Uint32Array(narrow?.ring.length ?? plan.length);
+		const full = new Uint32Array(narrow?.ring.length ?? plan.length);
 		const { mechanism, ...shown } = narrow
 			? { mechanism: "none" as const }
-			: await this.#encodeUpdate(work, update, sigma, vector.subarray(0, plan.layout.update));
+			: await this.#encodeUpdate(work, update, sigma, full.subarray(0, countUpdateValues(plan, length)));
 		const { uncappedCurve } = plan;
 		putMetrics(
 			plan,
 			this.#encodeMetrics(uncappedCurve ? undefined : evaluation, sizes, noise),
 			weights,
-			vector,
+			full,
 		);
 		if (uncappedCurve && evaluation) {
 			noise.noteExact();
-			vector.set(encodeUncapped(collectSums(evaluation), uncappedCurve), uncappedCurve.first);
+			full.set(encodeUncapped(collectSums(evaluation), uncappedCurve), uncappedCurve.first);
 		}
-		if (buffers !== undefined) putBuffers(plan, buffers, vector);
+		if (buffers !== undefined) putBuffers(plan, buffers, full);
 		if (narrow !== undefined) {
 			noise.noteExact();
-			const exact = vector.slice(plan.layout.update, plan.length);
-			encodeScaled(narrow, update as Values, exact, vector, this.#roundingWords);
+			const exact = full.slice(plan.layout.update, plan.length);
+			encodeScaled(narrow, update as Values, exact, full, this.#roundingWords);
 		}
 		computed.forEach(discard);
 
+		const vector = shortenVector(plan, full, length);
 		const vectors =
 			split === undefined || mechanism === "none"
 				? { vector }
