@@ -22,6 +22,7 @@ export class EvaluatedModels {
 
 	/** Finds any model, for local use. See {@link RecordedModels.find}. */
 	async find(name: string): Promise<LoadedModel> {
+		if (this.#recorded.shown.find(name) !== undefined) return await this.findKept(name);
 		await this.#recorded.recordNewest(name);
 		return await this.#recorded.find(name);
 	}

@@ -10,11 +10,14 @@ import { canonicalHash } from "../../src/techniques/training/release/canonicalHa
 import { decodeGlobalState, encodeGlobalState } from "../../src/techniques/training/release/globalState.ts";
 import type { Model } from "../store/index.ts";
 import { type BestInState, monitoredBy } from "./checkpoints.ts";
-import type { LoadedModel, RecordedModels } from "./recordedModels.ts";
-import { factsOf } from "./records.ts";
+import { isFinished, type LoadedModel, type RecordedModels } from "./recordedModels.ts";
+import { factsOf, modelId } from "./records.ts";
+import type { ShownModel } from "./shownModels.ts";
 
 /** A job's id or its prefix, and the round or `best`. */
 const NAME = /^(.+)-(?:r(\d+)|best)$/;
+/** A larger model has slower rounds, and its state is not copied into memory. */
+const MAX_COPIED_PARAMETERS = 1_000_000;
 
 export interface KeptModel extends LoadedModel {
 	/** Whether the job has a later model. The federation signs only the last. */
@@ -35,7 +38,6 @@ export class KeptModels {
 	 */
 	async find(name: string): Promise<KeptModel> {
 		const [, job = name, round] = NAME.exec(name) ?? [];
-		// A client that names a round has been shown that model, which a newer one would replace.
 		if (round === undefined || Number(round) > (await this.#findRecordedRound(job)))
 			await this.#recorded.recordNewest(job);
 		const latest = await this.#recorded.find(job);
@@ -43,10 +45,40 @@ export class KeptModels {
 
 		const wanted = job === name ? latest.record.round : round === undefined ? best?.round : Number(round);
 		const found = wanted === undefined ? undefined : await this.#at(wanted, latest, best);
-		if (found !== undefined) return found;
+		if (found !== undefined) return await this.#keepShown(found, latest);
+
+		const shown = round && this.#recorded.shown.find(modelId(latest.record.jobId, Number(round)));
+		if (shown) return this.#loadShown(shown, latest);
 		throw new AlthingError("model.not_found", notKept(latest, await this.#allOf(latest), round), {
 			model: name,
 		});
+	}
+
+	/** Keeps the id of a model valid that a later round could replace. */
+	async #keepShown(found: KeptModel, latest: LoadedModel): Promise<KeptModel> {
+		const { record, isEarlier, isBest } = found;
+		if (isFinished(latest) || (isEarlier && !isBest)) return found;
+
+		const state = await this.#copyState(found, latest);
+		const shown = { record, isBest, state };
+		// An earlier best model has no state of its own in the store.
+		if (state !== undefined || !isEarlier) this.#recorded.shown.keep(shown);
+		return state === undefined ? found : this.#loadShown(shown, latest);
+	}
+
+	/** A missing state is reported by the request that needs it. */
+	async #copyState({ record, isEarlier }: KeptModel, latest: LoadedModel): Promise<Uint8Array | undefined> {
+		if (factsOf(record).parameterCount > MAX_COPIED_PARAMETERS) return undefined;
+		const reading = isEarlier ? this.#readBestState(latest) : this.#recorded.state(record.parametersHash);
+		return await reading.catch((error: unknown) => {
+			if (hasCode(error, "model.missing_state")) return undefined;
+			throw error;
+		});
+	}
+
+	#loadShown({ record, isBest, state }: ShownModel, latest: LoadedModel): KeptModel {
+		const loaded = this.#recorded.withRecord(latest, record, state && (async () => new Uint8Array(state)));
+		return { ...loaded, isEarlier: record.round < latest.record.round, isBest };
 	}
 
 	/** Returns 0 if the job has no record. The lookup that follows reports any error. */
@@ -120,11 +152,13 @@ export class KeptModels {
 	}
 
 	#loadBest(latest: LoadedModel, record: Model): LoadedModel {
-		return this.#recorded.withRecord(latest, record, async () => {
-			const { parameters } = (await this.#bestIn(latest))!;
-			const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, parameters.length);
-			return encodeGlobalState({ parameters, optimizer });
-		});
+		return this.#recorded.withRecord(latest, record, () => this.#readBestState(latest));
+	}
+
+	async #readBestState(latest: LoadedModel): Promise<Uint8Array> {
+		const { parameters } = (await this.#bestIn(latest))!;
+		const optimizer = initialOptimizerState({ learningRate: 1, momentum: 0 }, parameters.length);
+		return encodeGlobalState({ parameters, optimizer });
 	}
 
 	async #bestIn({ record, spec }: LoadedModel): Promise<BestModel | undefined> {

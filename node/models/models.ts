@@ -24,6 +24,7 @@ import type {
 	ModelService,
 	ModelSummary,
 	Predictions,
+	SpentRound,
 } from "../api/jobs/models.ts";
 import type { ReleasedModel } from "../threshold/requests/released/statements.ts";
 import { cardFacts, type JobMembers, UNCERTIFIED } from "./card.ts";
@@ -45,7 +46,7 @@ import {
 	RecordedModels,
 	type RecordedModelsOptions,
 } from "./recordedModels.ts";
-import { factsOf, shownMetrics } from "./records.ts";
+import { factsOf, recordedFacts, shownMetrics } from "./records.ts";
 import type { ModelDescription } from "./report/description.ts";
 import type { Audience } from "./report/evaluations.ts";
 import { writeCard } from "./report/sections.ts";
@@ -177,11 +178,11 @@ export class Models implements ModelService {
 		return await Promise.all(models.map(async (model) => summaryOf(model, await this.costs.compute(model))));
 	}
 
-	async computeCost(jobId: string): Promise<ModelCost | undefined> {
-		// Clients poll a job, which must neither slow its rounds nor replace the model that they are using.
+	async computeCost(jobId: string, lastRound?: SpentRound): Promise<ModelCost | undefined> {
+		// Clients poll a job, which must not slow its rounds.
 		if ((await this.#recorded.ofJob(jobId)) === undefined) await this.#recorded.recordNewest(jobId);
 		const model = await this.#recorded.ofJob(jobId);
-		return model && (await this.costs.compute(model));
+		return model && (await this.costs.compute(lastRound ? moveToRound(model, lastRound) : model));
 	}
 
 	findLimit(jobId: string): ReturnType<ModelService["findLimit"]> {
@@ -195,6 +196,8 @@ export class Models implements ModelService {
 		const personal = loaded.isEarlier ? undefined : await personalView(loaded, asker);
 		const signed = loaded.isEarlier ? {} : await this.#signed(record.jobId);
 		const { facts, cost, known, validations } = await this.#collectFacts(loaded, "card");
+		if (await this.#hasCompletedSince(loaded, known)) return await this.show({ job }, asker);
+
 		// Every export starts here, so drop cached files that predate the signature, an evaluation or a better model.
 		const changing = changingFacts(loaded, signed, validations);
 		if (this.#latest?.key.startsWith(`${record.id}/`) && this.#latest.facts !== changing)
@@ -245,10 +248,20 @@ export class Models implements ModelService {
 		return { ...known, proposedTo: proposal?.participants };
 	}
 
-	async progress({ job }: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">> {
-		const { record } = await this.#kept.find(job);
-		const unfinishedWarning = unfinishedWarningOf(record, await this.#job?.(record.jobId));
-		return { job: record.jobId, ...(unfinishedWarning && { unfinishedWarning }) };
+	async progress({ job }: { job: string }): ReturnType<ModelService["progress"]> {
+		const loaded = await this.#kept.find(job);
+		const { id, jobId } = loaded.record;
+		const known = await this.#job?.(jobId);
+		if (await this.#hasCompletedSince(loaded, known)) return await this.progress({ job });
+
+		const unfinishedWarning = unfinishedWarningOf(loaded.record, known);
+		return { id, job: jobId, ...(unfinishedWarning && { unfinishedWarning }) };
+	}
+
+	/** Whether the job has completed with a later model, so that this one would pass for the final one. */
+	async #hasCompletedSince({ record, isEarlier }: KeptModel, job: KnownJob | undefined): Promise<boolean> {
+		if (isEarlier || job?.state !== "completed") return false;
+		return ((await this.#recorded.ofJob(record.jobId))?.record.round ?? 0) > record.round;
 	}
 
 	/**
@@ -455,6 +468,16 @@ async function personalView(
 			...(showsMetrics && viewPersonalMetrics(evaluation)),
 		}
 	);
+}
+
+/** Returns the model as its cost is after this round. The record of a running job can be older or newer. */
+function moveToRound(model: LoadedModel, { round, epsilonSpent }: SpentRound): LoadedModel {
+	const facts = factsOf(model.record);
+	const isFixed = facts.epsilonSpent === undefined || facts.uncertified !== undefined;
+	if (isFixed || model.record.round === round + 1) return model;
+
+	const metrics = recordedFacts({ ...facts, epsilonSpent });
+	return { ...model, record: { ...model.record, round: round + 1, metrics } };
 }
 
 function unfinishedWarningOf(record: LoadedModel["record"], job: KnownJob | undefined): string | undefined {

@@ -25,6 +25,7 @@ import {
 	recordedFacts,
 } from "./records.ts";
 import { modelRemoved, type Removal, removedJobs } from "./removedJobs.ts";
+import { ShownModels } from "./shownModels.ts";
 import { createUnfinishedError, type UnfinishedJob } from "./unfinishedJobs.ts";
 
 const MODEL_JOBS = defineCollection("model-jobs", modelJobSchema, "keep");
@@ -81,7 +82,7 @@ export const SHORTEST_PREFIX = 4;
 
 export class RecordedModels {
 	readonly checkpoints: Checkpoints;
-	/** Call it once in a request, before the first lookup, because it makes the ids of earlier models invalid. */
+	readonly shown = new ShownModels();
 	readonly recordNewest: NonNullable<RecordedModelsOptions["recordNewest"]>;
 	readonly #store: RecordedModelsOptions["store"];
 	readonly #held: NonNullable<RecordedModelsOptions["held"]>;

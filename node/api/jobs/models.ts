@@ -223,6 +223,12 @@ export interface ModelFile extends ModelArtifact {
 	readonly job: string;
 }
 
+/** A certified round, counted from 0, and the epsilon that its job had spent with it. */
+export interface SpentRound {
+	readonly round: number;
+	readonly epsilonSpent: number;
+}
+
 /** Imports, shows and exports models, and predicts with them. */
 export interface ModelService {
 	/** Imports a local file as a starting model. Throws `model.unreadable`, `learning.*`. */
@@ -230,12 +236,15 @@ export interface ModelService {
 	list(context: CallContext): Promise<ModelSummary[]>;
 	/** Returns a job's latest model, or the one that `JOB-r5` or `JOB-best` names. Throws `model.not_found`, as the methods below do. */
 	show(params: { job: string }, context: CallContext): Promise<ModelDetail>;
-	/** Returns the privacy cost of the latest model of the job with this whole ID, if it has or had one. */
-	computeCost(jobId: string): Promise<ModelSummary["cost"] | undefined>;
+	/**
+	 * Returns the privacy cost of the latest model of the job with this whole ID, if it has or had one.
+	 * @param lastRound for a job that has not completed, the round whose model is meant
+	 */
+	computeCost(jobId: string, lastRound?: SpentRound): Promise<ModelSummary["cost"] | undefined>;
 	/** Returns the epsilon and delta that were typed or approved here for the training with this whole job ID, if any were. */
 	findLimit(jobId: string): Promise<{ epsilon: number; delta: number } | undefined>;
 	/** Returns the part of {@link show} that says whether the model's job has completed, without building the card. */
-	progress(params: { job: string }): Promise<Pick<ModelDetail, "job" | "unfinishedWarning">>;
+	progress(params: { job: string }): Promise<Pick<ModelDetail, "id" | "job" | "unfinishedWarning">>;
 	/**
 	 * Returns all files of a format, main file first (for tfjs: model.json, then weights.bin). `model` is a
 	 * model ID, optionally followed by `-personal` or `-own-names`, or by horizons as in `-at-365_1825`.

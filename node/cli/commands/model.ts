@@ -17,7 +17,7 @@ import { jobIdOf, namedModels } from "../common/names.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, figure, printable, shortId, table, timeText } from "../common/text.ts";
 import type { WrittenFile } from "../models/modelExport.ts";
-import { warnAboutModel } from "../models/modelWarnings.ts";
+import { modelWarnings, warnAboutModel } from "../models/modelWarnings.ts";
 import { registerEvaluate } from "./evaluate.ts";
 import { chooseFit, createAnalysisOption, createHorizonsOption, registerPredict } from "./predict.ts";
 
@@ -143,7 +143,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			const chosen = await chooseFit(node, named, analysis);
 			const job = round === undefined ? chosen : (await node.call("model.show", { job: chosen, round })).id;
 			const format = given ?? (await defaultFormatOf(node, job));
-			const written = await exportModel(node, {
+			const request = {
 				job,
 				format,
 				directory: output,
@@ -151,9 +151,12 @@ export function registerModel(program: Command, bind: Bind): void {
 				personal: personal === true,
 				...(horizons && { horizons }),
 				...(ownNames && { ownNames }),
-			});
+			};
+			// Only the export knows its round, because the job may have advanced by the next call.
+			const warnings: string[] = [];
+			const written = await exportModel(node, request, (given) => warnings.push(...modelWarnings(given)));
 			const isDefault = personal !== true && horizons === undefined;
-			const warnings = await exportWarnings(node, job, format, isDefault ? written : []);
+			warnings.push(...(await exportWarnings(node, job, format, isDefault ? written : [])));
 			for (const warning of warnings) out.note(`warning: ${warning}`);
 			out.result({ files: written, ...(warnings.length === 0 ? {} : { warnings }) }, filesText);
 		},

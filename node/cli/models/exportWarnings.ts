@@ -1,6 +1,6 @@
 /**
- * Warnings for exported files that come from an unfinished job, would predict differently from
- * `althing model predict`, or differ from the signed files.
+ * Warnings for exported files that would predict differently from `althing model predict`, or differ from the signed
+ * files.
  */
 import { basename } from "node:path";
 import { isDeepStrictEqual } from "node:util";
@@ -15,7 +15,6 @@ import { convertsFile } from "../../models/inputFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { printable } from "../common/text.ts";
 import type { WrittenFile } from "./modelExport.ts";
-import { modelWarnings } from "./modelWarnings.ts";
 import { datasetOf } from "./predictionFormats.ts";
 
 /** @param signedFiles the written files that the federation's signature should cover */
@@ -28,7 +27,6 @@ export async function exportWarnings(
 	const shown = await node.call("model.show", { job });
 	const schema = datasetSchemaShape.parse(shown.records);
 	return [
-		...modelWarnings(shown),
 		...(await fileWarningsOf(node, shown.job)),
 		...derivationWarnings(schema, format, shown.job),
 		...(await localFormatWarnings(node, shown.job)),

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
-import type { ModelFormat } from "../../api/jobs/models.ts";
+import type { ModelFormat, ModelWarnings } from "../../api/jobs/models.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { makeOutputFolder, writeTogether } from "../common/outputFiles.ts";
 
@@ -33,10 +33,12 @@ export async function exportModel(
 		horizons?: number[];
 		ownNames?: boolean;
 	},
+	onWarnings?: (warnings: ModelWarnings) => void,
 ): Promise<WrittenFile[]> {
 	const { directory, replace, ...params } = request;
-	const { files } = await client.call("model.export", params);
-	const targets = files.map((file) => ({ ...file, target: join(directory, safeName(file.name)) }));
+	const exported = await client.call("model.export", params);
+	onWarnings?.(exported);
+	const targets = exported.files.map((file) => ({ ...file, target: join(directory, safeName(file.name)) }));
 	const paths = targets.map(({ target }) => target);
 	for (const path of paths) refuseExisting(path, replace);
 

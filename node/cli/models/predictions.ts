@@ -69,8 +69,8 @@ export function printPredictions(
 	const { node, out, job } = request;
 	return withModelRows(request, async (opened) => {
 		const sent = await withImages(opened, request.file, opened.schema);
-		// Pin the model, so that a job that is still training does not score one file with two models.
-		const model = fitsOneCall(opened) ? job : opened.modelId;
+		// The rows are scored with the model that the warnings describe. Of a personalized one, only the latest exists.
+		const model = choice.personal && fitsOneCall(opened) ? job : opened.modelId;
 		const predict = async (rows: PredictedRow[]) => {
 			const params = { job: model, rows, ...choice, ...(opened.isFit && { allowMissing: true }) };
 			return addDecisions(await node.call("model.predict", params), threshold);

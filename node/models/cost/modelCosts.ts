@@ -24,7 +24,7 @@ import { listOwnReleases } from "../../data/measuring/schemaMeasurements.ts";
 import { SchemaHistory } from "../../data/schemaHistory.ts";
 import type { Store } from "../../store/index.ts";
 import type { KeptModel } from "../keptModels.ts";
-import type { LoadedModel, RecordedModels } from "../recordedModels.ts";
+import { isFinished, type LoadedModel, type RecordedModels } from "../recordedModels.ts";
 import { factsOf } from "../records.ts";
 import type { StartingModels } from "../startingModels.ts";
 import { type ReadSpec, reconstructSchemaOrigin } from "./earlierSchemas.ts";
@@ -242,7 +242,9 @@ export class ModelCosts {
 		const paid = others.filter(({ epsilon }) => epsilon !== 0);
 		if (paid.length === 0) return undefined;
 
-		const lastRound = isCheckpoint(model) ? model.record.round : undefined;
+		// A running job's ledger is ahead of its model.
+		const isBehind = model.model.isCommon && !isFinished(model) && !model.isBest;
+		const lastRound = isCheckpoint(model) || isBehind ? model.record.round : undefined;
 		const charged = paid.filter(({ loss }) => loss === undefined).map(({ id }) => ({ jobId: id! }));
 		const spending = this.#ledger.jobs.sumLosses([{ jobId: own!.id!, lastRound }, ...charged]);
 		const common = paid.flatMap(({ loss }) => loss ?? []);

@@ -65,8 +65,8 @@ export class ModelsWithFits implements ModelService {
 		return this.#trained.import(params, context);
 	}
 
-	computeCost(jobId: string): ReturnType<ModelService["computeCost"]> {
-		return this.#trained.computeCost(jobId);
+	computeCost(...given: Parameters<ModelService["computeCost"]>): ReturnType<ModelService["computeCost"]> {
+		return this.#trained.computeCost(...given);
 	}
 
 	findLimit(jobId: string): ReturnType<ModelService["findLimit"]> {
@@ -127,7 +127,7 @@ export class ModelsWithFits implements ModelService {
 		return this.#route(
 			params.job,
 			() => this.#trained.progress(params),
-			async (fit) => ({ job: fit.detail.id }),
+			async (fit) => ({ id: fit.id, job: fit.detail.id }),
 		);
 	}
 

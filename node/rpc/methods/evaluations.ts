@@ -15,7 +15,7 @@ import { modelWarnings } from "../../api/jobs/models.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { validation, validationRequest } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
-import { warningsAbout } from "./modelWarnings.ts";
+import { pinModel } from "./modelWarnings.ts";
 
 const errors = [
 	"model.not_found",
@@ -63,14 +63,14 @@ export const evaluationMethods = [
 		timeoutMs: 3_600_000,
 		handler: async (context, { analysis, ...asked }) => {
 			const { services } = context;
-			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
-			const warnings = await warningsAbout(params.job, services);
-			const against =
-				params.against === undefined || params.against === OWN_MODEL
+			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services);
+			const other =
+				asked.against === undefined || asked.against === OWN_MODEL
 					? undefined
-					: await warningsAbout(params.against, services);
+					: await pinModel(asked.against, services);
+			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.evaluations.evaluate(params, context);
-			return { ...found, ...warnings, ...(against && { against }) };
+			return { ...found, ...warnings, ...(other && { against: other.warnings }) };
 		},
 	}),
 	defineMethod({
@@ -113,12 +113,11 @@ export const evaluationMethods = [
 					"rpc.invalid_params",
 					"A report describes the global model, so it cannot hold the validation of a personalized one. Leave out --personal or --out.",
 				);
-			const params = { ...asked, job: appendAnalysis(asked.job, analysis) };
-			const warnings = await warningsAbout(params.job, services);
+			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services, asked.personal);
+			const other = asked.against === undefined ? undefined : await pinModel(asked.against, services);
+			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.evaluations.validate(params, context);
-			const against =
-				params.against === undefined ? undefined : await warningsAbout(params.against, services);
-			const result = { ...found, ...warnings, ...(against && { against }) };
+			const result = { ...found, ...warnings, ...(other && { against: other.warnings }) };
 			if (format === undefined) return result;
 
 			const source = asked.path === undefined ? nameDataset(asked.dataset) : basename(asked.path);

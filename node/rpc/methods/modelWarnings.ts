@@ -3,14 +3,20 @@ import type { ModelWarnings } from "../../api/jobs/models.ts";
 import type { Services } from "../../api/services.ts";
 
 /**
- * Call this before the model is used, so that a job that completes in between does not hide that it was unfinished.
+ * Returns the warnings about a model, and the name under which to use it. For an unfinished job, that is the id of the
+ * model that the warnings describe, because the job's own name would soon stand for a later one.
+ * @param isPersonal whether the personalized model is used, of which only the latest exists
  * @throws AlthingError `model.not_found`
  */
-export async function warningsAbout(
-	job: string,
+export async function pinModel(
+	name: string,
 	{ models, registers }: Pick<Services, "models" | "registers">,
-): Promise<ModelWarnings> {
-	const { job: jobId, unfinishedWarning } = await models.progress({ job });
+	isPersonal = false,
+): Promise<{ job: string; warnings: ModelWarnings }> {
+	const { id, job: jobId, unfinishedWarning } = await models.progress({ job: name });
 	const erasureWarning = (await registers.erasureWarnings()).get(jobId);
-	return { ...(erasureWarning && { erasureWarning }), ...(unfinishedWarning && { unfinishedWarning }) };
+	return {
+		job: unfinishedWarning === undefined || isPersonal ? name : id,
+		warnings: { ...(erasureWarning && { erasureWarning }), ...(unfinishedWarning && { unfinishedWarning }) },
+	};
 }

@@ -20,7 +20,7 @@ import {
 import { OWN_NAMES_SUFFIX } from "../../models/categoryNames.ts";
 import { appendHorizons } from "../../models/horizons.ts";
 import { defineMethod } from "../registry.ts";
-import { warningsAbout } from "./modelWarnings.ts";
+import { pinModel } from "./modelWarnings.ts";
 
 const personal = z
 	.boolean()
@@ -140,8 +140,7 @@ export const modelMethods = [
 			"job.not_disclosed",
 		],
 		handler: async (context, { format, personal = false, horizons, ownNames, ...params }) => {
-			const job = modelNamed(params);
-			const warnings = await warningsAbout(job, context.services);
+			const { job, warnings } = await pinModel(modelNamed(params), context.services);
 			const shown = await context.services.models.show({ job }, context);
 			const id = personal ? `${shown.id}-personal` : shown.id;
 			// A study's fit and a personal model have no figures of categories.
@@ -183,8 +182,8 @@ export const modelMethods = [
 			"job.not_disclosed",
 		],
 		handler: async (context, params) => {
-			const { analysis: _, ...asked } = { ...params, job: modelNamed(params) };
-			const warnings = await warningsAbout(asked.job, context.services);
+			const { job, warnings } = await pinModel(modelNamed(params), context.services, params.personal);
+			const { analysis: _, ...asked } = { ...params, job };
 			return { ...(await context.services.models.predict(asked, context)), ...warnings };
 		},
 	}),

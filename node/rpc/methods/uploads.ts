@@ -8,7 +8,7 @@ import { MAX_UPLOAD_REQUEST_BYTES } from "../../api/jobs/uploadLimits.ts";
 import { predictedFile, uploadPredictionRequest, uploadValidationRequest } from "../../api/jobs/uploads.ts";
 import { validation } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
-import { warningsAbout } from "./modelWarnings.ts";
+import { pinModel } from "./modelWarnings.ts";
 
 const common = {
 	roles: ["data_scientist"],
@@ -48,11 +48,11 @@ export const uploadMethods = [
 		errors: [...errors, "data.unknown_label", "evaluation.no_records", "evaluation.bad_groups"],
 		handler: async (context, { analysis, report: format, ...asked }) => {
 			const { services } = context;
-			const job = appendAnalysis(asked.job, analysis);
-			const warnings = await warningsAbout(job, services);
-			const found = await services.uploads.validate({ ...asked, job }, context);
-			const against = asked.against === undefined ? undefined : await warningsAbout(asked.against, services);
-			const result = { ...found, ...warnings, ...(against && { against }) };
+			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services);
+			const other = asked.against === undefined ? undefined : await pinModel(asked.against, services);
+			const params = { ...asked, job, ...(other && { against: other.job }) };
+			const found = await services.uploads.validate(params, context);
+			const result = { ...found, ...warnings, ...(other && { against: other.warnings }) };
 			if (format === undefined) return result;
 
 			const source = asked.file.name;
@@ -68,8 +68,8 @@ export const uploadMethods = [
 		result: predictedFile,
 		errors: [...errors, "model.bad_threshold", "usage.invalid_file", "usage.file_too_large"],
 		handler: async (context, { analysis, ...asked }) => {
-			const job = appendAnalysis(asked.job, analysis);
-			const warnings = await warningsAbout(job, context.services);
+			const name = appendAnalysis(asked.job, analysis);
+			const { job, warnings } = await pinModel(name, context.services);
 			return { ...(await context.services.uploads.predict({ ...asked, job }, context)), ...warnings };
 		},
 	}),

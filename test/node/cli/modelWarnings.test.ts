@@ -21,6 +21,7 @@ afterEach(() => harness.stop());
 function addWarnings(): void {
 	const { models, registers } = harness.fakes.services;
 	vi.spyOn(models, "progress").mockImplementation(async (asked) => ({
+		id: asked.job,
 		job: asked.job,
 		unfinishedWarning: asked.job === job ? WARNINGS.unfinishedWarning : "The other job is running.",
 	}));
@@ -39,6 +40,24 @@ it("predictions and exports carry the model's warnings", async () => {
 
 	addWarnings();
 	expect(await uses()).toMatchObject([WARNINGS, WARNINGS]);
+});
+
+it("predicts with the model that the warning describes", async () => {
+	const { models } = harness.fakes.services;
+	vi.spyOn(models, "progress").mockResolvedValue({ id: `${job}-r36`, job, ...WARNINGS });
+	const predict = vi.spyOn(models, "predict");
+	await client.call("model.predict", { job, rows: [[1, 2]] });
+	expect(predict.mock.calls[0]![0].job).toBe(`${job}-r36`);
+});
+
+it("export prints the warning of the files that it writes", { tags: "slow" }, async () => {
+	addWarnings();
+	const { models } = harness.fakes.services;
+	const shown = await client.call("model.show", { job });
+	vi.spyOn(models, "show").mockResolvedValue({ ...shown, unfinishedWarning: "A later round." });
+	const { stderr } = await althing("export", job, "--output", join(harness.directory, "model"));
+	expect(stderr).toContain(WARNINGS.unfinishedWarning);
+	expect(stderr).not.toContain("A later round.");
 });
 
 it("evaluate warns of both models without building their cards", { tags: "slow" }, async () => {

@@ -232,7 +232,7 @@ test("a model warns of its unfinished job, also as a starting model, and has no 
 	const { unfinishedWarning, card, hash } = await models.show({ job: jobId });
 	const startWarnings = () => models.starting.warnings({ hash } as StartingModel, classes.data.description);
 	expect(unfinishedWarning).toBe("The job is failed, so this is its model after 3 of 20 rounds.");
-	expect(await models.progress({ job: jobId.slice(0, 8) })).toEqual({ job: jobId, unfinishedWarning });
+	expect(await models.progress({ job: jobId.slice(0, 8) })).toMatchObject({ job: jobId, unfinishedWarning });
 	expect(await startWarnings()).toEqual([expect.stringContaining(unfinishedWarning!)]);
 	expect(card).toContain(
 		"## Metrics\n\nThis model has no metrics, because its job has not run all rounds.\n\n##",
@@ -240,7 +240,7 @@ test("a model warns of its unfinished job, also as a starting model, and has no 
 
 	state = "completed";
 	expect(await models.show({ job: jobId })).not.toHaveProperty("unfinishedWarning");
-	expect(await models.progress({ job: jobId })).toEqual({ job: jobId });
+	expect(await models.progress({ job: jobId })).toEqual({ id: expect.any(String), job: jobId });
 	expect(await startWarnings()).toEqual([]);
 });
 
@@ -447,7 +447,13 @@ describe("files", () => {
 		const named = await models.artifacts({ model: id, format: "tfjs" });
 		await finish(1);
 		expect(await models.artifacts({ model: id, format: "tfjs" })).toBe(named);
-		expect((await refusal(models.artifacts({ model: id, format: "onnx" }))).code).toBe("model.not_found");
+
+		await finish(2);
+		await finish(3);
+		await models.artifacts({ model: jobId, format: "onnx" });
+		expect((await models.artifacts({ model: id, format: "tfjs" }))[1]).toEqual(named[1]);
+		const unseen = { model: id.replace(/r1$/, "r2"), format: "onnx" } as const;
+		expect((await refusal(models.artifacts(unseen))).code).toBe("model.not_found");
 	});
 
 	test("a state that is lost or not finite is an error, not a file", async () => {

@@ -1,4 +1,5 @@
 /** The model of a running job with a compact state, on a whole node in this process. */
+import { hash } from "node:crypto";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -36,7 +37,7 @@ async function startNode() {
 	return client;
 }
 
-it("serves the newest round's model while the job runs", { tags: "slow", timeout: 120_000 }, async () => {
+async function startJob() {
 	const node = await startNode();
 	const { id: job } = await node.call("job.submit", {
 		spec: {
@@ -50,9 +51,15 @@ it("serves the newest round's model while the job runs", { tags: "slow", timeout
 	});
 	const countRounds = async () => (await node.call("job.show", { job })).history.length;
 	await vi.waitUntil(async () => (await countRounds()) > 0, { timeout: 60_000, interval: 5 });
+	return { node, job, countRounds };
+}
+
+const roundOf = (text = "") => Number(/(?:-r|after )(\d+)/.exec(text)?.[1]);
+
+it("serves the newest round's model while the job runs", { tags: "slow", timeout: 120_000 }, async () => {
+	const { node, job, countRounds } = await startJob();
 	expect((await node.call("job.show", { job })).model).toBe(job);
 
-	const roundOf = (text = "") => Number(/(?:-r|after )(\d+)/.exec(text)?.[1]);
 	const uses = [
 		async () => (await node.call("model.show", { job: job.slice(0, 8) })).round,
 		async () => (await node.call("model.list", {})).models[0]!.round,
@@ -69,4 +76,43 @@ it("serves the newest round's model while the job runs", { tags: "slow", timeout
 
 	await node.call("job.abort", { job });
 	expect((await node.call("model.show", { job })).round).toBe(await countRounds());
+});
+
+it("describes one round in an export while the job advances", {
+	tags: "slow",
+	timeout: 120_000,
+}, async () => {
+	const { node, job, countRounds } = await startJob();
+	const exported = await node.call("model.export", { job, format: "onnx" });
+	const round = roundOf(exported.model);
+	expect(roundOf(exported.unfinishedWarning)).toBe(round);
+	const rows = [{ age: 30 }];
+	const predicted = await node.call("model.predict", { job: exported.model, rows });
+
+	// Other clients replace the job's record, its previous state and the cached files.
+	for (let others = 0; others < 3; others++) {
+		const rounds = await countRounds();
+		await vi.waitUntil(async () => (await countRounds()) > rounds + 1, { timeout: 30_000, interval: 5 });
+		await node.call("model.export", { job, format: "safetensors" });
+	}
+
+	const download = (name: string) => node.download(exported.files.find((file) => file.name === name)!.path);
+	expect(hash("sha256", await download("model.onnx"))).toBe(exported.files[0]!.sha256);
+	expect(Buffer.from(await download("model-card.md")).toString()).toContain(`| Rounds | ${round} of 5000 |`);
+	expect(await node.call("model.predict", { job: exported.model, rows })).toEqual(predicted);
+	const { cost } = await node.call("model.show", { job: exported.model });
+	const { history } = await node.call("job.show", { job });
+	expect(cost.parts[0]!.epsilon).toBe(history[round - 1]!.epsilonSpent);
+	await node.call("job.abort", { job });
+});
+
+it("shows the cost of a running job's last listed round", { tags: "slow", timeout: 120_000 }, async () => {
+	const { node, job, countRounds } = await startJob();
+	for (let look = 0; look < 4; look++) {
+		const rounds = await countRounds();
+		await vi.waitUntil(async () => (await countRounds()) > rounds, { timeout: 30_000, interval: 5 });
+		const { history, modelCost } = await node.call("job.show", { job });
+		expect(modelCost!.epsilon).toBe(history.at(-1)!.epsilonSpent);
+	}
+	await node.call("job.abort", { job });
 });

@@ -332,7 +332,7 @@ export function sampleAnswers(state: SampleState): {
 					formats: ["onnx", "tfjs"],
 				};
 			},
-			progress: async () => ({ job: "job-0001" }),
+			progress: async () => ({ id: "job-0001-r1", job: "job-0001" }),
 			artifacts: async ({ model, format }) => {
 				if (model !== "model-1") throw notFound("model", model);
 				const main = {

@@ -1,6 +1,6 @@
 /** Model downloads. The node exports a format only on request. */
 import { useState } from "preact/hooks";
-import { Download, fetchFile, Loaded, Section, Table } from "../../components/index.ts";
+import { Download, fetchFile, Loaded, Notice, Section, Table } from "../../components/index.ts";
 import { formatBytes } from "../../format.ts";
 import { useQuery } from "../../rpc/hooks.ts";
 import type { ResultOf } from "../../rpc/types.ts";
@@ -45,6 +45,7 @@ export function Files({ model }: { readonly model: ResultOf<"model.show"> }) {
 					organization's personalized model instead of the global model
 				</label>
 			)}
+			{exported.data?.unfinishedWarning && <Notice tone="warning">{exported.data.unfinishedWarning}</Notice>}
 			{format && (
 				<Loaded query={exported}>
 					{({ files }) => (

@@ -136,12 +136,11 @@ test("an export names its cohort, and warns if its format cannot compute the fea
 		]);
 });
 
-test("an export and a prediction warn if their job did not complete", async () => {
+test("a prediction warns if its job did not complete", async () => {
 	unfinishedWarning = "The job is aborted, so this is its model after 3 of 20 rounds.";
 	onTestFinished(() => {
 		unfinishedWarning = undefined;
 	});
-	expect(await exportWarnings(node, "job", "onnx", [])).toContain(unfinishedWarning);
 	const { notes } = await printed(
 		(request) => printPredictions(request, { personal: false }),
 		'[[40, "X", 80, 2]]',
