@@ -336,7 +336,9 @@ export class JobDecisions {
 	 * Returns, for the approver, the job's local budget cost, its technique's warnings and any reason that it cannot be
 	 * approved. Undefined once it is decided.
 	 */
-	async outlook(job: JobRuntime): Promise<Pick<JobDetail, "here" | "notices" | "deliveries"> | undefined> {
+	async outlook(
+		job: JobRuntime,
+	): Promise<Pick<JobDetail, "here" | "notices" | "deliveries" | "ring"> | undefined> {
 		const { jobId, spec, charter, proposal, agreement } = job;
 		if (agreement.ownResponse !== undefined || !agreement.isOpen || job.isRecipient) return undefined;
 		const verdict: Verdict = await this.judge(job).catch((error: unknown) => this.#refusalFor(job, error));
@@ -360,6 +362,7 @@ export class JobDecisions {
 					...missingCountNotices(spec, charter, own),
 				],
 				...rangeField(verdict.dataset),
+				...(plan.ring && { ring: plan.ring }),
 			};
 		} catch (error) {
 			this.#options.log.debug({ job: jobId, err: error }, "could not estimate the job's budget cost");

@@ -114,6 +114,7 @@ export class JobReports {
 			here,
 			notices: foreseen = [],
 			deliveries = pinned,
+			ring,
 		} = (await this.#parts.decisions.outlook(job)) ?? {};
 		const excess = await this.#excess(job, state, known.history.at(-1)?.epsilonSpent ?? 0);
 		const omission = describeOmittedRounds(job, this.#options.budgets.ledger);
@@ -152,6 +153,7 @@ export class JobReports {
 		}
 		return {
 			...summary,
+			...(ring && { ring }),
 			...detail,
 			...people,
 			...(deliveries && { deliveries }),

@@ -272,6 +272,10 @@ export const jobDetail = jobSummary.extend({
 			windowSurvivors: count.optional(),
 		})
 		.optional(),
+	ring: z
+		.object({ bits: count, reason: z.string() })
+		.optional()
+		.describe("For a large model, the bits that a value of an update takes in secure aggregation, and why."),
 	/** Id of the latest model, once a round has been agreed. */
 	model: z.string().optional(),
 	/** `promise` and the rounds' `epsilonSpent` are those of this job alone. */

@@ -123,6 +123,7 @@ function aboutText(job: JobDetail, names: ReadonlyMap<string, string>): string {
 		...fieldsOf(settings),
 	];
 	entries.push(...listPrivacyFields(job));
+	if (job.ring !== undefined) entries.push(["ring", `${job.ring.bits} bits: ${job.ring.reason}`]);
 	if (job.deliveries !== undefined) entries.push(["reads here", deliveriesText(job.deliveries)]);
 	if (job.keysQueried !== undefined)
 		entries.push(["keys queried here", job.keysQueried.toLocaleString("en")]);

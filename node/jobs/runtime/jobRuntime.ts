@@ -293,6 +293,11 @@ export class JobRuntime {
 		return this.#generations[this.#run?.generation ?? 0]?.participation;
 	}
 
+	/** The ring of a large model, once the job has started. */
+	get ring(): Generation["plan"]["ring"] {
+		return this.#generations[this.#run?.generation ?? 0]?.plan.ring;
+	}
+
 	/** Whether this organization has paused its part of the job. */
 	get paused(): boolean {
 		return this.#paused;

@@ -144,6 +144,7 @@ export function detailOf(job: JobRuntime, { history, answers, peers }: Known): D
 		}),
 		...splitRounds(job.spec, history),
 		secureSum: job.participation && cohortSecurityOf(job.spec, job.participation),
+		...(job.ring && { ring: job.ring }),
 		...(model !== undefined &&
 			history.some((one) => !model.isFinalOnly || one.stoppedEarly) && { model: job.jobId }),
 	};

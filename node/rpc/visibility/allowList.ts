@@ -227,7 +227,7 @@ export const RESULT_FIELDS: Readonly<Record<string, string>> = {
 		resultSplit{ round certifiedHash members{ ${MEMBER} resultHash software build } }
 		forecast{ ${FORECAST} outcome{ value interval releasedBy verdict } }
 		secureSum{ participants cohorts assumedCorrupt quorum minimumSurvivors graph shareHolders threshold
-			maskedNeighbours windowSurvivors }
+			maskedNeighbours windowSurvivors } ring{ bits reason }
 		coverage{ summary warnings{ ${MESSAGE} } members{ ${MEMBER} extent gap rounds } rounds isPartlySeen
 			fewestContributors }
 		model modelCost{ ${MODEL_COST} } *answer ${HELD} *partialAnswer presentation{ ${PRESENTATION} }`,
