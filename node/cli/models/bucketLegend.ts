@@ -3,7 +3,7 @@
  * without noise, so it has none of them.
  */
 import { bucketOfText } from "../../../src/data/features/buckets.ts";
-import { nameUnnamedCategory } from "../../../src/data/features/codeNames.ts";
+import { nameUnnamedCategory, shortenUnnamed } from "../../../src/data/features/codeNames.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { shortList } from "../../../src/data/shortList.ts";
@@ -13,9 +13,13 @@ import { printable } from "../common/text.ts";
 import { datasetOf } from "./predictionFormats.ts";
 
 const MAX_LISTED = 30;
+const FIGURES_TIMEOUT_MS = 120_000;
 
-/** Returns no lines for a model that names all its categories, or for a role that may not see the names. */
-export async function bucketLegend(node: RpcClient, { job, records }: ModelDetail): Promise<string[]> {
+/**
+ * Lists only the buckets that the model's card or figures show. Returns no lines if there are none, or for a role that
+ * may not see the names.
+ */
+export async function bucketLegend(node: RpcClient, { job, records, card }: ModelDetail): Promise<string[]> {
 	const schema = records as unknown as DatasetSchema | undefined;
 	const columns = (schema ? columnsOf(schema.features) : []).flatMap((column) =>
 		column.kind === "category" && (column.hashed || column.codes) ? column : [],
@@ -23,9 +27,19 @@ export async function bucketLegend(node: RpcClient, { job, records }: ModelDetai
 	if (columns.length === 0) return [];
 
 	const { bucketLabels = [] } = (await datasetOf(node, job)) ?? {};
-	const lines = columns.flatMap(({ name, hashed }) => {
+	if (bucketLabels.length === 0) return [];
+
+	const { figures } = await node.call("job.figures", { job }, { timeoutMs: FIGURES_TIMEOUT_MS });
+	const outputs = [card, ...figures.map(({ svg }) => svg)].join("\n");
+	const isShown = (label: string) => outputs.includes(label) || outputs.includes(shortenUnnamed(label));
+	const lines = columns.flatMap(({ name, hashed, values }) => {
 		const names = bucketLabels
 			.filter(({ column }) => column === name)
+			.filter(({ bucket }) =>
+				hashed
+					? values.includes(bucket) || isShown(bucket)
+					: isShown(nameUnnamedCategory(bucketOfText(bucket))),
+			)
 			.map(({ bucket, text }) =>
 				hashed ? `${bucket} (${text})` : `${nameUnnamedCategory(bucketOfText(bucket))} is ${text}`,
 			);

@@ -78,7 +78,7 @@ function outside(
 			? `${count} in "${column.name}" (${sidesText(column.bounds, count, counts.get(column.name)!.below)})`
 			: [],
 	);
-	// With codes, a value keeps a weight of its own without a name.
+	// With codes, nothing is merged: the training decides which unnamed values get a weight of their own.
 	const merged = lossy.flatMap(({ column, count }) => {
 		if (!("values" in column) || column.codes) return [];
 		const tally = tallies.columns.get(column.name);
