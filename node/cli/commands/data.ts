@@ -324,6 +324,10 @@ function formatSources(sources: NonNullable<DatasetDetail["sources"]>): string {
 	return table(["SOURCE", "FIELDS OF THE SCHEMA"], rows, "");
 }
 
+function hasOwnInputs({ path, columns }: DatasetDetail): boolean {
+	return path?.startsWith("trainer://") === true && columns.length === 0;
+}
+
 function datasetText(set: DatasetDetail, columns: string, reading: readonly string[]): string {
 	const about = fields([
 		["dataset", set.name],
@@ -339,7 +343,7 @@ function datasetText(set: DatasetDetail, columns: string, reading: readonly stri
 		["read", set.streamed ? "streamed" : "in memory"],
 		...(set.mapped ? ([["mapping", "local"]] as const) : []),
 		...(set.safeHarbor ? ([["de-identified", "under HIPAA Safe Harbor"]] as const) : []),
-		["features", set.features],
+		...(hasOwnInputs(set) ? [] : ([["features", set.features]] as const)),
 		["classes", set.classes],
 		["added", set.addedAt],
 		["jobs", set.jobs.join(", ")],
@@ -347,7 +351,7 @@ function datasetText(set: DatasetDetail, columns: string, reading: readonly stri
 	return [
 		about,
 		...(set.deliveries === undefined ? [] : [deliveryTable(set.deliveries)]),
-		columns,
+		hasOwnInputs(set) ? "The trainer reads its own records, so the node lists no columns." : columns,
 		...(set.sources === undefined ? [] : [formatSources(set.sources)]),
 		...(set.summary === undefined
 			? []
