@@ -46,6 +46,8 @@ const exitCodeOfEnd: Partial<Record<JobState, ExitCode>> = {
 const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]);
 /** The time between two lines on a job's progress within one phase. */
 const PROGRESS_PAUSE_MS = 10_000;
+const EPSILON_NOTE =
+	"Each epsilon is the total when its round was certified. That can include the next round, so the last round may add little.";
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 
@@ -279,6 +281,9 @@ class Progress {
 			return;
 		}
 		if (round.round <= this.#lastRound) return;
+		const showsSpending = this.#delta !== undefined && this.#limit === undefined && !this.#out.json;
+		if (this.#lastRound < 0 && showsSpending && this.#rounds > 1)
+			this.#out.line(EPSILON_NOTE, (note) => this.#out.colors.dim(note));
 		this.#lastRound = round.round;
 		this.#out.line({ type: "job.round", data: round }, ({ data }) =>
 			[

@@ -45,6 +45,15 @@ const watch = (...args: string[]) =>
 const roundsOf = (stdout: string) => [...stdout.matchAll(/^round (\d+)/gm)].map(([, round]) => Number(round));
 
 describe("job watch", () => {
+	it("says once that a private round's epsilon can include the next round", async () => {
+		const promise = { mechanism: "distributed_gaussian", epsilon: 8, delta: 1e-6 } as const;
+		harness.fakes.job = { ...harness.fakes.job, promise };
+		finishRound(1);
+		finishRound(2);
+		enter("completed");
+		expect((await watch().ended).stdout.match(/can include the next round/g)).toHaveLength(1);
+	});
+
 	it("says once from which round a coordinator leads", async () => {
 		finishRound(1);
 		const cli = watch();
