@@ -7,11 +7,16 @@ import { AlthingError } from "../../../crypto/error.ts";
 import { positionalName } from "../../../src/data/columnOrder.ts";
 import type { SourceTexts } from "../../../src/data/columns.ts";
 import { codeOf } from "../../../src/data/features/cellCodes.ts";
-import type { DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
+import type { ColumnFormat, DecidedFormats, StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { DEFAULT_TIME_UNIT } from "../../../src/data/features/durations.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { normalText } from "../../../src/data/features/text.ts";
-import { decideFormats, type EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
+import type { EarlierFormat } from "../../../src/data/formats/decideFormats.ts";
+import {
+	type ColumnReader,
+	readColumns,
+	readWithFormats,
+} from "../../../src/data/formats/readWithFormats.ts";
 import type { FormatColumn } from "../../../src/data/formats/statedFormats.ts";
 import { isIdentifierName } from "../../../src/data/identifierNames.ts";
 import { roundedCount } from "../../../src/data/roundedCount.ts";
@@ -74,9 +79,6 @@ export interface UndescribedFile {
 	tally(plan: MeasuringPlan): Promise<FileTallies>;
 }
 
-/** Reads a chunk of a column. @param drawn those of its cells that the histograms count */
-type CellReader = (cells: readonly string[], drawn: readonly string[]) => void;
-
 /**
  * Opens a file or folder for the duration of `use`.
  * @param file with `person`, the tallies count one row of each person, drawn at random
@@ -108,22 +110,10 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 	const { texts, source, stated, location, partial, records: allRows } = file;
 	const [format] = textFormatsOf(location);
 
-	async function pass(readers: ReadonlyMap<string, CellReader>, isDrawn?: Uint8Array): Promise<void> {
-		const places = texts.columns.flatMap(({ name }, place) => (readers.has(name) ? [place] : []));
-		if (places.length === 0) return;
-		let first = 0;
-		for await (const chunk of texts.chunks(places)) {
-			for (const [index, place] of places.entries()) {
-				const cells = chunk[index]!;
-				const drawn = isDrawn === undefined ? cells : cells.filter((_, row) => isDrawn[first + row] === 1);
-				readers.get(texts.columns[place]!.name)!(cells, drawn);
-			}
-			first += chunk[0]!.length;
-		}
-	}
-
 	const drawn =
 		file.person === undefined ? undefined : await oneRowOfEach(source, texts, file.person, allRows);
+	const selectDrawn = (cells: readonly string[], first: number) =>
+		drawn === undefined ? cells : cells.filter((_, row) => drawn.isDrawn[first + row] === 1);
 	const rows = drawn?.persons ?? allRows;
 	const publicRows = roundedCount(rows);
 	const header = texts.columns.map(({ name }) => name);
@@ -148,76 +138,73 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 				"data.no_person",
 				"The file and its measuring plan name different person columns.",
 			);
-		const planned = new Set(plan.header);
-		const { formats, toRestate, warnings } = await decideFormats({
-			source,
-			texts,
-			earlier: file.earlier,
-			columns: texts.columns.flatMap(
-				({ name }, place) => (planned.has(name) && formatColumn(plan, name, place)) || [],
-			),
-			stated,
-			pointConvention: pointConventionOf(location),
-		});
-		const formatOf = new Map(formats.map((one) => [one.column, one]));
 		const columns = new Map<string, ColumnTally>();
 		const readable = new Map<string, number>();
 		const filled = new Set<string>();
 		const timedDates = new Set<string>();
-		const readers = new Map<string, CellReader>();
+		const spellings = new Set<string>();
 		const bounded = new Set(plan.columns.flatMap(({ name, findsBounds }) => (findsBounds ? name : [])));
 		let everyLabel: ColumnTally | undefined;
 		let missingLabels = 0;
-		for (const name of plan.header) {
+
+		const startUndeclared = (name: string, format: ColumnFormat): ColumnReader => {
+			const isLabel = name === plan.label;
+			const options = { format, publicRows, asValues: isLabel || !bounded.has(name) };
+			const repeatFloor = plan.maxCodeColumns > 0 && !isLabel ? plan.repeatFloor : undefined;
+			const column = new ColumnTally({ ...options, repeatFloor });
+			const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
+			if (isLabel) everyLabel = whole ?? column;
+			columns.set(name, column);
+			return (cells, first) => {
+				if (isLabel) for (const cell of cells) if (spellings.size <= MAX_SPELLINGS) spellings.add(cell);
+				column.addAll(selectDrawn(cells, first));
+				whole?.addAll(cells);
+			};
+		};
+		const startReader = (name: string, format: ColumnFormat | undefined): ColumnReader => {
 			const declared = plan.declared.get(name);
-			if (declared === undefined) {
-				// No schema gets an identifier, and its cells are the slowest to count because none repeats.
-				if (name !== plan.label && isIdentifierName(name)) continue;
-				const findsBounds = bounded.has(name);
-				const isLabel = name === plan.label;
-				const options = { format: formatOf.get(name) ?? {}, publicRows, asValues: isLabel || !findsBounds };
-				const repeatFloor = plan.maxCodeColumns > 0 && !isLabel ? plan.repeatFloor : undefined;
-				const column = new ColumnTally({ ...options, repeatFloor });
-				const whole = isLabel && drawn !== undefined ? new ColumnTally(options) : undefined;
-				if (isLabel) everyLabel = whole ?? column;
-				columns.set(name, column);
-				readers.set(name, (cells, drawnCells) => {
-					column.addAll(drawnCells);
-					whole?.addAll(cells);
-				});
-			} else if (declared.kind !== "ignored") {
-				const codeOfCell = codeOf({ ...declared, name }, formatOf.get(name));
-				readable.set(name, 0);
-				const read = (cell: string) => {
-					const code = codeOfCell(cell);
-					const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
-					if (isReadable) readable.set(name, readable.get(name)! + 1);
-					if (!Number.isNaN(code)) filled.add(name);
-					const mayBeTimed =
-						declared.kind === "date" && isReadable && cell.includes(":") && !timedDates.has(name);
-					if (mayBeTimed && dateFormOf(normalText(cell), formatOf.get(name)?.dateFormat) === "moment")
-						timedDates.add(name);
-					if (name === plan.label && Number.isNaN(code)) missingLabels++;
-				};
-				readers.set(name, (cells) => cells.forEach(read));
-			}
-		}
-		const spellings = new Set<string>();
-		const readLabel = readers.get(plan.label ?? "");
-		if (readLabel !== undefined && everyLabel !== undefined)
-			readers.set(plan.label!, (cells, drawnCells) => {
-				for (const cell of cells) if (spellings.size <= MAX_SPELLINGS) spellings.add(cell);
-				readLabel(cells, drawnCells);
-			});
-		await pass(readers, drawn?.isDrawn);
+			if (declared === undefined || declared.kind === "ignored") return startUndeclared(name, format ?? {});
+			const codeOfCell = codeOf({ ...declared, name }, format);
+			readable.set(name, 0);
+			filled.delete(name);
+			timedDates.delete(name);
+			if (name === plan.label) missingLabels = 0;
+			const read = (cell: string) => {
+				const code = codeOfCell(cell);
+				const isReadable = declared.kind === "category" ? code >= 0 : Number.isFinite(code);
+				if (isReadable) readable.set(name, readable.get(name)! + 1);
+				if (!Number.isNaN(code)) filled.add(name);
+				const mayBeTimed =
+					declared.kind === "date" && isReadable && cell.includes(":") && !timedDates.has(name);
+				if (mayBeTimed && dateFormOf(normalText(cell), format?.dateFormat) === "moment") timedDates.add(name);
+				if (name === plan.label && Number.isNaN(code)) missingLabels++;
+			};
+			return (cells) => cells.forEach(read);
+		};
+
+		const planned = new Set(plan.header);
+		const asked = texts.columns.flatMap(
+			({ name }, place) => (planned.has(name) && formatColumn(plan, name, place)) || [],
+		);
+		// The results keep the order of the header, and its unnamed columns that no record fills.
+		for (const name of plan.header) if (formatColumn(plan, name, 0)) startReader(name, undefined);
+		const pointConvention = pointConventionOf(location);
+		const { toRestate, warnings } = await readWithFormats(
+			{ source, texts, earlier: file.earlier, columns: asked, stated, pointConvention },
+			startReader,
+		);
 		requireOneSpelling(source, plan.label, spellings);
-		const again = plan.columns.flatMap(({ name }): [string, CellReader][] => {
-			const read = columns.get(name)!.secondPass();
-			return read === undefined ? [] : [[name, (_, drawnCells) => drawnCells.forEach(read)]];
+
+		const measured = new Set(plan.columns.map(({ name }) => name));
+		const again = asked.flatMap(({ name, place }): [number, ColumnReader][] => {
+			const read = measured.has(name) ? columns.get(name)!.secondPass() : undefined;
+			return read === undefined ? [] : [[place, (cells, first) => selectDrawn(cells, first).forEach(read)]];
 		});
-		await pass(new Map(again), drawn?.isDrawn);
-		const ofColumns = texts.columns.flatMap(({ name, warning }) => (readers.has(name) && warning) || []);
-		const durations = durationsIn(texts.columns).filter((name) => readers.has(name));
+		await readColumns(texts, new Map(again));
+
+		const isRead = (name: string) => columns.has(name) || readable.has(name);
+		const ofColumns = texts.columns.flatMap(({ name, warning }) => (isRead(name) && warning) || []);
+		const durations = durationsIn(texts.columns).filter(isRead);
 		return {
 			rows,
 			columns,
@@ -280,6 +267,7 @@ function formatColumn(
 	place: number,
 ): FormatColumn | undefined {
 	const known = declared.get(name);
+	// No schema gets an identifier, and its cells are the slowest to count because none repeats.
 	if (known === undefined)
 		return name !== label && isIdentifierName(name) ? undefined : { place, name, as: undefined };
 	if (known.kind === "ignored") return undefined;

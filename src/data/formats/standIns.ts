@@ -26,6 +26,19 @@ export function standInFor(bytes: Uint8Array, start: number, end: number): strin
 	return mayGroup ? ANY_GROUPED : ANY_FRACTION;
 }
 
+const cellBytes = new Uint8Array(64);
+
+/** Returns a cell's stand-in, or the cell if it has none. */
+export function replaceByStandIn(cell: string): string {
+	if (cell.length > cellBytes.length) return cell;
+	for (let at = 0; at < cell.length; at++) {
+		const unit = cell.charCodeAt(at);
+		if (unit > NINE) return cell;
+		cellBytes[at] = unit;
+	}
+	return standInFor(cellBytes, 0, cell.length) ?? cell;
+}
+
 function endOfDigits(bytes: Uint8Array, start: number, end: number): number {
 	let at = start;
 	while (at < end && bytes[at]! >= ZERO && bytes[at]! <= NINE) at++;
