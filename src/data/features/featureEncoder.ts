@@ -104,7 +104,9 @@ export class FeatureEncoder {
 		if (part.cycles !== undefined) writeCycles(part.cycles, code, into, offset);
 
 		if (part.kind === "oneHot") {
-			into.fill(0, at, at + part.values + 1);
+			// Calling `fill` costs more than a short loop.
+			if (part.values < 32) for (let i = part.values; i >= 0; i--) into[at + i] = 0;
+			else into.fill(0, at, at + part.values + 1);
 			into[code >= 0 && code < part.values ? at + code : at + part.values] = 1;
 			return true;
 		}

@@ -7,6 +7,8 @@ import { ChunkCells, wholeText } from "../engine/chunkTexts.ts";
 import { type FrozenCode, readDecimal, readId } from "./idCodes.ts";
 
 const idCodes = new Float64Array(2);
+/** Until a column has shown this many distinct cells, it is taken for a category, whose cells are faster to look up than to read. */
+const MAX_CATEGORY_CELLS = 512;
 
 export class TextColumn {
 	readonly #codes: readonly CellCode[];
@@ -17,6 +19,7 @@ export class TextColumn {
 	#known: Float64Array[] = [];
 	/** The number that was learned last. */
 	#learned = -1;
+	#learnedCells = 0;
 	/** For each row of a chunk, its index in `known`. */
 	#numbers = new Int32Array(0);
 
@@ -62,7 +65,7 @@ export class TextColumn {
 	#number(cells: ChunkCells, from: number, to: number): number {
 		const dictionary = this.#dictionary;
 		const numbers = this.#numbers;
-		const frozen = this.#frozen;
+		const frozen = this.#learnedCells > MAX_CATEGORY_CELLS ? this.#frozen : undefined;
 		for (let row = from; row < to; row++) {
 			if (frozen === undefined) row = dictionary.numberKnown(cells.words, row, to, numbers);
 			if (row === to || (frozen !== undefined && this.#readId(cells, row, frozen))) continue;
@@ -84,6 +87,7 @@ export class TextColumn {
 	#learn(cells: ChunkCells, row: number): void {
 		this.#makeRoom();
 		this.#learned = this.#numbers[row]!;
+		this.#learnedCells++;
 		cells.seek(row);
 		const text = wholeText(cells.bytes, cells.start, cells.end);
 		for (const [i, code] of this.#codes.entries()) this.#known[i]![this.#learned] = code(text);
