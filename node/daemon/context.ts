@@ -45,6 +45,7 @@ interface LaterParts {
 	trainers?: Trainers;
 	keyUses?: KeyUses;
 	jobs?: AllJobs;
+	trainings?: { readonly isPreparing: boolean };
 }
 
 export interface NodeContext extends NodeSettings {

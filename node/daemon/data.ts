@@ -91,7 +91,8 @@ export function startWorkers(node: NodeContext): Pool {
 		threads,
 		workerData: { sampleThreads: sampleThreads ?? coresEach } satisfies WorkerSettings,
 		youngGenerationMiB: 6,
-		mayEndIdle: () => (node.later.jobs?.running ?? 0) === 0,
+		// A training on a file plans its job between passes that may take minutes.
+		mayEndIdle: () => (node.later.jobs?.running ?? 0) === 0 && !node.later.trainings?.isPreparing,
 		maximumMemoryMiB: threadMemoryMiB(node),
 	});
 }

@@ -196,17 +196,18 @@ export function servicesOf(
 		queries: new Queries({ store, pool: () => pool, datasets, budgets, policy: config.policy }),
 		train: accounts,
 		trainings: () => {
-			trainings ??= import("../training/trainings.ts").then(
-				({ Trainings }) =>
-					new Trainings({
-						store,
-						accounts,
-						joint: onDemand.jointTrainings,
-						offers: parts.membership.offers,
-						fileTrainings: models.costs.fileTrainings,
-						call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
-					}),
-			);
+			trainings ??= import("../training/trainings.ts").then(({ Trainings }) => {
+				const created = new Trainings({
+					store,
+					accounts,
+					joint: onDemand.jointTrainings,
+					offers: parts.membership.offers,
+					fileTrainings: models.costs.fileTrainings,
+					call: (...call) => callOnBehalf({ services, tokens, calls: parts.entries.calls }, ...call),
+				});
+				node.later.trainings = created;
+				return created;
+			});
 			return trainings;
 		},
 		recovery,

@@ -49,6 +49,10 @@ export class FileRuns {
 		this.#stepsFor = stepsFor;
 	}
 
+	get size(): number {
+		return this.#runs.size;
+	}
+
 	/**
 	 * Only an admin may call it, because the thread reads the path before it makes any call that a role could be refused.
 	 * @throws AlthingError `train.busy`, and the training's errors, which state what it has spent

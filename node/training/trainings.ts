@@ -69,6 +69,11 @@ export class Trainings implements TrainingService {
 		);
 	}
 
+	/** Whether a training on a file has yet to start its job. */
+	get isPreparing(): boolean {
+		return this.#files.size > 0;
+	}
+
 	async plan(request: TrainPlanRequest, context: CallContext): Promise<PlannedTraining> {
 		this.#requireValid(request);
 		return this.#plan(request, await this.#findSchemaCost(request), context);
