@@ -16,7 +16,6 @@ import type { CallContext } from "../api/call.ts";
 import type { TrainingProgress } from "../api/jobs/trainings.ts";
 import { agree } from "./agree/agree.ts";
 import { measureAlone } from "./measure/countQuery.ts";
-import { measureTogether } from "./measure/jointMeasurement.ts";
 import { propose } from "./propose/propose.ts";
 import { read } from "./read/readFile.ts";
 import type { Caller, FileRequest } from "./run.ts";
@@ -47,6 +46,8 @@ export async function startTraining(request: FileRequest, caller: Caller): Promi
  * @throws AlthingError if a step fails. Calling it again retries that step
  */
 export async function resumeTraining(parts: JointParts, run: JointRun, context: CallContext): Promise<void> {
+	// It needs every technique, which the thread that reads a file would otherwise load too.
+	const { measureTogether } = await import("./measure/jointMeasurement.ts");
 	const training = await measureTogether(parts, run, context);
 	if (training !== undefined) await trainTogether(parts, training, context);
 }
