@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { build } from "rolldown";
+import { mergeSmallChunks } from "./package/chunks.ts";
 import { COMPILED_FILES } from "./package/compiled.ts";
 import { bundledSources, type Contents, copyFiles } from "./package/contents.ts";
 import { bundleWeb } from "./web.ts";
@@ -27,18 +28,25 @@ const SCRIPTS = [
 	"node/jobs/tasks/sampleWorker.ts",
 	"node/jobs/tasks/trainingWorker.ts",
 	"node/trainers/jobWorker.ts",
+	"node/training/fileWorker.ts",
 	"node/training/runs/jointWorker.ts",
 	"testnet/attacks/attackingNode.ts",
 ];
 
-/**
- * Scripts that get a bundle of their own. The shared bundle is cut into a file for each set of entries that need a module, so
- * this one would load over 400 files, mostly for code that it never calls, while a user waits.
- */
-const SEPARATE_SCRIPTS = ["node/training/fileWorker.ts"];
+/** The modules whose loading a user waits for most often. */
+const AWAITED = [
+	"node/cli/main.ts",
+	"node/daemon/daemon.ts",
+	"node/data/streaming/streamWorker.ts",
+	"node/jobs/tasks/trainingWorker.ts",
+	"node/training/fileWorker.ts",
+	"testnet/launch.ts",
+];
 
 const nameScripts = (paths: readonly string[]) =>
 	Object.fromEntries(paths.map((path) => [basename(path, ".ts"), path]));
+
+const resolveAll = (paths: readonly string[]) => paths.map((path) => join(root, path));
 
 const ENTRIES = {
 	althing: "node/cli/main.ts",
@@ -77,11 +85,11 @@ const OWN_ASSETS = ["node/data/cluster/rayDriver.py", ...COMPILED_FILES, "node/e
  * @param onnxRuntime the specifier from which the bundle imports ONNX Runtime
  */
 export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"): Promise<Contents> {
-	const inputs = [ENTRIES, nameScripts(SEPARATE_SCRIPTS)];
-	const sources: string[] = [];
-	for (const input of inputs)
-		sources.push(...bundledSources(await bundleEntries(input, directory, onnxRuntime)));
-	sources.push(...(await bundleWeb(join(directory, "dashboard"))));
+	const [built, dashboard] = await Promise.all([
+		bundleEntries(directory, onnxRuntime),
+		bundleWeb(join(directory, "dashboard")),
+	]);
+	const sources = [...bundledSources(built), ...dashboard];
 	const copies = [...ASSETS.map((path) => join("node_modules", path)), ...OWN_ASSETS].map((path) => ({
 		from: join(root, path),
 		to: join(directory, basename(path)),
@@ -89,14 +97,15 @@ export async function bundle(directory: string, onnxRuntime = "onnxruntime-node"
 	return { sources: [...new Set(sources)], copies: copyFiles(copies) };
 }
 
-function bundleEntries(input: Record<string, string>, directory: string, onnxRuntime: string) {
+function bundleEntries(directory: string, onnxRuntime: string) {
 	const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
 		readonly dependencies: Readonly<Record<string, string>>;
 	};
 	return build({
 		cwd: root,
 		platform: "node",
-		input,
+		input: ENTRIES,
+		preserveEntrySignatures: "allow-extension",
 		// One entry may load on demand a module that another imports statically.
 		checks: { ineffectiveDynamicImport: false },
 		// TensorFlow.js finds its WebAssembly modules through this CommonJS variable.
@@ -121,6 +130,7 @@ function bundleEntries(input: Record<string, string>, directory: string, onnxRun
 		output: {
 			dir: directory,
 			format: "esm",
+			codeSplitting: { groups: [mergeSmallChunks(resolveAll(Object.values(ENTRIES)), resolveAll(AWAITED))] },
 			paths: { "onnxruntime-node": onnxRuntime },
 			// V8 keeps every source in memory, at two bytes per character unless the whole file is Latin-1.
 			charset: "ascii",
