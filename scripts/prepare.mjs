@@ -10,7 +10,5 @@ if (relative(root, startedIn).startsWith("..")) {
 	process.exit(status ?? 1);
 }
 // A failure is ignored here, because the testnet retries the build and reports the error.
-if (process.env.npm_command !== "pack") {
-	spawnSync("node", [join(root, "bin/testnet.mjs"), "--help"], { stdio: "ignore", shell: false });
+if (process.env.npm_command !== "pack")
 	spawnSync("node", [join(root, "scripts/precompile.ts")], { stdio: "ignore", shell: false });
-}

@@ -8,6 +8,7 @@ import { AlthingError } from "../crypto/error.ts";
 import type { NodeStatus } from "../node/api/operations/node.ts";
 import { createRpcClient, type RpcClient } from "../node/rpc/client.ts";
 import { until, within } from "./deadline.ts";
+import { SMALL_HEAP } from "./nodeFlags.ts";
 import type { Organization } from "./organizations.ts";
 
 const EXECUTABLE = fileURLToPath(new URL("../bin/althing.mjs", import.meta.url));
@@ -16,14 +17,6 @@ const START_TIMEOUT_MS = 300_000;
 /** Exceeds the daemon's own drain deadline of 10 s. */
 const STOP_TIMEOUT_MS = 15_000;
 const TAIL_BYTES = 4096;
-/** The options of bin/memoryOptions.mjs, which spares a restart, with fewer arenas and no huge pages because many nodes share a machine. */
-export const SMALL_HEAP = [
-	"--max-semi-space-size=4",
-	"--heap-growing-percent=50",
-	"--external-memory-accounted-in-global-limit",
-	// A started node's heap has about this limit anyway, and the collections on the way to it take a sixth of the start.
-	"--initial-old-space-size=96",
-];
 const ONE_ARENA = { MALLOC_ARENA_MAX: "1", GLIBC_TUNABLES: "" };
 
 /** The errors of calls to a node that is not ready yet. */
