@@ -152,7 +152,7 @@ function findPartner(chunk: Chunk, chunks: Iterable<Chunk>): Chunk | undefined {
 function mayJoin(chunk: Chunk, other: Chunk): boolean {
 	const isLoaded = ({ loaders }: Chunk) => other.loaders.every((word, at) => (word & ~loaders[at]!) === 0);
 	if (chunk.hasEffects) return isLoaded(chunk);
-	return chunk.imports.values().every((imported) => imported === chunk || isLoaded(imported));
+	return [...chunk.imports.values()].every((imported) => imported === chunk || isLoaded(imported));
 }
 
 function absorb(into: Chunk, chunk: Chunk, chunks: Set<Chunk>): void {
