@@ -51,8 +51,12 @@ export async function listTopFunctions(
 function* listSampledFunctions(profile: Profiler.Profile, { fromUs, toUs }: Span): Generator<string> {
 	const names = new Map(profile.nodes.map(({ id, callFrame }) => [id, nameFunction(callFrame)]));
 	let nowUs = profile.startTime;
+	let sampledUs = Number.NEGATIVE_INFINITY;
 	for (const [index, id] of (profile.samples ?? []).entries()) {
 		nowUs += profile.timeDeltas![index]!;
+		// V8 adds a sample at every deoptimization, which would count as a whole interval.
+		if (nowUs - sampledUs < INTERVAL_US / 2) continue;
+		sampledUs = nowUs;
 		if (nowUs >= fromUs && nowUs <= toUs) yield names.get(id)!;
 	}
 }
