@@ -9,12 +9,12 @@ export interface CohortOptions {
 
 export const WHERE_OPTION = [
 	"--where <condition>",
-	"filter by an SQL condition, column=value or column:min..max; repeat to require several conditions",
+	"use only the rows that meet this condition, written in SQL, as column=value or as column:min..max; if repeated, all must hold",
 ] as const;
 
 export const DERIVE_OPTION = [
 	"--derive <column>",
-	"compute a column: NAME=EXPRESSION, or NAME:MIN..MAX=EXPRESSION for a number or date; repeat for each",
+	"compute a new column, written as NAME=EXPRESSION, or as NAME:MIN..MAX=EXPRESSION for a number or a date; repeatable",
 ] as const;
 
 const DERIVE = /^([^=:]+)(?::([^=]+?)\.\.([^=]+))?=(.+)$/s;

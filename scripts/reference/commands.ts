@@ -24,13 +24,22 @@ function placeholder(argument: Argument): string {
 	return argument.required ? `<${name}>` : `[${name}]`;
 }
 
-function inputTable(command: Command): string {
+/** Returns the table of a command's inputs, or one table for each group if its help groups the options. */
+function inputTables(command: Command): string {
 	const described = command.registeredArguments.filter(({ description }) => description !== "");
+	const groups = Map.groupBy(options(command), ({ helpGroupHeading }) => helpGroupHeading);
+	const optionRows = (group: readonly Option[] = []) =>
+		group.map((option) => [code(option.flags), details(option)]);
 	const rows = [
 		...described.map((argument) => [code(placeholder(argument)), details(argument)]),
-		...options(command).map((option) => [code(option.flags), details(option)]),
+		...optionRows(groups.get(undefined)),
 	];
-	return rows.length === 0 ? "" : table([described.length === 0 ? "Option" : "Input", "Description"], rows);
+	return paragraphs([
+		rows.length === 0 ? "" : table([described.length === 0 ? "Option" : "Input", "Description"], rows),
+		...[...groups].flatMap(([heading, group]) =>
+			heading === undefined ? [] : [`**${heading}**`, table(["Option", "Description"], optionRows(group))],
+		),
+	]);
 }
 
 function section(command: Command, parents: readonly string[]): string {
@@ -43,13 +52,13 @@ function section(command: Command, parents: readonly string[]): string {
 		command.registeredArguments.length === 0 ? "" : code(usage),
 		`${sentence(command.description())}${aliases.length === 0 ? "" : ` Alias: ${codes(aliases)}.`}`,
 		examples.length === 0 ? "" : ["```sh", ...examples, "```"].join("\n"),
-		inputTable(command),
+		inputTables(command),
 		...command.commands.map((child) => section(child, path)),
 	]);
 }
 
 export function globalOptions(): string {
-	return inputTable(buildProgram(() => undefined));
+	return inputTables(buildProgram(() => undefined));
 }
 
 export function commandSections(): string {

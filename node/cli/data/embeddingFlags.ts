@@ -9,10 +9,10 @@ export interface EmbeddingFlags {
 }
 
 const FLAGS = {
-	"--text <column>": "column of free text; repeatable",
-	"--image <column>": "column with the names of image files, relative to the table; repeatable",
+	"--text <column>": "column that contains free text; repeatable",
+	"--image <column>": "column that contains the paths of image files, relative to the table; repeatable",
 	"--encoder <name|folder>":
-		"pretrained encoder, downloaded if the node lacks it; once for text and once for images (default: the node's only one, or hashed-words)",
+		"pretrained encoder, which is downloaded if necessary; pass one for text and one for images (default: the installed encoder if there is only one, or hashed-words)",
 };
 
 export function withEmbeddingFlags(command: Command): Command {

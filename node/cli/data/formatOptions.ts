@@ -38,9 +38,10 @@ export function spellFlag(key: string): string {
 /** Creates the command-line option for a format flag. */
 function formatOption(key: keyof typeof FLAGS): Option {
 	const [value, about] = FLAGS[key];
-	return new Option(`${spellFlag(key)} <${value}>`, `${about}; for all columns or one; repeatable`).argParser(
-		repeated,
-	);
+	return new Option(
+		`${spellFlag(key)} <${value}>`,
+		`${about}; it applies to all columns unless you name one; repeatable`,
+	).argParser(repeated);
 }
 
 function encodingOption(): Option {
@@ -49,7 +50,7 @@ function encodingOption(): Option {
 }
 
 export function layoutOption(): Option {
-	const about = "how to read a text file whose lines can be read in two ways; repeatable";
+	const about = "layout of a text file that could be parsed in more than one way; repeatable";
 	const option = new Option("--layout <trait>", about).choices([
 		"row-names",
 		"trailing-separator",

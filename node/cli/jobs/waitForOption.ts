@@ -10,7 +10,7 @@ export interface WaitForFlag {
 export function waitForOption(): Option {
 	return new Option(
 		"--wait-for <whom>",
-		"whom the job's start waits for: all, quorum, or a member; repeat for each member",
+		"members that the job waits for before it starts: all, quorum, or a member's name; repeat it to name several members",
 	).argParser(repeated);
 }
 

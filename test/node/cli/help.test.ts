@@ -60,6 +60,53 @@ describe("althing --help", () => {
 	});
 });
 
+describe("althing train --help", () => {
+	const help = helpOf("train");
+	/** The long flags under each heading, in the printed order. */
+	const groups = [...help.matchAll(/^(\S.*):\n((?: {2}-.*\n(?: {3}.*\n)*)+)/gm)].map(
+		([, heading, rows = ""]) => ({
+			heading,
+			flags: [...rows.matchAll(/^ {2}(?:-[\w-]+, )?(--[\w-]+)/gm)].map(([, flag]) => flag),
+		}),
+	);
+
+	it("starts with the options that most trainings need", () => {
+		expect(groups[0]).toEqual({
+			heading: "Main options",
+			flags: ["--label", "--epsilon", "--exact", "--person", "--federation", "--data", "--output"],
+		});
+	});
+
+	it("groups the others by topic", () => {
+		expect(groups.slice(1).map(({ heading }) => heading)).toEqual([
+			"Choosing rows and columns",
+			"Choosing the model",
+			"Differential privacy",
+			"Training with --federation",
+			"Survival models",
+			"Text and images",
+			"Describing the columns",
+			"Reading the file",
+			"Purpose and legal basis",
+			"Repeating a training",
+			"Other options",
+		]);
+	});
+
+	it("lists every option once", () => {
+		const { options } = program.commands.find((command) => command.name() === "train")!;
+		const declared = options.filter(({ hidden }) => !hidden).map(({ long }) => long);
+
+		expect(groups.flatMap(({ flags }) => flags)).toEqual([...declared, "--help"]);
+		expect(declared.length).toBeGreaterThanOrEqual(50);
+		expect(options.filter(({ hidden }) => hidden).map(({ long }) => long)).toEqual(["--dataset", "--out"]);
+	});
+
+	it("fits 80 columns", () => {
+		expect(help.split("\n").filter((line) => line.length > 80)).toEqual([]);
+	});
+});
+
 describe("examples", () => {
 	/** Returns the arguments of each example that a help text opens with, as a shell would pass them. */
 	function printedExamples(help: string): string[][] {

@@ -28,12 +28,12 @@ const KEYS = [
 
 export const ACCEPT_MAPPING_OPTION = [
 	"--accept-mapping",
-	"read the file through the mapping that the node suggests; each doubtful match needs an --answer",
+	"apply the column mapping that the node suggests for the file; each uncertain match needs an --answer",
 ] as const;
 
 export const ANSWER_OPTION = [
 	"--answer <id=choice>",
-	"answer a question as the command prints it, name a column (column:NAME=YOURS), or confirm a unit (unit:NAME=); repeatable",
+	"answer a question that the command printed about the mapping, match a column to yours (column:NAME=YOURS), or confirm a unit (unit:NAME=); repeatable",
 ] as const;
 
 export function withFileFlags(command: Command): Command {
