@@ -167,7 +167,11 @@ export const budgetMethods = [
 		name: "budget.limit",
 		summary: "Set or remove a limit on one analyst's spending from an account",
 		roles: ["privacy_officer"],
-		params: z.strictObject({ account, analyst: analystName, epsilon: epsilon.optional() }),
+		params: z.strictObject({
+			account,
+			analyst: analystName,
+			epsilon: epsilon.optional().describe("Omit it to remove the limit"),
+		}),
 		result: budgetAccount,
 		errors: ["budget.not_found"],
 		service: "budgets",

@@ -194,7 +194,8 @@ export const dataMethods = [
 	}),
 	defineMethod({
 		name: "data.paths",
-		summary: "List the files, folders and addresses that each dataset and its deliveries are read from",
+		summary:
+			"List the files, folders and addresses that each dataset and its deliveries are read from, including a dataset that is still being registered",
 		roles: [],
 		params: z.strictObject({}),
 		result: z.object({ datasets: z.array(z.object({ name: shortName, paths: z.array(z.string()) })) }),

@@ -29,7 +29,7 @@ export const federationMethods = [
 		roles: [],
 		params: z.strictObject({
 			name: shortName,
-			rules: jsonObject.default({}),
+			rules: jsonObject.default({}).describe("Rules that are left out get their default values"),
 			withoutRecords: z.boolean().optional().describe("Mark this organization as holding no records."),
 		}),
 		result: federationView,
@@ -69,7 +69,8 @@ export const federationMethods = [
 	}),
 	defineMethod({
 		name: "federation.join",
-		summary: "Request to join a federation with an invitation ticket",
+		summary:
+			"Request to join a federation with an invitation ticket. The request replaces one that was refused or that no member received, and membership begins with the first charter version that lists this node",
 		roles: [],
 		params: z.strictObject({
 			ticket,
@@ -166,7 +167,9 @@ export const federationMethods = [
 		name: "federation.charter",
 		summary: "Get a charter version exactly as agreed, with the federation's signature",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
-		params: z.strictObject({ version: z.int().min(1).optional() }),
+		params: z.strictObject({
+			version: z.int().min(1).optional().describe("The default is the latest version"),
+		}),
 		result: charterFile,
 		errors: ["federation.none", "federation.version_not_found"],
 		service: "federation",

@@ -17,7 +17,8 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.refresh",
-		summary: "Request a refresh of all key shares; the key itself does not change",
+		summary:
+			"Request a refresh of all key shares, and return before it completes; the key itself does not change",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,
@@ -35,7 +36,8 @@ export const keyMethods = [
 	}),
 	defineMethod({
 		name: "keys.recover",
-		summary: "Ask the other shareholders to recover this node's lost share; they may need to approve",
+		summary:
+			"Ask the other shareholders to recover this node's lost share; they may need to approve, and the call does not wait for them",
 		roles: ["privacy_officer"],
 		params: nothing,
 		result: keyView,

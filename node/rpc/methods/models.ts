@@ -120,7 +120,8 @@ export const modelMethods = [
 	}),
 	defineMethod({
 		name: "model.export",
-		summary: "List the files of a job's latest model in a given format, with their hashes and download paths",
+		summary:
+			"List the files of a job's latest model in a given format, with their hashes and download paths; the main file comes first",
 		roles: ["data_scientist"],
 		params: z.strictObject({ job, format: modelFormat, personal, round, horizons, analysis, ownNames }),
 		result: z.object({
@@ -163,7 +164,13 @@ export const modelMethods = [
 		roles: ["data_scientist"],
 		params: z.strictObject({
 			job,
-			rows: z.array(predictedRow).min(1).max(10_000),
+			rows: z
+				.array(predictedRow)
+				.min(1)
+				.max(10_000)
+				.describe(
+					"Each row's cells, in the model's column order or by column name. Null marks a missing value",
+				),
 			personal,
 			horizons,
 			analysis,

@@ -53,7 +53,7 @@ export const openingMethods = [
 	}),
 	defineMethod({
 		name: "opening.log",
-		summary: "List the signatures and decryptions that used this organization's key share",
+		summary: "List the signatures and decryptions that used this organization's key share, newest first",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({}),
 		result: z.object({ uses: z.array(keyUse) }),

@@ -73,7 +73,7 @@ export const privacyMethods = [
 	defineMethod({
 		name: "privacy.audit",
 		summary:
-			"Test a job's privacy claim by training with canaries on this node's records; no data leaves the node",
+			"Test a job's privacy claim by training with canaries on this node's records; no data leaves the node, and a violation is returned as a result, not as an error",
 		// Restricted, because it computes on private records for minutes.
 		roles: ["privacy_officer"],
 		params: auditRequest,

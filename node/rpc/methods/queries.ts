@@ -32,7 +32,8 @@ export const queryMethods = [
 	}),
 	defineMethod({
 		name: "query.release",
-		summary: "Answer several queries on a local dataset with the exponential mechanism",
+		summary:
+			"Answer several queries on a local dataset with the exponential mechanism, dividing one epsilon among them",
 		roles: ["data_scientist"],
 		params: z.strictObject({ dataset: shortName, release: jsonObject, ...cohortParams }),
 		result: localRelease,

@@ -165,7 +165,8 @@ export const trainerMethods = [
 	}),
 	defineMethod({
 		name: "trainer.revoke",
-		summary: "Revoke a trainer's credentials for other machines, and detach the process that uses them",
+		summary:
+			"Revoke a trainer's credentials for other machines, if it has any, and detach the process that uses them",
 		roles: [],
 		params: named,
 		result: trainerView,
