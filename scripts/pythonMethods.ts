@@ -155,11 +155,18 @@ function keyOf({ type, properties, required }: JsonSchema): string {
 	return JSON.stringify([type, properties, required]);
 }
 
-function methodText(
+interface PythonMethod {
+	/** The definition in the method's class. */
+	readonly text: string;
+	/** A call with the required parameters, and the type of its result. */
+	readonly call: string;
+}
+
+function buildMethod(
 	{ name, summary, params, result, roles, errors = [] }: Method,
 	types: PythonTypes,
-): string {
-	const [, short = ""] = name.split(".");
+): PythonMethod {
+	const [area, short = ""] = name.split(".");
 	const path = name.split(".").map(capitalized).join("");
 	const { properties = {}, required = [] } = jsonSchema(params, "input");
 	const given = Object.entries(properties).map(([property, schema]) => {
@@ -179,20 +186,33 @@ function methodText(
 		'        """',
 	];
 	const values = given.map(({ property }) => `"${property}": ${nameOf(property)}`);
-	return [
+	const text = [
 		`    def ${nameOf(short)}(self${signature.length === 0 ? "" : ", *, "}${signature.join(", ")}) -> ${answer}:`,
 		...about,
 		`        return self._call("${name}", {${values.join(", ")}})`,
 	].join("\n");
+	const passed = given
+		.filter(({ isRequired }) => isRequired)
+		.map(({ property }) => `${nameOf(property)}=...`);
+	return { text, call: `node.${area}.${nameOf(short)}(${passed.join(", ")}) -> ${answer}` };
+}
+
+const groupByArea = () => Map.groupBy(methods.values(), ({ name }) => name.slice(0, name.indexOf(".")));
+
+/** Returns each method's call for the reference, such as `node.job.show(job=...) -> JobDetail`, by its name. */
+export function formatPythonCalls(): Map<string, string> {
+	// A type is named after its first use, so the order must be that of the generated file.
+	const types = new PythonTypes();
+	const ordered = [...groupByArea().values()].flat();
+	return new Map(ordered.map((method) => [method.name, buildMethod(method, types).call]));
 }
 
 /** The text of {@link PYTHON_METHODS}. */
 export function pythonMethods(): string {
 	const types = new PythonTypes();
-	const areas = Map.groupBy(methods.values(), ({ name }) => name.slice(0, name.indexOf(".")));
-	const groups = [...areas].map(([area, of]) => ({
+	const groups = [...groupByArea()].map(([area, of]) => ({
 		area,
-		text: `class ${capitalized(area)}Methods(Group):\n${of.map((method) => methodText(method, types)).join("\n\n")}`,
+		text: `class ${capitalized(area)}Methods(Group):\n${of.map((method) => buildMethod(method, types).text).join("\n\n")}`,
 	}));
 	const aliases = Object.entries(FORMER_NAMES).map(([former, name]) => `${former} = ${name}`);
 	const attributes = groups.map(({ area }) => `        self.${area} = ${capitalized(area)}Methods(call)`);

@@ -68,6 +68,12 @@ function functionText(method: Method): string {
 	return `      ${nameOf(short)} = function${signature(method)} ${call}`;
 }
 
+/** Returns a call with the required parameters for the reference, such as `node$job$show(job)`. */
+export function formatRCall(method: Method): string {
+	const required = parametersOf(method).filter(({ isRequired }) => isRequired);
+	return `node$${method.name.split(".").map(nameOf).join("$")}(${required.map(({ name }) => nameOf(name)).join(", ")})`;
+}
+
 function byArea(): readonly (readonly [string, readonly Method[]])[] {
 	return [...Map.groupBy(methods.values(), ({ name }) => name.slice(0, name.indexOf(".")))];
 }

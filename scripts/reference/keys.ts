@@ -6,6 +6,7 @@ import { code, codes, sentence, table } from "./format.ts";
 export interface JsonSchema {
 	readonly $ref?: string;
 	readonly type?: string | readonly string[];
+	readonly format?: string;
 	readonly description?: string;
 	/** Still accepted from old files, but not documented. */
 	readonly deprecated?: boolean;

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import type { z } from "zod";
 import { nodeConfigJsonSchema } from "../../node/config/schema.ts";
 import { rulesFileSchema } from "../../node/federation/rules/rulesFile.ts";
-import { methods } from "../../node/rpc/methods/index.ts";
 import { ALL_TECHNIQUES } from "../../src/catalog/techniques.ts";
 import { CONTROLS } from "../../src/compliance/catalogs/catalog.ts";
 import { CHECKS, type CheckId } from "../../src/compliance/checks/allChecks.ts";
@@ -19,7 +18,7 @@ import { ADVISORY_TABLES } from "./advisories.ts";
 import { commandSections, globalOptions } from "./commands.ts";
 import { errorSections } from "./errorCodes.ts";
 import { experimentalTable, stableTable, withStatusCells } from "./featureStatus.ts";
-import { code, codes, markers, type Parts, paragraphs, sentence, table } from "./format.ts";
+import { code, markers, type Parts, paragraphs, table } from "./format.ts";
 import { JAVASCRIPT_PAGES } from "./javascript/pages.ts";
 import { jobReference } from "./jobs/pages.ts";
 import { byTopLevelKey, type JsonSchema, jsonSchemaOf, keyRows, keyTable } from "./keys.ts";
@@ -27,6 +26,7 @@ import { alertTable, metricTable, prometheusRuleTable } from "./monitoring.ts";
 import { MISTAKE_TABLES } from "./plantedMistakes.ts";
 import { messageSections } from "./protocol/messages.ts";
 import { requirementTable } from "./protocol/requirements.ts";
+import { RPC_PAGES } from "./rpc/pages.ts";
 import { trustedTable } from "./trustedCode.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -37,18 +37,6 @@ const keysOf = (schema: z.ZodType) => () => keyTable(keyRows(jsonSchemaOf(schema
 function configurationSections(): string {
 	const groups = byTopLevelKey(keyRows(nodeConfigJsonSchema() as JsonSchema));
 	return paragraphs([...groups].flatMap(([key, rows]) => [`## ${key}`, keyTable(rows)]));
-}
-
-function methodTable(): string {
-	return table(
-		["Method", "Description", "Roles besides admin", "Specific errors"],
-		[...methods.values()].map(({ name, summary, roles, errors = [] }) => [
-			code(name),
-			sentence(summary),
-			codes(roles),
-			codes(errors),
-		]),
-	);
 }
 
 function checkTable(): string {
@@ -89,7 +77,7 @@ export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
 	"docs/reference/planted-mistakes.md": MISTAKE_TABLES,
 	"docs/reference/protocol/messages.md": { messages: messageSections },
 	"docs/reference/protocol/tests.md": { tests: () => requirementTable(ROOT) },
-	"docs/reference/rpc.md": { methods: methodTable },
+	...RPC_PAGES,
 	...JAVASCRIPT_PAGES,
 	...jobs.parts,
 };

@@ -13,19 +13,22 @@ export function listSdkSignatures(): string[] {
 }
 
 function listJavaScript(): string[] {
-	// The types of the other pages are those of the RPC's schemas, which are compared field by field.
-	const withFields = readSections("docs/reference/javascript/{client,daemon}.md");
-	return [
-		...readSections("docs/reference/javascript/*.md").map(({ name }) => `JavaScript ${name}`),
-		...withFields.flatMap(({ name, code }) =>
-			Array.from(code.matchAll(/(\w+)\??:/g), ([, field]) => `JavaScript ${name}(${field})`),
-		),
-	];
+	// The contents also name the types of the RPC's schemas, which are compared field by field.
+	const exported = readFiles("docs/reference/javascript.md")[0]!.match(/(?<=\[`)\w+(?=`\])/g) ?? [];
+	const services = readFiles("docs/reference/javascript/services.md")[0]!.split(/^## /m);
+	const serviceMethods = services.flatMap((section) => {
+		const [, service, methods = ""] = /^`(\w+)`.*^Methods: ([^\n]+)/ms.exec(section) ?? [];
+		return Array.from(methods.matchAll(/\w+/g), ([method]) => `${service}.${method}`);
+	});
+	const members = readSections("docs/reference/javascript/{client,daemon}.md").flatMap(({ name, code }) => [
+		name,
+		...Array.from(code.matchAll(/(\w+)\??:/g), ([, field]) => `${name}(${field})`),
+	]);
+	return [...exported, ...serviceMethods, ...members].map((name) => `JavaScript ${name}`);
 }
 
 function listPython(): string[] {
-	// The other two pages are generated from the RPC's schemas.
-	return readSections("docs/reference/python/!(dictionaries|methods).md").flatMap(({ name, code }) => [
+	return readSections("docs/reference/python/*.md").flatMap(({ name, code }) => [
 		`Python ${name}`,
 		...describeParameters(code, /^\*/).map((parameter) => `Python ${name}(${parameter})`),
 	]);

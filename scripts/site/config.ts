@@ -9,7 +9,12 @@ const read = (page: string) => readFileSync(join(import.meta.dirname, "../../doc
 const index = read("index.md");
 
 /** These pages list further pages in a table, which nest below them. */
-const OVERVIEWS = ["reference/job-keys.md", "reference/python.md", "reference/javascript.md"];
+const OVERVIEWS = [
+	"reference/job-keys.md",
+	"reference/rpc.md",
+	"reference/python.md",
+	"reference/javascript.md",
+];
 
 function pagesBelow(overview: string): DefaultTheme.SidebarItem[] {
 	const rows = read(overview).matchAll(/^\| \[([^\]]+)\]\((\w+\/.+?)\)/gm);

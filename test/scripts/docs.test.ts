@@ -50,9 +50,10 @@ describe("links in the documentation", () => {
 	it.each([
 		[
 			"docs/index.md",
-			/^docs\/(?!decisions|reference\/(?:jobs|python|javascript)\/)[^/]+\/|^docs\/(?!index)[^/]+$/,
+			/^docs\/(?!decisions|reference\/(?:jobs|rpc|python|javascript)\/)[^/]+\/|^docs\/(?!index)[^/]+$/,
 		],
 		["docs/reference/job-keys.md", /^docs\/reference\/jobs\//],
+		["docs/reference/rpc.md", /^docs\/reference\/rpc\//],
 		["docs/reference/python.md", /^docs\/reference\/python\//],
 		["docs/reference/javascript.md", /^docs\/reference\/javascript\//],
 		["docs/decisions/index.md", /^docs\/decisions\/\d/],
@@ -219,8 +220,8 @@ describe("examples", () => {
 });
 
 describe("reference tables", () => {
-	// interfaceReferences.test.ts checks the JavaScript pages.
-	it.each(Object.entries(REFERENCE_PAGES).filter(([file]) => !file.includes("/javascript")))(
+	// interfaceReferences.test.ts checks the pages that need the compiler.
+	it.each(Object.entries(REFERENCE_PAGES).filter(([file]) => !/\/javascript|\/rpc\//.test(file)))(
 		"%s is up to date (npm run docs)",
 		{ tags: "slow" },
 		(file, parts) => {

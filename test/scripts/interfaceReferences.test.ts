@@ -1,10 +1,11 @@
-/** The Python and JavaScript references. `npm run check:python` compares the Python pages with their sources. */
+/** The Python, JavaScript and RPC references. `npm run check:python` compares the Python pages with their sources. */
 import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { markers } from "../../scripts/reference/format.ts";
 import { JAVASCRIPT_PAGES, readEntries } from "../../scripts/reference/javascript/pages.ts";
+import { RPC_PAGES } from "../../scripts/reference/rpc/pages.ts";
 import { sdkNames } from "../../scripts/releases/sdkNames.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
@@ -20,16 +21,16 @@ function render(source: string): string {
 		join(root, "tsconfig.build.json"),
 		JSON.stringify({ compilerOptions: { strict: true, lib: ["ES5"] } }),
 	);
-	return readEntries(root)
+	return readEntries(root, new Map())
 		.map(({ text }) => text)
 		.join("\n");
 }
 
 it.each([
-	["JavaScript", /^## `(\w+)`$/gm],
-	["Python", /^```python\n(?:class )?([\w.]+)/gm],
-])("has an entry for every exported %s name", (language, entry) => {
-	const pages = globSync(`docs/reference/${language.toLowerCase()}/*.md`, { cwd: ROOT }).map(read);
+	["JavaScript", "{javascript,rpc}", /^##+ `(\w+)`$/gm],
+	["Python", "python", /^```python\n(?:class )?([\w.]+)/gm],
+])("has an entry for every exported %s name", (language, folders, entry) => {
+	const pages = globSync(`docs/reference/${folders}/*.md`, { cwd: ROOT }).map(read);
 	const listed = [...pages.join("\n").matchAll(entry)].map(([, name]) => `${language} ${name}`);
 	const exported = sdkNames().filter((name) => name.startsWith(language));
 
@@ -37,8 +38,8 @@ it.each([
 	expect(exported.filter((name) => !listed.includes(name))).toEqual([]);
 });
 
-it("has JavaScript pages that are up to date (npm run docs)", { tags: "extended" }, () => {
-	for (const [file, parts] of Object.entries(JAVASCRIPT_PAGES))
+it("has JavaScript and RPC pages that are up to date (npm run docs)", { tags: "extended" }, () => {
+	for (const [file, parts] of Object.entries({ ...JAVASCRIPT_PAGES, ...RPC_PAGES }))
 		for (const [name, generate] of Object.entries(parts)) {
 			const [begin, end] = markers(name);
 			expect(read(file).split(begin)[1]?.split(end)[0]?.trim(), file).toBe(generate());

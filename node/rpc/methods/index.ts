@@ -76,7 +76,8 @@ const definitions = [
 	...dashboardMethods,
 ] as const;
 
-type Definition = (typeof definitions)[number];
+/** @public The reference reads the docstrings of parameters and results from this type. */
+export type Definition = (typeof definitions)[number];
 export type MethodName = Definition["name"];
 type Named<Name extends MethodName> = Extract<Definition, { readonly name: Name }>;
 /** A method's input parameters. Keys with defaults are optional. */

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import griffe
-from entries import Links, render_entry, render_function, slug, table
+from entries import Links, render_entry, slug, table
 from public import NAMES, PACKAGE, PAGES, missing_names
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -35,61 +35,31 @@ def render_page(package: griffe.Module, names: str, links: Links) -> Iterator[st
         yield from render_entry(found.name if found.parent.is_class else f"{PACKAGE}.{name}", found, links)
 
 
-def render_methods(areas: dict[str, Any], links: Links) -> Iterator[str]:
-    for area, attribute in areas.items():
-        yield f"## `node.{area}`"
-        for name, method in attribute.module[str(attribute.value.function)].functions.items():
-            yield f"### `node.{area}.{name}`"
-            yield from render_function(f"node.{area}.{name}", method, links)
-
-
-def read_dictionaries(module: griffe.Module) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Yields each TypedDict with the types of its keys. One with a reserved word as a key is declared by a call."""
-    for name, one in module.members.items():
-        if isinstance(one, griffe.Class) and "TypedDict" in map(str, one.bases):
-            yield name, {key: field.annotation for key, field in one.attributes.items()}
-        elif isinstance(one, griffe.Attribute) and isinstance(one.value, griffe.ExprCall):
-            fields: Any = one.value.arguments[1]
-            yield name, {key[1:-1]: value[1:-1] for key, value in zip(fields.keys, fields.values, strict=True)}
-
-
-def render_dictionaries(dictionaries: dict[str, dict[str, Any]]) -> Iterator[str]:
-    def render_key(key: str, annotation: str) -> str:
-        optional = re.fullmatch(r"NotRequired\[(.*)\]", annotation)
-        label, text = (f"{key}?", f"`{optional[1]}`") if optional else (key, f"`{annotation}`")
-        inner = next((word for word in re.findall(r"\w+", annotation) if word in dictionaries), None)
-        return f"- **{label}**: " + (f"[{text}](#{slug(inner)})" if inner else text)
-
-    for name, keys in sorted(dictionaries.items()):
-        yield f"## `{name}`"
-        yield "\n".join(render_key(key, str(annotation)) for key, annotation in keys.items())
-
-
-def render_contents(areas: Iterable[str]) -> str:
+def render_contents() -> str:
     def row(page: str, title: str, names: Iterable[str]) -> list[str]:
         file = f"python/{page}.md"
         return [f"[{title}]({file})", ", ".join(f"[`{name}`]({file}#{slug(name)})" for name in names)]
 
     rows = [row(page, title, map(heading, names.split())) for page, (title, names) in PAGES.items()]
-    rows.append(row("methods", "RPC methods", (f"node.{area}" for area in areas)))
-    rows.append(["[RPC dictionaries](python/dictionaries.md)", "The keys of those methods' parameters and results"])
     return table(["Page", "Names"], rows)
 
 
+def find_rpc_links(package: griffe.Module) -> Links:
+    """Links the generated methods and their dictionaries to the reference of the admin RPC."""
+    links = {area.path: "../rpc.md#methods" for area in package["methods.Methods"].attributes.values()}
+    for page in (ROOT / "docs/reference/rpc").glob("*.md"):
+        for name in re.findall(r"^### `(\w+)`$", page.read_text("utf8"), re.MULTILINE):
+            links[f"{PACKAGE}.methods.{name}"] = f"../rpc/{page.name}#{slug(name)}"
+    return links
+
+
 def render_pages(package: griffe.Module) -> dict[str, Iterable[str]]:
-    areas = dict(sorted(package["methods.Methods"].attributes.items()))
-    dictionaries = dict(read_dictionaries(package["methods"]))
-    links = {
-        **{find(package, name).path: f"{page}.md#{slug(heading(name))}" for name, page in NAMES.items()},
-        **{attribute.path: f"methods.md#node{area}" for area, attribute in areas.items()},
-        **{f"{PACKAGE}.methods.{name}": f"dictionaries.md#{slug(name)}" for name in dictionaries},
-    }
+    links = {find(package, name).path: f"{page}.md#{slug(heading(name))}" for name, page in NAMES.items()}
+    links |= find_rpc_links(package)
 
     return {
-        "python": [render_contents(areas)],
+        "python": [render_contents()],
         **{f"python/{page}": render_page(package, names, links) for page, (_, names) in PAGES.items()},
-        "python/methods": render_methods(areas, links),
-        "python/dictionaries": render_dictionaries(dictionaries),
     }
 
 

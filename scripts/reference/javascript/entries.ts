@@ -6,8 +6,9 @@ import {
 	isFunctionDeclaration,
 } from "typescript/unstable/ast/is";
 import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
-import { code, paragraphs, sentence } from "../format.ts";
-import { type Context, declarations, describeType, docText, isMethod, listFields } from "./fields.ts";
+import { docText } from "../compiler.ts";
+import { code, codes, paragraphs, sentence } from "../format.ts";
+import { type Context, declarations, describeType, isMethod, listFields } from "./fields.ts";
 
 const block = (text: string) => `\`\`\`ts\n${text.replaceAll("\t", "  ")}\n\`\`\``;
 
@@ -52,6 +53,8 @@ function typeBlocks(context: Context, symbol: TypeSymbol): string[] {
 	if (type.isUnionType()) return [block(valueSignature(context, symbol))];
 
 	const methods = context.checker.getPropertiesOfType(type).filter(isMethod);
+	// A service's methods answer those of the RPC, whose reference describes them.
+	if (symbol.name.endsWith("Service")) return [`Methods: ${codes(methods.map(({ name }) => name))}`];
 	return [
 		listFields(context, shape).join("\n"),
 		...methods.flatMap((method) => [

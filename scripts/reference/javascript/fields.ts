@@ -1,12 +1,5 @@
 /** Lists the fields of a type as the compiler resolves it, so that a type inferred from a schema shows its contents. */
 
-import type { Node } from "typescript/unstable/ast";
-import {
-	isCallExpression,
-	isPropertyAccessExpression,
-	isPropertyAssignment,
-	isStringLiteral,
-} from "typescript/unstable/ast/is";
 import {
 	type Checker,
 	NodeBuilderFlags,
@@ -15,6 +8,7 @@ import {
 	type Type,
 	type Symbol as TypeSymbol,
 } from "typescript/unstable/sync";
+import { docText } from "../compiler.ts";
 import { code, sentence } from "../format.ts";
 
 export interface Context {
@@ -28,13 +22,6 @@ interface Shape {
 	readonly text: string;
 	readonly objects: readonly Type[];
 }
-
-/** Turns a docstring into Markdown. */
-export const docText = (text: string) =>
-	text
-		.replace(/\{@link ([^}]+)\}/g, "`$1`")
-		.replace(/(?<!\n)\n(?![\n-]) */g, " ")
-		.trim();
 
 function alternatives(shapes: readonly Shape[]): Shape {
 	const texts = new Set(shapes.map(({ text }) => text));
@@ -85,23 +72,6 @@ const hasMethods = (checker: Checker, type: Type) => checker.getPropertiesOfType
 export const declarations = (symbol: TypeSymbol) =>
 	symbol.declarations.flatMap((handle) => handle.resolve() ?? []);
 
-/** Returns the text of `describe` in a schema such as `z.string().describe("...").optional()`. */
-function schemaDescription(node: Node): string {
-	if (isPropertyAssignment(node)) return schemaDescription(node.initializer);
-	if (!isCallExpression(node) || !isPropertyAccessExpression(node.expression)) return "";
-
-	const [text] = node.arguments;
-	const isDescription =
-		node.expression.name.text === "describe" && text !== undefined && isStringLiteral(text);
-	return isDescription ? sentence(text.text) : schemaDescription(node.expression.expression);
-}
-
-function describeField(checker: Checker, field: TypeSymbol): string {
-	return (
-		docText(field.getDocumentationComment(checker)) || declarations(field).map(schemaDescription).join(" ")
-	);
-}
-
 /**
  * Returns the lines of a nested list, with each field's name, type and description. The variants of a union share one
  * list, and a field that some of them lack is optional.
@@ -118,7 +88,9 @@ export function listFields(context: Context, { objects }: Shape, outer: readonly
 		const shape = alternatives(types.map((type) => describeType(context, type, enclosing)));
 
 		const text = isOptional ? shape.text.replaceAll(/ \| `undefined`(?= \||$)/g, "") : shape.text;
-		const docs = [...new Set(symbols.map((one) => describeField(checker, one)))].join(" ").trim();
+		const docs = [...new Set(symbols.map((one) => docText(one.getDocumentationComment(checker))))]
+			.join(" ")
+			.trim();
 		return [
 			`- **${name}${isOptional ? "?" : ""}**: ${text}${docs && `. ${sentence(docs)}`}`,
 			...listFields(context, shape, enclosing).map((line) => `  ${line}`),

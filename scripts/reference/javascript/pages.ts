@@ -1,30 +1,22 @@
-/** The JavaScript reference: every export of node/index.ts, read with the compiler's API. TypeDoc needs TypeScript 6. */
+/** The JavaScript reference: every export of node/index.ts, except for the types that the RPC's reference describes. */
 import { join, relative } from "node:path";
-import { API, SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
+import { SymbolFlags, type Symbol as TypeSymbol } from "typescript/unstable/sync";
 import { slug } from "../../markdown.ts";
+import { readSources } from "../compiler.ts";
 import { code, type Parts, paragraphs, table } from "../format.ts";
+import { loadRpcReference } from "../rpc/pages.ts";
 import { renderEntry } from "./entries.ts";
 import { declarations } from "./fields.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 
-const TITLES = {
-	client: "Call a node",
-	daemon: "Run a node",
-	jobs: "Jobs and models",
-	data: "Data and budgets",
-	federation: "Members and keys",
-	services: "Services",
-};
+const TITLES = { client: "Call a node", daemon: "Run a node", services: "Services" };
 type Page = keyof typeof TITLES;
 
 /** The first pattern that matches an export's `FILE NAME` places it. */
 const PLACES: readonly (readonly [RegExp, Page])[] = [
-	[/(?:Services?| Caller| CallContext)$/, "services"],
-	[/^node\/api\/jobs\//, "jobs"],
-	[/^node\/api\/data\//, "data"],
-	[/^node\/api\/federation\/| PeerView$/, "federation"],
-	[/^node\/(?:daemon\/|api\/operations\/|version)/, "daemon"],
+	[/(?:Services?| Caller| CallContext| ModelArtifact| ModelFile)$/, "services"],
+	[/^node\/(?:daemon\/|version)/, "daemon"],
 ];
 
 interface Entry {
@@ -47,42 +39,34 @@ function compare(a: TypeSymbol, b: TypeSymbol): number {
 	return rank(a) - rank(b) || a.name.localeCompare(b.name, "en");
 }
 
-/** @throws Error if the project at `root` does not load, or an export has no docstring */
-export function readEntries(root: string): Entry[] {
-	const api = new API({ cwd: root });
-	try {
-		const [project] = api.updateSnapshot({ openProjects: [join(root, "tsconfig.build.json")] }).getProjects();
-		const index = project?.program.getSourceFile(join(root, "node/index.ts"));
-		const module = index && project?.checker.getSymbolAtLocation(index);
-		if (project === undefined || module === undefined)
-			throw new Error("tsconfig.build.json must include node/index.ts.");
-
-		const { checker } = project;
-		const exported = checker
-			.getExportsOfModule(module)
-			.map((symbol) => (symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol))
+/**
+ * @param rpcPages the page under docs/reference/rpc of each type that is described there, and so gets no entry
+ * @throws Error if the project at `root` does not load, or an export has no docstring
+ */
+export function readEntries(root: string, rpcPages: ReadonlyMap<string, string>): Entry[] {
+	return readSources(root, ({ checker, listExports }) => {
+		const exported = listExports("node/index.ts")
 			.sort(compare)
 			.map((symbol) => ({ symbol, name: symbol.name, page: choosePage(root, symbol) }));
 		const links = new Map(
 			exported
 				.filter(({ symbol }) => symbol.flags & SymbolFlags.Type)
-				.map(({ symbol, name, page }) => [checker.getDeclaredTypeOfSymbol(symbol).id, link(name, page)]),
+				.map(({ symbol, name, page }) => [
+					checker.getDeclaredTypeOfSymbol(symbol).id,
+					link(name, rpcPages.has(name) ? `../rpc/${rpcPages.get(name)}` : page),
+				]),
 		);
 
-		return exported.map(({ symbol, name, page }) => ({
-			name,
-			page,
-			text: renderEntry({ checker, links }, symbol),
-		}));
-	} finally {
-		api.close();
-	}
+		return exported
+			.filter(({ name }) => !rpcPages.has(name))
+			.map(({ symbol, name, page }) => ({ name, page, text: renderEntry({ checker, links }, symbol) }));
+	});
 }
 
 let entries: Entry[] | undefined;
 
 function entriesOn(page: string): Entry[] {
-	entries ??= readEntries(ROOT);
+	entries ??= readEntries(ROOT, loadRpcReference().typePages);
 	return entries.filter((entry) => entry.page === page);
 }
 
@@ -93,7 +77,8 @@ function contents(): string {
 			.map(({ name }) => link(name, `javascript/${page}`))
 			.join(", "),
 	]);
-	return table(["Page", "Names"], rows);
+	const rpcTypes = [...loadRpcReference().typePages].map(([name, page]) => link(name, `rpc/${page}`));
+	return table(["Page", "Names"], [...rows, ["[Admin RPC](rpc.md)", rpcTypes.join(", ")]]);
 }
 
 export const JAVASCRIPT_PAGES: Readonly<Record<string, Parts>> = {
