@@ -66,7 +66,7 @@ error of the class that is named here.
     \code{withoutRecords}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.none}, \code{federation.bad_rules}, \code{federation.unworkable_rules}, \code{federation.rules_changed}.}
-  \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL, holdJobs = NULL)}}{Request to join a federation with an invitation ticket.
+  \item{\code{node$federation$join(ticket, declaration = NULL, waitSeconds = NULL, holdJobs = NULL)}}{Request to join a federation with an invitation ticket. The request replaces one that was refused or that no member received, and membership begins with the first charter version that lists this node.
     \code{ticket}: text.
     \code{declaration}: named list.
     \code{waitSeconds}: whole number.
@@ -124,7 +124,7 @@ error of the class that is named here.
   \item{\code{node$keys$show()}}{Show the federation's threshold key, its shareholders and any key generation in progress.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{federation.none}.}
-  \item{\code{node$keys$refresh()}}{Request a refresh of all key shares; the key itself does not change.
+  \item{\code{node$keys$refresh()}}{Request a refresh of all key shares, and return before it completes; the key itself does not change.
     Roles: admin, privacy_officer.
     Errors: \code{federation.none}, \code{keys.none}, \code{keys.no_share}.}
   \item{\code{node$keys$reshare(threshold = NULL, refreshDays = NULL, newKey = NULL)}}{Propose a new threshold, refresh period or key; a quorum must approve.
@@ -133,7 +133,7 @@ error of the class that is named here.
     \code{newKey}: TRUE or FALSE.
     Roles: admin.
     Errors: \code{federation.none}, \code{federation.not_member}, \code{keys.bad_threshold}, \code{keys.no_change}, \code{keys.none}.}
-  \item{\code{node$keys$recover()}}{Ask the other shareholders to recover this node's lost share; they may need to approve.
+  \item{\code{node$keys$recover()}}{Ask the other shareholders to recover this node's lost share; they may need to approve, and the call does not wait for them.
     Roles: admin, privacy_officer.
     Errors: \code{federation.none}, \code{keys.none}.}
   \item{\code{node$keys$approve(member)}}{Approve the recovery of a member's share, by organization name or peer ID.
@@ -212,7 +212,7 @@ error of the class that is named here.
     Errors: \code{data.not_found}, \code{data.cannot_extend}, \code{data.nothing_new}, \code{data.known_records}, \code{data.not_disjoint}, \code{data.no_delivery}, \code{data.bad_mapping}, \code{data.ambiguous_numbers}, \code{data.ambiguous_dates}, \code{data.changed}, \code{data.unreadable}, \code{data.wrong_columns}, \code{data.unlikely_values}, \code{data.over_capacity}, \code{data.needs_stream}, \code{data.several_budgets}, \code{budget.delegated}.}
   \item{\code{node$data$list()}}{List this organization's datasets.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$data$paths()}}{List the files, folders and addresses that each dataset and its deliveries are read from.
+  \item{\code{node$data$paths()}}{List the files, folders and addresses that each dataset and its deliveries are read from, including a dataset that is still being registered.
     Roles: admin.}
   \item{\code{node$data$show(name)}}{Show a dataset's columns, its size and the jobs that use it.
     \code{name}: text.
@@ -401,7 +401,7 @@ error of the class that is named here.
     \code{path}: text.
     Roles: admin.
     Errors: \code{model.unreadable}, \code{learning.invalid_onnx}, \code{learning.invalid_safetensors}, \code{learning.invalid_layers_model}, \code{learning.invalid_model}, \code{learning.not_finite}.}
-  \item{\code{node$model$export(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL, ownNames = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths.
+  \item{\code{node$model$export(job, format, personal = NULL, round = NULL, horizons = NULL, analysis = NULL, ownNames = NULL)}}{List the files of a job's latest model in a given format, with their hashes and download paths; the main file comes first.
     \code{job}: text.
     \code{format}: "onnx", "tfjs", "safetensors", "xgboost".
     \code{personal}: TRUE or FALSE.
@@ -565,7 +565,7 @@ error of the class that is named here.
     \code{expiresInDays}: whole number.
     Roles: admin.
     Errors: \code{trainer.not_found}, \code{trainer.cannot_grant}, \code{trainer.other_dataset}.}
-  \item{\code{node$trainer$revoke(name)}}{Revoke a trainer's credentials for other machines, and detach the process that uses them.
+  \item{\code{node$trainer$revoke(name)}}{Revoke a trainer's credentials for other machines, if it has any, and detach the process that uses them.
     \code{name}: text.
     Roles: admin.
     Errors: \code{trainer.not_found}.}
@@ -597,7 +597,7 @@ error of the class that is named here.
     \code{reason}: text.
     Roles: admin, privacy_officer.
     Errors: \code{opening.not_found}.}
-  \item{\code{node$opening$log()}}{List the signatures and decryptions that used this organization's key share.
+  \item{\code{node$opening$log()}}{List the signatures and decryptions that used this organization's key share, newest first.
     Roles: admin, privacy_officer, auditor.}
 }}
 \section{inbox}{
@@ -651,7 +651,7 @@ error of the class that is named here.
     \code{derive}: named list or several: named list.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{query.invalid}, \code{query.unknown_column}, \code{query.not_numeric}, \code{query.not_categorical}, \code{query.delta_too_small}, \code{data.bad_derivation}, \code{expression.invalid}, \code{expression.too_large}, \code{policy.epsilon}, \code{policy.many_records}, \code{budget.exceeded}, \code{budget.unit}, \code{policy.unit}.}
-  \item{\code{node$query$release(dataset, release, where = NULL, derive = NULL)}}{Answer several queries on a local dataset with the exponential mechanism.
+  \item{\code{node$query$release(dataset, release, where = NULL, derive = NULL)}}{Answer several queries on a local dataset with the exponential mechanism, dividing one epsilon among them.
     \code{dataset}: text.
     \code{release}: named list.
     \code{where}: text.
@@ -986,7 +986,7 @@ error of the class that is named here.
     \code{frontier}: several: number.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{privacy.bad_plan}, \code{privacy.unreachable_target}.}
-  \item{\code{node$privacy$audit(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL)}}{Test a job's privacy claim by training with canaries on this node's records; no data leaves the node.
+  \item{\code{node$privacy$audit(dataset, spec, attacker = NULL, canaries = NULL, rounds = NULL, participants = NULL, corruption = NULL, significance = NULL)}}{Test a job's privacy claim by training with canaries on this node's records; no data leaves the node, and a violation is returned as a result, not as an error.
     \code{dataset}: text.
     \code{spec}: named list.
     \code{attacker}: "sums", "model".

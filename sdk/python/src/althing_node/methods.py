@@ -1537,6 +1537,7 @@ class JobDetail(TypedDict):
     finalEvaluation: NotRequired[RoundView]
     forecast: NotRequired[JobDetailForecast]
     secureSum: NotRequired[JobDetailSecureSum]
+    ring: NotRequired[JobCheckResultCostRing]
     model: NotRequired[str]
     modelCost: NotRequired[JobDetailModelCost]
     answer: NotRequired[dict[str, Any]]
@@ -4077,7 +4078,7 @@ class FederationMethods(Group):
         return self._call("federation.invite", {"organization": organization, "expiresInHours": expiresInHours, "withoutRecords": withoutRecords})
 
     def join(self, *, ticket: str, declaration: dict[str, Any] | None = None, waitSeconds: int | None = None, holdJobs: bool | None = None) -> JoinOutcome:
-        """Request to join a federation with an invitation ticket.
+        """Request to join a federation with an invitation ticket. The request replaces one that was refused or that no member received, and membership begins with the first charter version that lists this node.
 
         Roles: admin.
         Errors: federation.already_member, federation.bad_ticket, federation.ticket_expired, federation.unreachable, federation.refused.
@@ -4183,7 +4184,7 @@ class KeysMethods(Group):
         return self._call("keys.show", {})
 
     def refresh(self) -> KeyView:
-        """Request a refresh of all key shares; the key itself does not change.
+        """Request a refresh of all key shares, and return before it completes; the key itself does not change.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none, keys.no_share.
@@ -4199,7 +4200,7 @@ class KeysMethods(Group):
         return self._call("keys.reshare", {"threshold": threshold, "refreshDays": refreshDays, "newKey": newKey})
 
     def recover(self) -> KeyView:
-        """Ask the other shareholders to recover this node's lost share; they may need to approve.
+        """Ask the other shareholders to recover this node's lost share; they may need to approve, and the call does not wait for them.
 
         Roles: admin, privacy_officer.
         Errors: federation.none, keys.none.
@@ -4248,7 +4249,7 @@ class DataMethods(Group):
         return self._call("data.list", {})
 
     def paths(self) -> DataPathsResult:
-        """List the files, folders and addresses that each dataset and its deliveries are read from.
+        """List the files, folders and addresses that each dataset and its deliveries are read from, including a dataset that is still being registered.
 
         Roles: admin.
         """
@@ -4522,7 +4523,7 @@ class ModelMethods(Group):
         return self._call("model.import", {"path": path})
 
     def export(self, *, job: str, format: Literal["onnx", "tfjs", "safetensors", "xgboost"], personal: bool | None = None, round: int | Literal["best"] | None = None, horizons: List[float] | None = None, analysis: int | str | None = None, ownNames: bool | None = None) -> ModelExportResult:
-        """List the files of a job's latest model in a given format, with their hashes and download paths.
+        """List the files of a job's latest model in a given format, with their hashes and download paths; the main file comes first.
 
         Roles: admin, data_scientist.
         Errors: model.not_found, model.removed, model.no_personal, model.clustered, model.wrong_format, model.several_fits, model.cannot_predict, model.bad_horizon, job.not_disclosed.
@@ -4669,7 +4670,7 @@ class TrainerMethods(Group):
         return self._call("trainer.grant", {"name": name, "dataset": dataset, "url": url, "expiresInDays": expiresInDays})
 
     def revoke(self, *, name: str) -> TrainerView:
-        """Revoke a trainer's credentials for other machines, and detach the process that uses them.
+        """Revoke a trainer's credentials for other machines, if it has any, and detach the process that uses them.
 
         Roles: admin.
         Errors: trainer.not_found.
@@ -4726,7 +4727,7 @@ class OpeningMethods(Group):
         return self._call("opening.reject", {"request": request, "reason": reason})
 
     def log(self) -> OpeningLogResult:
-        """List the signatures and decryptions that used this organization's key share.
+        """List the signatures and decryptions that used this organization's key share, newest first.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -4809,7 +4810,7 @@ class QueryMethods(Group):
         return self._call("query.ask", {"dataset": dataset, "query": query, "where": where, "derive": derive})
 
     def release(self, *, dataset: str, release: dict[str, Any], where: str | None = None, derive: dict[str, Any] | List[dict[str, Any]] | None = None) -> LocalRelease:
-        """Answer several queries on a local dataset with the exponential mechanism.
+        """Answer several queries on a local dataset with the exponential mechanism, dividing one epsilon among them.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, query.invalid, query.unknown_column, query.not_numeric, query.not_categorical, query.bad_domain, data.bad_derivation, expression.invalid, expression.too_large, policy.epsilon, budget.exceeded, budget.unit, policy.unit.
@@ -5167,7 +5168,7 @@ class PrivacyMethods(Group):
         return self._call("privacy.optimize", {"epsilon": epsilon, "delta": delta, "records": records, "parameters": parameters, "sitesPerPerson": sitesPerPerson, "utilityLimit": utilityLimit, "clipping": clipping, "largestWork": largestWork, "samplingProbabilities": samplingProbabilities, "rounds": rounds, "frontier": frontier})
 
     def audit(self, *, dataset: str, spec: dict[str, Any], attacker: Literal["sums", "model"] | None = None, canaries: int | None = None, rounds: int | None = None, participants: int | None = None, corruption: int | None = None, significance: float | None = None) -> AuditView:
-        """Test a job's privacy claim by training with canaries on this node's records; no data leaves the node.
+        """Test a job's privacy claim by training with canaries on this node's records; no data leaves the node, and a violation is returned as a result, not as an error.
 
         Roles: admin, privacy_officer.
         Errors: data.not_found, job.invalid, audit.nothing_claimed, audit.unsupported.
