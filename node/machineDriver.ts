@@ -1,28 +1,42 @@
 /**
- * Runs a protocol's state machine on the node's network, journal and workers.
+ * Runs a protocol's state machine (protocols/contract.ts) on the node's network, journal and worker threads.
+ * A federated job has one driver for the members' agreement and, once it has started, another for its rounds.
  *
- * Effects are applied in step order. A step's write-ahead records are durable before any of its messages is
- * sent. An error stops the driver. An undelivered message does not, because every protocol retransmits the
- * messages it depends on.
+ * The machine steps synchronously, while its effects are queued and performed in the order of the steps. The
+ * driver keeps two invariants (DUR-1 in docs/reference/protocol/restarts.md):
+ *
+ * - No message is sent until the write-ahead records of its step, and of all earlier steps, are durable.
+ * - Once a write has failed, nothing more is sent, because later steps may depend on the lost record.
+ *
+ * An error in a step, a write or the handling of an output stops the driver, unless `survivesErrors` is set.
+ * An undelivered message does not, because every protocol retransmits the messages that it depends on.
  */
 import type { PeerId } from "../crypto/primitives/identity.ts";
 import type { Effects, Fault } from "../protocols/contract.ts";
 import { type Postpone, PostponedWork } from "./postponedWork.ts";
 
 export interface DriverOptions<Message, Task, Result, Output, WriteAhead> {
+	/** Must resolve only once the record is durable. */
 	readonly persist: (record: WriteAhead) => Promise<void>;
 	readonly send: (to: PeerId, message: Message, blob: Uint8Array | undefined) => Promise<void>;
 	readonly execute: (task: Task) => Promise<Result>;
 	/**
-	 * Called in order.
-	 * @param postpone takes a part of the handling that no task needs. It runs after the next task that awaits outputs,
-	 *   and at the latest before an output that does
+	 * Handles the machine's outputs, one at a time and in order.
+	 * @param postpone defers a part of the handling that no task depends on. That part runs after the next task
+	 *   that waits for outputs, and at the latest before the next output that does (see {@link Overlap}), or
+	 *   after a short delay.
 	 */
 	readonly onOutput: (output: Output, postpone: Postpone) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
-	/** Called when a step, a write-ahead record or an output fails. The driver then takes no more input. */
+	/**
+	 * Called when a step, a write or the handling of an output fails. By default, the driver then takes no more
+	 * input.
+	 */
 	readonly onError: (error: unknown) => void;
-	/** Whether the driver continues after an error. Only for a machine that has no write-ahead records to contradict. */
+	/**
+	 * Whether the driver continues after an error. This is safe only for a machine without write-ahead records,
+	 * which has nothing to contradict.
+	 */
 	readonly survivesErrors?: boolean;
 	readonly onUndelivered?: (to: PeerId, error: unknown) => void;
 	readonly nowMs: () => number;
@@ -31,23 +45,30 @@ export interface DriverOptions<Message, Task, Result, Output, WriteAhead> {
 	 * {@link MAX_UNDER_WAY}.
 	 */
 	readonly maximumUnderWay?: number;
-	/** The maximum size of queued messages. Defaults to {@link MAX_INBOX_BYTES}. */
+	/** The maximum total size of the queued messages. Defaults to {@link MAX_INBOX_BYTES}. */
 	readonly maximumInboxBytes?: number;
 	/** By default, a step waits until the outputs of all earlier steps are handled. */
 	readonly overlap?: Overlap<Task, Output> | undefined;
 }
 
-/** What may run concurrently. Outputs stay in order, and messages still wait for all earlier records. */
+/**
+ * Lets later steps proceed while earlier outputs are still being handled, so that the next round can start
+ * while the last one is being recorded. Outputs stay in order, and messages still wait for all earlier
+ * records.
+ */
 export interface Overlap<Task, Output> {
 	/** Whether a step with this task must wait until earlier outputs are handled. */
 	taskAwaitsOutputs(task: Task): boolean;
 	/** Whether a step with this output must wait, with its records, until earlier outputs are handled. */
 	outputAwaitsOutputs(output: Output): boolean;
-	/** Whether a task may start while its step's records are written. It must not send or store anything. */
+	/**
+	 * Whether a task may start while its step's records are being written. Such a task must not send or store
+	 * anything.
+	 */
 	startsEarly(task: Task): boolean;
 }
 
-/** Well above what a round needs, unless messages arrive faster than they can be processed. */
+/** This is well above what a round needs, unless messages arrive faster than they can be processed. */
 const MAX_UNDER_WAY = 256;
 const MAX_INBOX_BYTES = 64 * 2 ** 20;
 
@@ -67,13 +88,18 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 	readonly #timers = new Map<string, NodeJS.Timeout>();
 	readonly #inbox: { readonly sizeBytes: number; readonly step: () => void }[] = [];
 	#inboxBytes = 0;
+	/** The number of steps and tasks that have not finished. */
 	#underWay = 0;
+	/** The end of the chain of promises that performs the steps' effects in order. */
 	#tail: Promise<void> = Promise.resolve();
 	/** Resolves when the outputs of the steps performed so far are handled. */
 	#outputs: Promise<void> = Promise.resolve();
 	readonly #postponed = new PostponedWork((error) => this.#fail(error));
 	#stopped = false;
-	/** After a failure, steps that were already queued are dropped. They may depend on a record that was not written. */
+	/**
+	 * Set when a write or an output has failed. Steps that are already queued are then dropped, because they
+	 * may depend on a record that was not written.
+	 */
 	#hasFailed = false;
 
 	constructor(
@@ -90,9 +116,10 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 	}
 
 	/**
-	 * Delivers a peer's message in arrival order, either immediately or once pending work has finished. Timers
-	 * and completed tasks bypass the queue.
-	 * @returns false if the queue is full. The message was dropped, and the caller must notify its sender.
+	 * Delivers a peer's message in arrival order, either immediately or once enough pending work has finished.
+	 * Timers and completed tasks bypass this queue.
+	 * @param input passes the message to the machine
+	 * @returns false if the queue is full. The message is then dropped, and the caller must notify its sender.
 	 */
 	deliver(sizeBytes: number, input: (nowMs: number) => Effects<Message, Task, Output, WriteAhead>): boolean {
 		const { maximumUnderWay = MAX_UNDER_WAY, maximumInboxBytes = MAX_INBOX_BYTES } = this.#options;
@@ -107,14 +134,14 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 		return true;
 	}
 
-	/** Steps the machine and queues the resulting effects. */
+	/** Runs one step of the machine now, and queues its effects. Does nothing once the driver has stopped. */
 	step(input: (nowMs: number) => Effects<Message, Task, Output, WriteAhead>): void {
 		if (this.#stopped) return;
 		let effects: Effects<Message, Task, Output, WriteAhead>;
 		try {
 			effects = input(this.#options.nowMs());
 		} catch (error) {
-			// The machine may have changed halfway, without the records that go with the change.
+			// The step may have changed part of the machine's state without returning the records for that change.
 			if (!this.#options.survivesErrors) this.#stopped = true;
 			this.#options.onError(error);
 			return;
@@ -129,7 +156,11 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 		await this.#finishOutputs();
 	}
 
-	/** Cancels timers, discards later results, and waits for queued effects. */
+	/**
+	 * Cancels the timers, and discards queued messages and later task results. Resolves when the steps that
+	 * have already run have written their records, handed their messages to the network and had their outputs
+	 * handled.
+	 */
 	async stop(): Promise<void> {
 		this.#stopped = true;
 		for (const timer of this.#timers.values()) clearTimeout(timer);
@@ -154,7 +185,7 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 
 	async #handle(outputs: readonly Output[]): Promise<void> {
 		for (const output of outputs) {
-			// An earlier output of this step may have postponed something.
+			// An earlier output of the same step may have postponed some work.
 			if (this.#options.overlap?.outputAwaitsOutputs(output)) await this.#postponed.run();
 			if (!this.#hasFailed) await this.#options.onOutput(output, this.#postponed.add);
 		}
@@ -219,7 +250,8 @@ export class MachineDriver<Message, Task, Result, Output, WriteAhead> {
 			},
 		);
 		void done.then(() => {
-			// The messages that follow from the task leave first.
+			// Postponed work waits one turn of the event loop, so that the messages that follow from the task can
+			// leave first.
 			if (this.#options.overlap?.taskAwaitsOutputs(task)) setImmediate(() => void this.#postponed.run());
 			this.#done();
 		});

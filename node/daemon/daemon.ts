@@ -1,6 +1,13 @@
 /**
- * Starts a node. There is one daemon per organization and data directory. {@link startParts} lists its parts in
- * start-up order; they stop in reverse order.
+ * Starts a node: the process that holds an organization's keys, datasets and privacy budgets, and runs all of
+ * its jobs.
+ *
+ * A node consists of *parts*, which {@link startParts} lists in start-up order. Each part is built from the
+ * ones before it, and they stop in reverse order, so the store outlives everything that writes to it.
+ * Unfinished jobs resume from the journal, and the RPC interface opens only after the parts that it serves.
+ *
+ * There is one daemon per organization and data directory. An instance lock enforces the latter, because two
+ * processes that shared a journal could vote twice or spend the same budget twice.
  */
 
 import { flushCompileCache } from "node:module";
@@ -63,11 +70,13 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	/** The node's status right after start-up. */
 	status: NodeStatus;
 }> {
-	// A program that embeds a node does not start through bin/start.mjs.
+	// bin/start.mjs applies this workaround too, but a program that embeds a node does not start through it.
 	avoidCompilerFault();
-	// Set on the main thread, because native code does not see a worker's environment.
+	// This turns off ONNX Runtime's telemetry. It is set on the main thread, because native code does not see a
+	// worker's environment.
 	process.env.ORT_DISABLE_TELEMETRY = "1";
-	// Threads load much of the same code, and would otherwise compile it again until a process has ended once.
+	// Worker threads load much of the same code. Node.js otherwise writes its compile cache only on exit, so on
+	// a first start they would compile that code again.
 	flushCompileCache();
 	requireSelfTests();
 	const directory = await prepareDataDirectory(options.dataDirectory);
@@ -76,7 +85,7 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 	const widening = await widenedPolicy(configFile, written, options.consent?.techniques);
 	const configured = widening?.config ?? written;
 	const config = options.forCommand ? loopbackOnly(configured) : configured;
-	// The socket opens last, so check its path before doing any work.
+	// The RPC socket opens near the end of start-up, so its path is checked before any work is done.
 	checkSocketPath(socketPathOf(directory, config));
 	const connector = await Connector.open(directory, config.outbound);
 	const log = createLogger({ level: config.log.level });
@@ -101,7 +110,7 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 			await start("log rotation", () => rotateLog(node, options.logFile));
 			return startParts(node, start, async (audit) => {
 				if (widening === undefined) return;
-				// Logged first, so that no policy is widened without an entry.
+				// The audit entry is written first, so that a crash cannot leave a widened policy without an entry.
 				const facts = { techniques: widening.added };
 				await audit.append({ type: "node.policy_widened", actor: options.consent?.actor, facts });
 				await widening.save();
@@ -118,8 +127,9 @@ export async function startDaemon(options: DaemonOptions): Promise<{
 }
 
 /**
- * Starts each part from the parts before it, and returns the status of the running node.
- * @param saveConsent runs before any part that applies the policy
+ * Starts the node's parts in order, and returns the status of the running node.
+ * @param saveConsent records the techniques that the operator has added to the policy. It runs once the audit
+ *   log is open, and before any part that applies the policy.
  */
 async function startParts(
 	node: NodeContext,
@@ -154,6 +164,7 @@ function rotateLog({ config, log }: NodeContext, path: string | undefined): Part
 	return { stop: async () => stop?.() };
 }
 
+/** Returns the configuration of a temporary node for one command, which listens only on loopback ports. */
 function loopbackOnly(config: NodeConfig): NodeConfig {
 	const { network } = config;
 	return {

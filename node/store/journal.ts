@@ -1,16 +1,25 @@
 /**
- * The append-only write-ahead journal, which is the source of truth for budget charges, votes, reveals and
- * certificates. A record is durable once `append` resolves. The journal refuses to open if it fails its
- * integrity checks.
+ * The node's append-only, encrypted write-ahead log. It is the source of truth for budget charges, votes,
+ * revealed secrets, certificates and the audit log. Consensus and the privacy ledger both rely on its one
+ * guarantee: once `append` resolves, the record survives a crash.
  *
  *     const journal = await openJournal({ path, key });
  *     const sequence = await journal.append("vote", body);
  *     for await (const record of journal.replay("vote")) ...
  *
- * The newest records are in one file (journalFile.ts). When it is full, they are appended to the archive
- * (journalArchive.ts) and an empty file replaces it. A crash between the two steps leaves the records in both
- * places, and the file's copy wins.
+ * Each record has a *kind*. A kind such as `training/ID` also names a *subject*, here a job's id. A keyed
+ * hash chain links the records, so that modifying, reordering or removing earlier records is detected. The
+ * journal has three files:
  *
+ * - The *active file* holds the newest records (journalFile.ts).
+ * - The *archive* holds older records in immutable blocks (journalArchive.ts). When the active file is full,
+ *   its records are appended to the archive, and then an empty file replaces it. A crash between the two
+ *   steps leaves the records in both places, and the active file's copy is used.
+ * - The *summary* is a snapshot that saves reading the archive at startup (journalSummary.ts). It can be
+ *   rebuilt from the archive.
+ *
+ * The journal refuses to open if the records that it reads fail their integrity checks, and accepts no more
+ * records after a failed write. On its own, it cannot detect a rollback of all its files to older copies.
  * Only one process may write a journal, which node/lifecycle/instanceLock.ts enforces.
  */
 
@@ -60,8 +69,9 @@ export interface AppendOptions {
 	/** Whether this record supersedes all earlier ones of its kind at startup. Audits still read them. */
 	readonly replaces?: boolean;
 	/**
-	 * Whether the body is one line without a terminator. Consecutive lines of a kind may share a record, which
-	 * saves the per-record cost of encryption. See {@link linesOf}.
+	 * Whether the body is one line of text without a terminator. Consecutive lines of a kind may then share one
+	 * record and its sequence number, which saves the per-record cost of encryption. {@link linesOf} separates
+	 * them again.
 	 */
 	readonly isLine?: boolean;
 }
@@ -75,35 +85,40 @@ export interface Journal<Kind extends string = string> {
 	readonly skippedRecords: number;
 	/** Resolves with `store.journal_failed` at the first write error, after which the process must exit. */
 	readonly failed: Promise<AlthingError>;
-	/** Sequence of the last acknowledged record, 0 when empty. */
+	/** The sequence number of the last acknowledged record, or 0 if the journal is empty. */
 	readonly lastSequence: number;
 	/** The end of the archive. All future records come after it. */
 	readonly archived: ArchivePosition;
 	/**
-	 * Adds a record and resolves with its sequence once it is on disk (fsync). Records appended during an fsync
-	 * share the next one. It may wait while the disk is full. Rejects with `store.journal_failed` after any other
-	 * write error. The journal is then unusable, and the process must exit and reopen it.
+	 * Adds a record, and resolves with its sequence number once it is on disk (fsync). Records that are
+	 * appended during an fsync share the next one. The call may wait while the disk is full.
 	 * @param kind 1 to 255 bytes of UTF-8
 	 * @param body at most 16 MiB
+	 * @throws AlthingError `store.bad_record` beyond these limits, `store.closed`, or `store.journal_failed`
+	 *   after any other write error. The journal is then unusable, and the process must exit and reopen it.
 	 */
 	append(kind: Kind, body: Uint8Array, options?: AppendOptions): Promise<number>;
 	/**
-	 * Leaves a subject's records out of the {@link state}, which gets the note instead (journalShelf.ts). Its next record,
-	 * or a call without a note, brings them back. Durable when it resolves.
+	 * Replaces a subject's records in the {@link state} with a short note, so that startup need not load
+	 * finished jobs (journalShelf.ts). The records stay in the journal. The subject's next record, or a call
+	 * without a note, brings them back. The change is durable when the call resolves.
 	 */
 	shelve(subject: string, note: string | undefined): Promise<void>;
 	/**
-	 * The acknowledged records in order, optionally of one kind. Every link is checked again, but for a kind with a subject,
-	 * only the blocks that hold its records are read.
+	 * Yields the acknowledged records in order, optionally only those of one kind. Every link of the hash chain
+	 * is checked again. For a kind with a subject, only the blocks that hold that subject's records are read.
 	 */
 	replay(kind?: string): AsyncGenerator<JournalRecord, void>;
-	/** Like `replay`, in batches, from an archive position or from the start. */
+	/** Yields the acknowledged records in batches, from an archive position or from the start. */
 	batches(after?: ArchivePosition): AsyncGenerator<readonly ArchivedRecord[], void>;
 	/** Yields the acknowledged records in blocks, each with its position. */
 	blocks(after?: ArchivePosition): AsyncGenerator<Block, void>;
 	/** Returns the summary of the archive, or undefined if there is no usable one. */
 	summary(): Promise<JournalSummary | undefined>;
-	/** Returns the state needed at startup, optionally for one kind. The caller may modify it. */
+	/**
+	 * Returns what startup needs, optionally for one kind: the summary's content and the records since, without
+	 * those that are superseded or shelved. The caller may modify the result.
+	 */
 	state(kind?: string): Promise<JournalState>;
 	/** Resolves with the archive's end position once the archive contains a record after `sequence`. */
 	archivedBeyond(sequence: number): Promise<ArchivePosition>;
@@ -113,7 +128,7 @@ export interface Journal<Kind extends string = string> {
 
 export interface JournalLocation {
 	readonly path: string;
-	/** 32 bytes. */
+	/** The 32-byte secret from which the keys for encryption and for the hash chain are derived. */
 	readonly key: Uint8Array;
 	/** The record kinds that startup reads from an index instead of the journal's state. Defaults to none. */
 	readonly indexed?: readonly string[];
@@ -125,7 +140,10 @@ export interface JournalOptions extends JournalLocation {
 	 * Defaults to {@link ARCHIVED_BYTES}.
 	 */
 	readonly archivedBytes?: number;
-	/** Lets appends outlast a full disk. Without it, they fail as for any other write error. */
+	/**
+	 * Lets appends wait for space on a full disk. Without it, a full disk fails the journal like any other
+	 * write error.
+	 */
 	readonly space?: DiskSpace | undefined;
 }
 
@@ -137,22 +155,23 @@ interface Pending extends NewRecord, PromiseWithResolvers<number> {
 /** The maximum number of bytes joined into one write, so that a burst does not double its memory use. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 /**
- * The maximum size of joined lines. Summaries are triggered by record count, so larger records would slow
- * startup.
+ * The maximum size of a record of joined lines. A summary is written after a fixed number of records, so
+ * larger records would leave more to read at startup.
  */
 const JOINED_BYTES = 8 * 1024;
 const LINE_FEED = Uint8Array.of(10);
 /**
- * Larger blocks would barely compress better, and blocks of less than a few dozen rounds would compress
- * worse.
+ * Larger blocks would barely compress better, and blocks that hold fewer than a few dozen rounds would
+ * compress worse.
  */
 const ARCHIVED_BYTES = 256 * 1024;
 
 /**
- * Opens or creates the journal at `path` and verifies the active file. Archived records are verified when
- * read. Bodies are encrypted with AES-256-GCM and bound to their file, sequence and kind. The chain is keyed,
- * so a record cannot be rewritten undetected without the key. A torn last write is truncated and reported in
- * `recovery`.
+ * Opens or creates the journal at `path`, and verifies the active file. Archived records are verified when
+ * they are read. A torn last write, which was never acknowledged, is truncated and reported in `recovery`.
+ *
+ * Bodies are encrypted with AES-256-GCM and bound to their file, sequence number and kind. The hash chain is
+ * keyed, so nobody without the key can rewrite a record undetected.
  * @throws AlthingError `store.corrupt`, `store.wrong_key`, `store.unreadable`
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
@@ -181,7 +200,7 @@ class ArchivingJournal implements Journal {
 	/** Where the archive ends. */
 	#archived: ArchivePosition;
 	#file: JournalFile;
-	/** The file size at which its records are moved to the archive. */
+	/** The size in bytes at which the active file's records are moved to the archive. */
 	#fullAt: number;
 	/** The cached summary. Several components read it before startup takes the state. */
 	#found: JournalSummary | undefined;
@@ -235,6 +254,7 @@ class ArchivingJournal implements Journal {
 			if (from !== undefined && from.sequence > file.sequenceBefore)
 				throw olderCopy(path, file, from.sequence);
 			const archived = await archive.find(from ?? archive.start, file.sequenceBefore, file.before);
+			// Anything after this position is left from an interrupted move, and is still in the active file.
 			await archive.cut(archived);
 			return new ArchivingJournal(options, archive, archived, file, summary, found.truncatedBytes);
 		} catch (error) {
@@ -295,7 +315,7 @@ class ArchivingJournal implements Journal {
 			last.body = Buffer.concat([last.body, LINE_FEED, body]);
 			return last.promise;
 		}
-		// Copied: the caller may reuse its buffer before the write happens.
+		// The body is copied, because the caller may reuse its buffer before the write happens.
 		const pending = {
 			kind,
 			body: new Uint8Array(body),
@@ -312,8 +332,11 @@ class ArchivingJournal implements Journal {
 		await this.append(SHELF_KIND, encodeShelving({ subject, note }));
 	}
 
+	/**
+	 * Writes the pending records in batches, with one fsync for each batch. Only one such loop runs at a time.
+	 */
 	async #writeAll(): Promise<void> {
-		// One turn of the event loop lets appends of the same tick join the batch.
+		// Waiting one turn of the event loop lets the appends of the same tick join the batch.
 		await new Promise(setImmediate);
 		while (this.#pending.length > 0) {
 			const batch = this.#takeBatch();
@@ -354,7 +377,8 @@ class ArchivingJournal implements Journal {
 			archived = await this.#archiveAll();
 		} catch (error) {
 			if (hasCode(error, "store.corrupt")) throw error;
-			// The records are safe in the current file. A full disk may have room again by the next attempt.
+			// The records are still safe in the active file, so the move is retried later. A full disk may have
+			// room again by then.
 			this.#fullAt = this.#file.sizeBytes + this.#blockBytes;
 			return;
 		}
@@ -467,8 +491,9 @@ class ArchivingJournal implements Journal {
 /**
  * Writes a summary of the archive up to a position, from the previous summary and the records since. It reads
  * only immutable data, so a worker thread can run it while the journal is being written.
- * @param condensers the condensers of the record kinds that are kept as a state
- * @param choose selects the records of other kinds. By default, all are kept.
+ * @param condensers by record kind, functions that fold the records into one state, such as the ledger's. The
+ *   summary keeps that state in place of the records.
+ * @param choose selects the records of other kinds that are still needed. By default, all are kept.
  */
 export async function summariseJournal(
 	{ path, key, indexed = [] }: JournalLocation,
@@ -503,6 +528,7 @@ export async function summariseJournal(
 	}
 }
 
+/** Passes the blocks through, and notes in `places` which of them hold each subject's records. */
 async function* placed(blocks: AsyncIterable<Block>, places: Places): AsyncGenerator<Block, void> {
 	for await (const block of blocks) {
 		addPlaces(places, block);
@@ -530,7 +556,10 @@ export function summaryPath(journalPath: string): string {
 	return `${journalPath}.summary`;
 }
 
-/** Opens the archive that precedes the newest records. It is empty if they are the first records. */
+/**
+ * Opens the archive that precedes the active file, or creates an empty one if no records precede that file.
+ * @throws AlthingError `store.corrupt` if one of the two files is missing although it must have held records
+ */
 async function openArchive(
 	path: string,
 	key: Uint8Array,
@@ -547,6 +576,7 @@ async function openArchive(
 	});
 }
 
+/** Returns the error for an active file that ends before a record that is known to have been written. */
 export function olderCopy(path: string, { lastSequence }: JournalFile, expected: number): AlthingError {
 	return corruptStore(
 		`${path} ends at record ${lastSequence}, but record ${expected} was already written. The file was truncated or replaced by an older copy.`,

@@ -1,8 +1,30 @@
 /**
- * Single-value BFT consensus, based on Simplex (Chan and Pass, TCC 2023). README.md has the safety and
- * liveness arguments, and docs/reference/protocol/consensus.md the rules.
+ * Single-value BFT consensus, based on Simplex (Chan and Pass, TCC 2023). One instance decides one *slot*: a
+ * job's start, a round's sum, a version of the charter or a threshold key. Values are hashes, and their
+ * content travels separately.
  *
- * The machine has no clock. Its owner signals timeouts (pace.ts), delivers messages and validates values.
+ * The voters, called the *electorate*, are n members of which at most f are Byzantine. A quorum is floor((n +
+ * f) / 2) + 1 of them, so any two quorums share an honest member. The protocol proceeds in iterations, each
+ * with a leader. Members sign three kinds of *statement*, and a quorum of equal statements forms a
+ * *certificate*:
+ *
+ * - VOTE(i, v) supports the value v in iteration i. The leader's own vote is its proposal. The certificate is
+ *   a *notarization*.
+ * - SKIP(i) gives up on iteration i, for example after a timeout. The certificate is a *skip certificate*.
+ * - FINAL(i, v) follows the notarization of v in i. The certificate is the decision.
+ *
+ * An iteration is *free* if all earlier ones were skipped, and only then may a new value get votes. Otherwise
+ * the value must be *carried*: notarized in an earlier iteration, with all iterations in between skipped.
+ *
+ * Safety rests on the signing rules in rules.ts. An honest member votes at most once in an iteration, and
+ * never signs both SKIP and FINAL in it. An iteration that decides v therefore has no skip certificate, so no
+ * later iteration is free and only v can be carried. Each statement is persisted before it is sent, so these
+ * rules also hold across restarts. Progress needs a quorum of honest members that can eventually communicate,
+ * so tolerating f silent members requires n > 3f.
+ *
+ * This class has no clock. Its *owner*, the protocol that embeds it, signals timeouts (pace.ts), delivers
+ * messages and validates values. README.md has the full arguments, and docs/reference/protocol/consensus.md
+ * has the rules and the differences from the paper.
  */
 import { equalBytes, fromHex, toHex } from "../../crypto/encoding/cbor.ts";
 import type { PeerId, SigningKey } from "../../crypto/primitives/identity.ts";
@@ -25,8 +47,8 @@ import {
 } from "./statements.ts";
 
 /**
- * Statements further ahead than this are ignored, which bounds memory. A member that far ahead holds
- * certificates and sends them on request.
+ * Statements more than this many iterations ahead are ignored, which bounds memory. An honest member that is
+ * so far ahead holds the certificates that lead there, and sends them on request.
  */
 const MAX_ITERATIONS_AHEAD = 16;
 /** The maximum size of the certificates in one message. */
@@ -35,12 +57,13 @@ const CERTIFICATE_BYTES = 256 * 1024;
 const MAX_STATEMENTS_AT_ONCE = 1024;
 
 /**
- * Persisted before any message of the same step is sent. A member that finalized an iteration can never skip
- * it, so it must always be able to show the notarization.
+ * A write-ahead record, which is persisted before any message of the same step is sent. Certificates are kept
+ * as well as the member's own statements. A member that has signed FINAL in an iteration can never skip it,
+ * so it must always be able to show the notarization.
  */
 export type Kept = { readonly statement: Statement } | { readonly certificate: Certificate };
 
-/** Receives the effects of a step. The owner must persist before it sends. */
+/** Receives the effects of a step. The owner must make the records durable before it sends the messages. */
 export interface DecisionSink {
 	persist(kept: Kept): void;
 	/** @param proposed the value that the message proposes, whose content the receivers also need */
@@ -55,55 +78,60 @@ export interface DecisionOptions {
 	/** Defaults to a quorum of the whole electorate. */
 	readonly isQuorum?: QuorumRule | undefined;
 	/**
-	 * Returns an iteration's leader. It must be the same at every member and cover all members in any n
-	 * consecutive iterations.
+	 * Returns an iteration's leader. The function must be the same at every member, and any n consecutive
+	 * iterations must cover all members.
 	 */
 	readonly leaderOf: (iteration: number) => PeerId;
 	/**
-	 * Validates a new value whose content is available. Every honest member must eventually accept an honest
-	 * leader's proposal. Call {@link Decision.reconsider} when the answer may have changed. Carried values are
-	 * not validated.
+	 * Whether a new value is valid and its content is available. Every honest member must eventually accept an
+	 * honest leader's proposal. Call {@link Decision.reconsider} when the answer may have changed. A carried
+	 * value is not validated again, because one local objection could then block the slot.
 	 */
 	readonly isAcceptable: (value: Uint8Array) => boolean;
 	/** Returns the value to propose when leading a free iteration, or undefined if there is none yet. */
 	readonly offer: (iteration: number) => Uint8Array | undefined;
 	/**
-	 * Whether the leader may notarize its own proposal yet. Until then it can still reject the value and skip.
-	 * Defaults to true.
+	 * Whether the leader may form the notarization of its own proposal yet. Until then, it can still reject the
+	 * value and skip. Defaults to true.
 	 */
 	readonly isConfirmed?: ((value: Uint8Array) => boolean) | undefined;
-	/** Whether a leader that has the choice proposes a new value instead of this notarized one. */
+	/**
+	 * Whether the leader of a free iteration proposes a new value instead of this notarized one. Defaults to
+	 * false.
+	 */
 	readonly prefersFresh?: ((value: Uint8Array) => boolean) | undefined;
 	/**
-	 * Returns the members that exchange their VOTE and FINAL of an iteration directly, which saves two delays. Each of them
-	 * forms the certificates itself. By default, the leader collects the statements and broadcasts the certificates.
+	 * Returns the members that send their VOTE and FINAL of an iteration directly to each other, which saves
+	 * two message delays. Each of them forms the certificates itself. By default, the leader collects the
+	 * statements and broadcasts the certificates.
 	 */
 	readonly exchangedAmong?: ((iteration: number) => readonly PeerId[] | undefined) | undefined;
 	/** Overrides the signing rules, for tests that show each rule is necessary. */
 	readonly rules?: Rules | undefined;
 }
 
+/** The signatures that have been collected for one statement. */
 interface Tally {
 	readonly statement: Statement;
 	readonly signatures: Map<PeerId, Uint8Array>;
 }
 
 /**
- * The state of one instance. There is no lock: certificates and this member's own statements determine what
- * it may sign.
+ * The state of one instance. There is no separate lock on a value, because the certificates and this member's
+ * own statements determine what it may sign. All maps are keyed by iteration.
  */
 export interface DecisionState {
 	readonly own: Map<number, Own>;
 	readonly notarized: Map<number, Certificate>;
 	readonly skipped: Map<number, Certificate>;
-	/** Statements by iteration and {@link keyOf}. */
+	/** The statements of all members, by iteration and then by {@link keyOf}. */
 	readonly heard: Map<number, Map<string, Tally>>;
 	decided: Certificate | undefined;
 	/** This member's current iteration. */
 	iteration: number;
 	/** The number of retransmissions in this iteration. Each goes to the next leader in line. */
 	repetitions: number;
-	/** Whether the pause of a leader that inherits a notarized value is over. */
+	/** Whether the leader's pause in this iteration has *ended*. See {@link Decision.endPause}. */
 	paused: boolean;
 }
 
@@ -153,7 +181,10 @@ function tallyOf({ heard }: DecisionState, statement: Statement): Tally {
 	return tally;
 }
 
-/** The iteration after the last notarization and the skip certificates that follow it. */
+/**
+ * Returns the first iteration after the latest notarization that has no skip certificate. Only certificates
+ * advance a member, and never a peer's claim.
+ */
 function reachedIteration({ notarized, skipped }: DecisionState): number {
 	let iteration = Math.max(-1, ...notarized.keys()) + 1;
 	while (skipped.has(iteration)) iteration++;
@@ -169,7 +200,10 @@ export class Decision {
 	readonly #rules: Rules;
 	readonly #proven: Proven;
 
-	/** @param state from {@link restoredState} after a restart. @throws AlthingError `decision.electorate` */
+	/**
+	 * @param state the result of {@link restoredState}, after a restart
+	 * @throws AlthingError `decision.electorate` if the electorate is too small to have a quorum
+	 */
 	constructor(options: DecisionOptions, state = restoredState(options.self, options.slot, [])) {
 		this.#options = options;
 		this.state = state;
@@ -199,7 +233,7 @@ export class Decision {
 		return this.leader === this.#options.self.peer;
 	}
 
-	/** Whether a fresh value may be proposed in the current iteration. */
+	/** Whether a new value may be proposed in the current iteration. */
 	get isFree(): boolean {
 		return isFree(this.#proven, this.iteration);
 	}
@@ -256,7 +290,10 @@ export class Decision {
 		this.#advance(out);
 	}
 
-	/** Ends the pause in which a leader that inherits a notarized value waits for its decision. */
+	/**
+	 * Ends the leader's pause. If the previous iteration was notarized, its decision is probably about to
+	 * arrive, so the new leader waits briefly before it proposes the same value again.
+	 */
 	endPause(out: DecisionSink): void {
 		this.state.paused = true;
 		this.#advance(out);
@@ -267,6 +304,10 @@ export class Decision {
 		return this.own(this.iteration).skip;
 	}
 
+	/**
+	 * Processes a peer's certificates and statements, and signs whatever they allow. It then asks a peer that
+	 * is ahead for its certificates, or sends its own to a peer that is behind and has asked.
+	 */
 	receive(from: PeerId, message: DecisionMessage, out: DecisionSink): void {
 		const { state } = this;
 		if (state.decided === undefined) {
@@ -284,9 +325,9 @@ export class Decision {
 	}
 
 	/**
-	 * Retransmits to the current leader and to a successively later one, so that an honest leader eventually
-	 * receives everything.
-	 * @param to alternative recipients, who get all members' statements to pass on
+	 * Retransmits this member's statements. A leader sends them to everyone. Another member sends them to the
+	 * current leader and, each time, to a later one, so that an honest leader eventually receives everything.
+	 * @param to other recipients to use instead. They are sent all members' statements, to pass on.
 	 */
 	repeat(out: DecisionSink, to?: readonly PeerId[]): void {
 		const { state } = this;
@@ -311,9 +352,9 @@ export class Decision {
 	}
 
 	/**
-	 * Returns this member's statements and the leaders' proposals, or all members' statements with
-	 * `everybodys`. Only final statements and those of the current and previous iteration are included, unless
-	 * a certificate has superseded them.
+	 * Returns the statements to retransmit: this member's own and the leaders' proposals or, with `everybodys`,
+	 * those of all members. It omits statements whose certificate is already known, and votes and skips from
+	 * before the previous iteration.
 	 */
 	#statements(everybodys: boolean): SignedStatement[] {
 		const { self, leaderOf } = this.#options;
@@ -330,7 +371,10 @@ export class Decision {
 		return found;
 	}
 
-	/** @returns false for an invalid certificate, in which case the rest of its message is ignored */
+	/**
+	 * Verifies and stores a certificate.
+	 * @returns false if it is invalid, in which case the rest of its message is ignored
+	 */
 	#prove(certificate: Certificate, from: PeerId, out: DecisionSink): boolean {
 		const { slot, electorate } = this.#options;
 		if (this.#has(certificate.statement)) return true;
@@ -342,7 +386,10 @@ export class Decision {
 		return true;
 	}
 
-	/** @returns false for a statement without a valid member signature */
+	/**
+	 * Verifies and counts a statement, and reports its author if it contradicts an earlier one.
+	 * @returns false if it lacks a member's valid signature, in which case the rest of its message is ignored
+	 */
 	#hear(signed: SignedStatement, from: PeerId, out: DecisionSink): boolean {
 		const { by, statement } = signed;
 		if (statement.iteration > this.iteration + MAX_ITERATIONS_AHEAD) return true;
@@ -379,7 +426,10 @@ export class Decision {
 		this.#certify(tally, out);
 	}
 
-	/** Forms a certificate from a quorum of equal statements and broadcasts it. */
+	/**
+	 * Forms a certificate once a statement has a quorum of signatures, and sends it to the members that need
+	 * it.
+	 */
 	#certify({ statement, signatures }: Tally, out: DecisionSink): void {
 		if (this.#has(statement) || !this.#isQuorum(signatures)) return;
 		const own =
@@ -403,6 +453,10 @@ export class Decision {
 		return this.#options.exchangedAmong?.(iteration) ?? [this.#options.leaderOf(iteration)];
 	}
 
+	/**
+	 * Whether this member already holds a certificate of the statement's kind for its iteration or, for FINAL,
+	 * any decision.
+	 */
 	#has({ kind, iteration }: Statement): boolean {
 		const { decided, notarized, skipped } = this.state;
 		if (kind === "final") return decided !== undefined;
@@ -430,6 +484,10 @@ export class Decision {
 		}
 	}
 
+	/**
+	 * Signs FINAL for every notarization that the rules allow, even in an iteration that this member has left.
+	 * @returns whether it signed anything
+	 */
 	#finalize(out: DecisionSink): boolean {
 		let signed = false;
 		for (const { statement } of [...this.state.notarized.values()]) {
@@ -457,7 +515,8 @@ export class Decision {
 		const { prefersFresh, offer } = this.#options;
 		if (carried !== undefined) {
 			const carries = !this.isFree || prefersFresh?.(carried) !== true;
-			// The decision usually arrives before the pause ends, so nothing is proposed again.
+			// If the previous iteration was notarized, its decision usually arrives before the pause ends, and
+			// nothing has to be proposed again.
 			if (carries) return notarized.has(iteration - 1) && !paused ? undefined : carried;
 		}
 		return this.isFree ? offer(iteration) : undefined;
@@ -516,7 +575,10 @@ export class Decision {
 		return this.state.own.get(iteration) ?? NOTHING_SIGNED;
 	}
 
-	/** Returns the certificates that justify this member's iteration and what may be proposed in it. */
+	/**
+	 * Returns the certificates that justify this member's current iteration and what may be proposed in it,
+	 * oldest first.
+	 */
 	#way(): Certificate[] {
 		const { notarized, skipped } = this.state;
 		const { isFree } = this;
@@ -525,12 +587,14 @@ export class Decision {
 			const [value, skip] = [notarized.get(earlier), skipped.get(earlier)];
 			if (value !== undefined) way.push(value);
 			if (skip !== undefined) way.push(skip);
-			// A gapless sequence of skip certificates also proves that a fresh value may be proposed.
+			// The certificates since the latest notarization are enough, unless the iteration is free. Proving that
+			// takes every skip certificate back to iteration 0.
 			if (value !== undefined && !isFree) break;
 		}
 		return way.reverse();
 	}
 
+	/** Sends statements and certificates, in several messages if they exceed the limits for one. */
 	#tell(to: readonly PeerId[], beside: Beside, out: DecisionSink): void {
 		const { asks = false, proposed } = beside;
 		let { statements = [], certificates = [] } = beside;
@@ -540,8 +604,8 @@ export class Decision {
 		const fitting = Math.max(1, Math.floor(CERTIFICATE_BYTES / (64 * members.length)));
 		const atOnce = Math.min(fitting, MAX_CERTIFICATES);
 		while (certificates.length > atOnce || statements.length > MAX_STATEMENTS_AT_ONCE) {
-			// Omits this member's iteration. Otherwise a member that is behind would send one request for each
-			// part.
+			// Only the last message states this member's iteration. Otherwise a member that is behind would send
+			// one request for each part.
 			out.send(receivers, {
 				iteration: 0,
 				asks: false,

@@ -1,6 +1,26 @@
 /**
- * The state machine of one participant in a training job. It routes each input to one of three collaborators: the round
- * lifecycle (rounds/), the membership (membership.ts) and recovery (recovery/).
+ * One participant's state machine over all rounds of a job. Queries and studies run on it as well as
+ * training, because each is a chain of secure sums.
+ *
+ * In a round, the participant computes its contribution from the *global state* (for training, the model and
+ * its optimizer), has it charged, and enters it into secure aggregation. One participant, the *coordinator*,
+ * collects the masked contributions and leads the consensus on their sum. Every participant then unmasks the
+ * decided sum and computes the next global state for itself.
+ *
+ * A round's decision names both its sum and the result that it started from, and so certifies the previous
+ * round. After the last round, one more decision without a sum certifies the final result. The node therefore
+ * works from a *head* that runs ahead of the last certified result (checkpointChain.ts). This method of
+ * certification is the project's own, and has not been independently reviewed. The rules are in
+ * docs/reference/protocol/rounds.md, and README.md has the threat model.
+ *
+ * The machine keeps these invariants:
+ *
+ * - A contribution enters secure aggregation only after its charge is durable.
+ * - A round is reported and its charges are settled only once it is certified.
+ * - After a restart, the job never resumes from a round before the last one that the journal proves.
+ *
+ * This class only routes each input to its collaborators, chiefly the round lifecycle (rounds/), the
+ * membership (membership.ts) and recovery (recovery/).
  */
 import type { ByteParts } from "../../crypto/encoding/byteParts.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
@@ -35,6 +55,7 @@ import { Consent } from "./rounds/consent.ts";
 import { RoundLifecycle } from "./rounds/lifecycle.ts";
 import { OpenRounds } from "./rounds/openRounds.ts";
 
+/** The interval at which deadlines are checked and a node that is behind polls its peers. */
 const TICK_MS = 250;
 
 export class TrainingJob
@@ -50,23 +71,24 @@ export class TrainingJob
 	readonly #lifecycle: RoundLifecycle;
 	readonly #recovery: Recovery;
 	readonly #comparison: ResultComparison | undefined;
-	/** Absent if the job has no recipient. */
+	/** Delivers the results to the job's recipient. Absent if the job has none. */
 	readonly #sender: ResultSender | undefined;
-	/** Absent if the deadlines are fixed. */
+	/** Extends deadlines while participants are busy. Absent if the deadlines are fixed. */
 	readonly #deadlines: Deadlines | undefined;
 	/** The last result that the journal proves, if the state after it was missing from disk at startup. */
 	readonly #lost: CertifiedResult | undefined;
 
 	/**
-	 * @throws AlthingError `training.bad_record` if a journal record cannot be read. An invalid aggregation setup is only
-	 *   reported with the first round, as `aggregation.bad_configuration`.
+	 * Creates the machine, or rebuilds it from the write-ahead records in `options`.
+	 * @throws AlthingError `training.bad_record` if a record cannot be read. An invalid configuration of secure
+	 *   aggregation is reported only with the first round, as `aggregation.bad_configuration`.
 	 */
 	constructor(options: TrainingJobOptions) {
 		const { self, federationId, jobId, hasNoise = true } = options;
 		const { sums, closed, lost, lostHead, agreed, interrupted, ...checkpoints } = restore(options);
 		const membership = new Membership(options);
 		const chain = new CheckpointChain(options, membership, { ...checkpoints, lost });
-		// Throws if the participants cannot be assigned to cohorts.
+		// This is called only for its check, which throws if the participants cannot be assigned to cohorts.
 		quorumOf(options);
 		const participants = (generation = membership.count - 1) => {
 			const known = membership.of(generation);
@@ -150,13 +172,19 @@ export class TrainingJob
 		return head.round > round ? head.last : undefined;
 	}
 
-	/** The round before the one in flight, with the attempt that included this node's input. It may not be certified yet. */
+	/**
+	 * The round before the one in flight, with the attempt that included this node's input. It may not be
+	 * certified yet.
+	 */
 	get previousRound(): (Omit<RoundResult, "attempt"> & { readonly attempt: number | undefined }) | undefined {
 		const { last } = this.#chain.head;
 		return last && { ...last, attempt: this.#rounds.openedIn(last) };
 	}
 
-	/** The terms from which `findShortfall` tells whom the round in flight needs. */
+	/**
+	 * The requirements of the round in flight, from which `findShortfall` determines the participants that it
+	 * lacks.
+	 */
 	get sums(): readonly SumTerms[] {
 		return (this.#rounds.get(this.roundInFlight)?.rules ?? this.#rounds.rulesFor(this.#chain.head)).sums;
 	}
@@ -220,11 +248,12 @@ export class TrainingJob
 			const round = this.roundInFlight;
 			this.#comparison?.noteHead(out);
 			if (lost !== undefined) {
-				// Resuming from an earlier round would charge the budget for the same rounds again.
+				// The state is fetched from a peer, because resuming from an earlier round would charge the budget
+				// for the same rounds again.
 				this.#catchUp.learn(lost);
 				out.output({ kind: "lost", round: lost.content.round });
 			} else {
-				// The node may have stopped before it deleted these.
+				// The node may have stopped before it deleted the stored secrets of these rounds.
 				this.#rounds.discardSecrets(out, this.done ? [round - 2, round - 1] : [round - 2]);
 				if (this.done) out.output({ kind: "done", rounds: this.round });
 				else this.#lifecycle.resume(out, nowMs);
@@ -234,7 +263,10 @@ export class TrainingJob
 		});
 	}
 
-	/** Tracks a connection for failure detection, and compares positions with a participant that reconnects. */
+	/**
+	 * Tracks a connection for failure detection. When a participant reconnects, the two exchange their
+	 * positions in the job, so that the one that is behind can catch up.
+	 */
 	connectivity(peer: PeerId, connected: boolean, nowMs: number): JobEffects {
 		const isBack = this.#membership.setConnected(peer, connected);
 		if (!this.#membership.isOther(peer)) return {};
@@ -244,7 +276,7 @@ export class TrainingJob
 		});
 	}
 
-	/** Compares positions with a peer that claims to be ahead. */
+	/** Exchanges positions with a peer that claims to be ahead. */
 	heardOf(peer: PeerId): JobEffects {
 		return this.#collect((out) => {
 			if (this.#membership.isOther(peer)) this.#catchUp.sendStatus(out, peer, true);
@@ -263,7 +295,11 @@ export class TrainingJob
 		});
 	}
 
-	/** Records this organization's consent to continue after a sum without noise was lost. */
+	/**
+	 * Records this organization's consent to continue after a sum without noise was *lost*, that is, decided
+	 * but never unmasked here. An adversary may know that sum, and could subtract from it a second sum over
+	 * other participants (rounds/consent.ts).
+	 */
 	agree(nowMs: number): JobEffects {
 		if (this.#consent.has(this.roundInFlight)) return {};
 		return this.#collect((out) => {
@@ -302,7 +338,8 @@ export class TrainingJob
 		const [kind, round, ...id] = timerId.split("/");
 		if (kind === COMPARISON_TIMER)
 			return this.#collect((out) => this.#comparison?.expired(out, Number(round)));
-		// A finished job only answers requests: a node that is behind fetches the final result and needs no sum.
+		// A finished job only answers requests. It needs no timers, because a node that is behind fetches the
+		// final result and needs no sum.
 		if (this.done) return {};
 		if (timerId === "tick") return this.#collect((out) => this.#tick(out, nowMs));
 		return this.#collect((out) => {
@@ -320,7 +357,10 @@ export class TrainingJob
 		out.timer("tick", TICK_MS);
 	}
 
-	/** A session that is given up forgets whom it waited for, but the round still depends on them. */
+	/**
+	 * Remembers whom the round is waiting for. An abandoned attempt forgets that, but a round with a fixed set
+	 * still depends on those participants.
+	 */
 	#noteMissing(): void {
 		const round = this.#rounds.get(this.roundInFlight);
 		// Only the coordinator sees whose messages are outstanding.
@@ -329,7 +369,11 @@ export class TrainingJob
 		if (awaited.length > 0) round.missing = awaited;
 	}
 
-	/** @throws AlthingError `training.apply_failed`: this node cannot continue without the global state */
+	/**
+	 * @param workId the task's kind, the name of its round and any further id, separated by slashes
+	 * @throws AlthingError `training.apply_failed` if the next global state could not be computed, because this
+	 *   node cannot continue without it
+	 */
 	completed(workId: string, result: TrainingTaskResult | Error, nowMs: number): JobEffects {
 		const [kind, name = "", ...id] = workId.split("/");
 		const number = Number.parseInt(name, 10);
@@ -361,6 +405,7 @@ export class TrainingJob
 		});
 	}
 
+	/** Runs one step and returns its effects, after the result sender and the deadlines have seen them. */
 	#collect(step: (out: Collector) => void): JobEffects {
 		const out: Collector = new EffectCollector();
 		step(out);

@@ -1,4 +1,11 @@
-/** Looks up the technique of a job in the catalog. */
+/**
+ * Finds the technique of a job in the *catalog*, the list of all techniques in allTechniques.ts.
+ *
+ * The node asks this file for a job's traits, required capabilities, disclosure statement and presentation at
+ * every stage from submission to the result. The functions take the technique's own answer and add what holds
+ * for all techniques, so that no technique can forget it. Other code reaches the catalog only through this
+ * file, which `npm run imports` enforces.
+ */
 
 import { AlthingError } from "../../crypto/error.ts";
 import { type DerivationFact, derivationFacts } from "../data/derivation/derivationText.ts";
@@ -24,7 +31,7 @@ import { addFileNotices } from "../techniques/queries/fileNotices.ts";
 import * as listed from "./allTechniques.ts";
 import { isHeldToPlan } from "./hardLimit.ts";
 
-/** Sorted, because bundlers differ in the order of a module's exports. */
+/** All techniques, sorted by export name because bundlers differ in the order of a module's exports. */
 export const ALL_TECHNIQUES: readonly Technique[] = Object.entries<Technique>(listed)
 	.toSorted(([a], [b]) => (a < b ? -1 : 1))
 	.map(([, technique]) => technique);
@@ -50,7 +57,7 @@ export function techniqueOf({ technique, model }: { technique: string; model?: u
 	});
 }
 
-/** A job that is about to be proposed, with the defaults that signed jobs do not get. */
+/** Adds the defaults that only new jobs get. See {@link Technique.proposed} for the parameters. */
 export function asProposed(
 	spec: Specification,
 	allSupport: (capability: JobCapability) => boolean = () => true,
@@ -59,7 +66,10 @@ export function asProposed(
 	return techniqueOf(spec).proposed?.(spec, allSupport, smallestCell) ?? spec;
 }
 
-/** The traits of planned jobs, which are frozen. A node asks for them dozens of times in each round. */
+/**
+ * A node needs a job's traits dozens of times in each round, so they are cached. Only frozen specifications,
+ * such as those of planned jobs, are safe to cache.
+ */
 const knownTraits = new WeakMap<Specification, JobTraits>();
 
 export function traitsOf(spec: Specification): JobTraits {
@@ -70,11 +80,18 @@ export function traitsOf(spec: Specification): JobTraits {
 
 function deriveTraits(spec: Specification): JobTraits {
 	const traits = techniqueOf(spec).traits(spec);
+	// A *recipient* is a submitter that has no records for the job, and only receives its result.
 	const { recipient } = spec;
 	return recipient === undefined ? traits : { ...traits, bringsRecords: (peer) => peer !== recipient };
 }
 
-/** The capabilities that a member needs to read and run a resolved job. */
+/**
+ * Returns the capabilities that a member needs to read and run a resolved job: those of its technique, and
+ * those of the shared options and schema features that it uses.
+ *
+ * A job's *edition* selects all corrections that version 0.5 made to what participants compute together
+ * (src/jobs/edition.ts). The capability `edition-5` covers these and several options of that version.
+ */
 export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 	const schema = spec.data.description;
 	const embedded = schema === undefined ? [] : embeddedColumnsOf(registeredSchemaOf(schema).features);
@@ -98,20 +115,29 @@ export function capabilitiesOf(spec: Specification): readonly JobCapability[] {
 	return [...new Set([...(techniqueOf(spec).capabilities?.(spec) ?? []), ...common])];
 }
 
-/** The disclosure statement of a resolved job: the one source for approvals, reports and the replay audit. */
+/**
+ * Returns the complete disclosure statement of a resolved job. It is the only source for approvals, reports
+ * and the replay audit, a test that runs jobs on neighboring datasets and compares what leaves the node
+ * (test/replay).
+ */
 export function disclosureOf(spec: Specification): Disclosure {
 	const technique = techniqueOf(spec);
 	const traits = technique.traits(spec);
 	const { promise, comparesKeys, alignment, choices, fixedSet } = traits;
 	const declared = addFileNotices(spec, technique.disclosure(spec));
+	// In a *sum of two* contributions, each partner can subtract its own. The masks then hide nothing from the
+	// partner, and only noise protects the other's input.
 	const isOfTwo = hasSumsOfTwo(spec, traits);
-	// Only a pair has both keys, and a fast session needs three members.
+	// Only a job between two members states both `minimumSurvivors: 2` and `assumedCorrupt`. It has no fast
+	// rounds, because those need three members.
 	const isPair = isOfTwo && spec.aggregation.assumedCorrupt !== undefined;
 	const labeled = {
 		...declared,
 		...statusOf([mayRunFastRounds(traits) && !isPair && "fastRounds"], declared),
 	};
-	// A job without the edition may have members whose release has no hard limit, and keeps the statement that they approve.
+	// Under a *hard limit*, even a round that is computed twice stays within the job's epsilon (hardLimit.ts).
+	// A job without the edition may have members whose software lacks that limit, so it keeps the statement
+	// that they approve.
 	const isHeld = isEdition5(spec as WithEdition) && isHeldToPlan(spec, traits);
 	const noised = isPrivateWithoutMasks(spec, traits) ? withOwnNoise(labeled, isHeld) : labeled;
 	const stated = isOfTwo ? withPartner(noised) : noised;
@@ -122,7 +148,9 @@ export function disclosureOf(spec: Specification): Disclosure {
 			: own;
 	const ofPartner = stated.items.find((item) => !noised.items.includes(item));
 	const statement = withRecipientNamed(chosen, spec.recipient, ofPartner);
-	// A job that joins records by key expects a person at every participant, and a job of one organization has no others.
+	// A guarantee per person assumes a bound on the number of participants that hold the person's rows. That
+	// assumption does not apply if the job joins records by key, and so expects a person at every participant,
+	// or if it runs at one organization.
 	if (promise?.person === undefined || technique.alone || comparesKeys || alignment) return statement;
 	const assumption = `no person with rows at more than ${promise.person.sitesPerPerson} of the participants (privacy.sitesPerPerson)`;
 	const items = statement.items.map((item) =>
@@ -131,15 +159,18 @@ export function disclosureOf(spec: Specification): Disclosure {
 	return { ...statement, items };
 }
 
-/** The epsilon of a job that computes a statistic with noise, for `policy.maximumQueryEpsilon`; otherwise undefined. */
+/**
+ * Returns the epsilon that `policy.maximumQueryEpsilon` limits, or undefined unless the job computes a
+ * statistic with noise.
+ */
 export function queryEpsilonOf(spec: Specification): number | undefined {
 	const { isQuery, promise } = traitsOf(spec);
 	return isQuery ? promise?.epsilon : undefined;
 }
 
 /**
- * Lists a job's cohorts, derived columns, label and features, if it chooses any.
- * @param nameOf returns the name of the organization with a peer id
+ * Lists the row selections, derived columns, label and features that a job chooses, if any.
+ * @param nameOf returns the name of the organization with a given peer id
  */
 export function derivationOf(spec: Specification, nameOf: (peer: string) => string): DerivationFact[] {
 	const { choices } = traitsOf(spec);
@@ -148,7 +179,7 @@ export function derivationOf(spec: Specification, nameOf: (peer: string) => stri
 
 /** Presents a job's settings and result for the CLI and the dashboard. */
 export function presentJob(spec: Specification, outcome: JobOutcome): Presentation {
-	// Techniques see the answer as clients do, as JSON.
+	// The round trip through JSON gives the technique the answer in the same form that clients receive.
 	const answer: object | undefined = outcome.answer && JSON.parse(JSON.stringify(outcome.answer));
 	const disclosure = answer && withCorruption(disclosureOf(spec), outcome.corruption);
 	const own = techniqueOf(spec).present?.(spec, { ...outcome, answer, disclosure }) ?? {

@@ -1,7 +1,26 @@
 /**
- * The contract between a technique and the rest of Althing: the schema of its job files, and everything that all
- * participants derive from a job in the same way. Techniques are listed in src/catalog/allTechniques.ts, and
- * CONTRIBUTING.md explains how to add one.
+ * The interface that every kind of job implements.
+ *
+ * Each organization runs one daemon, its *node*. The *members* of a federation share a *charter*, which is a
+ * signed, versioned list of the members and their common rules. Each also has a *policy*: its own rules for
+ * the jobs that it accepts. A *job* is one training, query or other joint computation, and its *participants*
+ * are the members that take part in it. A *technique* defines one kind of job, such as training or private
+ * set intersection (PSI).
+ *
+ * The node calls a technique at each stage of a job's life:
+ *
+ * 1. Submit. `schema`, `validated`, `proposed` and `resolved` turn a job file into the complete specification
+ *    that the submitter signs.
+ * 2. Accept. Each member uses `traits`, `disclosure` and `unfit` to decide whether it takes part.
+ * 3. Plan. `plan` and `jobPlan` derive the encoding, the noise and the privacy cost from the job and its
+ *    participants.
+ * 4. Run. The functions from `workerTasks` compute on the local records.
+ * 5. Present. `present` and `reporting` describe the result.
+ *
+ * No server hands out the plan. Every participant derives the job's hash, traits and plan for itself, so
+ * these must be deterministic functions of their arguments.
+ *
+ * Techniques are listed in src/catalog/allTechniques.ts, and CONTRIBUTING.md explains how to add one.
  */
 
 import type { z } from "zod";
@@ -21,9 +40,10 @@ import type { Specification } from "./specification.ts";
 import type { JobTraits } from "./traits.ts";
 
 /**
- * @typeParam Submitted - the job as written in its file
- * @typeParam Resolved - the job with its dataset schema filled in, which every organization signs
- * @typeParam Plan - plain data derived from the job and its participants
+ * @typeParam Submitted - the job as it is written in its file
+ * @typeParam Resolved - the job with its dataset schema (the public definition of the columns, their bounds
+ *   and their categories) filled in. This is the form that organizations sign and accept.
+ * @typeParam Plan - plain data that is derived from the job and its participants
  */
 export interface Technique<
 	Submitted extends Specification = Specification,
@@ -34,75 +54,110 @@ export interface Technique<
 	readonly name: string;
 	/** The name to display. By default it is derived from {@link name}. */
 	readonly title?: string;
-	/** Restricts it to jobs with one of these values of `model.kind`. Its namesake without a list runs the other jobs. */
+	/**
+	 * Restricts the technique to jobs with one of these values of `model.kind`. Several techniques can share a
+	 * name, and the one without this list runs all other jobs of that name.
+	 */
 	readonly modelKinds?: readonly string[];
-	/** Its jobs run at a single organization and are not announced to the federation. */
+	/** Set if jobs run at a single organization and are not announced to the federation. */
 	readonly alone?: true;
-	/** Its jobs train a model in rounds, so they can be forecast and simulated. */
+	/** Set if jobs train a model in rounds, so that they can be forecast and simulated. */
 	readonly trains?: true;
-	/** Its jobs are reported to MLflow. They must have the `model` and `training` sections of a training job. */
+	/**
+	 * Set if jobs are reported to MLflow. They must have the `model` and `training` sections of a training job.
+	 */
 	readonly tracked?: true;
-	/** All its jobs compare keys, so the CLI checks the local keys before it submits one. */
+	/**
+	 * Set if every job compares *keys*, the identifiers by which organizations match their records. The CLI
+	 * then checks the local keys before it submits a job.
+	 */
 	readonly alwaysComparesKeys?: true;
+	/** The syntax of the technique's job files. */
 	readonly schema: z.ZodType<Submitted>;
-	/** The schemas that {@link schema} chooses between, by title, if it hides their keys from the generated reference. */
+	/**
+	 * The alternatives that {@link schema} chooses between, by title. They are needed only if the generator of
+	 * the reference pages cannot find their options in `schema` itself.
+	 */
 	readonly forms?: Readonly<Record<string, z.ZodType>>;
 	/**
-	 * Checks the rules that involve several keys.
-	 * @param where names the job in errors
+	 * Checks the rules that involve several options of the job file, and returns the job.
+	 * @param where the name of the job in error messages
 	 * @throws AlthingError `job.invalid`
 	 */
 	validated(spec: Submitted, where: string): Submitted;
 	/**
 	 * Maps retired options to their replacements. Returns undefined if the job uses none.
-	 * @param where names the job in errors
+	 * @param where the name of the job in error messages
 	 * @param own this organization's schema of the dataset, if it is known
 	 * @throws AlthingError `job.invalid` if an option has no replacement
 	 */
 	replaced?(spec: Submitted, where: string, own?: DatasetSchema): Replaced<Submitted> | undefined;
 	/**
-	 * Fills in the defaults that only new jobs get. Signed jobs are resolved again whenever they are loaded, so a default
-	 * in {@link resolved} would change them.
-	 * @param allSupport whether no member is known to lack a capability. A default should not shut a member out, but
-	 *   any member can make this false, so no guarantee may depend on it, and a guard only with {@link olderGuards}
-	 * @param smallestCell the charter's, if it states one
+	 * Fills in the defaults that only new jobs get. A signed job is resolved again whenever it is loaded, so a
+	 * new default in {@link resolved} would change jobs that are already signed.
+	 * @param allSupport returns true unless some member is known to lack a *capability*, which is a named
+	 *   feature that a node announces to its peers. A default should not exclude members with older software.
+	 *   However, any member can make this false by lying, so no guarantee may depend on it. A guard may depend
+	 *   on it only if {@link olderGuards} reports the loss.
+	 * @param smallestCell the fewest records that the charter allows in a cell of an exact result, if it sets a
+	 *   minimum
 	 */
 	proposed?(
 		spec: Submitted,
 		allSupport: (capability: JobCapability) => boolean,
 		smallestCell?: number,
 	): Submitted;
-	/** Says so if a job guards records less well than it could. Its submitter and every approver are told. */
+	/**
+	 * Returns what the job loses if it has weaker guards than this version offers. A *guard* is a rule that
+	 * refuses or hides an exact result (one without differential privacy) about too few records. The submitter
+	 * and everyone who approves the job are notified of the loss.
+	 */
 	olderGuards?(spec: Submitted | Resolved): OlderGuards | undefined;
 	/**
-	 * Fills in what the file leaves out, above all the dataset schema.
-	 * @param own this organization's schema of the dataset, used if the submitter gave none
+	 * Fills in what the job file leaves out, above all the dataset schema.
+	 * @param own this organization's schema of the dataset, which is used if the submitter gave none
 	 * @throws AlthingError `job.unknown_data`, `job.model_mismatch`
 	 */
 	resolved(spec: Submitted, own: DatasetSchema | undefined): Resolved;
-	/** Returns the SHA-256 hash of the canonical encoding, under a domain separation label of this technique. */
+	/**
+	 * Returns the SHA-256 hash of the job's canonical encoding, under a domain separation label that is unique
+	 * to this technique.
+	 */
 	hash(spec: Resolved): Uint8Array;
 	/** Returns the properties of a job that are cheap to compute and do not depend on its participants. */
 	traits(spec: Resolved): JobTraits;
-	/** Returns the capabilities that a member needs to run the job. Without it, every build of the protocol version can. */
+	/**
+	 * Returns the capabilities that a member needs to run the job. If this method is absent, the technique
+	 * needs none beyond the protocol version.
+	 */
 	capabilities?(spec: Resolved): readonly JobCapability[];
-	/** States what the job reveals about records. Callers use `disclosureOf` in src/catalog/techniques.ts. */
+	/**
+	 * Returns the technique's part of the *disclosure statement*, which lists what the job reveals about
+	 * records, to whom, and under which assumptions. Callers use `disclosureOf` in src/catalog/techniques.ts,
+	 * which completes it.
+	 */
 	disclosure(spec: Resolved): Disclosure;
 	/**
-	 * Returns the answer as clients get it, with the warnings that follow from its numbers. Those are not certified, so
-	 * their words may differ between builds. It must depend on its arguments only.
+	 * Returns the answer as clients receive it, with the warnings that follow from its numbers. The
+	 * participants do not sign these warnings, so their wording may differ between builds. The result must
+	 * depend on the arguments only.
 	 */
 	showAnswer?(spec: Resolved, answer: object): object;
 	/**
-	 * Presents the job's main settings and its result to people. Without it, clients list every field of the answer.
-	 * Every role that may see the job sees this, so it must depend on its arguments only.
+	 * Describes the job's main settings and its result for people. If this method is absent, clients list every
+	 * field of the answer. Every role that may see the job sees this description, so it must depend on the
+	 * arguments only.
 	 */
 	present?(spec: Resolved, outcome: JobOutcome): Presentation;
-	/** Loads the figures and the CSV table of its reports. Without it, the CSV lists every field of the answer. */
+	/**
+	 * Loads the code that builds the figures and the CSV table of the job's reports. If this method is absent,
+	 * the CSV file lists every field of the answer.
+	 */
 	reporting?(): Promise<Reporting<Resolved>>;
 	/**
-	 * Loads the model of a completed job, if each organization scores its own columns with a part of it.
-	 * @param job as JSON, as clients get it
+	 * Loads the model of a completed job if the model is split by columns, so that each organization scores its
+	 * own columns with its own part.
+	 * @param job the job in the JSON form that clients receive
 	 */
 	partedModel?(job: { readonly spec: object; readonly answer: object }): Promise<PartedModel>;
 	/**
@@ -111,15 +166,17 @@ export interface Technique<
 	 */
 	plan(spec: Resolved, who: Participation): Plan;
 	/**
-	 * Completes the plan with the parts that are cheap to compute.
+	 * Completes the plan with the parts that are cheap to compute, in the form that the node uses for all
+	 * techniques.
 	 * @param plan the result of {@link plan} for the same job and participants
 	 */
 	jobPlan(spec: Resolved, who: Participation, plan: Plan): JobPlan;
 	/**
-	 * Predicts from public facts where the result will be of little use, before any budget is spent. Returns one warning
-	 * for each such case. It runs on the event loop, so it must be cheap.
+	 * Predicts from public facts whether the result will be of little use, before any privacy budget is spent.
+	 * Returns one warning for each problem. It runs on the event loop, so it must be cheap.
 	 * @param plan the result of {@link plan} for all members
-	 * @param units the expected number of records at all participants together, or of persons if the schema names one
+	 * @param units the expected number of records at all participants together. If the schema names a column
+	 *   that identifies persons, it is the number of persons.
 	 */
 	foresee?(spec: Resolved, plan: Plan, units: number): readonly string[];
 	/** Present if several protocols can run the same job. */
@@ -134,6 +191,7 @@ export interface Technique<
 	workerTasks(cache: JobCache, helpers?: SampleHelpers): Promise<object>;
 }
 
+/** The cryptographic protocols that can run a technique's jobs, and the means to choose between them. */
 export interface Protocols<Resolved> {
 	/** The values of `protocol` in job files. */
 	readonly names: readonly string[];
@@ -145,7 +203,7 @@ export interface Protocols<Resolved> {
 	inadvisable?(spec: Resolved, who: Participation): string | undefined;
 	/**
 	 * Estimates the cost of the job under its protocol. It may run benchmarks, so call it on a worker thread.
-	 * @param records the size of the largest dataset
+	 * @param records the number of records in the largest dataset
 	 */
 	effort(spec: Resolved, who: Participation, records: number): Promise<Effort>;
 }
@@ -157,11 +215,12 @@ export interface Replaced<Submitted> {
 	readonly note: string;
 }
 
+/** Describes the protection that a job lacks because it uses older guards. */
 export interface OlderGuards {
-	/** What all members need for the newest guards. */
+	/** The capability that all members need for the newest guards. */
 	readonly capability: JobCapability;
-	/** What the job reveals without them, in whole sentences. */
+	/** What the job reveals without those guards, in whole sentences. */
 	readonly loss: string;
-	/** How a job file requires them. */
+	/** How a job file can require them. */
 	readonly remedy: string;
 }

@@ -1,4 +1,20 @@
-/** The properties of a job that the node acts on, so that it never has to test for a technique's name. */
+/**
+ * The properties of a job that the node acts on, called its *traits*. A technique derives them from the job's
+ * specification alone. The node reads them when it admits, runs and audits the job, so that it never has to
+ * test for a technique's name.
+ *
+ * Most jobs proceed in *rounds*. In a round, each participant computes a vector from its records, its
+ * *contribution*, and secure aggregation reveals only the sum of these vectors. The round's result is
+ * *certified* once a quorum of the participants has signed it. There are three variations:
+ *
+ * - With a *selection*, only some participants are invited to contribute to a round.
+ * - A *buffered* round is asynchronous, and sums the first contributions that are ready.
+ * - A *cohort tree* divides the participants into groups, called cohorts, and adds up the groups' sums. (In a
+ *   dataset, a cohort is instead the set of rows that a job selects.)
+ *
+ * A *study* is a job that runs several statistical analyses under one approval. A *trainer* is a user's own
+ * training script, which attaches to the node.
+ */
 
 import type { Safeguard } from "../audit/safeguards.ts";
 import type { KeyForms, SingleKeyForms } from "../data/keys/keyForms.ts";
@@ -8,9 +24,9 @@ import type { SelectionChoice } from "./keys/selectionChoice.ts";
 import type { Specification } from "./specification.ts";
 
 export interface JobTraits {
-	/** Present if the job brings the code of its trainer. */
+	/** Present if the code of the trainer is sent with the job. */
 	readonly code?: JobCode | undefined;
-	/** Whether participants tell each other the type of an error that ends their trainer, and its place in the code. */
+	/** Whether a participant whose trainer fails reports the error's type and code location to the others. */
 	readonly reportsErrors?: boolean;
 	/** The number of rounds if none fails. */
 	readonly rounds: number;
@@ -19,35 +35,60 @@ export interface JobTraits {
 	/** Whether clients show the job's phase and the time left instead of its rounds (`SumPlan.progressAt`). */
 	readonly reportsProgress?: boolean;
 	/**
-	 * Whether every revealed sum holds all certified participants, so that no difference of sums exposes one. The job
-	 * waits for a missing participant. It cannot be `joinable`, or have a selection, a buffer or cohorts.
+	 * Whether every revealed sum must include all participants, so that no difference between two sums exposes
+	 * one of them. Such a job has a *fixed set*, and waits for a missing participant. It cannot be `joinable`,
+	 * or have a selection, a buffer or a cohort tree.
 	 */
 	readonly fixedSet?: boolean;
-	/** Its records also have the schema's `clusters`, as src/data/features/clusterColumns.ts adds them. */
+	/**
+	 * Whether the job's records also include the columns that the schema lists under `clusters`
+	 * (src/data/features/clusterColumns.ts).
+	 */
 	readonly readsClusters?: boolean;
-	/** Its records are unscaled codes, each with its side of the train/test split and its lot. */
+	/**
+	 * Whether the job reads its records as unscaled codes. Each record then comes with its side of the
+	 * train/test split and its *lot*, a pseudorandom number that the split draws for it.
+	 */
 	readonly readsSides?: boolean;
-	/** The schema's identifying columns that the job reads. A person at each participant must then approve it. */
+	/**
+	 * The columns that the job reads although the schema marks them as identifying. If there are any, a person
+	 * at each participant must approve the job.
+	 */
 	readonly identifying?: readonly string[];
 	/** The differential privacy guarantee, or undefined for a job without one. */
 	readonly promise: PrivacyGuarantee | undefined;
-	/** The name of the run in node/jobs/runs that executes the job. */
+	/** The name of the *run* in node/jobs/runs, which is the code that drives the job's protocol. */
 	readonly run: string;
-	/** Whether a round aggregates all invited participants, the first ones that are ready, or reveals no sum. */
+	/** Whether a round sums all invited participants, sums the first that are ready, or reveals no sum. */
 	readonly sums: "synchronous" | "buffered" | "none";
 	/** Whether a round's noise is correlated with that of earlier rounds. */
 	readonly hasNoiseHistory?: boolean;
 	/** Whether other participants see individual contributions. */
 	readonly showsContributions?: boolean;
-	/** Whether its sums with and without each participant reveal that participant's own totals, despite the masks. */
+	/**
+	 * Whether the job reveals sums both with and without each participant. Their differences reveal each
+	 * participant's own totals, despite the masks.
+	 */
 	readonly showsOwnTotals?: boolean;
-	/** Whether input validation reveals projections of each contribution. */
+	/**
+	 * Whether *input validation*, which checks the norm of each masked contribution, reveals projections of the
+	 * contributions.
+	 */
 	readonly revealsProjections?: boolean;
-	/** Whether inputs leave an organization only secret-shared, encrypted or blinded. Secure aggregation implies it. */
+	/**
+	 * Whether inputs leave an organization only in secret-shared, encrypted or blinded form. Secure aggregation
+	 * implies this.
+	 */
 	readonly hidesInputs?: boolean;
-	/** Safeguards for compliance reports, besides differential privacy and secure aggregation, which other traits imply. */
+	/**
+	 * Further safeguards to list in compliance reports. Differential privacy and secure aggregation follow from
+	 * other traits.
+	 */
 	readonly safeguards?: readonly Safeguard[];
-	/** Whether there is no global model, so that each participant measures its own model locally and without noise. */
+	/**
+	 * Whether each participant evaluates its own model, locally and without noise, because there is no global
+	 * model.
+	 */
 	readonly localMetrics?: boolean;
 	/** Whether the job computes a statistic, so that `policy.maximumQueryEpsilon` limits its epsilon. */
 	readonly isQuery?: boolean;
@@ -55,7 +96,10 @@ export interface JobTraits {
 	readonly selection?: SelectionChoice | undefined;
 	/** Returns the number of contributions that a round aims for. */
 	contributors(participants: number): number;
-	/** Returns the buffer of a job with buffered asynchronous rounds. */
+	/**
+	 * For buffered rounds, returns the number of contributions that fill the buffer, and the maximum age in
+	 * rounds of the model that they were computed from.
+	 */
 	buffer?(participants: number): { readonly capacity: number; readonly maximumStaleness: number } | undefined;
 	/** The minimum size of a cohort, if the job aggregates over a cohort tree. */
 	readonly cohortSize?: number | undefined;
@@ -65,33 +109,51 @@ export interface JobTraits {
 	readonly start?: StartingModel | undefined;
 	/** Present if the job evaluates models. */
 	readonly evaluates?: Evaluated;
-	/** Present if the job applies a model that members fetch with it. */
+	/** Present if the job applies an existing model, which members fetch together with the job. */
 	readonly validates?: ValidatedModel | undefined;
 	/**
 	 * Refuses the job if its protocol would reveal too much with this many participants, or is no longer supported.
 	 * @throws AlthingError `job.invalid`, `job.model_mismatch`
 	 */
 	requireSafe?(participants: number): void;
-	/** Whether organizations may join between rounds. This requires that no state depends on the first participants. */
+	/**
+	 * Whether organizations may join between rounds. This requires that no state depends on who the first
+	 * participants were.
+	 */
 	readonly joinable: boolean;
 	/**
-	 * When the local state that a participant keeps between rounds takes effect: once its contribution is in the sum; a
-	 * round later, once that sum is certified (for state that it reveals outside of sums); or regardless of the round.
+	 * When a change to the private state that a participant keeps between rounds takes effect:
+	 * - `none`: there is no such state.
+	 * - `if_summed`: once the participant's contribution is in the sum.
+	 * - `if_certified`: a round later, once that sum is certified. This is for state that the participant
+	 *   reveals outside of sums.
+	 * - `standing`: regardless of the round's outcome.
 	 */
 	readonly siteState: "none" | "if_summed" | "if_certified" | "standing";
 	/** Whether the organization with this peer id contributes records. If absent, all of them do. */
 	bringsRecords?(peer: string): boolean;
-	/** Whether a participant that brings no records can still compute or receive the result. Otherwise it only looks on. */
+	/**
+	 * Whether a participant without records can still compute or receive the result. Otherwise it only observes
+	 * the job.
+	 */
 	readonly othersCompute?: boolean;
-	/** Whether the node learns the number of records only in training, and applies the charter's minimum then. */
+	/**
+	 * Whether the node learns the number of records only during training. It then applies the charter's minimum
+	 * at that point.
+	 */
 	readonly countsRecordsLate?: boolean;
-	/** Whether each member names a file when it approves the job, instead of having the dataset registered. */
+	/**
+	 * Whether each member names a file when it approves the job, instead of registering a dataset beforehand.
+	 */
 	readonly takesFile?: boolean;
 	/** Whether the job cannot run without its submitter, which holds the labels. */
 	readonly needsSubmitter?: boolean;
 	/** Returns the columns that the job reads at any organization, apart from keys, or undefined if it reads all. */
 	columns?(): readonly string[] | undefined;
-	/** The cohorts and columns of a job in which each participant has its own schema, if it chooses any. */
+	/**
+	 * For a job in which each participant has its own schema, the rows and columns that it selects, if it
+	 * selects any.
+	 */
 	readonly choices?: ColumnChoices | undefined;
 	/** Present if the participants first align their records by key. */
 	readonly alignment?: Alignment;
@@ -101,27 +163,39 @@ export interface JobTraits {
 	readonly isExact?: boolean;
 	/** The number of analyses that the job bundles. The default is 1. */
 	readonly analyses?: number;
-	/** Present in an exact study or an exact default training: the fewest records or persons that its guards allow in a cell. */
+	/**
+	 * The fewest records or persons that the job's guards allow in a cell. It is present in a study or a
+	 * default training (that of `althing train`) without noise.
+	 */
 	readonly smallestCell?: number;
 	/** Whether the job compares codes derived from the records' keys, however well it hides them. */
 	readonly comparesKeys?: boolean;
-	/** How a job without an alignment normalizes keys. */
+	/** How a job without an `alignment` normalizes keys. */
 	readonly keyForms?: KeyForms;
-	/** Whether a node with almost no readable keys leaves the decision to a person. The disclosure statement must say so. */
+	/**
+	 * Whether a node that can read almost none of its keys leaves the decision on the job to a person. The
+	 * others can observe that, so the disclosure statement must mention it.
+	 */
 	readonly waitsForUsableKeys?: boolean;
-	/** Returns how many keys others can test, at most, against the records of this peer and get an exact answer. */
+	/**
+	 * Returns the maximum number of keys that others can test against this peer's records with an exact answer.
+	 * They count toward the peer's *key quota*, a yearly limit on such tests.
+	 */
 	keysQueried?(peer: string): number;
 	/** Derives the job's answer from the metrics of its rounds. Returns undefined until they are complete. */
 	answerFrom?(
 		rounds: readonly { readonly round: number; readonly evaluationLoss?: number | undefined }[],
 	): object | undefined;
-	/** Whether each participant has local work left after the last round. */
+	/** Whether each participant has local work left after the last round, such as fitting a personal model. */
 	readonly personalizes: boolean;
 	/** Settings of the job file that are copied into the records for auditors. */
 	readonly recorded: { readonly privacy: object; readonly mechanism: string; readonly model: object };
 }
 
-/** For a study and a charter that state none. DataSHIELD's default is 3. */
+/**
+ * Applies if neither the study nor the charter sets a smallest cell. For comparison, DataSHIELD's default is
+ * 3.
+ */
 export const DEFAULT_SMALLEST_CELL = 10;
 
 /** The traits of a job whose rounds aggregate all participants and keep no local state. */
@@ -150,29 +224,44 @@ export function findEvaluatedJob({ evaluates, validates }: JobTraits): string | 
 	return evaluates?.models[0]?.job ?? validates?.job;
 }
 
-/** Whether the job file allows fast rounds. The participants decide the rest (protocols/aggregation/fast/README.md). */
+/**
+ * Whether the job's specification allows *fast rounds*, which skip the key exchange of secure aggregation
+ * while all of the previous round's contributors stay present. Whether a given round is fast is up to the
+ * participants (protocols/aggregation/fast/README.md).
+ */
 export function mayRunFastRounds(traits: JobTraits): boolean {
 	const { sums, selection, cohortSize, showsContributions, revealsProjections, isQuery, rounds } = traits;
-	// The first sum is never a fast one. A single round of training is still followed by the sum of its evaluation.
+	// A job's first sum is never fast, which rules out a query with one round. A training with one round still
+	// qualifies, because the sum of its final evaluation follows.
 	if (sums !== "synchronous" || (isQuery && rounds === 1)) return false;
 	return selection === undefined && cohortSize === undefined && !showsContributions && !revealsProjections;
 }
 
+/**
+ * The (epsilon, delta)-differential privacy of a whole job. The *unit of privacy*, in which neighboring
+ * datasets differ, is one record unless `person` or `coversOrganization` says otherwise.
+ */
 export interface PrivacyGuarantee {
 	readonly mechanism: string;
 	readonly epsilon: number;
 	readonly delta: number;
-	/** With adaptive noise, the epsilon of the privacy filter that bounds the updates and is reported for them. */
+	/**
+	 * If the noise level adapts during training, the epsilon of the privacy filter that bounds the cost of the
+	 * updates. It is also the epsilon that is reported for them.
+	 */
 	readonly filterEpsilon?: number;
-	/** Present if the unit of privacy is the person. */
+	/** Present if the unit of privacy is a person, with all of that person's rows. */
 	readonly person?: PersonBounds | undefined;
-	/** Whether the unit of privacy is an organization's whole contribution. Its epsilon is not one per person. */
+	/**
+	 * Whether the unit of privacy is an organization's whole contribution (client-level privacy). The epsilon
+	 * is then not a per-person epsilon.
+	 */
 	readonly coversOrganization?: boolean;
 }
 
 /**
- * Returns the guarantee that a job's `privacy` keys state.
- * @param bounds undefined unless the unit of privacy is the person
+ * Returns the guarantee that the `privacy` section of a job file states.
+ * @param bounds the limits on one person's rows; undefined unless the unit of privacy is the person
  */
 export function guaranteeOf(
 	{ mechanism, epsilon, delta, unit }: UnitChoice & Pick<PrivacyGuarantee, "mechanism" | "epsilon" | "delta">,
@@ -187,14 +276,20 @@ export function guaranteeOf(
 	};
 }
 
-/** A trained model. It is opaque here: the technique that supplies it has a typed accessor in its own folder. */
+/**
+ * The model that a job trains. It is opaque to the node, and the technique that supplies it has a typed
+ * accessor in its own folder.
+ */
 export interface JobModel {
 	/** Identifies the accessor. */
 	readonly family: string;
 	readonly spec: Specification;
-	/** Whether there is no model until the round that evaluates it, with which the job ends. */
+	/** Set if there is no model before the job's last round, which evaluates it. */
 	readonly isFinalOnly?: true;
-	/** Present if a running job records its model at once only after some rounds, and otherwise on demand. */
+	/**
+	 * Returns whether a running job records its model immediately after this many rounds. After other rounds it
+	 * does so on demand. If this is absent, the model is recorded after every round.
+	 */
 	readonly isRecordedAfter?: (rounds: number) => boolean;
 	/** Returns the number of parameters, or an upper bound for a model that grows. */
 	parameters(): number;
@@ -227,18 +322,23 @@ export interface Evaluated {
 	readonly sites: readonly string[];
 }
 
+/** An existing model that a job applies to the participants' records. */
 export interface ValidatedModel {
-	/** The job that trained or fitted it, and that job's dataset. */
+	/** The id of the job that trained or fitted the model. */
 	readonly job: string;
+	/** The name of that job's dataset. */
 	readonly trainedOn: string;
-	/** The hex SHA-256 and the size of the packed model. */
+	/** The SHA-256 hash of the packed model, in hex. */
 	readonly digest: string;
+	/** The size of the packed model. */
 	readonly sizeBytes: number;
-	/** As its training job counts them. A study's fit has none. */
+	/**
+	 * The number of parameters, as the training job counts them. Absent for a model that a study has fitted.
+	 */
 	readonly parameters?: number | undefined;
 	/** The peers at which only the test set is read. */
 	readonly testSetsOf?: readonly string[] | undefined;
-	/** Whether the fit without the test sets is applied in place of the final one. */
+	/** Whether the job applies the model that was fitted without the test sets, in place of the final one. */
 	readonly isSecondFit?: boolean | undefined;
 }
 
@@ -255,8 +355,8 @@ export interface Alignment {
 }
 
 /**
- * The maximum number of PSI exchanges in one job, including the first. A party that restarts can submit different keys
- * each time, so every exchange counts toward the key quota.
+ * The maximum number of PSI exchanges in one job, including the first. A party that restarts can submit
+ * different keys each time, so every exchange counts toward the key quota.
  */
 export const MAX_EXCHANGES = 8;
 
@@ -266,6 +366,6 @@ export interface JobCode {
 	readonly name: string;
 	/** The hash of the files. */
 	readonly code: string;
-	/** What a job passes to the code. An approval covers all values that the code declares. */
+	/** The values that a job passes to the code. An approval of the code covers all values that it declares. */
 	readonly arguments?: Readonly<Record<string, number | boolean | string>> | undefined;
 }

@@ -1,6 +1,15 @@
 /**
- * Decides whether this organization accepts a proposed job. Checks the charter's privacy floor, the
- * organization's policy, its data and its budget, in that order.
+ * Decides whether this organization takes part in a proposed job. Every member that is asked decides for
+ * itself, before it contributes anything or spends any budget.
+ *
+ * The checks cover the charter (including its *privacy floor*, the weakest protection that a job may have),
+ * the organization's policy, its dataset, its resources and its privacy budget, in that order. A job names
+ * the charter version that it was proposed under. The version in force is checked as well, so that a
+ * submitter cannot evade a new rule by naming an old version.
+ *
+ * All members can read the reason for a refusal, so it must not reveal anything about records beyond what the
+ * disclosure statement lists. Acceptance does not replace the ledger's own check, which is repeated for every
+ * charge.
  */
 
 import { listMembersWithRecords, memberOf } from "../../../protocols/federation/index.ts";
@@ -26,14 +35,18 @@ import { oversizedTestSet } from "./testSetRoom.ts";
 import { adviseRegistration } from "./validatedModel.ts";
 
 /**
- * Returns this organization's answer to a job. Its own jobs need no further approval, unless a rule requires
- * approval of exact disclosures. Expensive checks come last, because any member can propose a job and most
- * refusals need no plan.
+ * Returns this organization's answer to a job: `accept`, `refuse` with a reason, or `ask` if a privacy
+ * officer must approve it. With `isRoutine`, a *standing approval*, which an officer gives in advance for a
+ * project's jobs, is enough.
+ *
+ * The expensive checks come last, because any member can propose a job and most refusals need no plan.
+ * @throws any untyped error or failure of a worker. It does not become a refusal, because its text could
+ *   quote a record.
  */
 export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	const { spec, charter, policy, ledger } = input;
 	const bringsRecords = traitsOf(spec).bringsRecords?.(input.self) ?? true;
-	// The approver names the file, and the job is then judged again.
+	// This member has no dataset to check yet. Its approver names a file, and the job is then judged again.
 	const awaitsFile =
 		readProposal(spec) !== undefined &&
 		input.submitter !== input.self &&
@@ -41,6 +54,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	let plan: JobPlan;
 	try {
 		requireAmendedRules(input, input.currentCharter ?? charter);
+		// The charter can *mark* a member as having no records, and such a member must not contribute any.
 		for (const version of [charter, input.currentCharter ?? charter]) {
 			const marked = refuseMarkedMember(spec, version, input.self);
 			if (marked !== undefined) throw marked;
@@ -48,7 +62,8 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 		const dataset = input.dataset(spec.data.set);
 		const ownSize = declaredSize(spec, dataset, input.self);
 		const who = sizedFor(requireCharter(spec, charter), ownSize);
-		// Growth changes what the sums must withstand, so naming an earlier version must not help.
+		// As a federation grows, the collusion that its sums must withstand changes. Naming an earlier version of
+		// the charter must not weaken them.
 		for (const version of [charter, input.currentCharter ?? charter]) requireSumProtection(spec, version);
 		const refusal =
 			refusalByPolicy(spec, policy) ??
@@ -70,7 +85,7 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 
 	const planned = plannedJob(input, plan, input.dataset(spec.data.set));
 	try {
-		// A frozen or expired budget also refuses a job that costs nothing.
+		// A job that costs nothing is checked too, because a frozen or expired budget refuses every job.
 		const job = (planned && withTrainingCosts(spec, planned, ledger, input.paidMultipliers)) ?? {
 			jobId: input.jobId,
 			dataset: spec.data.set,
@@ -87,7 +102,11 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 	return { decision: "ask", planned, ...(!isUnforeseeable(input) && { isRoutine: true }) };
 }
 
-/** Whether a privacy officer must decide on a job that passed every check. */
+/**
+ * Whether a privacy officer must decide on a job that has passed every check. The organization's own jobs
+ * need approval only if a rule requires it for exact disclosures, or if they are joint jobs that read
+ * identifying columns.
+ */
 function needsApproval(input: Judgement): boolean {
 	const { spec, charter, currentCharter, policy, self, submitter } = input;
 	// Submitting a job is not an approval, so this rule also applies to the organization's own jobs.
@@ -99,25 +118,35 @@ function needsApproval(input: Judgement): boolean {
 	return submitter !== self && (!policy.autoApproveJobs || isUnforeseeable(input));
 }
 
-/** Whether a job does something that nobody can approve in advance. */
+/**
+ * Whether a job does something that nobody can approve in advance, so that neither `policy.autoApproveJobs`
+ * nor a standing approval covers it.
+ */
 export function isUnforeseeable({
 	spec,
 	self,
 	charter,
 }: Pick<Judgement, "spec" | "self" | "charter">): boolean {
 	const { start, validates, promise, identifying = [] } = traitsOf(spec);
-	// Chosen starting parameters, unlike random ones, can make individual records stand out in the first sums.
-	// Without noise, a policy cannot distinguish such a model from an honest one.
+	// A submitter that chooses the model's parameters can craft them so that individual records stand out in
+	// the first sums. A policy cannot distinguish such a model from an honest one, so without noise a person
+	// must decide.
 	const isCrafted =
 		(start !== undefined && !start.noised) || (validates !== undefined && promise === undefined);
-	// Within a cohort, comparing keys tests the attributes of named persons. A policy that allows PSI has not agreed to that.
+	// Comparing the keys of selected rows reveals whether named persons meet the selection's condition. A
+	// policy that allows PSI has not agreed to that.
 	const testsPersons = ownChoice(spec, { peer: self, submitted: false }) !== undefined;
-	// The members agreed to sums of two for a federation of two. A third must not bring them back by claiming to have no records.
+	// The members agreed to sums of two for a federation of two. A third member must not be able to bring such
+	// sums back by claiming to have no records.
 	const leavesTwo =
 		isPair(spec, charter) && listAskedMembers(spec, charter).length < listMembersWithRecords(charter).length;
 	return isCrafted || testsPersons || leavesTwo || identifying.length > 0 || readProposal(spec) !== undefined;
 }
 
+/**
+ * Returns a refusal if the dataset is missing, has another unit of privacy than the job, does not fit the
+ * job, or has fewer records than the charter requires.
+ */
 function refusalByData({
 	spec,
 	charter,
@@ -149,6 +178,8 @@ function refusalByData({
 	const minimumRecords = Math.max(
 		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
 	);
+	// A Flower app or a FLARE script loads its own records, so the node has only the count that its operator
+	// has stated.
 	const isApp = dataset.trainingRows === 0 && traitsOf(spec).countsRecordsLate;
 	const rows = isApp ? dataset.countAppRecords?.() : dataset.trainingRows;
 	if (rows === undefined) return refusalByMissingCount(spec, minimumRecords);

@@ -1,7 +1,15 @@
 /**
- * The contract between a job's runtime and its run. A run is a protocol's state machine with its driver. The
- * runtime starts it, delivers its messages and stops it. A restarted run resumes from its write-ahead
- * records.
+ * The interface between a job's runtime and its run. A *run* is a protocol's state machine together with its
+ * driver, connected to the node's records and ledger. The runtime opens it once the job has started, delivers
+ * its messages and stops it. The run reports back through {@link RunEvent}s. This interface is all that the
+ * runtime knows of secure aggregation, MPC, PSI and the other protocols.
+ *
+ * A run can be stopped, or the node can crash, at any point. The next run of the job must resume from the
+ * write-ahead records alone, without contradicting a message that was sent or losing a charge.
+ *
+ * A round may take several *attempts*, for example when its leader fails. The participants whose
+ * contributions are in its sum are its *survivors*. Its outcome is *released* if the sum was revealed and
+ * used, and *void* if it could not be. A void round leaves the model unchanged, but its charges remain spent.
  */
 
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";
@@ -29,19 +37,22 @@ import type { RoundUsage } from "./roundMeter.ts";
 import type { RecordedJob } from "./settlement.ts";
 
 /**
- * Opens the runs of one protocol. There is one instance per node, because its in-memory job state outlives
- * individual runs. All kinds are listed in runs.ts.
+ * Opens the runs of one protocol. A node has one instance for each protocol, because the instance keeps state
+ * for a job that must outlive the job's individual runs. All kinds are listed in runs.ts.
  */
 export interface RunKind {
-	/** The name used in job traits. It also prefixes the job's channel and journal records. */
+	/** The value of the trait `run`. It is also the prefix of the job's network channel and journal records. */
 	readonly name: RecordKind;
 	/** @throws AlthingError if the journal's records are inconsistent */
 	open(job: StartedJob, node: RunSurroundings): Promise<Run>;
-	/** Reconciles the ledger with the job's journal records at startup, before any run opens. */
+	/**
+	 * Reconciles the ledger with the job's journal records, because a crash may have come between a round's
+	 * record and the settlement of its charges. It is called at startup, before any run opens.
+	 */
 	recover(jobId: string, records: readonly Uint8Array[], job: RecordedJob): Promise<Recovered>;
 	/**
-	 * Returns those of the participants that are gone for good without which the job cannot finish. If absent, it needs
-	 * them all.
+	 * Given the participants that have left permanently, returns those without which the job cannot finish. If
+	 * this method is absent, the job needs every participant.
 	 */
 	lacks?(gone: readonly PeerId[], job: Lineup): readonly PeerId[];
 	/** Releases the memory of an ended job. */
@@ -63,7 +74,7 @@ export interface Run {
 	 * it.
 	 */
 	readonly roundInFlight?: number;
-	/** The generation of participants that runs the current round; 0 if no member joins later. */
+	/** The generation of participants that runs the current round. It is 0 unless members have joined. */
 	readonly generation?: number;
 	/** Called once. */
 	start(): void | Promise<void>;
@@ -71,28 +82,31 @@ export interface Run {
 	admit?(generation: Generation): void;
 	/**
 	 * @param channel the channel that the message arrived on: see {@link channelOf}
-	 * @returns false if the job's inbox is full
+	 * @returns false if the message was dropped because the job's queue is full
 	 * @throws AlthingError if the message cannot be decoded, which is the sender's fault
 	 */
 	receive(from: PeerId, packet: Packet, channel: string): boolean;
 	connectivity(peer: PeerId, connected: boolean): void;
-	/** Whether the sum of a round is decided, as far as this node knows. */
+	/** Whether consensus has decided a round's sum, as far as this node knows. */
 	isDecided?(round: number): boolean;
-	/** A peer announced that this round is certified. A lagging run requests the result. */
+	/** Handles a peer's announcement that a round is certified. A run that is behind requests the result. */
 	catchUpToRound?(from: PeerId, round: number): void;
 	/** Returns the step and the peers that the protocol is waiting for. */
 	wait?(): Wait | undefined;
 	/** Returns why the run cannot continue with the current connections, if it cannot. */
 	outOfReach?(): OutOfReach | undefined;
-	/** Replaces {@link RunKind.lacks} if the answer depends on the run's state, unless it returns undefined. */
+	/**
+	 * Overrides {@link RunKind.lacks} where the answer depends on the run's state. If it returns undefined, the
+	 * kind's answer applies.
+	 */
 	lacks?(gone: readonly PeerId[]): readonly PeerId[] | undefined;
 	/**
-	 * Returns whom the current round lacks, including the participants that are not connected.
+	 * Returns the participants that the current round needs and lacks, including those that are not connected.
 	 * @param stopped the participants that are connected, but do not run the job
-	 * @param idle those that vote, but have no input
+	 * @param idle the participants that vote, but have no contribution
 	 */
 	findShortfall?(stopped: readonly PeerId[], idle: readonly PeerId[]): Shortfall | undefined;
-	/** Stops waiting for former members. Only for a protocol that does not pass over absent participants. */
+	/** Stops waiting for former members. Only a protocol that does not skip absent participants needs this. */
 	leaveOut?(departed: readonly PeerId[]): void;
 	/** Whether the run is halted until {@link agree} is called. */
 	readonly awaitsAgreement?: boolean;
@@ -106,7 +120,10 @@ export interface Run {
 	 * @returns whether there was any
 	 */
 	finish?(): Promise<boolean>;
-	/** Returns the last round's state from memory if it has this hash (hex). It may be missing on disk. */
+	/**
+	 * Returns the last round's global state from memory, if its hash is this hex string. That state may be
+	 * missing on disk.
+	 */
 	held?(hash: string): Uint8Array | undefined;
 	/** Returns the model of a round that this node has computed, and that no decision has certified yet. */
 	uncertifiedModel?(): RoundModel | undefined;
@@ -114,17 +131,20 @@ export interface Run {
 	view(): RunView;
 	/** Returns the phase and the time left, if the job's plan reports them. */
 	progress?(): ShownProgress | undefined;
-	/** Resolves when all write-ahead records are durable. */
+	/** Stops the run, and resolves when all of its write-ahead records are durable. */
 	stop(): Promise<void>;
 }
 
-/** Too few participants are available for a run to continue. */
+/** Explains why too few participants are available for a run to continue. */
 export interface OutOfReach {
-	/** Set if nobody is away, but too few members have shares of the federation's key. */
+	/** Set if nobody is disconnected, but too few members hold shares of the federation's threshold key. */
 	readonly lacksShares?: true;
 	/** The participants that are not connected. */
 	readonly away: readonly PeerId[];
-	/** Set if the run lacks these participants whoever is connected, because they were excluded from its sums. */
+	/**
+	 * Set if the run cannot continue whoever is connected, because these participants were excluded from its
+	 * sums.
+	 */
 	readonly excluded?: readonly PeerId[];
 	/** How many participants the run needs, including this node. */
 	readonly needed: number;
@@ -138,7 +158,7 @@ export type RunView = Pick<
 
 /** The events that a run reports. The node handles them in order, one at a time. */
 export type RunEvent =
-	/** An event for subscribers that is neither a round nor a state change. */
+	/** An event to publish to the job's subscribers. It is neither a round nor a change of state. */
 	| { readonly kind: "told"; readonly event: JobEventData }
 	/** An attempt failed and is retried. `reason` is set after repeated failures. */
 	| { readonly kind: "retry"; readonly reason?: string }
@@ -151,17 +171,23 @@ export type RunEvent =
 	  }
 	/** The job is stalled until the run reports `continues`. */
 	| { readonly kind: "waits"; readonly reason: string }
-	/** `round` is set if only that round has completed. The next one may be stalled already. */
+	/**
+	 * The job is no longer stalled. If `round` is set, this says only that that round has completed, and the
+	 * next one may already be stalled.
+	 */
 	| { readonly kind: "continues"; readonly round?: number }
 	/** This node does not contribute to the round. */
 	| { readonly kind: "withdrawn"; readonly code: string; readonly reason: string; readonly round?: number }
-	/** This node has paid for a contribution to this round, so that any withdrawal up to it is over. */
+	/** This node has paid for a contribution to the round, which ends any withdrawal up to that round. */
 	| { readonly kind: "rejoined"; readonly round: number }
 	/** Participants have computed different results for a round. */
 	| { readonly kind: "split"; readonly split: ResultSplit }
 	/** This node irrevocably released something outside of a sum. */
 	| { readonly kind: "paid"; readonly payment: Payment }
-	/** With `postpone`, only the ledger is read at once, and the round is recorded later. */
+	/**
+	 * A round has completed. With `postpone`, only the ledger is read immediately, and the round is recorded
+	 * later.
+	 */
 	| { readonly kind: "round"; readonly finished: FinishedRound; readonly postpone?: Postpone }
 	/** The run resumed after this round, whose effects may not all be recorded yet. */
 	| {
@@ -182,7 +208,7 @@ export interface RoundModel {
 	/** The canonical hash of the model in that state, if it is already known. */
 	readonly modelHash?: Uint8Array | undefined;
 	readonly resultHash: Uint8Array;
-	/** Whether the job has stopped before a later decision certified the round. */
+	/** Set if the job stopped before a later decision could certify the round. */
 	readonly isUncertified?: true;
 }
 
@@ -196,7 +222,9 @@ export interface FinishedRound extends RoundModel {
 	readonly lacksState?: boolean;
 	/** The participants whose contributions are in the outcome. */
 	readonly survivors: readonly PeerId[];
+	/** The participants that were excluded for misbehavior. */
 	readonly excluded?: readonly PeerId[] | undefined;
+	/** The survivors whose updates a robust aggregation rule left out. */
 	readonly leftOut?: readonly PeerId[] | undefined;
 	/** Whether the job ends with this round, although it could have had more. */
 	readonly endsJob?: boolean | undefined;
@@ -217,7 +245,7 @@ export interface Payment {
 	readonly mechanism: object;
 }
 
-/** A round as the journal proves it. */
+/** A completed round, as far as the journal's records establish it. */
 export type ProvenRound = Pick<
 	FinishedRound,
 	"round" | "attempt" | "survivors" | "excluded" | "leftOut" | "metrics"
@@ -225,11 +253,14 @@ export type ProvenRound = Pick<
 
 /** The facts recovered from a job's journal. */
 export interface Recovered {
-	/** The charges for this node's releases whose audit records may be missing. */
+	/** The charges for this node's releases, where a crash may have kept them out of the audit log. */
 	readonly charges: readonly ChargeView[];
 	/** The completed rounds in order, each with the attempt that included this node's input. */
 	readonly rounds: readonly ProvenRound[];
-	/** The model after the last of them, from the kinds of run that may not have recorded it. */
+	/**
+	 * The model after the last of those rounds. Only the kinds of run that may not have recorded it yet return
+	 * it.
+	 */
 	readonly model?: RoundModel | undefined;
 }
 
@@ -239,17 +270,21 @@ export interface RunSurroundings {
 	readonly network: Network;
 	readonly log: Logger;
 	readonly nowMs: () => number;
-	/** The protocol clock, which excludes time during which this node was unresponsive. */
+	/**
+	 * The clock for protocol timeouts. It excludes time during which this node was unresponsive, so that the
+	 * node does not blame its peers for its own delay.
+	 */
 	readonly attendedMs: () => number;
 	/** The charter version that the job names. */
 	readonly charter: Charter;
 	readonly timing: LeaderTiming;
-	/** Beacons from the federation's key, if there is a federation. */
+	/** Beacons from the federation's threshold key. Absent if there is no federation. */
 	readonly beacons?: JobBeacons | undefined;
-	/** Durable storage: journal records by kind here, and states by hash in `blobs`. */
+	/** Appends a write-ahead record, and resolves when it is durable. */
 	readonly journal: { append(kind: RecordKind, body: Uint8Array): Promise<unknown> };
 	/** Reads the journal's current records of one kind, in order. */
 	readonly recordsOf: (kind: string) => Promise<readonly Uint8Array[]>;
+	/** Durable storage for large values, such as global states, addressed by their hash. */
 	readonly blobs: {
 		put(bytes: ByteParts): Promise<string>;
 		get(hash: string): Promise<Uint8Array | undefined>;
@@ -258,9 +293,11 @@ export interface RunSurroundings {
 	};
 	/** The directory for results that only this organization learns. */
 	readonly resultsDirectory: string;
-	/** Whether a member that is not known as a participant has accepted the job. */
+	/**
+	 * Whether a member has accepted the job, and so may be in a generation that this node does not know yet.
+	 */
 	readonly mayHaveJoined: (peer: PeerId) => boolean;
-	/** Asks a peer for the participants that it mentioned and this node does not know. */
+	/** Asks a peer for the generations that it has mentioned and this node does not know. */
 	readonly askWhoJoined: (holder: PeerId) => void;
 	readonly onEvent: (event: RunEvent) => void | Promise<void>;
 	readonly onFault: (fault: Fault) => void;
@@ -297,20 +334,25 @@ export interface StartedJob<Plan extends JobPlan = JobPlan> extends Generation<P
 	readonly records: readonly Uint8Array[];
 }
 
-/** A job that has started, at its recipient. The seed and the starting model are loaded only if they are needed. */
+/**
+ * A started job as its recipient sees it. The seed and the starting model are loaded only if they are needed.
+ */
 export interface FollowedJob<Plan extends JobPlan = JobPlan> extends Omit<StartedJob<Plan>, Beginning> {
 	readonly loadBeginning: () => Promise<Pick<StartedJob, Beginning>>;
 }
 type Beginning = "seed" | "startingParameters";
 
-/** @param charges the round's charges that became final */
+/**
+ * Describes what this node paid for a round, for the audit log.
+ * @param charges the round's charges that became final
+ */
 export function paymentOf(plan: JobPlan, round: number, charges: readonly ChargeView[]): Payment {
 	return { charges, mechanism: charges.length === 0 ? {} : plan.mechanism(round, charges) };
 }
 
 /**
- * Loads the blobs that a restored machine needs, skipping any that are missing.
- * @param hashes hex
+ * Loads the blobs that a machine needs after a restart. Missing blobs are left out of the result.
+ * @param hashes the blobs' hashes in hex, which are also the keys of the result
  */
 export async function storedFor(
 	hashes: Iterable<string>,
@@ -332,7 +374,10 @@ export function awayAmong(participants: readonly PeerId[], { network, self }: Li
 	return participants.filter((peer) => peer !== self.peer && !linked.has(peer));
 }
 
-/** Returns who is missing from a run that needs all of these participants. */
+/**
+ * For a run that needs all of these participants, reports the disconnected ones. Returns undefined if there
+ * are none.
+ */
 export function checkReach(participants: readonly PeerId[], links: Links): OutOfReach | undefined {
 	const away = awayAmong(participants, links);
 	if (away.length === 0) return undefined;

@@ -1,4 +1,21 @@
-/** One job on this node: drives its agreement protocol and, once the job has started, its run. */
+/**
+ * Takes one job on this node from its proposal to its end, through two protocols.
+ *
+ * 1. In the *agreement* (protocols/agreement), the members accept or refuse the job, and then decide its
+ *    *start* by consensus. The start lists the participants. If members join later, each enlarged list is a
+ *    new *generation* of the start, with its own plan.
+ * 2. Once the job has started and the node has capacity for it, the runtime plans the job and opens its *run*
+ *    (../runs/run.ts), which executes the rounds. The run is seeded by a *beacon*, a random value that all
+ *    participants share. It comes from the federation's threshold key, or from the participants' committed
+ *    nonces if no key can be used.
+ *
+ * The agreement keeps running beside the run, so that later generations and aborts still arrive. The run can
+ * be stopped and reopened from the journal at any time. The runtime keeps these invariants:
+ *
+ * - At most one run is open, and a new one opens only after the records of the previous one are durable.
+ * - An abort or a pause cancels a run that is still opening.
+ * - An error fails only this job, and leaves its charges in place. Only a failed store stops the node.
+ */
 
 import { decodeCanonical } from "../../../crypto/encoding/cbor.ts";
 import { AlthingError, codeOf } from "../../../crypto/error.ts";
@@ -63,14 +80,18 @@ import { checkKeyHolders } from "./startBeacons.ts";
 /** The node's services that a job uses. */
 export interface JobSurroundings
 	extends Omit<RunSurroundings, "mayHaveJoined" | "askWhoJoined" | "onEvent" | "onFault" | "onFailed"> {
-	/** The characteristics that this organization declares. */
+	/** What this organization declares about itself, for jobs that select their contributors by such facts. */
 	readonly characteristics: Characteristics;
+	/** How long the agreement's leader waits for further answers once enough members have accepted. */
 	readonly gatherMs: number;
 	/** The charter in force, which may be later than the job's. */
 	readonly currentCharter: () => Charter;
 	readonly plan: Planner;
 	readonly runs: Runs;
-	/** Returns what replaces the run once the job's data is removed. @throws AlthingError `job.removed` */
+	/**
+	 * Returns a stand-in for the run if the job's stored data has been removed.
+	 * @throws AlthingError `job.removed`
+	 */
 	readonly removedRun: () => Promise<Run | undefined>;
 	/**
 	 * Returns the beacon of a job's first start.
@@ -82,18 +103,27 @@ export interface JobSurroundings
 	 * @throws AlthingError `job.no_starting_model`
 	 */
 	readonly startingParameters: (job: JobRuntime) => Promise<Float32Array | undefined>;
-	/** Returns the members of the study's part, if it has one. */
+	/**
+	 * If some analyses of this study were split off to run as a linked job, called a *part*, returns the part's
+	 * participants. The study may then start only with exactly those.
+	 */
 	readonly boundTo: () => readonly PeerId[] | undefined;
 	/** Returns the analyses that this organization left out when it approved the study in part. */
 	readonly declinedAnalyses: () => readonly number[] | undefined;
-	/** @throws AlthingError `policy.few_records`, `study.other_records` */
+	/**
+	 * Checks this organization's records before a run opens.
+	 * @throws AlthingError `policy.few_records`, `study.other_records`
+	 */
 	readonly requireRecords: (job: JobRuntime) => Promise<void>;
 	/**
-	 * Whether a started job may run immediately. Otherwise {@link JobRuntime.resume} is called when it gets a
-	 * slot.
+	 * Whether a started job may run immediately. The node limits how many jobs run at once, and otherwise calls
+	 * {@link JobRuntime.resume} when the job gets a slot.
 	 */
 	readonly admitted: (job: JobRuntime) => boolean;
-	/** Whether nothing is left to do. Such a job is reopened only on request: see {@link JobRuntime.wake}. */
+	/**
+	 * Whether the job has nothing left to do. Its run is then reopened only on request: see
+	 * {@link JobRuntime.wake}.
+	 */
 	readonly isOver: (job: JobRuntime) => boolean;
 	readonly onEvent: (job: JobRuntime, event: JobEvent) => void | Promise<void>;
 	/** Stops the node, because its store has failed. */
@@ -108,13 +138,21 @@ export type JobEvent =
 	| { readonly kind: "fault"; readonly fault: Fault }
 	| { readonly kind: "failed"; readonly error: unknown };
 
+/**
+ * The kind of the agreement's journal records. A node that is restored from a backup has a new identity, so
+ * it discards them.
+ */
 export const AGREEMENT = defineRecordKind("agreement", "discard");
 
+/** Returns the journal record kind of one job's agreement, which is also the name of its network channel. */
 export function agreementKind(jobId: string): RecordKind {
 	return subkindOf(AGREEMENT, jobId);
 }
 
-/** The resolved specification inside a proposal. @throws AlthingError `job.invalid`, `encoding.*` */
+/**
+ * Decodes and resolves the specification inside a proposal.
+ * @throws AlthingError `job.invalid`, `encoding.*`
+ */
 export function specOf(proposal: Pick<JobProposal, "spec">): ResolvedSpecification {
 	return resolveSpecification(checkSignedJob(decodeCanonical(proposal.spec)));
 }
@@ -136,17 +174,23 @@ export class JobRuntime {
 	readonly #agreementDriver: MachineDriver<AgreementMessage, never, never, AgreementOutput, Uint8Array>;
 	readonly #early = new EarlyMessages();
 	#run: Run | undefined;
-	/** Ends the run's allowance of large payloads. */
+	/** Withdraws the network's permission for participants to send the run's large payloads. */
 	#disallowPayloads: (() => void) | undefined;
 	/** Resolves when the write-ahead records of all earlier runs are durable. */
 	#stopped: Promise<unknown> = Promise.resolve();
-	/** Incremented on each start and stop, which cancels any run that is still opening. */
+	/**
+	 * Incremented whenever a run starts or stops. Opening a run takes several asynchronous steps, and it is
+	 * abandoned if this number changes in between.
+	 */
 	#turn = 0;
-	/** The turn that waits for the start's beacon, if any. */
+	/** Set while a run that is opening waits for the start's beacon from the threshold key. */
 	#drawing: { readonly turn: number; readonly sinceMs: number } | undefined;
-	/** When a member last connected. */
+	/** When a member last connected, on the monotonic clock. */
 	#linkedMs = -Infinity;
-	/** The run records read at startup, if any; undefined once a run has opened. */
+	/**
+	 * The run's write-ahead records, if they were read at startup. They are dropped once a run has opened,
+	 * because it appends more.
+	 */
 	#records: readonly Uint8Array[] | undefined;
 	/** The job's starts, by generation. */
 	readonly #starts: JobStart[];
@@ -156,11 +200,17 @@ export class JobRuntime {
 	#waking: Promise<void> | undefined;
 	/** Whether this organization has paused the job. This also blocks a future start. */
 	#paused = false;
+	/** Set while a failure of the job is being recorded. */
 	#failing: Promise<void> | undefined;
 	#needsRestart = false;
 	#uncertified: RoundModel | undefined;
 	#lastError: unknown;
 
+	/**
+	 * @param records the job's write-ahead records from the journal, in order. A new job has none.
+	 * @throws AlthingError if the proposal is invalid, or if this member or the submitter has no role in the
+	 *   job
+	 */
 	constructor(
 		proposal: JobProposal,
 		around: JobSurroundings,
@@ -171,7 +221,8 @@ export class JobRuntime {
 		this.proposal = proposal;
 		this.spec = specOf(proposal);
 		requireOwnRecipient(this.spec, proposal.submitter);
-		// Nobody proposes a job to a member that has no role in it, and such a member cannot propose one.
+		// A member that the charter marks as having no records, and that has no other role in the job, can
+		// neither propose the job nor be asked to take part.
 		for (const peer of [proposal.submitter, around.self.peer]) {
 			const refusal = refuseMarkedMember(this.spec, around.charter, peer);
 			if (refusal !== undefined) throw refusal;
@@ -196,7 +247,8 @@ export class JobRuntime {
 			hasFactFields: capabilitiesOf(this.spec).includes("edition-5"),
 			boundTo: around.boundTo,
 			declinedAnalyses: around.declinedAnalyses,
-			// The others may have started the job in time while its recipient was away.
+			// A recipient does not rely on its own clock, because the others may have started the job in time while
+			// it was offline.
 			hasExpired: () => this.hasExpired && !this.isRecipient,
 			isOutdated: (peer) => this.#isOutdated(peer),
 			hasLeft: (peer) => this.departed.includes(peer),
@@ -216,7 +268,8 @@ export class JobRuntime {
 			},
 			send: (to, message) => this.#sendAgreement(to, message),
 			execute: () => Promise.reject(new Error("the agreement protocol has no tasks")),
-			// The agreement outlives a failure of the job, so that an abort still arrives.
+			// The guard keeps the agreement's driver running after the job has failed, so that an abort still
+			// arrives.
 			onOutput: (output) => this.guard(() => this.#onAgreementOutput(output)),
 			onFault: (fault) => this.#reportFault(fault),
 			onError: (error) => void this.failUntilRestart(error),
@@ -238,7 +291,7 @@ export class JobRuntime {
 	get departed(): readonly PeerId[] {
 		const current = this.#around.currentCharter();
 		if (current.version <= this.charter.version) return [];
-		// The agreement asks about every member on every message.
+		// The list is cached, because the agreement asks about every member on every message.
 		if (this.#departed?.from !== current) {
 			const present = new Set(current.members.map(({ peer }) => peer));
 			const peers = this.charter.members.map(({ peer }) => peer).filter((peer) => !present.has(peer));
@@ -259,7 +312,7 @@ export class JobRuntime {
 		return this.#starts.at(-1)?.participants.map(({ response }) => response.peer);
 	}
 
-	/** This organization. */
+	/** This node's peer id. */
 	get self(): PeerId {
 		return this.#around.self.peer;
 	}
@@ -281,19 +334,26 @@ export class JobRuntime {
 	}
 
 	/**
-	 * Whether the job started under release 0.1, whose distributed noise ignored that each member knows its own
-	 * share. Such a job keeps its noise.
+	 * Whether the job started under release 0.1, with a charter that assumes no corrupt member. That release
+	 * sized the noise shares without allowing for the fact that each participant knows its own. Such a job
+	 * keeps its original noise.
 	 */
 	get hasOldNoise(): boolean {
 		return this.agreement.startedByOldRelease && corruptionOf(this.charter) === 0;
 	}
 
-	/** The participation of the current round. */
+	/**
+	 * The numbers that the current round's noise is calibrated for: its participants, how many of them may be
+	 * corrupt, and the fewest contributions in a sum.
+	 */
 	get participation(): Participation | undefined {
 		return this.#generations[this.#run?.generation ?? 0]?.participation;
 	}
 
-	/** The ring of a large model, once the job has started. */
+	/**
+	 * For a large model, the number of bits per value in its sums and the reason for it. Undefined until the
+	 * job is planned.
+	 */
 	get ring(): Generation["plan"]["ring"] {
 		return this.#generations[this.#run?.generation ?? 0]?.plan.ring;
 	}
@@ -313,36 +373,44 @@ export class JobRuntime {
 		return this.#lastError;
 	}
 
-	/** The run, while the job is running or being served to others. */
+	/** The run, while the job is running or while a finished job is answering its peers' requests. */
 	get run(): Run | undefined {
 		return this.#run;
 	}
 
+	/** Starts the agreement, or resumes it from its records. */
 	open(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.start(nowMs));
 	}
 
-	/** Replaces {@link open} for a job that was closed. Its events are not repeated. */
+	/** Replaces {@link open} for an ended job that was unloaded from memory. Its events are not repeated. */
 	reopen(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.reopen(nowMs));
 	}
 
-	/** @param publicSize declared with an acceptance, in records */
+	/**
+	 * Sends this organization's signed acceptance or refusal.
+	 * @param publicSize the dataset's *public size* in records, which an acceptance declares. It is the
+	 *   dataset's stated capacity or its rounded count.
+	 */
 	respond(accept: boolean, reason: string, publicSize?: number, facts?: AcceptanceFacts): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.respond(accept, reason, nowMs, publicSize, facts));
 	}
 
-	/** See {@link JobAgreement.hold}. */
+	/** Reports which analyses of a study keep this member from accepting it. See {@link JobAgreement.hold}. */
 	hold(hold: Hold): void {
 		this.#agreementDriver.step(() => this.agreement.hold(hold));
 	}
 
-	/** See {@link JobAgreement.reportMisfit}. */
+	/** Reports to the submitter that this member's file does not fit. See {@link JobAgreement.reportMisfit}. */
 	reportMisfit(misfit: Misfit | undefined): void {
 		this.#agreementDriver.step(() => this.agreement.reportMisfit(misfit));
 	}
 
-	/** Aborts the job for all participants. Does nothing if this organization may not. */
+	/**
+	 * Aborts the job for all participants. Only the submitter may do so or, if the job needs all participants,
+	 * any one of them. At another node this does nothing.
+	 */
 	abort(reason: string): void {
 		this.#agreementDriver.step(() => this.agreement.abort(reason));
 	}
@@ -358,11 +426,15 @@ export class JobRuntime {
 		this.#agreementDriver.step(() => this.agreement.offerAgain());
 	}
 
-	/** Call when members have left the federation, or the study has got a part. */
+	/** Call this when members have left the federation, or when a part of the study has been split off. */
 	reconsiderStart(): void {
 		this.#agreementDriver.step((nowMs) => this.agreement.reconsider(nowMs));
 	}
 
+	/**
+	 * Delivers a message to the job's agreement.
+	 * @throws AlthingError `network.busy` if too many messages are queued
+	 */
 	receiveAgreement(from: PeerId, packet: Packet): void {
 		const encoded = messageIn(packet);
 		this.#decodeAndUse(
@@ -377,7 +449,11 @@ export class JobRuntime {
 		);
 	}
 
-	/** Whether a peer's run of a new study may have opened before this node's. Nobody else may take up the room. */
+	/**
+	 * Whether to keep a peer's messages until this node's run opens. This applies to a new job that has a fixed
+	 * set, such as a study, or of which this node is the recipient. Only participants and members that have
+	 * accepted may use the limited buffer.
+	 */
 	#expectsEarly(from: PeerId): boolean {
 		const { ownResponse, responses, isOpen } = this.agreement;
 		const isDue = this.isRecipient || (traitsOf(this.spec).fixedSet && ownResponse?.accept);
@@ -388,7 +464,10 @@ export class JobRuntime {
 		);
 	}
 
-	/** Delivers a message to the job's run. */
+	/**
+	 * Delivers a message to the job's run.
+	 * @throws AlthingError `network.busy` if too many messages are queued
+	 */
 	receive(from: PeerId, packet: Packet, channel: string): void {
 		const run = this.#run;
 		if (run === undefined) {
@@ -406,7 +485,7 @@ export class JobRuntime {
 		);
 	}
 
-	/** A peer announced that this round is certified. A lagging run requests the result. */
+	/** Handles a peer's announcement that a round is certified. A run that is behind requests the result. */
 	catchUpToRound(from: PeerId, round: number): void {
 		void this.guard(() => this.#run?.catchUpToRound?.(from, round));
 	}
@@ -441,7 +520,7 @@ export class JobRuntime {
 		return this.#run?.agree?.() ?? false;
 	}
 
-	/** Reopens a finished job to answer a request. */
+	/** Reopens the run of a finished job to answer a request, for example from a participant that is behind. */
 	async wake(): Promise<void> {
 		if (this.#run !== undefined || this.#paused || !this.isInvolved || !this.#around.isOver(this)) return;
 		this.#waking ??= this.guard(() => this.#begin()).finally(() => {
@@ -451,7 +530,7 @@ export class JobRuntime {
 		await this.#failing;
 	}
 
-	/** Stops the run on this node, while the others continue. Never rejects. */
+	/** Stops the run on this node only. The other participants continue if they can. Never rejects. */
 	async pause(): Promise<void> {
 		this.#paused = true;
 		this.#turn++;
@@ -499,14 +578,17 @@ export class JobRuntime {
 		await this.#failing;
 	}
 
-	/** Whether a member announces too little for this job. A participant has proven otherwise. */
+	/**
+	 * Whether a member announces fewer capabilities than the job needs. A participant never counts as outdated,
+	 * because it has proven by accepting the job that it can run it.
+	 */
 	#isOutdated(peer: PeerId): boolean {
 		const needs = capabilitiesOf(this.spec);
 		if (needs.length === 0 || this.participants?.includes(peer)) return false;
 		return knownToLack(this.#around.network.versions?.of(peer), needs).length > 0;
 	}
 
-	/** An outdated member gets the proposal at most, so that it can say why it must upgrade. */
+	/** An outdated member is sent at most the proposal, so that it can explain why it needs an upgrade. */
 	async #sendAgreement(to: PeerId, message: AgreementMessage): Promise<void> {
 		const { network } = this.#around;
 		if (this.#isOutdated(to)) {
@@ -521,7 +603,9 @@ export class JobRuntime {
 		);
 	}
 
-	/** A member that is not connected gets everything again when it returns. */
+	/**
+	 * Reports a lost message to the agreement. A disconnected member is sent everything again when it returns.
+	 */
 	#noteUndelivered(to: PeerId, error: unknown): void {
 		const { log, network } = this.#around;
 		log.debug({ peer: to, err: error }, "agreement message not delivered");
@@ -537,8 +621,8 @@ export class JobRuntime {
 			this.#starts[output.generation] = output.start;
 			await this.#around.onEvent(this, { kind: "agreement", output });
 			if (!this.isInvolved || this.#paused || !this.#around.admitted(this)) return;
-			// Not awaited: the beacon needs the other members, who may be waiting for this node's agreement
-			// messages.
+			// Awaiting this could deadlock. The beacon needs the other members, who may in turn be waiting for this
+			// node's agreement messages.
 			void this.guard(() => (this.#run === undefined ? this.#begin() : this.#admitJoined()));
 			return;
 		}
@@ -554,7 +638,8 @@ export class JobRuntime {
 		} catch (error) {
 			// Stopping the job or the node interrupts a run that is opening. That is not a job failure.
 			if (this.#turn !== turn) return;
-			// The cohort cannot grow, and the others would wait for this organization forever.
+			// These errors are permanent, because the job's selection of rows cannot grow. With a fixed set, the
+			// others would wait for this organization forever, so it aborts the job.
 			const isForGood = codeOf(error) === "policy.few_records" || codeOf(error) === "study.other_records";
 			if (!isForGood || !traitsOf(this.spec).fixedSet) throw error;
 			this.abort((error as Error).message);
@@ -569,7 +654,7 @@ export class JobRuntime {
 		this.#generations = [first, ...later];
 		await this.#stopped;
 		const removed = await this.#around.removedRun();
-		// An abort or a refusal must come before any record is read.
+		// If the job was aborted or refused in the meantime, it must stop here, before any record is read.
 		if (this.#turn !== turn) return;
 		if (removed !== undefined) {
 			this.#run = removed;
@@ -636,7 +721,10 @@ export class JobRuntime {
 		}
 	}
 
-	/** Returns the size that a peer's payloads may have: the largest planned message, with room for its framing. */
+	/**
+	 * Returns the largest payload that a peer may send: the largest message in the plans of its generations,
+	 * plus room for framing. It is 0 for a peer that is not a participant.
+	 */
 	#payloadBytesOf(peer: PeerId): number {
 		const own = this.#generations.filter(({ participants }) => participants.includes(peer));
 		return Math.max(0, ...own.map(({ plan }) => plan.messageBytes + MAX_MESSAGE_BYTES));
@@ -650,7 +738,7 @@ export class JobRuntime {
 				this.agreement.responses.some((response) => response.peer === peer && response.accept),
 			askWhoJoined: (holder) => {
 				this.#agreementDriver.step(() => this.agreement.ask(holder));
-				// The generation may be known already, but have failed to plan.
+				// This node may already know the generation, and have failed to plan it.
 				void this.guard(() => this.#admitJoined());
 			},
 			onEvent: (event) => onEvent(this, event),
@@ -672,8 +760,8 @@ export class JobRuntime {
 	}
 
 	/**
-	 * Plans generations until one fails. The job continues without the rest, and every node reaches the same
-	 * conclusion.
+	 * Plans generations in order until one fails. The job continues without the rest. Planning is
+	 * deterministic, so every node reaches the same conclusion.
 	 */
 	async #planAsFarAsPossible(starts: readonly JobStart[]): Promise<Generation[]> {
 		const planned: Generation[] = [];
@@ -692,13 +780,13 @@ export class JobRuntime {
 		if (run?.admit === undefined || joined.length === 0) return;
 		const before = this.#generations;
 		const planned = await this.#planAsFarAsPossible(joined);
-		// The run restarted, or another call admitted them.
+		// During planning, the run restarted or another call admitted these generations.
 		if (this.#run !== run || this.#generations !== before) return;
 		this.#generations = [...before, ...planned];
 		for (const generation of planned) run.admit(generation);
 	}
 
-	/** Does some of the job's work. Never rejects: an error fails the job. */
+	/** Runs work on behalf of the job. It never rejects, because an error fails the job instead. */
 	async guard(work: () => void | Promise<void>): Promise<void> {
 		try {
 			await work();
@@ -708,14 +796,16 @@ export class JobRuntime {
 	}
 
 	/**
-	 * Fails the job on this node once its current work has stopped, and keeps its charges. Every error of a job arrives
-	 * here, and only a failed store stops the node. Never rejects. A run must not await it, because it awaits the run.
+	 * Stops the run and then records the job as failed on this node. Its charges remain spent. Every error of a
+	 * job arrives here, and only a failed store stops the node.
+	 *
+	 * This never rejects. It waits for the run to stop, so a run that awaited it would deadlock.
 	 */
 	async fail(error: unknown): Promise<void> {
 		const stopped = this.pause();
 		if (isStoreFailure(error)) return this.#around.onFatal(error);
 
-		// Later errors follow from the first.
+		// Only the first error is reported, because later ones follow from it.
 		if (this.#failing === undefined) this.#lastError = error;
 		this.#failing ??= stopped
 			.then(() => this.#around.onEvent(this, { kind: "failed", error }))
@@ -743,7 +833,10 @@ export class JobRuntime {
 		void this.guard(() => this.#around.onEvent(this, { kind: "fault", fault }));
 	}
 
-	/** Decodes a message. A decoding error is the sender's fault unless its build is newer, and does not affect the job. */
+	/**
+	 * Decodes a message and passes it on. A decoding error does not affect the job. It is reported as the
+	 * sender's fault, unless a newer build could have sent the message in good faith.
+	 */
 	#decodeAndUse<T>(from: PeerId, decode: () => T, use: (message: T) => void): void {
 		let message: T;
 		try {

@@ -1,6 +1,23 @@
 /**
- * Charges the privacy budget for each round's contribution before it leaves the node, and finalizes or
- * refunds the charge once the round is decided.
+ * Charges the privacy budget for each contribution before it leaves the node, and settles the charge once the
+ * round's outcome is certain. This file joins the worker that computes a contribution, the ledger, and the
+ * protocol that sends it.
+ *
+ * A contribution passes through three stages:
+ *
+ * 1. {@link RoundCharges.hold} registers the noised value, which is still opaque, and assigns its charge ID.
+ * 2. {@link RoundCharges.release} checks that the plan's charges cover the noise that was actually drawn,
+ *    writes them durably, and only then returns the value. The charges are now *held*, and count in full.
+ * 3. {@link RoundCharges.settle} makes the charges *final* if the contribution was in the released sum, and
+ *    refunds the attempts that can never be unmasked.
+ *
+ * Sending the same contribution in another attempt costs nothing, because a round unmasks at most one sum.
+ * Fresh noise needs a new charge, except in some jobs after this node's own restart. Published privacy
+ * filters refund nothing. The refunds here rest on secure aggregation, and so on its cryptography and on the
+ * bound f. A crash can waste budget, but never lets it be spent twice.
+ *
+ * The rules are in docs/reference/protocol/charging.md, and step 6 of docs/explanation/privacy-theorem.md has
+ * the argument.
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -39,12 +56,15 @@ import {
 
 export type { ChargedJob };
 
-/** A contribution that was computed and may be released. */
+/** A contribution that has been computed, but not yet charged. */
 export interface Contribution {
 	readonly output: Noised<unknown>;
-	/** The noise level used; 0 by default. */
+	/** The index of the plan's noise level. Defaults to 0. */
 	readonly level?: number | undefined;
-	/** Correlated noise: the names of the participations that it reveals. */
+	/**
+	 * With correlated noise, the names of the participations that the contribution contains. Each is charged
+	 * once.
+	 */
 	readonly participations?: readonly string[] | undefined;
 	/** The private state to commit if the contribution is summed. */
 	readonly own?: Uint8Array | undefined;
@@ -77,6 +97,7 @@ export class RoundCharges {
 	readonly #paid = new Map<string, Set<string>>();
 	/** For each job, the IDs of the samples in its contributions. */
 	readonly #samples = new Map<string, Set<string>>();
+	/** The kernel's check that a job's rounds stay within the job's own epsilon, by plan. */
 	readonly #allowances = new WeakMap<JobPlan, Allowance>();
 
 	/** For each job, the latest contribution that was charged since its run opened. */
@@ -87,8 +108,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Keeps what {@link release} needs to pay for a computed contribution.
-	 * @throws AlthingError `privacy.misuse` if an earlier one had the same sample
+	 * Registers a computed contribution, so that {@link release} can pay for it. Nothing is charged yet.
+	 * @throws AlthingError `privacy.misuse` if an earlier contribution used the same sample, because
+	 *   amplification by sampling needs a fresh one each time
 	 */
 	hold(job: ChargedJob, round: number, { output, level, participations, own }: Contribution): void {
 		const { draws } = unseal(output);
@@ -102,22 +124,28 @@ export class RoundCharges {
 		this.#held.set(output, { chargeId, draws, level, participations, own });
 	}
 
-	/** Makes a copy of a held output count as the same contribution, which its charge covers in any attempt. */
+	/**
+	 * Makes a copy of a registered output count as the same contribution, so that one charge covers both in any
+	 * attempt.
+	 */
 	holdCopy<Value>(output: Noised<Value>, copy: Noised<Value>): void {
 		const held = this.#held.get(output);
 		if (held !== undefined) this.#held.set(copy, held);
 	}
 
 	/**
-	 * With a fixed set or a hard limit, returns the ID of the round's charge from before a restart. It also pays for the new
-	 * vector, because a round unmasks at most one. A second charge could exceed the budget or the job's epsilon, and
-	 * is not always refunded.
+	 * Returns the ID of a charge that this round got before a restart, if that charge can also pay for a new
+	 * vector. This is sound because a round unmasks at most one of the two vectors. It is done only for a job
+	 * with a fixed set or a hard limit, where a second charge could exceed the budget or the job's epsilon, and
+	 * would not always be refunded.
 	 */
 	#chargedBefore({ jobId, spec }: ChargedJob, round: number): string | undefined {
 		const traits = traitsOf(spec);
-		// A partner needs no unmasking to read a vector.
+		// If the guarantee does not rely on masks, every vector that was sent counts as revealed. In a sum of
+		// two, for example, the partner needs no unmasking to read it.
 		if (!(traits.fixedSet || hasHardLimit(spec)) || isPrivateWithoutMasks(spec, traits)) return undefined;
-		// Peers can cause a further vector without a restart.
+		// Only this node's own restart qualifies. Peers can also cause a further vector, and that one needs its
+		// own charge.
 		if (traits.run !== "alone" && this.#charged.has(`${jobId}/${round}`)) return undefined;
 
 		const charges = this.#options.budgets.ledger.chargesOf(jobId, round);
@@ -125,7 +153,10 @@ export class RoundCharges {
 		return held?.chargeId.slice(0, held.chargeId.lastIndexOf(`/${held.partition}`));
 	}
 
-	/** Whether a round's contribution must be noise alone, because repeated rounds have used up the job's epsilon. */
+	/**
+	 * Whether a round's contribution must consist of noise alone, because the job has a hard limit and repeated
+	 * rounds have used up its epsilon.
+	 */
 	mustOmitRecords(job: ChargedJob, round: number): boolean {
 		if (!hasHardLimit(job.spec)) return false;
 		const release = { round, level: 0, samplerDistance: MAX_SAMPLER_DISTANCE, newCycles: 0 };
@@ -133,6 +164,7 @@ export class RoundCharges {
 		return !this.#fitsPlan(job, listChargeRequests(job, release, chargeId, 0));
 	}
 
+	/** Whether the job's charges so far, together with these requests, stay within the plan's total. */
 	#fitsPlan({ jobId, spec, plan }: ChargedJob, requests: readonly ChargeRequest[]): boolean {
 		const total = withUnit(plan.total, traitsOf(spec).promise);
 		return fitsPlan(total, this.#options.budgets.ledger.jobs.listCharges(jobId), requests);
@@ -148,9 +180,10 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Durably charges a held contribution, and returns it for sending.
-	 * @throws AlthingError `budget.exceeded`, `budget.unit`, `budget.no_contribution`, `budget.repeated_round`,
-	 *   `privacy.unpaid`
+	 * Durably charges a contribution that {@link hold} has registered, and returns it for sending.
+	 * @throws AlthingError `budget.exceeded`, `budget.unit` or another refusal of the ledger,
+	 *   `budget.no_contribution` if the output is not registered, `budget.repeated_round`, `data.changed`, or
+	 *   `privacy.unpaid` or `privacy.misuse` if the plan's charges do not match the noise
 	 */
 	async release<Value>(
 		job: ChargedJob,
@@ -162,13 +195,17 @@ export class RoundCharges {
 		return receipt.release(output, setting);
 	}
 
-	/** Pays for sending the round's released contribution in another attempt. @throws AlthingError as {@link release} */
+	/**
+	 * Adds an attempt to the charge of the round's contribution, so that it can be sent again.
+	 * @throws AlthingError as {@link release}
+	 */
 	async chargeAgain(job: ChargedJob, round: number, attempt: number): Promise<void> {
 		await this.#charge(job, round, attempt, this.#charged.get(`${job.jobId}/${round}`));
 	}
 
 	/**
-	 * Pays for a stage of a protocol that adds its noise jointly, before anything that depends on the records is sent.
+	 * Pays for a stage of a protocol that adds its noise jointly, such as MPC. Call it before anything that
+	 * depends on the records is sent. The kernel cannot check such noise, so it trusts the plan's charges.
 	 * @returns the ledger's attempt number, or undefined if the stage costs nothing
 	 * @throws AlthingError as {@link release}
 	 */
@@ -199,13 +236,17 @@ export class RoundCharges {
 		const samplerDistance = chooseSamplerDistance(job, draws);
 		const release = { round, level, samplerDistance, newCycles: pays.length };
 		const planned = this.#keepPaidSlack(listChargeRequests(job, release, chargeId, attempt));
-		// A charge of nothing records that the round had no records of this node.
+		// A contribution of noise alone gets a charge of zero, which records that the round had none of this
+		// node's records.
 		const costs = isNoiseAlone(job, draws)
 			? planned.map((one) => ({ ...one, event: composed(), extraDelta: 0 }))
 			: planned;
 		const requests = withSlack(costs, draws, setting);
-		// A technique's bug must not cost budget.
+		// The receipt repeats this check. It is also made before the charge, so that a bug in a technique costs
+		// no budget.
 		requireCovered(draws, requests, setting);
+		// A value that is sent without a mask is revealed whatever becomes of the round. It must be covered by
+		// *standing* charges, which are never refunded.
 		const shown = draws.filter((draw) => draw.kind === "gaussian" && draw.mechanism.isUnmasked);
 		if (shown.length > 0)
 			requireCovered(
@@ -214,12 +255,14 @@ export class RoundCharges {
 				setting,
 			);
 		requireCountedInFull(requests, draws, setting);
-		// Correlated noise pays again for the participations that a restart has lost.
+		// The allowance does not apply to a protocol's joint noise, or to correlated noise, which pays again for
+		// the participations that a restart has lost.
 		if (participations.length === 0 && draws.every(({ kind }) => kind !== "protocol"))
 			await this.#allowanceOf(job)?.spend(round, requests, samplerSlack(draws, setting));
 
 		const charged = this.#ofDeliveries(job, requests);
-		// Noted before the wait, so that two vectors at once do not both pass.
+		// The contribution is recorded before the charge is awaited, so that two concurrent vectors cannot both
+		// pass this check.
 		const before = this.#latest.get(jobId);
 		this.#requireNew(job, round, contribution);
 		this.#latest.set(jobId, { round, contribution });
@@ -228,14 +271,16 @@ export class RoundCharges {
 		const receipt = await (approvals?.withinShare(job, charged, pay) ?? pay()).catch((error) => {
 			if (before === undefined) this.#latest.delete(jobId);
 			else this.#latest.set(jobId, before);
-			// A job that waits for budget resumes by itself, and would then send a second vector.
+			// A vector for this round has already left the node. A job that waits for budget resumes automatically
+			// and would then send a second one, so the error is changed to one that needs a person's decision.
 			const hasLeft = before?.round === round && isPrivateWithoutMasks(spec, traitsOf(spec));
 			if (!hasLeft || !(error instanceof AlthingError) || !error.code.startsWith("budget.")) throw error;
 			throw new AlthingError("budget.repeated_round", `${error.message} ${PAY_TWICE}`);
 		});
 
 		this.#charged.set(`${jobId}/${round}`, contribution);
-		// A DP-SGD step on a vertical job's local model is one noise draw, even if its round is void.
+		// In vertical learning, a DP-SGD step on the local model is one draw of noise even if its round is void,
+		// so the new state takes effect regardless.
 		const standing = traitsOf(spec).siteState === "standing";
 		if (own !== undefined) await this.#options.siteStates.propose(jobId, round, attempt, own, standing);
 		contribution.pays = pays;
@@ -244,8 +289,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Gives a request that repeats a charge the delta of that charge, because version 0.4.0 may have priced the sampler
-	 * differently. The caller still checks that this delta covers the noise.
+	 * Gives a request that repeats an existing charge the `extraDelta` of that charge. Version 0.4.0 may have
+	 * priced the sampler differently, and the ledger refuses an ID that returns with another cost. The caller
+	 * still checks that this delta covers the noise.
 	 */
 	#keepPaidSlack(requests: ChargeRequest[]): ChargeRequest[] {
 		return requests.map((request) => {
@@ -255,7 +301,10 @@ export class RoundCharges {
 		});
 	}
 
-	/** Undefined without a guarantee, and for an adaptive noise schedule, which has its own filter. */
+	/**
+	 * Returns undefined for a job without differential privacy, and for an adaptive noise schedule, which has
+	 * its own privacy filter.
+	 */
 	#allowanceOf({ jobId, spec, plan }: ChargedJob): Allowance | undefined {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined || promise.filterEpsilon !== undefined) return undefined;
@@ -270,7 +319,10 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Keeps a job within its epsilon whatever its other participants say, and whatever the protocol has believed.
+	 * Refuses a contribution to a round before the latest one that was charged. If the guarantee does not rely
+	 * on masks, it also refuses a second contribution to the same round. The check uses only this node's own
+	 * history, so other participants cannot make a job exceed its epsilon by misleading the protocol into
+	 * repeating rounds.
 	 * @throws AlthingError `budget.repeated_round`
 	 */
 	#requireNew({ jobId, spec }: ChargedJob, round: number, contribution: HeldContribution): void {
@@ -295,7 +347,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Names the job's delivery accounts. If its dataset has just been removed, all are charged.
+	 * Adds to each request the accounts of the *deliveries* that the job reads. A delivery is a set of files
+	 * that were added to a dataset together. If the dataset has just been removed, all of its deliveries are
+	 * charged.
 	 * @throws AlthingError `data.changed`
 	 */
 	#ofDeliveries({ jobId, spec }: ChargedJob, requests: ChargeRequest[]): ChargeRequest[] {
@@ -304,19 +358,20 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Has the job's epsilon computed before the round is recorded, when it could queue behind the next round's
-	 * training. Never rejects.
+	 * Starts computing the epsilon that the job has spent, which is needed when the round is recorded. By then,
+	 * the computation could be queued behind the next round's training. Never rejects.
 	 */
 	async accountAhead({ spec, jobId }: ChargedJob): Promise<void> {
 		const { promise } = traitsOf(spec);
 		if (promise === undefined) return;
-		// The input leaves first. A failure recurs, and is reported, when the round is recorded.
+		// Waiting one turn lets the contribution leave first. An error can be ignored here, because it recurs and
+		// is reported when the round is recorded.
 		await nextTurn();
 		await this.#options.budgets.spentBy(spec.data.set, jobId, promise).catch(() => undefined);
 	}
 
 	/**
-	 * Buffered rounds: refuses a contribution that the budget could not pay for now. Charges nothing.
+	 * For buffered rounds, refuses a contribution that the budget could not pay for now. It charges nothing.
 	 * @throws AlthingError as {@link release}
 	 */
 	async checkBudget(job: ChargedJob, round: number, output: Noised<unknown>): Promise<void> {
@@ -341,8 +396,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Like {@link finalise}, for protocols that unmask at most one attempt per round. Refunds all other
-	 * attempts, but only if the unmasked one is known.
+	 * Refunds every attempt of a round except the decided one, and then calls {@link finalise}. If the decided
+	 * attempt is unknown, nothing is refunded. Use this only for a protocol that unmasks at most one attempt
+	 * per round.
 	 * @returns the charges that became final
 	 */
 	async settle(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
@@ -360,8 +416,8 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Settles the local state of a decided round, and finalizes its charges if this node's input was released.
-	 * Refunds nothing.
+	 * Settles the participant's private state for a decided round, and makes the round's charges final if this
+	 * node's contribution was in a released sum. It refunds nothing, so any other charge stays held.
 	 * @returns the charges that became final
 	 */
 	async finalise(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {
@@ -392,20 +448,26 @@ export class RoundCharges {
 		this.reopen(jobId);
 	}
 
-	/** Treats the opening of a job's run like a restart. Only this node causes either. */
+	/**
+	 * Call this when a job's run opens, which counts as a restart. That is safe because only this node can
+	 * cause either.
+	 */
 	reopen(jobId: string): void {
 		this.#latest.delete(jobId);
 		for (const key of this.#charged.keys()) if (key.startsWith(`${jobId}/`)) this.#charged.delete(key);
 	}
 }
 
-/** @throws AlthingError `privacy.misuse` if the ledger, or the job's reported epsilon, would count less than the requests */
+/**
+ * @throws AlthingError `privacy.misuse` if the ledger, or the epsilon that is reported for the job, would
+ *   count less than the requests cost
+ */
 function requireCountedInFull(
 	requests: readonly ChargeRequest[],
 	draws: readonly Draw[],
 	{ promise }: Setting,
 ): void {
-	// The ledger takes a repeated ID for a retry.
+	// The ledger treats a repeated ID as a retry, and would count it only once.
 	if (new Set(requests.map(({ chargeId }) => chargeId)).size < requests.length)
 		throw misuse("two of a round's charges have one ID");
 

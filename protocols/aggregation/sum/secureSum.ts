@@ -1,10 +1,29 @@
 /**
- * One round of secure aggregation, tolerant of failing leaders and members.
+ * One member's state machine for one round of secure aggregation. It reveals the sum of the survivors'
+ * integer vectors modulo 2^modulusBits. Members can drop out, and up to f of them can be Byzantine, including
+ * the leader.
  *
- * Leaders rotate (sumDecision.ts), and each runs a session with fresh keys (fullSessions.ts) until one
- * proposal is decided. Only that proposal's secrets are ever revealed. The deciding leader collects them,
- * and the next in line takes over if it withholds the result. Iteration 0 begins with a fast session where
- * it can (fastAttempt.ts).
+ * The masking is the double masking of Bonawitz et al. (CCS 2017), on the sparse graphs of Bell et al. (CCS
+ * 2020) in large groups. Each input carries a self mask and pairwise masks, whose secrets are shared among
+ * the members. There is no server. Members take turns as leader, one in each *iteration*, and BFT consensus
+ * on the masked sum and its survivors replaces the papers' consistency round (sumDecision.ts). A *session* is
+ * one leader's attempt to collect a sum:
+ *
+ * - A *full session* exchanges fresh keys and tolerates dropouts (fullSessions.ts).
+ * - A *fast session* derives its masks from the keys of an earlier round, and needs all of the previous
+ *   round's survivors. Iteration 0 begins with one where it can, and falls back to a full session
+ *   (fastAttempt.ts).
+ *
+ * The central invariant is that at most one sum per round is unmasked, because the difference between two
+ * sums could expose an input. A full session reveals its secrets only after its proposal is decided (rule
+ * AGG-9 lists two narrow exceptions). The deciding leader collects them, and the next in line takes over if
+ * it withholds the result. In a fast session, a member reveals its seed with its final vote, and the sum
+ * opens only when enough members have done so to rule out any other decision.
+ *
+ * The protocol hides the inputs, but does not make the sum correct: a corrupt leader can add a vector of its
+ * choice. The composition is the project's own. The papers' proofs do not cover it, and it has not been
+ * independently reviewed. ../README.md has the privacy argument, and docs/reference/protocol/aggregation.md
+ * has the rules. {@link RoundSum} documents the public methods.
  */
 
 import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";
@@ -40,12 +59,12 @@ export class SecureSum implements RoundSum {
 	readonly #attempts: Attempts;
 	readonly #fast: FastAttempt;
 	readonly #full: FullSessions;
-	/** Iterations whose session was restored from disk. */
+	/** The iterations whose sessions were restored from disk after a restart. */
 	readonly #restored = new Set<number>();
 	#announced = false;
 	#decidedMs = 0;
 
-	/** @throws AlthingError `aggregation.bad_configuration` | `decision.electorate` */
+	/** @throws AlthingError `aggregation.bad_configuration`, `decision.electorate` */
 	constructor(options: SecureSumOptions) {
 		this.#options = options;
 		const { rulesOf } = options;
@@ -71,6 +90,10 @@ export class SecureSum implements RoundSum {
 		this.#full = new FullSessions(options, this.#decision, this.#attempts, this.#fast);
 	}
 
+	/**
+	 * Whether this member has checked and accepted a proposed sum, which it must do before it votes for a new
+	 * one.
+	 */
 	#holds(sum: NamedSum): boolean {
 		return this.#fast.holds(sum) || this.#full.get(sum.iteration)?.accepts(sum.proposalHash) === true;
 	}
@@ -157,6 +180,7 @@ export class SecureSum implements RoundSum {
 	}
 
 	receive(from: PeerId, message: RoundMessage, nowMs: number, blob?: Uint8Array): SumEffects {
+		// These kinds belong to cohort trees, which have their own state machine.
 		if (message.kind === "cohort" || message.kind === "tree") return {};
 		return this.#step(nowMs, (out) => {
 			this.#decision.heard(from);
@@ -242,11 +266,16 @@ export class SecureSum implements RoundSum {
 		return this.isOpen(0) && this.#full.get(0) === undefined;
 	}
 
+	/** Runs a step of the fast session, if there is one. */
 	#ofFast(nowMs: number, run: (session: FastSession) => FastEffects): SumEffects {
 		const session = this.#fast.path?.session;
 		return session === undefined ? {} : this.#step(nowMs, (out) => this.#fast.relay(out, run(session)));
 	}
 
+	/**
+	 * Runs a step of a full session, if that session exists.
+	 * @param name the session's iteration and the id of a timer or task within it, separated by a slash
+	 */
 	#ofSession(
 		name: string,
 		nowMs: number,
@@ -258,7 +287,7 @@ export class SecureSum implements RoundSum {
 		return this.#step(nowMs, (out) => this.#full.relay(out, Number(iteration), run(session, id.join("/"))));
 	}
 
-	/** Outputs the decision once its value is known. */
+	/** Once the decided value is known, outputs it (only the first time) and proceeds to unmask its sum. */
 	#announce(out: SumCollector, nowMs: number): void {
 		const { certificate, value } = this.#decision;
 		if (certificate === undefined || value === undefined) return;
@@ -270,7 +299,10 @@ export class SecureSum implements RoundSum {
 		this.#full.openDecided(out);
 	}
 
-	/** Runs a step, advances consensus and persists all resulting records together. */
+	/**
+	 * Handles one input, and then lets consensus and the sessions advance as far as they can. All resulting
+	 * records are persisted together, before any of the step's messages is sent.
+	 */
 	#step(nowMs: number, run: (out: SumCollector) => void): SumEffects {
 		this.#decision.at(nowMs);
 		const out: SumCollector = new EffectCollector();

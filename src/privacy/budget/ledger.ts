@@ -1,13 +1,25 @@
 /**
- * The privacy ledger: an organization's budgets, rebuilt from journal entries.
+ * The privacy ledger, which tracks an organization's budgets across all of its jobs. The node consults it
+ * when it accepts a job, and charges it before every release. Each node keeps its own ledger and trusts no
+ * other.
  *
- * Call `prepareCharges`, write the entries durably, and only then release what they pay for. A crash before
- * the write releases nothing, and a crash after it wastes the charge.
+ * An *account* is a budget with limits on epsilon and delta. Accounts form a tree, in which datasets can
+ * share a group's budget. A charge applies to one partition of one dataset, and must fit every account above
+ * it. Group accounts compose their children sequentially, unless the children are declared disjoint. The
+ * limits of a dataset that grows apply to each of its deliveries (deliveries.ts).
  *
- * A charge applies to one dataset and must fit every account above it. The guarantee holds for each person
- * with at most one record per dataset or, if all charges are per person, for every person. Group accounts compose
- * their children sequentially, unless the children are declared disjoint. The limits of a dataset that grows apply to
- * each of its deliveries (deliveries.ts).
+ * By default, an account is a Rényi privacy filter (Feldman and Zrnic 2021), extended to several orders. Its
+ * limits therefore hold even if jobs are chosen adaptively and interleaved (Haney et al. 2023). The guarantee
+ * holds for each person with at most one record per dataset or, if all charges are per person, for every
+ * person. README.md explains the composition.
+ *
+ * The ledger is held in memory, and replaying its journal entries in order rebuilds it. The caller must call
+ * `prepareCharges`, write the returned entries durably, and only then release what they pay for. A crash
+ * before the write releases nothing, and a crash after it can only waste the charge.
+ *
+ * A node that was restored from a backup must also count its *missed jobs*, which ran after the backup was
+ * made. Until a person says which records such a job read, its spending is *unattributed*, and counts against
+ * every budget that it may belong to (attribution.ts).
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import { type Account, isExpired, periodEndsAt } from "./account.ts";
@@ -45,13 +57,16 @@ export interface LedgerState {
 	readonly tree: TreeState;
 	readonly charges: ChargesState;
 	readonly seenAt: string | undefined;
-	/** See `Balances.tokens`. Absent in snapshots of earlier releases. */
+	/**
+	 * The access token that submitted each job (`Balances.tokens`). Absent in snapshots of earlier releases.
+	 */
 	readonly tokens?: ReadonlyMap<string, string>;
 }
 
 /**
- * Decides which changes and charges are allowed, and applies them. It uses no clock, file or randomness. Questions about
- * epsilon go to `totals`, `plans` and `jobs`, which record nothing.
+ * Decides which changes and charges are allowed, and applies them. It uses no clock, file or randomness, so a
+ * replay gives the same ledger. Queries about epsilon go to `totals`, `plans` and `jobs`, which record
+ * nothing.
  */
 export class BudgetLedger {
 	readonly #tree = new AccountTree();
@@ -67,7 +82,10 @@ export class BudgetLedger {
 	readonly totals = new Totals(this.#tree, this.#balances, this.#charges, this.#unattributed);
 	readonly plans = new Plans(this.#tree, this.#balances, this.#charges, this.totals);
 	readonly jobs: JobTotals = new JobTotals(this.#tree, this.#balances, this.#charges, this.#prices);
-	/** The tight accountant's cached results. Give it only proven upper bounds. */
+	/**
+	 * The cached results of the *tight accountant*, which gives a smaller epsilon than the Rényi bound, but is
+	 * slow and valid only for mechanisms that were planned in advance. Give it only proven upper bounds.
+	 */
 	readonly tight = this.#balances.tight;
 
 	/**
@@ -99,7 +117,10 @@ export class BudgetLedger {
 		return { tree: this.#tree.state, charges: this.#charges.state, seenAt: this.#seenAt, tokens };
 	}
 
-	/** The latest recorded reading of the budget clock, as an ISO time. */
+	/**
+	 * The latest recorded reading of the clock by which budgets expire and renew, as an ISO time. It is
+	 * recorded so that setting the clock back cannot reopen an expired account.
+	 */
 	get seenAt(): string | undefined {
 		return this.#seenAt;
 	}
@@ -134,26 +155,27 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Charges all requests or none, and returns the entries to write to the journal before the updates are
-	 * sent.
+	 * Charges all requests or none. Returns the entries that must be durable before the contributions are sent.
 	 *
 	 * The charges count immediately, so two concurrent requests cannot both take the last of a budget. A charge
-	 * that never reaches the journal has released nothing and is lost on exit. Repeating a (chargeId, attempt),
-	 * or making another attempt to release the same update, costs nothing.
-	 * @param latest the ISO time used to check for expiry
-	 * @throws AlthingError `budget.exceeded` (with account, spent, asked and limit), `budget.frozen`,
-	 *   `budget.expired`, `budget.unit`, `budget.not_found`, `budget.conflict` if the ID belongs to another charge,
-	 *   `budget.dead_attempt`, `budget.bad_record`, `privacy.unsupported_event`
+	 * that never reaches the journal has released nothing, and disappears when the process exits. While a
+	 * charge counts, repeating it or adding another attempt under the same `chargeId` costs nothing.
+	 * @param latest the ISO time against which expiry is checked
+	 * @throws AlthingError `budget.exceeded` (with the details `account`, `spent`, `asked` and `limit`),
+	 *   `budget.frozen`, `budget.expired`, `budget.unit`, `budget.not_found`, `budget.conflict` if the ID
+	 *   belongs to another charge, `budget.dead_attempt` if the attempt was refunded, `budget.bad_record`,
+	 *   `privacy.unsupported_event`
 	 */
 	prepareCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): LedgerEntry[] {
 		return this.#prepareAll(requests, stamp, latest, []);
 	}
 
 	/**
-	 * Counts a release that may already have happened, so no freeze, expiry or limit refuses it. Write the returned
-	 * entry to the journal immediately.
-	 * @param dealing the train/test split that was read, if it may not be the present one
-	 * @throws AlthingError `budget.not_found`, `budget.conflict`, `budget.bad_record`, `privacy.unsupported_event`
+	 * Counts a release that may already have happened, such as one of a missed job. No freeze, expiry or limit
+	 * refuses it. Write the returned entry to the journal immediately.
+	 * @param dealing identifies the train/test split that was read, if it may differ from the present one
+	 * @throws AlthingError `budget.not_found`, `budget.conflict`, `budget.bad_record`,
+	 *   `privacy.unsupported_event`
 	 */
 	preparePastCharge(request: ChargeRequest, stamp: Stamp, dealing?: string): LedgerEntry {
 		const resolved = { ...this.#tree.resolve(request), ...(dealing !== undefined && { dealing }) };
@@ -161,7 +183,7 @@ export class BudgetLedger {
 		this.#tree.pathOf(resolved.dataset, resolved.jobId);
 		this.apply(entry);
 
-		// The journal has no infinity.
+		// The journal's format cannot represent infinity.
 		const epsilonAfter = Math.min(this.totals.spent(resolved.dataset).epsilon, Number.MAX_VALUE);
 		this.#charges.require(request.chargeId).epsilonAfter = epsilonAfter;
 		return { ...entry, epsilonAfter };
@@ -180,7 +202,8 @@ export class BudgetLedger {
 	/** Throws the errors that {@link prepareCharges} would throw, without charging anything. */
 	checkCharges(requests: readonly ChargeRequest[], stamp: Stamp, latest = stamp.at): void {
 		this.#requireChargeable(requests, latest);
-		// Hypothetical charges restore the sums bit for bit, whereas retracting a charge does not.
+		// Hypothetical charges are tried first, because removing them restores the floating-point sums bit for
+		// bit. Retracting a real charge does not, so that path is taken only to produce the error.
 		const fits = this.#balances.supposing(
 			requests.map((request) => this.#tree.resolve(request)),
 			() =>
@@ -196,7 +219,10 @@ export class BudgetLedger {
 		for (const step of undo.reverse()) step();
 	}
 
-	/** Runs the synchronous `ask` as if a dataset's account had one more delivery account. It must charge nothing. */
+	/**
+	 * Calls `ask` as if a dataset's account had one more delivery account. The callback must be synchronous,
+	 * and must charge nothing.
+	 */
 	supposingDelivery<T>(id: string, composes: ChildrenRule, ask: () => T): T {
 		const account = this.#tree.require(id);
 		const { deliveries } = account;
@@ -254,9 +280,10 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Returns the slow queries that {@link prepareCharges} would otherwise run inline, for planned accounts
-	 * whose RDP bound refuses the requests. Pass the results to `tight.learn`, then call this again, because another
-	 * charge may have intervened.
+	 * Returns the slow computations of the tight accountant that {@link prepareCharges} would otherwise run
+	 * inline. They arise for accounts whose jobs are planned in advance, if the Rényi bound refuses the
+	 * requests. Pass the results to `tight.learn` and then call this again, because another charge may have
+	 * intervened.
 	 */
 	tightQueries(requests: readonly SupposedCharge[]): TightQuery[] {
 		return this.#balances.supposing(
@@ -269,8 +296,9 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Returns the entry that refunds an attempt that was not released and never will be. The budget is restored
-	 * once the charge has no live attempt. Pass the entry to `apply`, and write it to the journal before any later one.
+	 * Returns the entry that refunds an attempt. The caller must know that the attempt was not released and
+	 * never will be. A refunded attempt is *dead*, and the budget is restored once the charge has no live
+	 * attempt left. Pass the entry to `apply`, and write it to the journal before any later entry.
 	 * @throws AlthingError `budget.unknown_charge`, or `budget.final` for a final charge
 	 */
 	refund(chargeId: string, attempt: number, stamp: Stamp): LedgerEntry {
@@ -293,7 +321,8 @@ export class BudgetLedger {
 	}
 
 	/**
-	 * Returns the entry that makes a charge final once its round is certified.
+	 * Returns the entry that makes a charge final once its round is certified. Like a refund, it takes effect
+	 * only through `apply`.
 	 * @throws AlthingError `budget.unknown_charge`
 	 */
 	finalise(chargeId: string, stamp: Stamp): LedgerEntry {
@@ -326,7 +355,8 @@ export class BudgetLedger {
 				return;
 			case "submit":
 				this.#balances.tokens.set(record.jobId, record.token);
-				// Only a missed job has charges before its token is known.
+				// Only a missed job can have charges before its token is known. They must now be counted against that
+				// token's limit.
 				if (this.#charges.missed.some((charge) => charge.record.jobId === record.jobId))
 					for (const account of this.#tree.all())
 						if (account.analysts.size > 0) this.#context.recount(account);
@@ -345,17 +375,23 @@ export class BudgetLedger {
 		return this.hasUnknownToken(jobId) ? undefined : this.#balances.tokens.get(jobId);
 	}
 
-	/** Whether a missed job counts against every token's limit, because nobody has said which one submitted it. */
+	/**
+	 * Whether a missed job counts against every token's limit, because it is not known which token submitted
+	 * it.
+	 */
 	hasUnknownToken(jobId: string): boolean {
 		return this.#balances.tokens.get(jobId) === UNKNOWN_TOKEN;
 	}
 
-	/** The spending of missed jobs that counts against every dataset's budget, because its records are unknown. */
+	/**
+	 * The spending of missed jobs that counts against every dataset's budget, because it is not known which
+	 * records they read.
+	 */
 	get unattributed(): readonly Unattributed[] {
 		return this.#tree.unattributed;
 	}
 
-	/** Whether nobody has said whose records a missed job read under a dataset's name. */
+	/** Whether it is still unknown which records a missed job read under this dataset name. */
 	isUnattributed(dataset: string, jobId: string): boolean {
 		return this.unattributed.some((one) => one.dataset === dataset && (one.jobId ?? jobId) === jobId);
 	}
@@ -370,7 +406,11 @@ export class BudgetLedger {
 		return this.#unattributed.select(spending).map(viewOf);
 	}
 
-	/** Resolves a member's earlier peer id to its latest. Any other analyst is returned unchanged. */
+	/**
+	 * Maps an earlier peer id of a member to its latest one, so that a limit on the member survives its
+	 * restoration from a backup. An *analyst* is whoever a charge is made for: a job's submitter or an access
+	 * token. Any other analyst is returned unchanged.
+	 */
 	seatOf(analyst: string): string {
 		return this.#tree.seatOf(analyst);
 	}
@@ -426,7 +466,7 @@ export class BudgetLedger {
 		return this.#charges.ofRound(jobId, round).map(viewOf);
 	}
 
-	/** @throws AlthingError for an id that was never charged */
+	/** @throws AlthingError `budget.unknown_charge` if the ID was never charged */
 	charge(chargeId: string): ChargeView {
 		return viewOf(this.#charges.require(chargeId));
 	}
@@ -443,6 +483,10 @@ export class BudgetLedger {
 		};
 	}
 
+	/**
+	 * Checks every account on the path against its limits. The charge must already have been entered.
+	 * @throws AlthingError `budget.exceeded`
+	 */
 	#requireRoom(path: readonly Account[], record: ChargeRecord): void {
 		for (const account of path) {
 			const excess = this.#balances.exceeded(account, record);

@@ -1,4 +1,14 @@
-/** Turns a noised value into a released one, against the receipt of a durable charge. */
+/**
+ * The last step of the privacy kernel, which turns a noised value into one that may leave the node.
+ *
+ * A `Noised` value has no readable field, and the protocols send only `Released` values. A {@link Receipt}
+ * converts the first into the second, and the node issues one only after the charge is on disk. Every
+ * differentially private value is therefore paid for before it is revealed (step 6 of
+ * docs/explanation/privacy-theorem.md).
+ *
+ * The types, together with the import rules in scripts/imports/kernelBoundary.ts, protect against mistakes in
+ * a technique. They do not protect against hostile code in the same process.
+ */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Cost } from "../budget/balances.ts";
 import { requireCovered } from "./coverage.ts";
@@ -6,21 +16,28 @@ import type { Setting } from "./draws.ts";
 import type { Noised, Released } from "./opaque.ts";
 import { unseal } from "./sealing.ts";
 
-/** Proves that costs were charged durably. It pays for one release. */
+/** Attests that costs were charged durably. It pays for exactly one release. */
 export class Receipt {
+	/** Undefined once the receipt has been used. */
 	#costs: readonly Cost[] | undefined;
 	readonly #requireValid: () => void;
 
 	/**
-	 * @param costs already in the journal
-	 * @param requireValid throws if the ledger has since proved to be rolled back
+	 * @param costs charges that are already in the journal. The receipt cannot verify that.
+	 * @param requireValid throws if the node has since found that its ledger was rolled back to an older copy
 	 */
 	constructor(costs: readonly Cost[], requireValid = () => {}) {
 		this.#costs = costs;
 		this.#requireValid = requireValid;
 	}
 
-	/** @throws AlthingError `privacy.unpaid` if the costs do not cover the value's noise, or have paid for another value */
+	/**
+	 * Returns the value if the receipt's costs cover the noise that was drawn for it. The receipt is used up
+	 * even if they do not.
+	 * @param setting the job's guarantee and its number of honest noise shares, from which the noise is priced
+	 * @throws AlthingError `privacy.unpaid` if the costs are too low, if the receipt was already used, or if
+	 *   the value is exact although the job has a guarantee
+	 */
 	release<Value>(noised: Noised<Value>, setting: Setting): Released<Value> {
 		this.#requireValid();
 		const costs = this.#costs;

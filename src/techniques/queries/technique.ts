@@ -1,6 +1,18 @@
 /**
- * Federated queries as a technique: one round of secure aggregation, whose noisy answer every participant
- * learns.
+ * Federated queries: a count, mean, histogram or similar statistic over the records of all participants. This
+ * is a small but complete example of a {@link Technique}.
+ *
+ * A query has one round. Each participant computes a vector of bounded sums over its records and adds its
+ * *noise share*, which is a part of the discrete Gaussian noise that the total needs. Secure aggregation then
+ * reveals the noisy total to every participant. This is the distributed discrete Gaussian mechanism (Kairouz,
+ * Liu and Steinke 2021), with the differences listed in docs/explanation/privacy-theorem.md.
+ *
+ * Before it sends its vector, a node pays for it with a *charge* in its *ledger*, which tracks the privacy
+ * budget of each dataset. A dataset has two disjoint *partitions*, its training set and its test set. A query
+ * reads both, and is charged to both.
+ *
+ * A query with `followedBy` is a *measurement*. It estimates the columns' bounds for a training that follows,
+ * and one approval covers both jobs (followedBy.ts).
  */
 
 import { encodeCanonical } from "../../../crypto/encoding/cbor.ts";
@@ -50,7 +62,10 @@ function queryJobHash(spec: ResolvedQueryJob): Uint8Array {
 	return hashFields("althing/query-job/1", encodeCanonical(spec as never));
 }
 
-/** The sums that each kind of query opens. Participants see all of them, not only the answer derived from them. */
+/**
+ * The sums that each kind of query reveals. The disclosure statement names them because participants see all
+ * of them, and not only the answer that is derived from them.
+ */
 const SUMS_OF: Readonly<Record<QueryJob["query"]["kind"], string>> = {
 	count: "the number of matching records",
 	sum: "the total of the column",
@@ -69,7 +84,8 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 	name: "query",
 	schema: queryJobSchema,
 	validated: (spec, where) => unlessContradicted(spec, queryContradiction(spec.query), where),
-	// Only a measurement has an edition, so that its acceptances state their budget limits in fields.
+	// Only a measurement gets an edition, which makes members state their budget limits in structured fields
+	// when they accept it.
 	proposed: (spec, allSupport) =>
 		dropUnreadRanges(stampEdition(spec, (capability) => isMeasuring(spec) && allSupport(capability))),
 	resolved: (spec, own) => {
@@ -90,7 +106,7 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 		...PLAIN_ROUNDS,
 		isQuery: true,
 		rounds: 1,
-		// The training reads the columns that need no measurement too.
+		// The training that follows a measurement also reads columns that the query does not name.
 		columns: () => (followedBy === undefined ? namedColumns(query) : undefined),
 		promise: oneSumPromise(query.privacy, contributionBoundsOf(query.privacy)),
 		recorded: { privacy: query.privacy, mechanism: "distributed_gaussian", model: query },
@@ -104,7 +120,8 @@ export const queries: Technique<QueryJob, ResolvedQueryJob, QueryPlan> = {
 				...(isMeasuring(spec) ? followingItems(spec) : []),
 				query.maximumRecordsPerSite === undefined || isMeasuring(spec) ? DECLARED_SIZE : PUBLIC_SIZE,
 			],
-			// The training that a measurement's approval covers is not tuned.
+			// These features can mark the job as experimental. The training that follows a measurement is not
+			// tuned, so it uses the automatic optimizer.
 			[aggregation.cohortSize !== undefined && "cohortTrees", isMeasuring(spec) && "automaticOptimizer"],
 		);
 	},
@@ -134,13 +151,16 @@ function queryJobPlan(spec: ResolvedQueryJob, who: Participation, plan: QueryPla
 	};
 }
 
-/** @throws AlthingError `job.invalid` if there is a contradiction */
+/**
+ * Returns the job unchanged unless a contradiction between its options was found.
+ * @throws AlthingError `job.invalid`
+ */
 export function unlessContradicted<Spec>(spec: Spec, contradiction: string | undefined, where: string): Spec {
 	if (contradiction === undefined) return spec;
 	throw new AlthingError("job.invalid", `${where}: ${contradiction}`, { where });
 }
 
-/** The guarantee of a job with a single noised sum. */
+/** Returns the guarantee of a job that reveals a single noised sum. */
 export function oneSumPromise(
 	{ epsilon, delta }: Pick<PrivacyGuarantee, "epsilon" | "delta">,
 	bounds: PersonBounds | undefined,
@@ -157,15 +177,16 @@ interface AskedSum {
 	readonly partitions: readonly Partition[];
 }
 
-/** Builds the part of the plan that all jobs with a single noised sum share. */
+/** Builds the part of the plan that all jobs with a single noised sum have in common. */
 export function oneSumPlan(
 	asked: AskedSum,
 	who: Participation,
 	plan: QueryPlan,
 ): Omit<SumPlan, "initialState" | "passes"> {
 	const { length, event } = plan;
-	// These numbers come from square roots and fractions, not exponentials, so they are identical on every
-	// processor.
+	// Every participant must compute the same hash. The four encoding parameters that are hashed come from
+	// square roots and fractions, not exponentials, so they are identical on every processor. The wrap
+	// probability is not hashed.
 	const { scale, modulusBits, coordinateBound, sensitivity, wrapProbability } = plan.encoding;
 	return {
 		rounds: 1,
@@ -186,6 +207,8 @@ export function oneSumPlan(
 		),
 		planned: plan,
 		charges: ({ samplerDistance }) => {
+			// The noise is accounted for as one continuous Gaussian, although it is a sum of approximately sampled
+			// discrete ones. The difference, called *slack*, is charged directly to delta.
 			const extraDelta = slackDelta({
 				sigmaLocal: plan.sigmaLocal,
 				length,

@@ -1,6 +1,22 @@
 /**
- * One participant's contribution to a round. Only its integer vector leaves the node, masked. In a job that protects records
- * or persons, the records go to the privacy kernel, and to no other code but that of personal models.
+ * Computes one participant's contribution to a round of training. It runs on a worker thread, and the node
+ * charges the result before the protocol masks and sends it (node/jobs/tasks/roundCharges.ts).
+ *
+ * With distributed noise for records or persons, a round is one step of DP-SGD (Abadi et al. 2016), or a sum
+ * of statistics that is computed in the same way. The participant draws a Poisson sample of its records,
+ * clips each one's vector (usually its gradient), adds them up, rounds the sum to integers and adds its share
+ * of discrete Gaussian noise (Kairouz, Liu and Steinke 2021). Steps 2 to 4 of
+ * docs/explanation/privacy-theorem.md give the argument and the differences from these papers. In the other
+ * modes, the participant takes several local steps and contributes the change in its model.
+ *
+ * The sampling, clipping and noise are the work of the *privacy kernel* (src/privacy/kernel/README.md), a
+ * small body of trusted code. It keeps a sum of clipped vectors in an opaque `BoundedSum`, and records each
+ * *draw* of noise with its scale and sensitivity, so that the cost can be checked against the charge. A few
+ * trusted *plug-ins*, such as compression, open the sum and state its sensitivity themselves.
+ *
+ * If the unit of privacy is a record or a person, the training records go only to the kernel and to the code
+ * for personal models, which stay at the node. Of a contribution, only the integer vector leaves the node,
+ * masked, unless the job's mode sends the update itself (`publicPart`, or a model in gossip).
  */
 
 import type { FastInput, FastSet } from "../../../../crypto/aggregation/fastSums.ts";
@@ -65,28 +81,36 @@ import {
 } from "./updates.ts";
 
 export interface Contribution {
-	/** Modulo 2^modulusBits, including this participant's noise share. */
+	/** The encoded update and metrics modulo 2^modulusBits, including this participant's noise share. */
 	readonly vector: Uint32Array;
-	/** The same with only the first part of the share, if that suffices in the fast session. */
+	/**
+	 * The vector for a fast session, if a smaller noise share suffices there. A fast sum includes all members
+	 * of its session, and not only the minimum number of survivors. This vector has the first part of the
+	 * share, and `vector` has both parts.
+	 */
 	readonly fast?: FastInput;
 	/** The update itself, in modes that do not send it through secure aggregation. */
 	readonly publicPart?: Uint8Array;
+	/** The noise that was drawn, from which the kernel derives the contribution's cost. */
 	readonly draws: readonly Draw[];
 	/** The index of the plan's noise level, which determines the charge. */
 	readonly level: number;
-	/** Correlated noise: the participations in the vector (see CombinedSum). Otherwise empty. */
+	/**
+	 * With correlated noise, the *participations* that the vector contains; otherwise empty. Rounds form cycles
+	 * in which each record is used once, and a participation is one such cycle (see `CombinedSum`).
+	 */
 	readonly participations: readonly string[];
 	/**
-	 * With correlated noise, the history for the next round. It holds sums without noise and never leaves the
-	 * process.
+	 * With correlated noise, the history for the next round. It holds sums without noise, so it never leaves
+	 * the process.
 	 */
 	readonly history?: CorrelationHistory;
 	/**
-	 * With error feedback, the unsent residual. It carries over to the next round once this contribution is
-	 * aggregated, and never leaves the process.
+	 * With error feedback, the part of the update that compression left out. It carries over to the next round
+	 * once this contribution is in a sum, and never leaves the process.
 	 */
 	readonly unsent?: Float32Array;
-	/** The client momentum, including this update. */
+	/** The momentum of this participant's own updates, including this one. */
 	readonly momentum?: Float32Array;
 	/** The local state that takes effect if this vector is in the round's certified sum. */
 	readonly own: LocalState;
@@ -96,8 +120,8 @@ export interface Contribution {
 export interface Memory {
 	readonly history?: CorrelationHistory | undefined;
 	/**
-	 * See {@link Contribution.unsent}. All three fields below are from the last round whose sum included this
-	 * participant.
+	 * See {@link Contribution.unsent}. This field and the two below come from the last round whose sum included
+	 * this participant.
 	 */
 	readonly unsent?: Float32Array | undefined;
 	readonly momentum?: Float32Array | undefined;
@@ -105,7 +129,10 @@ export interface Memory {
 	readonly own?: LocalState | undefined;
 }
 
-/** One contribution in the making. Technique code gets only `site`, `round` and `state`. */
+/**
+ * The inputs of one contribution. Code outside the kernel and its plug-ins is given only `site`, `round` and
+ * `state`.
+ */
 interface RoundWork {
 	readonly site: RoundContext;
 	readonly round: number;
@@ -119,14 +146,21 @@ export class LocalTrainer {
 	readonly #spec: ResolvedJobSpec;
 	readonly #plan: TrainingPlan;
 	readonly #data: LocalData;
-	/** Holds no records if the job protects them. */
+	/**
+	 * The context for code outside the kernel. Its training set is empty if the job protects records or
+	 * persons.
+	 */
 	readonly #site: LocalContext;
+	/**
+	 * Whether the job has differential privacy for records or persons, as opposed to none or client-level
+	 * privacy.
+	 */
 	readonly #protectsUnits: boolean;
 	readonly #canaries: WriteRow | undefined;
 	readonly #helpers: SampleHelpers | undefined;
 	readonly #roundingWords: FillWords;
 	readonly #localNoise: ReturnType<typeof localStepNoise> | undefined;
-	/** With correlated noise, each training example's slot in the cycle. */
+	/** With correlated noise, the round of each cycle in which each record or person is used. */
 	readonly #slots: Uint32Array | undefined;
 	#root: Dataset | undefined;
 
@@ -136,17 +170,23 @@ export class LocalTrainer {
 		readonly data: LocalData;
 		readonly trainer: Trainer;
 		readonly ownLoop?: OwnLoop | undefined;
-		/** The participant's secret 32-byte key for the dataset. Only correlated noise needs it. */
+		/**
+		 * The participant's secret 32-byte key for the dataset, which assigns records to the rounds of a cycle.
+		 * Only correlated noise needs it.
+		 */
 		readonly participationKey?: Uint8Array;
 		/**
-		 * With correlated noise, each training record's slot in the cycle, if it cannot be derived from `data`.
+		 * With correlated noise, each training record's round in the cycle, if it cannot be derived from `data`.
 		 */
 		readonly slots?: Uint32Array | undefined;
 		/** Randomness for stochastic rounding. Defaults to the system's generator; tests may seed it. */
 		readonly roundingWords?: FillWords;
 		/** See {@link LocalContext}. */
 		readonly random?: LocalContext["random"];
-		/** For the privacy audit. No private job can release a contribution that was computed with them. */
+		/**
+		 * Test vectors that the empirical privacy audit plants in the sum. A contribution that was computed with
+		 * them counts as exact, so no private job can release it.
+		 */
 		readonly canaries?: WriteRow;
 		readonly helpers?: SampleHelpers | undefined;
 	}) {
@@ -170,14 +210,17 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * Computes the vector for one round.
+	 * Computes this participant's contribution to one round.
+	 * @param state the global state that the round starts from
 	 * @param streamed replaces the records if they do not fit in memory
-	 * @param fastSet the members of the fast session that asks for the vector, if one does
-	 * @param omitsRecords see `ContributeTask`
-	 * @param narrow the encoding of a round without noise in the narrow ring
-	 * @param length that of a short round's vector (release/shortRounds.ts)
+	 * @param fastSet describes the fast session that asks for the vector, if one does
+	 * @param omitsRecords replaces every sum with zeros before the noise is added. A node that has reached the
+	 *   job's hard limit still supplies the noise share that the others rely on.
+	 * @param narrow the encoding of a round without noise that uses the narrow ring
+	 * @param length the number of coordinates, if the round needs fewer than the plan has
+	 *   (../release/shortRounds.ts)
 	 * @throws AlthingError `job.batch_too_small` if this participant samples more records than the public
-	 *   expected batch allows, `learning.*`
+	 *   expected batch size allows, `learning.*`
 	 */
 	async contribute(
 		round: number,
@@ -194,7 +237,8 @@ export class LocalTrainer {
 		const level = noiseLevelOf(plan, round, spec.training.rounds, state);
 		const sizes = plan.noise[level]!;
 		const parts = splitShareOf(plan, sizes, fastSet);
-		// The plan sizes the parts, but they are priced for the session that asked.
+		// The plan sizes the two parts of the noise share, but the kernel prices them for the session that
+		// actually asked, so that it need not trust the plan.
 		const split = parts && fastSet && { ...parts, set: fastSet };
 		const own = memory.own ?? INITIAL_LOCAL_STATE;
 		const computed: Vector[] = [];
@@ -211,7 +255,8 @@ export class LocalTrainer {
 		const work = { site, round, state, streamed, noise };
 		const sigma = split?.sigmaFast ?? sizes.parameterSigma;
 		const { update, weights, buffers, ...rest } = await this.#update(work, memory, sigma);
-		// With client momentum, the update reads nothing else.
+		// With momentum, the update reads only the momentum vector, so the intermediate vectors can be freed
+		// early.
 		if (rest.momentum !== undefined) computed.splice(0).forEach(discard);
 		const evaluation = evaluatesCurve(spec, plan, round)
 			? await this.evaluate(round, state, own, streamed)
@@ -259,8 +304,8 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * Returns the exact sums over the test set for the model that a round starts from. They never leave the
-	 * node.
+	 * Returns the exact sums over the test set for the model that a round starts from. They have no noise, so a
+	 * private job must add it before they leave the node.
 	 * @throws AlthingError `learning.*`
 	 */
 	async evaluate(
@@ -281,7 +326,8 @@ export class LocalTrainer {
 			if (ownLoop) return await ownLoop.evaluate(parameters, this.#data.heldOut, lossBound, named ?? []);
 			return await trainer.evaluate(parameters, this.#data.heldOut, lossBound);
 		};
-		// Only then can records make the model unusable, through personal layers that are trained without noise.
+		// Only with client-level privacy can records make the model unusable, through personal layers that are
+		// trained without noise. A visible failure would then depend on the records, so it counts as zeros.
 		if (!isClientLevel(this.#spec)) return await evaluate();
 		return (await unlessFailed(evaluate)) ?? { lossSum: 0, correct: 0, examples: 0 };
 	}
@@ -295,8 +341,8 @@ export class LocalTrainer {
 	}
 
 	/**
-	 * For gossip, returns this participant's model after local training, with the job's clipping and noise. The
-	 * metrics are for the round's starting state on its test set, and stay at the node.
+	 * For gossip learning, returns this participant's model after local training, with the job's clipping and
+	 * noise. The metrics describe the round's starting model on the local test set, and stay at the node.
 	 * @throws AlthingError as {@link contribute}
 	 */
 	async ownModel(
@@ -313,8 +359,8 @@ export class LocalTrainer {
 			own: INITIAL_LOCAL_STATE,
 		};
 		const { update, weights, buffers } = await this.#siteUpdate({ site, round, state, streamed, noise });
-		// Without privacy, the update is scaled by the participant's weight. Gossip averages equally, so undo
-		// that.
+		// Without privacy, the update is scaled by the participant's weight. Gossip averages models with equal
+		// weights, so this undoes the scaling.
 		const share = (weights[0] ?? 0) / aggregation.updateNormBound;
 		const step = training.serverLearningRate / (share === 0 ? 1 : share);
 		const parameters = state.parameters.slice();
@@ -328,7 +374,10 @@ export class LocalTrainer {
 		return { parameters, metrics: computeLocalMetrics(this.#spec, this.#plan, evaluation) };
 	}
 
-	/** For `trust_score`, appends the update that the root dataset gives. */
+	/**
+	 * For the robust rule `trust_score`, appends the reference update, which is computed on the job's public
+	 * root dataset.
+	 */
 	async #addRootUpdate(values: Float64Array, round: number, state: GlobalState): Promise<void> {
 		const choice = clearChoiceOf(this.#spec);
 		if (choice?.rule !== "trust_score") return;
@@ -339,11 +388,18 @@ export class LocalTrainer {
 		direction.read(0, values.subarray(length, length + direction.length));
 	}
 
+	/**
+	 * The context for personal models, which are trained on the records directly because they stay at the node.
+	 */
 	get #personalSite(): LocalContext {
 		return { ...this.#site, train: this.#data.train };
 	}
 
-	/** Computes the round's update in real units. It stays a bounded sum unless a plug-in has to open it. */
+	/**
+	 * Computes the round's update in real units, before it is encoded. A sum of clipped vectors stays an opaque
+	 * `BoundedSum` unless a plug-in has to open it.
+	 * @param sigma the standard deviation of the noise share, in integer units
+	 */
 	async #update(
 		work: RoundWork,
 		{ history, momentum }: Memory,
@@ -358,7 +414,8 @@ export class LocalTrainer {
 		if (privacy.mechanism === "distributed_gaussian" && this.#protectsUnits) {
 			const rest = { ...INDEPENDENT, own: site.own, weights: new Float64Array(layout.weights) };
 			const sum = await this.#sumSample(work, privacy);
-			// A buffered update gets its noise later.
+			// Compression and correlated noise need the sum's values. So does a buffered update, which has a sigma
+			// of 0 here and gets its noise later.
 			if (sigma > 0 && (site.compression ?? correlation) === undefined) return { ...rest, update: sum };
 
 			const update = openUpdate(site, privacy, sum);
@@ -375,7 +432,8 @@ export class LocalTrainer {
 		weights[0] = weight;
 		return {
 			...INDEPENDENT,
-			// Statistics must not be averaged with later ones, or with gradients.
+			// The first rounds of the automatic optimizer measure column statistics. Momentum must not average
+			// those with later statistics or with gradients.
 			...(next === undefined || isMeasuring(state.automatic) ? {} : { momentum: next }),
 			update,
 			weights,
@@ -385,6 +443,7 @@ export class LocalTrainer {
 		};
 	}
 
+	/** Has the kernel draw the round's sample, and sum the clipped vectors of its records or persons. */
 	#sumSample({ site, round, state, streamed }: RoundWork, privacy: SharedNoise): Promise<BoundedSum> {
 		const { spec, plan, trainer, onComputed } = site;
 		const { model, summation, correlation } = plan;
@@ -406,6 +465,10 @@ export class LocalTrainer {
 		return sumSample(new Sampler(spec, source).draw(), statistic, engine);
 	}
 
+	/**
+	 * Runs the local steps of a job without noise, with client-level privacy, or with local DP-SGD
+	 * (`site_gaussian`).
+	 */
 	#siteUpdate({ site, round, state, streamed, noise }: RoundWork): Promise<LocalUpdate> {
 		const { privacy, training } = this.#spec;
 		if (privacy.mechanism === "none") return unprotectedUpdate({ ...site, streamed }, round, state);
@@ -429,7 +492,10 @@ export class LocalTrainer {
 		});
 	}
 
-	/** Writes the update into `target` with its noise share, unless it is sent outside the vector. */
+	/**
+	 * Encodes the update into `target` and adds this participant's noise share, if the job has shares. An
+	 * update that is sent outside the vector is returned as `publicPart` instead.
+	 */
 	async #encodeUpdate(
 		{ site: { compression }, round, state, streamed, noise }: RoundWork,
 		update: BoundedSum | Values,
@@ -437,6 +503,7 @@ export class LocalTrainer {
 		target: Uint32Array,
 	): Promise<{ readonly mechanism: GaussianMechanism | "none"; readonly publicPart?: Uint8Array }> {
 		const { encoding, publicValues } = this.#plan;
+		// The update is still a `BoundedSum`, so the kernel derives its sensitivity.
 		if (!("read" in update)) {
 			const share = { name: "update", sigma, isShare: true };
 			return { mechanism: noise.encodeSum(padSum(update, target.length), encoding, share, target) };
@@ -464,6 +531,11 @@ export class LocalTrainer {
 		return { mechanism };
 	}
 
+	/**
+	 * Encodes the test loss, the number of correct predictions and the number of test records, with their
+	 * noise.
+	 * @param evaluation undefined in a round that does not report these metrics
+	 */
 	#encodeMetrics(
 		evaluation: Evaluation | undefined,
 		{ metricSigma: sigma, metricUnit: unit }: RoundNoise,
@@ -472,7 +544,8 @@ export class LocalTrainer {
 		const { lossBound, figures } = this.#plan;
 		const { grid, copies } = metricGrid(this.#plan);
 		const isShared = this.#spec.privacy.mechanism === "distributed_gaussian";
-		// An organization counts as one unit, so it sends means.
+		// With client-level privacy, the whole organization counts as one unit, so it sends means instead of
+		// sums.
 		const room = Math.min(
 			grid.coordinateBound / grid.scale,
 			isShared && !this.#protectsUnits ? unit : Infinity,
@@ -480,7 +553,8 @@ export class LocalTrainer {
 		const sum = sumCurve(evaluation, { lossBound, unit, room, copies });
 
 		const metrics = new Uint32Array(METRICS * copies);
-		// The sums of a share's limbs would show more than the sum of the shares.
+		// Noise counts as a share only if the metrics are not split into limbs, because the sums of the separate
+		// limbs would reveal more than the sum of the noised values.
 		const isShare = isShared && figures.kind === "copies";
 		if (sigma === 0) noise.encode(takeSum(sum).totals, grid, "none", metrics);
 		else noise.encodeSum(sum, grid, { name: "evaluation", sigma, isShare }, metrics);

@@ -1,7 +1,21 @@
 /**
- * Derives the training plan from a job's specification and participants. This is a pure function, so every
- * organization gets the same plan. Its hash is part of every session ID, so no participant can be made to run
- * a different one. Charges follow from the plan (charges.ts).
+ * Derives the plan of a training job: the layout of the vector that is summed, its fixed-point encoding, and
+ * the noise of each round. A node plans a job when it considers accepting it, and again for each generation
+ * of participants. The charges follow from the plan (charges.ts).
+ *
+ * The plan is a pure function of the job's specification and of public numbers about its participants, so
+ * every organization derives the same one. Its hash is part of every session id of secure aggregation, from
+ * which the masks are derived. No participant can therefore be made to contribute under a different plan from
+ * the others.
+ *
+ * The noise depends on `privacy.mechanism`:
+ *
+ * - `distributed_gaussian`: each participant adds a share of the noise (Kairouz, Liu and Steinke 2021). If a
+ *   sum has at least m survivors and the adversary knows k of their shares, each share has 1 / (m - k) of the
+ *   required variance. Here k = max(1, f), because every participant knows its own share. An organization
+ *   that trains alone has m = 1 and k = 0.
+ * - `site_gaussian`: each participant runs DP-SGD locally with all of the noise, and relies on no other.
+ * - `none`: there is no noise and no differential privacy.
  */
 
 import { encodeCanonical, toHex } from "../../../../crypto/encoding/cbor.ts";
@@ -48,16 +62,17 @@ import { updateLayoutOf } from "./updateLayout.ts";
 
 /**
  * Builds the model of a job.
- * @throws AlthingError `job.model_mismatch`
+ * @throws AlthingError `job.model_mismatch` if the model does not fit the dataset's schema
  */
 export function modelOf(spec: ResolvedJobSpec): Model {
 	return modelFor(spec.model, spec.data.description, spec.data.set);
 }
 
 /**
- * Plans a job's vector and noise. The catalog's technique adds the circuits of a job under MPC.
- * @throws AlthingError `job.invalid`, `job.model_mismatch`, `privacy.no_headroom`, `privacy.no_honest_noise`,
- *   `privacy.unreachable_target`: the specification cannot be run with these participants.
+ * Plans a job's vector and noise. The result is cached, so the caller must not modify it. For a job that
+ * aggregates under MPC, the technique in the catalog adds the circuits afterwards.
+ * @throws AlthingError `job.invalid`, `job.model_mismatch`, `privacy.no_headroom`, `privacy.no_honest_noise`
+ *   or `privacy.unreachable_target` if the job cannot be run with these participants
  */
 export function planTraining(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const key = `${toHex(jobSpecHash(spec))}/${who.participants}/${who.corruption}/${knownShares(who)}/${who.minimumSurvivors}/${who.cohorts ?? 1}/${who.largestSize}`;
@@ -69,13 +84,18 @@ export function planTraining(spec: ResolvedJobSpec, who: Participation): Trainin
 	return plan;
 }
 
-/** Calibrating noise can take a second, and a plan is needed when a job is accepted, started and loaded. */
+/**
+ * The number of plans to cache. Calibrating the noise can take a second, and a job's plan is needed when it
+ * is accepted, started and loaded.
+ */
 const RECENT_PLANS = 16;
 const recentPlans = new Map<string, TrainingPlan>();
 
 function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const model = modelOf(spec);
 	const { privacy, training } = spec;
+	// A model's *buffers* are values that training updates without gradients, such as the statistics of batch
+	// normalization. They are unrelated to buffered rounds.
 	const buffers = bufferCount(spec);
 	const shared = sharedParametersOf(model, spec.personalization, buffers);
 	const additive = isAdditive(spec) ? planAdditive(spec) : undefined;
@@ -87,6 +107,8 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const choice = sharedChoiceOf(spec);
 	const publicValues = choice === undefined ? publicValuesOf(spec, whole.length, who) : whole.length;
 	const weight = boundedWeightOf(spec) === undefined ? 0 : 1;
+	// Adaptive clipping adds a coordinate for its count, and a bounded weight adds another. If the update is
+	// sent outside the masked vector, in plaintext or secret-shared, it takes no coordinates.
 	const update = publicValues === undefined ? (compression?.values ?? whole.length) + count + weight : 0;
 	const outline: PlanOutline = {
 		model,
@@ -108,13 +130,18 @@ function newPlan(spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	requireValidatable(spec, who);
 	requireReputable(spec, who);
 	const noised = { ...planNoise(outline, spec, who), ...(usesAllRecords(spec) ? { evaluations: 0 } : {}) };
-	// Gossip mixes whole models, with their buffers, and sums no metrics.
+	// In gossip learning, neighbors average whole models, including their buffers, and no metrics are summed.
 	if (training.schedule === "gossip") return noised;
 
 	const plan = isUncapped(spec) && noised.evaluations > 0 ? addUncappedCurve(noised) : noised;
+	// A large model may be summed in a *narrow ring*, with fewer bits per value (../release/narrow/README.md).
 	return withNarrowRing(spec, buffers > 0 ? withBufferSection(plan, buffers) : plan);
 }
 
+/**
+ * Appends coordinates for the learning curve of a job whose test losses are not capped. Each sum is split
+ * into *limbs*, groups of bits that are small enough to be added over all participants without overflow.
+ */
 function addUncappedCurve(plan: TrainingPlan): TrainingPlan {
 	const { encoding, participants, length: first } = plan;
 	const limbBits = planLimbBits(encoding.modulusBits, participants);
@@ -125,6 +152,8 @@ function addUncappedCurve(plan: TrainingPlan): TrainingPlan {
 
 function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participation): TrainingPlan {
 	const { privacy } = spec;
+	// Input validation needs spare room in the ring, so that the norms that it must distinguish do not wrap
+	// around.
 	const room = validatesInputs(spec)
 		? { ...who, participants: Math.max(who.participants, VALIDATION_ROOM) }
 		: who;
@@ -144,10 +173,17 @@ function planNoise(outline: PlanOutline, spec: ResolvedJobSpec, who: Participati
 }
 
 /**
- * The limit on the past vectors of correlated noise, which the global state and each participant both hold.
+ * The memory limit for the past vectors that correlated noise needs. The global state holds such vectors, and
+ * so does each participant.
  */
 const MAX_PAST_BYTES = 2 ** 28;
 
+/**
+ * Returns the strategy for noise that is correlated across rounds (DP-FTRL), or undefined if each round's
+ * noise is independent.
+ * @param length the number of coordinates in the update
+ * @throws AlthingError `job.invalid` if the past vectors would exceed {@link MAX_PAST_BYTES}
+ */
 function correlationOf(privacy: SharedNoise, length: number): CorrelationStrategy | undefined {
 	const { correlation: kind, minimumSeparation, bands } = privacy;
 	if (kind === "none" || minimumSeparation === undefined) return undefined;
@@ -164,9 +200,10 @@ function correlationOf(privacy: SharedNoise, length: number): CorrelationStrateg
 }
 
 /**
- * Returns a round's noise level: fixed by the plan or, with adaptive noise, read from the round's starting
- * state.
+ * Returns a round's noise level, as an index into `plan.noise`. The plan fixes it in advance, unless the
+ * noise is adaptive. It is then read from the state that the round starts from.
  * @param rounds the job's number of rounds
+ * @throws AlthingError `training.bad_state` if that state lacks the adaptive level
  */
 export function noiseLevelOf(
 	plan: Pick<TrainingPlan, "noise" | "allocation">,
@@ -193,7 +230,10 @@ export function evaluatesCurve(
 	return evaluations > 0 && round % training.evaluateEveryRounds === 0;
 }
 
-/** Returns the number of parameters of all global models together. */
+/**
+ * Returns the number of parameters of all global models together. A job that clusters its participants has
+ * one model for each cluster.
+ */
 export function globalParameterCount({
 	parameterCount,
 	whole,
@@ -201,9 +241,7 @@ export function globalParameterCount({
 	return whole.clusters * parameterCount;
 }
 
-/**
- * Hashes everything that participants must agree on besides the state. The hash is part of every session ID.
- */
+/** Hashes everything that participants must agree on, apart from the global state. */
 export function planHash(specHash: Uint8Array, plan: TrainingPlan, who: Participation): Uint8Array {
 	const { length, layout, whole, shared, noise, withinUnit, localSteps } = plan;
 	const { allocation, compression, figures, report, publicValues, onShares, final } = plan;

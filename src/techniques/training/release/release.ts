@@ -1,6 +1,13 @@
 /**
- * Turns a verified sum into the next global state. This is public arithmetic that every node repeats bit for
- * bit.
+ * Turns a round's unmasked sum into the next global state. This is the server's step in federated learning:
+ * it decodes the sum, scales it to a mean update, and applies the global optimizer.
+ *
+ * There is no server here, so every participant performs the step itself, and the next round's decision
+ * certifies the hash of the result. All nodes must therefore agree on every bit, and the arithmetic must be
+ * exactly rounded and in a fixed order.
+ *
+ * The step reads no records, only values that the round has revealed to all participants. In a private job it
+ * is post-processing, and costs no privacy budget.
  */
 
 import type { OpenedSum } from "../../../jobs/sumRounds.ts";
@@ -43,10 +50,20 @@ interface Release extends OpenedSum {
 	readonly state: GlobalState;
 	/** Whether the next state may overwrite the vectors of `state`. */
 	readonly inPlace?: boolean;
-	/** The sum of the updates in real units, if it is decoded already. It replaces the first coordinates of `sum`. */
+	/**
+	 * The sum of the updates in real units, if it is already decoded. It replaces the first coordinates of
+	 * `sum`.
+	 */
 	readonly update?: Values | undefined;
 }
 
+/**
+ * Applies one round's sum to the global state.
+ * @param input `sum` holds the survivors' total modulo 2^modulusBits in the plan's layout, and `survivors` is
+ *   their number
+ * @returns the next state, the round's metrics and, if a robust rule was applied to plaintext updates, the
+ *   indices of the survivors that it left out
+ */
 export function applyRelease(input: Release): {
 	state: GlobalState;
 	metrics: RoundMetrics;
@@ -64,7 +81,8 @@ export function applyRelease(input: Release): {
 	const units = unitsOf(spec, plan, phase, state, {
 		weights,
 		survivors,
-		// The weight that was clipped together with the update, if the job weights by records under a norm bound.
+		// If the job weights participants by their records under a norm bound, the update's last coordinate is
+		// the weight, which was clipped together with it.
 		bounded: plan.layout.update === 0 ? 0 : valueAt(estimate, plan.layout.update - 1),
 	});
 	const { shown } = input;
@@ -114,7 +132,10 @@ export function applyRelease(input: Release): {
 	};
 }
 
-/** The trimmed mean under MPC takes its next round's range from this aggregate. */
+/**
+ * Keeps the aggregate in the state if the job computes a trimmed mean under MPC, which takes the next round's
+ * range from it.
+ */
 function keptOfShared(
 	spec: ResolvedJobSpec,
 	aggregate: Float64Array | undefined,
@@ -124,7 +145,11 @@ function keptOfShared(
 		: {};
 }
 
-/** Decodes the sum to real units. Compression and correlated noise need the whole vector in memory. */
+/**
+ * Decodes the summed update to real units. With correlated noise, it also inverts the strategy matrix to
+ * estimate this round's sum. The values are decoded lazily, except that compression and correlated noise need
+ * the whole vector in memory.
+ */
 function releasedValues(
 	{ layout, encoding, correlation }: TrainingPlan,
 	state: GlobalState,
@@ -148,7 +173,10 @@ function releasedValues(
 	};
 }
 
-/** Returns the expected batch size or the number of survivors. The divisor never depends on records. */
+/**
+ * Returns the expected batch size if the sum is over sampled records or persons, and otherwise the number of
+ * survivors. Both are public. The actual batch size depends on the records, so it is never used.
+ */
 function publicDivisor(
 	{ privacy, training }: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -174,9 +202,10 @@ function unitsOf(
 		return [1 / weightedDivisor(sums.bounded, siteNormBound(spec, state), survivors)];
 	return Array.from({ length: whole.clusters }, (_, cluster) => {
 		if (privacy.mechanism !== "none" || validatesInputs(spec)) {
-			// Cluster sizes would have to be noised and charged, so they are assumed to be equal.
+			// Once the participants have split into clusters, the clusters are assumed to be of equal size. Their
+			// true sizes would have to be noised and charged.
 			const parted = phase === "parting" || phase === "apart" ? whole.clusters : 1;
-			// Adaptive clipping sums gradients in units of the norm of their round.
+			// With adaptive clipping, gradients are summed in units of the round's clipping norm.
 			return (clippingNorm / publicDivisor(spec, plan, survivors)) * parted;
 		}
 		const weight = weights[cluster]!;
@@ -197,7 +226,11 @@ function meansOf({ whole, compression }: TrainingPlan, estimate: Values, units: 
 	return concatenated(means);
 }
 
-/** Adds the summed changes to c, divided by all participants. Those outside the sum changed nothing. */
+/**
+ * Returns the next global control variate c of SCAFFOLD (Karimireddy et al. 2020). The summed changes are
+ * divided by the number of all participants, because those outside the sum have not changed their own
+ * variates.
+ */
 function controlVariateAfter(
 	{ training }: ResolvedJobSpec,
 	{ whole: layout, participants }: TrainingPlan,
@@ -210,7 +243,10 @@ function controlVariateAfter(
 	return controlVariate.map((value, i) => value + changes[i]! * unit);
 }
 
-/** The norm that the next round clips to, from the noised count of gradients within this round's. */
+/**
+ * Returns the next round's norm under adaptive clipping (Andrew et al. 2021), or undefined if the norm is
+ * fixed. It follows from the noised fraction of gradients that were within this round's norm.
+ */
 function clippingNormAfter(
 	{ privacy }: ResolvedJobSpec,
 	plan: TrainingPlan,
@@ -220,7 +256,8 @@ function clippingNormAfter(
 ): number | undefined {
 	if (state.clippingNorm === undefined || privacy.mechanism !== "distributed_gaussian") return undefined;
 	const { clippingNorm: initialNorm, targetQuantile = 0.5, clippingRate: rate = 0.2 } = privacy;
-	// Each example adds or subtracts half a unit, so only the public divisor is needed.
+	// Each example adds half a unit if it is within the norm, and otherwise subtracts it. The fraction can
+	// therefore be estimated from the public divisor, without the actual batch size.
 	const withinShare = valueAt(estimate, plan.layout.update - 1) / plan.withinUnit / divisor + 0.5;
 	return nextClippingNorm({ targetQuantile, rate, initialNorm }, state.clippingNorm, withinShare);
 }
