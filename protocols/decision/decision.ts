@@ -3,10 +3,10 @@
  * job's start, a round's sum, a version of the charter or a threshold key. Values are hashes, and their
  * content travels separately.
  *
- * The voters, called the *electorate*, are n members of which at most f are Byzantine. A quorum is floor((n +
- * f) / 2) + 1 of them, so any two quorums share an honest member. The protocol proceeds in iterations, each
- * with a leader. Members sign three kinds of *statement*, and a quorum of equal statements forms a
- * *certificate*:
+ * The voters, called the *electorate*, are n members of which at most f are Byzantine. A quorum is
+ * `floor((n + f) / 2) + 1` of them, so any two quorums share an honest member. The protocol proceeds in
+ * iterations, each with a leader. Members sign three kinds of *statement*, and a quorum of equal statements
+ * forms a *certificate*:
  *
  * - VOTE(i, v) supports the value v in iteration i. The leader's own vote is its proposal. The certificate is
  *   a *notarization*.

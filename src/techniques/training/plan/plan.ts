@@ -11,9 +11,9 @@
  * The noise depends on `privacy.mechanism`:
  *
  * - `distributed_gaussian`: each participant adds a share of the noise (Kairouz, Liu and Steinke 2021). If a
- *   sum has at least m survivors and the adversary knows k of their shares, each share has 1 / (m - k) of the
- *   required variance. Here k = max(1, f), because every participant knows its own share. An organization
- *   that trains alone has m = 1 and k = 0.
+ *   sum has at least m survivors and the adversary knows k of their shares, each share has `1 / (m - k)` of
+ *   the required variance. Here `k = max(1, f)`, because every participant knows its own share. An
+ *   organization that trains alone has m = 1 and k = 0.
  * - `site_gaussian`: each participant runs DP-SGD locally with all of the noise, and relies on no other.
  * - `none`: there is no noise and no differential privacy.
  */
