@@ -145,7 +145,9 @@ export class Models implements ModelService {
 		this.#recorded = new RecordedModels(options, (source) => findFamily(source.spec).open(source, options));
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
-		this.stored = new StoredModels(this.#recorded, this.starting);
+		this.stored = new StoredModels(this.#recorded, this.starting, (jobId) => {
+			if (this.#latest?.jobId === jobId) this.#latest = undefined;
+		});
 		this.costs = new ModelCosts(options, this.#recorded, this.starting);
 	}
 

@@ -39,6 +39,10 @@ export class ShownModels {
 		}
 	}
 
+	forgetJob(jobId: string): void {
+		for (const [id, { model }] of this.#kept) if (model.record.jobId === jobId) this.#forget(id);
+	}
+
 	#forget(id: string): void {
 		const known = this.#kept.get(id);
 		clearTimeout(known?.expiry);

@@ -17,10 +17,13 @@ interface StoredModel {
 export class StoredModels {
 	readonly #recorded: RecordedModels;
 	readonly #starting: StartingModels;
+	readonly #forgetExport: (jobId: string) => void;
 
-	constructor(recorded: RecordedModels, starting: StartingModels) {
+	/** @param forgetExport drops a job's exported files from memory */
+	constructor(recorded: RecordedModels, starting: StartingModels, forgetExport: (jobId: string) => void) {
 		this.#recorded = recorded;
 		this.#starting = starting;
+		this.#forgetExport = forgetExport;
 	}
 
 	/** Returns the states that the records of all jobs name: the latest and best models first, then the others. */
@@ -52,8 +55,13 @@ export class StoredModels {
 		return loaded !== undefined && traitsOf(loaded.spec).personalizes;
 	}
 
-	/** Deletes a job's checkpoints and its best model. The record of its last model stays, for its lineage. */
+	/**
+	 * Deletes a job's checkpoints, its best model and the copies of its models in memory. The record of its last model
+	 * stays, for its lineage.
+	 */
 	forgetJob(jobId: string): Promise<void> {
+		this.#recorded.shown.forgetJob(jobId);
+		this.#forgetExport(jobId);
 		return this.#recorded.checkpoints.forget(jobId);
 	}
 

@@ -456,6 +456,24 @@ describe("files", () => {
 		expect((await refusal(models.artifacts(unseen))).code).toBe("model.not_found");
 	});
 
+	test.each(["tfjs", "onnx"] as const)(
+		"no shown model or export stays in memory after its job's removal, if %s is asked for",
+		async (format) => {
+			await finish(0);
+			await finish(0, { jobId: otherJobId }, 9);
+			const other = await models.show({ job: otherJobId });
+			const { id } = await models.show({ job: jobId });
+			await models.artifacts({ model: id, format: "tfjs" });
+			await finish(1);
+			await finish(1, { jobId: otherJobId }, 10);
+
+			// Without the removal's mark, which would refuse the request, whatever the node still holds is served.
+			await models.stored.forgetJob(jobId);
+			expect((await refusal(models.artifacts({ model: id, format }))).code).toBe("model.not_found");
+			expect((await models.show({ job: other.id })).hash).toBe(other.hash);
+		},
+	);
+
 	test("a state that is lost or not finite is an error, not a file", async () => {
 		const stateHash = await finish(0);
 		const model = modelOf(classes);
