@@ -142,7 +142,9 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	expect(heat.warnings).toContainEqual(
 		expect.stringContaining("missing in 1000 of 3000 records, which are left out"),
 	);
-	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(120);
+	// Each cell of the count has Laplace noise of scale 25. Two cells exceed this bound in 7 of a million runs.
+	const maxCountError = 350;
+	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(maxCountError);
 	const card = await readFile(join(`${file}.model`, "model-card.md"), "utf8");
 	expect(card).toMatch(/Not protected:\n.*\n- whether any label is missing/s);
 	expect(heat.cost).toMatchObject({
@@ -151,7 +153,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	});
 	expect(card).not.toContain("1000 of");
 	const dry = await train(file, "--label", "dry", "--categories", "dry=NO,YES");
-	expect(Math.abs(dry.cohort.size - 2400)).toBeLessThan(120);
+	expect(Math.abs(dry.cohort.size - 2400)).toBeLessThan(maxCountError);
 	expect(dry.accuracy).toBeGreaterThan(0.75);
 	expect(dry.budget.spent).toBeGreaterThan(heat.budget.spent + 1);
 });
