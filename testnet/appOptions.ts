@@ -44,18 +44,18 @@ type Flags = Partial<
 		Record<AdapterFlag, string[] | undefined>
 >;
 
-export const APP_USAGE = `An unchanged Flower or FLARE project, with secure aggregation and no noise. Each node runs it in a
-copy of its folder. No node is killed unless you pass --drop:
+export const APP_USAGE = `Options for an unchanged Flower or FLARE project, which runs with secure aggregation and no noise.
+Each node uses a copy of the project's folder. No node is killed unless you pass --drop:
 
   --flower FOLDER    an app with a pyproject.toml, or client.py and server.py; each node gets its
                      partition-id and num-partitions
   --flare FOLDER     a project for the Client API; the nodes are site-1, site-2 and so on.
                      The arguments of its job.py go last: -- --num_rounds 5
   --folder FOLDER    with --flare, the repository's root, if the job imports modules from there
-  --nodes N          default: as the project states, up to 5, or else 3
-  --python PROGRAM   the Python that has the project's packages (default: its .venv, or python3)
-  --data FILE        split a CSV file or a folder among the nodes, under the same name
-  --job FILE         keys to add to the job, such as training.metrics
+  --nodes N          number of nodes (default: the project's setting, up to 5, or else 3)
+  --python PROGRAM   Python interpreter with the project's packages (default: its .venv, or python3)
+  --data FILE        split a CSV file or a folder among the nodes; each part keeps the name
+  --job FILE         extra job settings, such as training.metrics
   --out FOLDER       where to put the model and the files that the project writes
                      (default: a new temporary folder)
   --run-config, --node-config, --client, --server, --client-args=, --server-args=

@@ -99,51 +99,51 @@ With your own data, it compares the federated model with each site alone and wit
 
 It also runs an unchanged project: althing testnet --flower FOLDER, or --flare FOLDER.
 
-  --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: ${DEFAULT_NODES}); a job may allow fewer sizes
+  --nodes N          number of organizations, ${MIN_NODES} to ${MAX_NODES} (default: ${DEFAULT_NODES}); a job may restrict this
   --rounds N         training rounds (default: from the job file)
-  --data NAME        ${[...catalog.keys()].join(", ")}
+  --data NAME        bundled dataset: ${[...catalog.keys()].join(", ")}
                      (default: ${DEFAULT_DATA})
   --job FILE         job file for one of these datasets, or for "patients", whose columns are
                      split among the organizations (default: the dataset's job in configs/jobs);
                      a query, MPC, PSI or vertical job prints its result and kills no node
   --trainer FOLDER   train your own model with the folder's train.py, which reads a data file and
-                     calls althing_node; each organization gets a share of that file under the
+                     calls althing_node; each organization gets a part of that file under the
                      same name. To use another command, put it last: -- venv/bin/python fit.py
-  --data FILE        with --trainer: the records, as a CSV file or a folder of files
+  --data FILE        with --trainer, the records, as a CSV file or a folder of files
                      (default: the only table in the folder, or ${DEFAULT_DATA})
-  --label COLUMN     with --trainer: the column used for the non-IID split
+  --label COLUMN     with --trainer, the column used for the non-IID split
   --epsilon E        the job's privacy budget (default: from the job file)
   --drop FRACTION    instead of the scripted failures, kill this fraction of the participants
                      (up to 0.5) while a round collects updates, then restart them
   --attack NAME      FOR TESTING: make some nodes attack the federation: ${Object.keys(nodeAttacks).join(", ")}
   --attackers N      number of attackers, taken from the last nodes (default: 1)
   --keep             keep the nodes running until Ctrl-C or althing stop
-  --stop-with-input  also stop when standard input ends, for programs that start a testnet
+  --stop-with-input  also stop when standard input closes (for programs that start a testnet)
   --json             print one JSON object per line: events, then the summary
   --directory PATH   parent of the nodes' directories (default: a new temporary directory)
   --help             show this help
 
 ${APP_USAGE}
 
-Your own data, without --trainer. No node is killed, and the copies are removed at the end,
-unless you pass both --keep and --directory:
+Options for your own data, without --trainer. No node is killed. The copies of your data are
+removed at the end, unless you pass both --keep and --directory:
 
   --data FILE...     a file or folder in any format that althing data add reads, or one per site
   --site-column NAME the column that names each record's site (default: a random split);
                      with --nodes, the smallest sites are merged
   --label COLUMN     the column to predict, with the default model at epsilon ${DEFAULT_EPSILON}
-  --job FILE         any job to run instead, such as a study or a query
+  --job FILE         job to run instead of the default training, such as a study or a query
   --out FILE         write the job's report, as .html, .pdf, .docx or .csv
-  --no-job           with --keep: run no job, and give the nodes all records
+  --no-job           with --keep, load all records into the nodes without running a job
   --name NAME        the dataset's name (default: the job's, or ${DEFAULT_NAME})
   --ignore A,B       columns to leave out
   --person COLUMN    the column that identifies persons with several rows
-  --cluster COLUMN   a column of groups within sites, such as hospitals; a random split keeps each whole
+  --cluster COLUMN   the column that identifies clusters, such as hospitals; a random split keeps each together
   --key COLUMN       the column by which sites match records; each file then has its own columns
   --categories-file FILE
-                     columns to infer as categories, the reference first: { "stage": ["2", "1"] }
+                     JSON file of categorical columns, reference level first: { "stage": ["2", "1"] }
   --schema FILE      a public schema (default: the job's, or one inferred for rehearsal only)
-  --mapping FILE     with a schema: the files' own names, codes and units; once, or once for each file
+  --mapping FILE     maps your column names, codes and units to the schema; pass one, or one per file
   --sheet, --decimal, --date-format, --missing-values, --encoding, --layout, --header-line
                      as for althing train
 

@@ -67,12 +67,12 @@ const noTestnet: LaunchTestnet = async () => {
 export function buildProgram(bind: Bind, testnet: LaunchTestnet = noTestnet): Command {
 	const program = new Command("althing")
 		.description("Peer-to-peer federated learning: one node per organization, no central server")
-		.version(VERSION, "-V, --version", "print the version, and the commit on stderr")
-		.option("--data-dir <directory>", "data directory (ALTHING_DATA_DIR, or ~/.althing)")
-		.option("--socket <path>", "the node's admin socket (ALTHING_SOCKET)")
-		.option("--url <url>", "connect over HTTPS, or local HTTP (ALTHING_URL)")
-		.option("--token-file <file>", "access token file (ALTHING_TOKEN_FILE)")
-		.option("--json", "print JSON on stdout, errors too");
+		.version(VERSION, "-V, --version", "print the version (the commit goes to stderr)")
+		.option("--data-dir <directory>", "data directory (ALTHING_DATA_DIR, default ~/.althing)")
+		.option("--socket <path>", "the node's admin socket (or set ALTHING_SOCKET)")
+		.option("--url <url>", "node URL, HTTPS or local HTTP (or set ALTHING_URL)")
+		.option("--token-file <file>", "access token file (or set ALTHING_TOKEN_FILE)")
+		.option("--json", "print results and errors as JSON on stdout");
 	const forJobs = takingJobNames(bind);
 	const forModels = takingJobNames(bind, { list: namedModels });
 	registerSetup(program, bind);

@@ -57,7 +57,7 @@ export function withTargetOptions(command: Command): Command {
 		)
 		.option(
 			"--accuracy <y>",
-			"find the smallest epsilon that reaches this accuracy or R², or this value of --score, e.g. 0.9",
+			"find the smallest epsilon that reaches this score (accuracy, R² or the --score metric), e.g. 0.9",
 			parseShare,
 		);
 	return withStudy(withEffort(command, { candidates: 27, seeds: 10 }));
@@ -75,11 +75,11 @@ function withEffort(command: Command, { candidates, seeds }: Effort): Command {
 	return command
 		.option(
 			"--candidates <n>",
-			"settings to sample from the ranges at each privacy level",
+			"number of hyperparameter settings to try per privacy level",
 			between(1, 1000),
 			candidates,
 		)
-		.option("--seeds <n>", "independent runs behind each reported metric", between(2, 1000), seeds)
+		.option("--seeds <n>", "number of independent runs per reported metric", between(2, 1000), seeds)
 		.option("--group <column>", "also measure the fairness gap between this column's groups");
 }
 
@@ -90,7 +90,7 @@ function withStudy(command: Command): Command {
 	);
 	const score = new Option(
 		"--score <measure>",
-		"metric to maximize (default: accuracy, or r2 for regression); tables show the AUC too",
+		"metric to maximize (default: accuracy, or r2 for regression); AUC is also reported",
 	);
 	return command
 		.addOption(values("--clipping", "clipping norms to try"))
@@ -100,20 +100,20 @@ function withStudy(command: Command): Command {
 			),
 		)
 		.addOption(values("--sampling-rate", "batch sizes to try, as fractions of the records"))
-		.addOption(values("--rounds", "round counts to try"))
+		.addOption(values("--rounds", "numbers of rounds to try"))
 		.addOption(values("--learning-rate", "learning rates to try"))
-		.option("--public <file>", "use this public data; the results do not protect its records")
+		.option("--public <file>", "public data file to use; the results do not protect its records")
 		.addOption(synthetic.argParser(parseShare).conflicts("public"))
 		.option("--schema, --description <file>", "schema of the records, if the job has none")
 		.option(
 			"--records <n>",
-			"total training records of all organizations (default: implied by the job's batch size)",
+			"number of training records across all organizations (default: inferred from the job's batch size)",
 			between(1, 1e12),
 		)
 		.option("--sites <n>", "number of organizations to simulate", between(3, 256), 5)
 		.option(
 			"--corrupt <n>",
-			"corrupt organizations that the noise must tolerate (default: one fifth)",
+			"number of organizations assumed to be corrupt (default: one fifth)",
 			parseInteger,
 		)
 		.addOption(score.choices(["accuracy", "auc", "f1", "r2"] satisfies Score[]))

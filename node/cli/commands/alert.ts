@@ -12,7 +12,7 @@ export function registerAlert(program: Command, bind: Bind): void {
 		alert
 			.command("list")
 			.alias("ls")
-			.description("list firing alerts and the state of each route")
+			.description("list firing alerts and the state of each notification route")
 			.option("--resolved", "include alerts resolved in the last 30 days"),
 		async ({ client, out }, _, { resolved = false }) => {
 			const list = await (await client()).call("alert.list", { resolved });
@@ -21,7 +21,7 @@ export function registerAlert(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		alert.command("resolve <id>").description("resolve an alert about an event that you have handled"),
+		alert.command("resolve <id>").description("mark an alert about an event, such as a crash, as resolved"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("alert.resolve", { id }), () => `Resolved ${id}.`);
 		},

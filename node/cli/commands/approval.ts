@@ -33,20 +33,22 @@ export function registerApproval(program: Command, bind: Bind): void {
 	takingJobNames(bind, { option: "like" })<GrantOptions>(
 		approval
 			.command("grant")
-			.description("grant a standing approval, and accept the waiting jobs that it covers")
-			.option("--purpose <text>", "the project; its jobs begin their description with this text")
-			.option("--member <name>", "a member that may submit, by name or peer ID (repeatable)", repeated)
+			.description(
+				"grant a standing approval, which automatically approves matching jobs, including pending ones",
+			)
+			.option("--purpose <text>", "purpose of the project; a job's description must start with this text")
+			.option("--member <name>", "name or peer ID of a member that may submit jobs; repeatable", repeated)
 			.option("--dataset <name>", "the dataset that jobs may use")
 			.option("--columns <names>", "the columns that jobs may read, separated by commas", parseNames)
 			.addOption(new Option("--all-columns", "let jobs read every column").conflicts("columns"))
-			.option("--technique <name>", "a technique that jobs may use, such as study (repeatable)", repeated)
-			.option("--epsilon <number>", "limit on the sum of the jobs' epsilons", parsePositive)
-			.option("--delta <number>", "the same for delta (default: 0.0001)", parseDelta)
-			.option("--exact-analyses <count>", "limit on analyses with results that have no noise", parseInteger)
-			.requiredOption("--until <date>", "the last day in UTC, e.g. 2027-12-31")
+			.option("--technique <name>", "kind of job to allow, such as study; repeatable", repeated)
+			.option("--epsilon <number>", "maximum total epsilon of the jobs", parsePositive)
+			.option("--delta <number>", "maximum total delta of the jobs (default: 0.0001)", parseDelta)
+			.option("--exact-analyses <count>", "maximum number of analyses without noise", parseInteger)
+			.requiredOption("--until <date>", "last day of validity (UTC), e.g. 2027-12-31")
 			.option(
 				"--like <job>",
-				"take the purpose, member, dataset, columns and technique from a waiting or earlier job, by name or ID",
+				"copy the purpose, member, dataset, columns and technique from this pending or past job (name or ID)",
 			),
 		async ({ client, out }, _, options) => {
 			const rpc = await client();
@@ -73,11 +75,11 @@ export function registerApproval(program: Command, bind: Bind): void {
 	bind<Pick<GrantOptions, "until" | "epsilon" | "delta" | "exactAnalyses">>(
 		approval
 			.command("renew <approval>")
-			.description("grant a standing approval again, with the same terms and its full limits")
-			.requiredOption("--until <date>", "the last day in UTC, e.g. 2028-12-31")
-			.option("--epsilon <number>", "another limit on the sum of the jobs' epsilons", parsePositive)
-			.option("--delta <number>", "the same for delta", parseDelta)
-			.option("--exact-analyses <count>", "another limit on analyses without noise", parseInteger),
+			.description("grant a new standing approval with the same terms and with its usage reset to zero")
+			.requiredOption("--until <date>", "last day of validity (UTC), e.g. 2028-12-31")
+			.option("--epsilon <number>", "new maximum total epsilon of the jobs", parsePositive)
+			.option("--delta <number>", "new maximum total delta of the jobs", parseDelta)
+			.option("--exact-analyses <count>", "new maximum number of analyses without noise", parseInteger),
 		async ({ client, out }, [id = ""], options) => {
 			const rpc = await client();
 			const earlier = await rpc.call("approval.show", { approval: id });

@@ -57,7 +57,7 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("policy [member]")
-			.description("print the keys needed to verify this node's log or a member's"),
+			.description("print the public keys needed to verify the audit log of this node or of a member"),
 		async ({ client, out }, [member]) => {
 			const answer = await (await client()).call("audit.policy", { member });
 			out.result(answer, ({ policy }) => policy.trimEnd());
@@ -66,7 +66,9 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("checkpoint [member]")
-			.description("print a checkpoint of this node's log, or the latest one that it witnessed for a member"),
+			.description(
+				"print a signed checkpoint of this node's log, or the latest one that it cosigned for a member's log",
+			),
 		async ({ client, out }, [member]) => {
 			const answer = await (await client()).call("audit.checkpoint", { member });
 			out.result(answer, ({ note }) => note.trimEnd());
@@ -75,7 +77,9 @@ export function registerAuditProofs(audit: Command, bind: Bind): void {
 	bind(
 		audit
 			.command("witnesses")
-			.description("show how much of each log is cosigned; exit code 1 if a member's log is inconsistent"),
+			.description(
+				"show how much of each member's audit log is cosigned; exit code 1 if one is inconsistent",
+			),
 		async ({ client, out }) => {
 			const view = await (await client()).call("audit.witnesses", {});
 			out.result(view, () => witnessesText(view, out));

@@ -21,7 +21,7 @@ export function registerAuditVerify(audit: Command, bind: Bind): void {
 		audit
 			.command("verify [file]")
 			.description(
-				"verify a bundle or proof offline, or the node's stored log if no file is given; exit code 1 on failure",
+				"verify an exported log or proof offline, or the node's stored log if no file is given; exit code 1 on failure",
 			)
 			.option("--policy <file>", "policy file with the keys that you trust")
 			.option("--known <checkpoint...>", "earlier checkpoint files that the log must be consistent with")

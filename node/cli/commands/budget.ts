@@ -19,7 +19,7 @@ import { registerBudgetReview } from "./budgetReview.ts";
 
 const KINDS = ["federation", "organization", "unit", "dataset", "job"] as const;
 const LATEST_JOBS = 20;
-const DELTA_HELP = "delta at which epsilon is stated, e.g. 1e-6";
+const DELTA_HELP = "delta of the privacy budget, e.g. 1e-6";
 const LEGEND = [
 	"",
 	"SPENT is enforced. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
@@ -33,7 +33,7 @@ export function registerBudget(program: Command, bind: Bind): void {
 		budget
 			.command("show [account]")
 			.description("show limits and spending for one account or for all datasets")
-			.option("--charges", "list the account's charges one by one, instead of its latest jobs")
+			.option("--charges", "list the account's individual charges instead of its latest jobs")
 			.addOption(
 				new Option("--all", "list all charges, instead of the latest 1,000").implies({ charges: true }),
 			),
@@ -64,7 +64,7 @@ export function registerBudget(program: Command, bind: Bind): void {
 		},
 	);
 
-	bind(budget.command("tree").description("list all accounts as a tree"), async ({ client, out }) => {
+	bind(budget.command("tree").description("list all budget accounts as a tree"), async ({ client, out }) => {
 		const node = await client();
 		const answer = await node.call("budget.tree", {});
 		const unattributed = await listUnattributed(node, answer.accounts);
@@ -77,7 +77,9 @@ export function registerBudget(program: Command, bind: Bind): void {
 	});
 
 	bind<{ epsilon: number; delta?: number }>(
-		withNewLimits(budget.command("set <account>").description("set an account's limits")),
+		withNewLimits(
+			budget.command("set <account>").description("set a budget account's epsilon and delta limits"),
+		),
 		async ({ client, out }, [dataset = ""], { epsilon, delta }) => {
 			const limits = await (await client()).call("budget.set", { dataset, epsilon, delta });
 			out.result(limits, (value) => budgetTable([value], out));
@@ -133,13 +135,13 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		withLimits(
 			budget
 				.command("open <account>")
-				.description("create an account; name a job's account after the job's ID")
+				.description("create a budget account; for a job's account, use the job ID as the name")
 				.addOption(new Option("--kind <kind>", "kind of account").choices(KINDS).makeOptionMandatory())
 				.option("--parent <account>", "parent account"),
 		)
 			.option(
 				"--planned",
-				"use tighter accounting; valid only if every charge is fixed before the data is first used (datasets and jobs only)",
+				"use tighter privacy accounting, which is valid only if all spending is fixed before the data is first used (dataset and job accounts only)",
 			)
 			.option("--disjoint", "use parallel composition; valid only if no person appears in two child accounts")
 			.option("--expires <time>", "expiration time, e.g. 2027-01-01", parseTime)
@@ -164,7 +166,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("place <account> <parent>")
-			.description("move an account and its spending under another parent"),
+			.description("move a budget account, with its spending, to another parent account"),
 		async ({ client, out }, [account = "", parent = ""]) => {
 			changed(out, await (await client()).call("budget.place", { account, parent }));
 		},
@@ -174,7 +176,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		withNewLimits(
 			budget
 				.command("delegate <account>")
-				.description("reserve part of the parent's limits as this account's limits"),
+				.description("reserve part of the parent account's budget for this account"),
 		),
 		async ({ client, out }, [account = ""], { epsilon, delta }) => {
 			changed(out, await (await client()).call("budget.delegate", { account, epsilon, delta }));
@@ -184,7 +186,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ epsilon: number; delta?: number }>(
 		budget
 			.command("transfer <from> <to>")
-			.description("transfer limits from one account to a sibling")
+			.description("transfer privacy budget between two accounts with the same parent")
 			.requiredOption("--epsilon <epsilon>", "epsilon to transfer", parsePositive)
 			.option("--delta <delta>", "delta to transfer (default: none)", parseDelta),
 		async ({ client, out }, [from = "", to = ""], options) => {
@@ -196,8 +198,8 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ reason?: string }>(
 		budget
 			.command("freeze <account>")
-			.description("block charges to an account and its descendants")
-			.option("--reason <text>", "reason, shown with the account's state"),
+			.description("block further spending from a budget account and its descendants")
+			.option("--reason <text>", "reason for the freeze, shown with the account's state"),
 		async ({ client, out }, [account = ""], { reason }) => {
 			const params = reason === undefined ? { account } : { account, reason };
 			changed(out, await (await client()).call("budget.freeze", params));
@@ -207,8 +209,11 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ force?: true }>(
 		budget
 			.command("unfreeze <account>")
-			.description("allow charges to a frozen account again")
-			.option("--force", "after a restore: even if a member has not reported all jobs since the backup"),
+			.description("allow spending from a frozen budget account again")
+			.option(
+				"--force",
+				"after a restore, unfreeze even if a member has not yet reported all jobs since the backup",
+			),
 		async ({ client, out }, [account = ""], { force }) => {
 			const node = await client();
 			const seen = isAttended(out) ? await node.call("budget.missed", {}) : undefined;
@@ -230,7 +235,9 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("missed")
-			.description("after a restore, show the jobs that members have reported and their charges"),
+			.description(
+				"after a restore, show the jobs and charges since the backup, as reported by other members",
+			),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("budget.missed", {}), (view) => catchUpText(view, out));
 		},
@@ -240,13 +247,16 @@ function registerAccounts(budget: Command, bind: Bind): void {
 		budget
 			.command("attribute <missed>")
 			.description(
-				"after a restore, say whose records the missed jobs on a dataset name read; this cannot be undone",
+				"after a restore, assign the spending of jobs that ran since the backup to a dataset or token; this cannot be undone",
 			)
-			.option("--to <dataset>", "the dataset here that has these records")
-			.option("--gone", "the records are in no dataset here, and will not be added again")
+			.option("--to <dataset>", "local dataset that holds the records that those jobs used")
+			.option(
+				"--gone",
+				"declare that the records those jobs used are in no local dataset and will not be added again",
+			)
 			.option(
 				"--token <name>",
-				"for a job ID instead of a dataset name: the access token that submitted the job",
+				"access token that submitted the job; pass a job ID instead of a dataset name",
 			),
 		async ({ client, out }, [missed = ""], { to, gone, token }) => {
 			if ([to, gone, token].filter(Boolean).length !== 1)
@@ -261,7 +271,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ at?: string }>(
 		budget
 			.command("expire <account>")
-			.description("set the time at which an account stops accepting charges")
+			.description("set the time after which nothing can be spent from a budget account")
 			.option("--at <time>", "expiration time, e.g. 2027-01-01 (default: now)", parseTime),
 		async ({ client, out }, [account = ""], { at = new Date().toISOString() }) => {
 			changed(out, await (await client()).call("budget.expire", { account, expiresAt: at }));
@@ -271,7 +281,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind(
 		budget
 			.command("renew <account>")
-			.description("start a new budget period; the lifetime total keeps accumulating"),
+			.description("start a new budget period; earlier spending still counts toward the lifetime total"),
 		async ({ client, out }, [account = ""]) => {
 			changed(out, await (await client()).call("budget.renew", { account }));
 		},
@@ -280,7 +290,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 	bind<{ analyst: string; epsilon?: number }>(
 		budget
 			.command("limit <account>")
-			.description("limit one analyst's spending from an account, including earlier spending")
+			.description("limit how much one analyst may spend from an account; earlier spending counts")
 			.requiredOption("--analyst <name>", "member name, peer ID or token name")
 			.option("--epsilon <epsilon>", "the analyst's limit (default: remove the limit)", parsePositive),
 		async ({ client, out }, [account = ""], { analyst, epsilon }) => {

@@ -20,15 +20,17 @@ export function registerBudgetProof(budget: Command, bind: Bind): void {
 	bind<{ ceiling?: number; delivery?: number; show?: string[]; output?: string; force?: true }>(
 		budget
 			.command("prove <dataset>")
-			.description("prove in zero knowledge that a dataset is within its budget, hiding the amounts")
+			.description(
+				"write a zero-knowledge proof that a dataset is within its budget, without revealing the amounts spent",
+			)
 			.option(
 				"--ceiling <epsilon>",
-				"public upper bound on the limit (default: the limit itself)",
+				"upper bound to disclose in place of the budget's limit (default: the limit itself)",
 				parsePositive,
 			)
 			.option(
 				"--delivery <account>",
-				"the delivery account to prove, if the dataset has several",
+				"number of the account to prove, if the dataset's deliveries have separate budgets",
 				parseInteger,
 			)
 			.option("--show <job...>", "reveal the charges of these jobs, by ID or ID prefix")

@@ -26,7 +26,7 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind<ReportOptions>(
 		budget
 			.command("report")
-			.description("summarize charges by dataset, job, mechanism and data partition")
+			.description("summarize privacy spending by dataset, job, mechanism and data partition")
 			.option("--account <account>", "include only this account and its descendants")
 			.option("--job <id>", "include only this job, by ID or ID prefix")
 			.option("--mechanism <name>", "include only this mechanism, e.g. gaussian")
@@ -65,7 +65,7 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 		budget
 			.command("audit")
 			.description(
-				"replay the journal and check that every execution has its charge; exit code 1 if the two disagree",
+				"check the budget ledger against the node's journal, to verify that every computation was charged; exit code 1 on a mismatch",
 			),
 		async ({ client, out }) => {
 			const node = await client();

@@ -16,8 +16,13 @@ export function registerDashboard(program: Command, bind: Bind): void {
 		program
 			.command("dashboard")
 			.description("open the dashboard in a browser with a single-use link")
-			.addOption(new Option("--role <role>", "sign in with a narrower role (admin only)").choices(roles))
-			.option("--open", "launch the browser (BROWSER); the default in a desktop terminal")
+			.addOption(
+				new Option("--role <role>", "sign in with a less privileged role (admin only)").choices(roles),
+			)
+			.option(
+				"--open",
+				"open the link in a browser, which BROWSER can select (the default in a desktop terminal)",
+			)
 			.option("--no-open", "print the link without launching a browser"),
 		async ({ client, out, url: origin }, _, { role, open = isAtDesktop() }) => {
 			const link = await (await client()).call("dashboard.link", { role, origin });

@@ -50,20 +50,23 @@ export function registerData(program: Command, bind: Bind): void {
 	>(
 		withFormatOptions(withGroundsFlags(data.command("add <name> <location>")))
 			.description(
-				"register a file, a folder of files on disk or S3, a Postgres table, a remote Parquet file or the records of trainer://NAME as a dataset",
+				"register a dataset from a file, a local or S3 folder, a Postgres table, a remote Parquet file or a custom trainer (trainer://NAME)",
 			)
 			.option(
 				"--schema, --description <name|file>",
-				"schema of the columns: a catalog name, a YAML file, a REDCap data dictionary, or a registered dataset to copy it from; a trainer needs none",
+				"schema to use: a built-in schema, a YAML file, a REDCap data dictionary, or a registered dataset to copy it from; optional for a trainer",
 			)
 			.addOption(
 				new Option(
 					"--schema-from <member>",
-					"use the schema that this member has published under the dataset's name, and leave out the columns that it lacks",
+					"use the schema that this member published for the same dataset name; columns not in that schema are ignored",
 				).conflicts(["description", "person"]),
 			)
-			.addOption(waitOption("admission and for the schema of --schema-from"))
-			.option("--person <column>", "column that identifies persons, as `person` in the schema does")
+			.addOption(waitOption("this node's admission and for the --schema-from schema"))
+			.option(
+				"--person <column>",
+				"column that identifies the person of each row; same as `person` in the schema",
+			)
 			.option(
 				"--mapping <file>",
 				"YAML file or REDCap data dictionary that maps your column names, units and codes to the schema",
@@ -76,21 +79,21 @@ export function registerData(program: Command, bind: Bind): void {
 			.option("--credentials <file>", "YAML file with Postgres or S3 credentials (mode 0600)")
 			.option(
 				"--capacity <records>",
-				"public upper bound on the number of records, or of persons if the schema names them; PSI pads to it, so a large value costs time (default: the size, rounded up)",
+				"public upper bound on the number of records (persons, if there is a person column); PSI pads to this size, so large values are slow (default: the actual size, rounded up)",
 				parseInteger,
 			)
 			.option(
 				"--records <count>",
-				"number of training records of a Flower app or a FLARE script, for the charter's minimum; it stays on this node",
+				"number of training records of a Flower app or FLARE script; it is checked against the federation's minimum and is not shared",
 				parseInteger,
 			)
 			.option(
 				"--safe-harbor",
-				"declare the data de-identified under HIPAA Safe Harbor; jobs that compare its keys report this",
+				"declare that the data is de-identified under HIPAA Safe Harbor; jobs that match its record keys are then flagged",
 			)
 			.option(
 				"--budget-of <dataset>",
-				"share this dataset's budget regardless of detected overlap, or pass the new name for a separate budget (admin only; requires --reason)",
+				"share the named dataset's privacy budget, whether or not their records overlap; for a separate budget, name the new dataset itself (admin only; requires --reason)",
 			)
 			.option("--reason <text>", "justification for --budget-of, recorded in the audit log")
 			.option("--publish", "publish the dataset's name and schema to the federation once it is registered")
@@ -158,20 +161,20 @@ export function registerData(program: Command, bind: Bind): void {
 			.description("draft a schema from a file, a folder or a REDCap data dictionary, for you to complete")
 			.option("--name <name>", "name of the schema (default: the file's name)")
 			.option("--credentials <file>", "YAML file with the credentials for a folder on S3 (mode 0600)")
-			.option("--label <column>", "column that models will predict (default: none, as for studies)")
+			.option("--label <column>", "column to predict (default: none; statistical studies need no label)")
 			.option("--columns <names>", "comma-separated columns to describe; the others are ignored", (list) => [
 				list,
 			])
-			.option("--person <column>", "column that identifies persons")
+			.option("--person <column>", "column that identifies the person of each row")
 			.option(
 				"--cluster <column>",
-				"column of groups within an organization, such as hospitals; repeatable",
+				"column that identifies clusters within an organization, such as hospitals; repeatable",
 				repeated,
 			)
 			.option("--bounds <column=min,max>", "public bounds of a numeric or date column; repeatable", repeated)
 			.option(
 				"--default-bounds <min,max>",
-				"public bounds of all other numbers; the default model allows loose ones",
+				"public bounds for numeric columns without --bounds; loose bounds work with the default model",
 			)
 			.option(
 				"--categories <column=a,b>",
@@ -266,7 +269,7 @@ export function registerData(program: Command, bind: Bind): void {
 		data
 			.command("show <name>")
 			.description(
-				"show a dataset, or the schema that other members publish for it, with its bounds and categories",
+				"show a dataset with its bounds and categories; if it is not registered here, show the schema that other members publish",
 			),
 		async ({ client, out }, [name = ""]) => {
 			const node = await client();
@@ -286,7 +289,7 @@ export function registerData(program: Command, bind: Bind): void {
 		data
 			.command("rm <name>")
 			.description(
-				"unregister a dataset; erases its embeddings, and keeps its file, its spent budget and the node's sample of its records",
+				"unregister a dataset and delete its embeddings; its file, its budget spending and the node's stored sample of its records are kept",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("data.remove", { name }), () => `Removed ${name}.`);

@@ -11,7 +11,7 @@ export function registerDecryption(program: Command, bind: Bind): void {
 	const decryption = program
 		.command("decryption")
 		.alias("opening")
-		.description("manage requests to decrypt files that are encrypted to the federation");
+		.description("manage requests to decrypt files with the federation's key");
 
 	bind(
 		decryption.command("ls").description("list incoming and outgoing decryption requests"),

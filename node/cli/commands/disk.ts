@@ -29,12 +29,12 @@ const KIND_TEXT: Readonly<Record<DiskKind, string>> = {
 };
 
 export function registerDisk(program: Command, bind: Bind): void {
-	const disk = program.command("disk").description("see what uses the disk, and remove old jobs' data");
+	const disk = program.command("disk").description("show disk usage and delete the data of old jobs");
 
 	bind<{ jobs?: number }>(
 		disk
 			.command("show")
-			.description("show the data directory's size by kind, and the largest jobs")
+			.description("show disk usage by kind of data, and list the largest jobs")
 			.option("--jobs <count>", "how many jobs to list (default: 10)", parseInteger),
 		async ({ client, out }, _, { jobs }) => {
 			out.result(await (await client()).call("disk.show", { jobs }, PATIENTLY), (use) => useText(use, out));
@@ -44,9 +44,11 @@ export function registerDisk(program: Command, bind: Bind): void {
 	bind(
 		disk
 			.command("free [jobs...]")
-			.description("remove the models and round data of ended jobs; charges and the audit log stay")
+			.description(
+				"delete the models and round data of finished jobs; budget charges and the audit log are kept",
+			)
 			.option("--older-than <days>", "select every job that ended at least this many days ago", parseDays)
-			.option("--yes", "remove without asking (default in a script: only show what would be removed)"),
+			.option("--yes", "delete without prompting; without this option, a script only gets a preview"),
 		free,
 	);
 }

@@ -13,12 +13,12 @@ export function registerEncoder(program: Command, bind: Bind): void {
 		encoder
 			.command("add <name|folder>")
 			.description(
-				"download an ONNX encoder from Hugging Face (HF_ENDPOINT, HF_TOKEN), or copy it from a folder",
+				"install an ONNX encoder from a folder or from Hugging Face (uses HF_ENDPOINT and HF_TOKEN)",
 			)
-			.option("--name <name>", "name of the encoder in schemas (default: that of the model or the folder)")
+			.option("--name <name>", "name of the encoder in schemas (default: the model or folder name)")
 			.option(
 				"--pixels <count>",
-				"side of the square to which images are resized (default: the model's)",
+				"width and height to resize images to (default: the model's input size)",
 				parseInteger,
 			),
 		async (session, [source = ""], options) => {
@@ -51,7 +51,7 @@ export function registerEncoder(program: Command, bind: Bind): void {
 	bind(
 		encoder
 			.command("rm <name|hash>")
-			.description("delete an encoder; predictions, exports and new deliveries that use it then fail"),
+			.description("delete an encoder; predictions, exports and `data extend` then fail if they need it"),
 		async (session, [given = ""]) => {
 			const { encodersFolder, findEncoder, inDataDirectory } = await import("../data/encoders.ts");
 			const { encodersFolderOf, listEncoders, removeEncoder } = await import("../../encoders/installed.ts");

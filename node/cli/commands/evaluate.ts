@@ -36,59 +36,69 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 					"evaluate a model, published coefficients or a column of scores, on this node or across the federation",
 				)
 				.addOption(createAnalysisOption())
-				.option("--coefficients <file>", "instead of a job: a published regression, as YAML or JSON")
+				.option(
+					"--coefficients <file>",
+					"evaluate a published regression model (YAML or JSON) instead of a job",
+				)
 				.addOption(
-					new Option("--score-column <name>", "instead of a job: a column of existing scores").conflicts(
-						"coefficients",
-					),
+					new Option(
+						"--score-column <name>",
+						"evaluate the existing scores in this column instead of a job",
+					).conflicts("coefficients"),
 				)
 				.option(
 					"--outcome <column>",
-					"what the scores predict, such as died or 'Surv(days, died)' (default: the label)",
+					"outcome that the scores predict, such as died or 'Surv(days, died)' (default: the label)",
 				)
 				.addOption(
 					new Option(
 						"--score-type <type>",
-						"what the scores are (default: by the outcome and their bounds)",
+						"type of the scores (default: inferred from the outcome and the scores' bounds)",
 					).choices(["probability", "points", "number"]),
 				)
-				.option("--data <file-or-set>", "evaluate on every row of this file, or on this dataset")
-				.option("--all-records", "evaluate on every record of the dataset, as on a file")
+				.option(
+					"--data <file-or-set>",
+					"data file or registered dataset to evaluate on; all rows of a file are used",
+				)
+				.option("--all-records", "evaluate on the whole dataset, not only its test set")
 				.addOption(createHorizonsOption())
 				.option(
 					"--thresholds <probabilities>",
-					"for a classifier: the thresholds to tabulate, such as 0.05,0.1",
+					"classification thresholds to report metrics for, such as 0.05,0.1",
 					parseThresholds,
 				)
 				.addOption(
 					new Option(
 						"--weights <unit>",
-						"with a file or --all-records: count each person once (the default), or every row equally",
+						"with a file or --all-records, give equal weight to each person (default) or to each row",
 					)
 						.choices(["persons", "rows"])
 						.conflicts("federation"),
 				)
 				.option(
 					"--by <groups>",
-					"compare up to 64 groups: column, column=value,value,... or column:edge,edge,...",
+					"report metrics for up to 64 subgroups, given as column, column=value,value,... or bins as column:edge,edge,...",
 				)
-				.option("--where <condition>", "SQL condition that narrows the model's cohort")
+				.option("--where <condition>", "SQL condition that further restricts the rows to evaluate on")
 				.option(
 					"--against <job>",
-					"compare with this job's model or, with `own`, with one fitted to your own records without privacy",
+					"compare with another job's model, or pass `own` for a non-private model trained on your data alone",
 				)
 				.addOption(
 					new Option(
 						"--against-column <name>",
-						"compare with the scores of your current model, from this column",
+						"compare with an existing model whose scores are in this column",
 					).conflicts(["against", "federation"]),
 				)
 				.addOption(
 					new Option("--personal", "evaluate this organization's personalized model").conflicts("federation"),
 				)
-				.option("--federation", "evaluate at every member that agrees, with --exact or --epsilon")
+				.option(
+					"--federation",
+					"evaluate on the data of all members that approve; requires --exact or --epsilon",
+				)
 				.addOption(
-					new Option("--exact", "with --federation: add no noise, and charge no budget").conflicts([
+					new Option("--exact", "with --federation, add no noise and spend no privacy budget").conflicts([
 						"epsilon",
 						"delta",
 						"rowsPerPerson",
@@ -98,12 +108,12 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				.addOption(
 					new Option(
 						"--full-validation",
-						"with --federation: validate in full also with --delta, which otherwise selects the one-round evaluation of test sets",
+						"with --federation, run the full validation even if --delta is given, which otherwise selects a one-round evaluation on the test sets",
 					).conflicts(["against", "maximumRecords"]),
 				)
 				.option(...ACCEPT_MAPPING_OPTION)
 				.option(...ANSWER_OPTION, repeated)
-				.option("--sites", "compare organizations; all of them learn each one's metrics")
+				.option("--sites", "report metrics per organization, which reveals them to all participants")
 				.option("--epsilon <epsilon>", "epsilon to spend on the metrics", parsePositive)
 				.option("--delta <delta>", "delta to spend on the metrics, e.g. 1e-6", parsePositive)
 				.option(
@@ -114,17 +124,17 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				.addOption(sitesPerPersonOption())
 				.option(
 					"--maximum-records <count>",
-					"public bound on one organization's test records (default: the largest public size)",
+					"public upper bound on test records per organization (default: the largest published dataset size)",
 					parseInteger,
 				)
 				.option(
 					"--timeout <seconds>",
-					"stop waiting for the federation after this long, with exit code 7",
+					"how long to wait for the federation (exit code 7 on timeout)",
 					parsePositive,
 				)
 				.option(
 					"--out <file>",
-					"with a file or --all-records: also write the model's report with this validation (.html, .pdf, .docx or .csv)",
+					"with a file or --all-records, write a model report that includes these results (.html, .pdf, .docx or .csv)",
 				)
 				.addOption(createFontOption())
 				.option("--force", "overwrite an existing report"),

@@ -37,22 +37,22 @@ export function registerFederation(program: Command, bind: Bind): void {
 				.description("create a federation with this node as its first member")
 				.option(
 					"--preset <name>",
-					`what the federation is for: ${PRESET_NAMES.join(", ")}; repeatable`,
+					`predefined set of federation rules: ${PRESET_NAMES.join(", ")}; repeatable`,
 					presets,
 				)
 				.option("--rules <file>", "YAML file with charter rules, which override those of the presets")
-				.option("--two-members", "the same as --preset two-partners")
+				.option("--two-members", "same as --preset two-partners")
 				.option(
 					"--without-records",
-					"mark this organization as holding no records, so that jobs do not count it",
+					"declare that this organization holds no data, so that jobs do not count it as a participant",
 				)
 				.option(
 					"--invite <organization>",
-					"write an invitation file to the current folder; repeatable",
+					"invite an organization by writing an invitation file to the current folder; repeatable",
 					repeated,
 				),
 		)
-			.option("--organization <name>", "with --start: this organization's name, if the node is new")
+			.option("--organization <name>", "with --start, this organization's name if the node is new")
 			.addHelpText("after", `\nPresets:\n${presetsText()}\nFor the details, run althing federation presets.`),
 		async (session, [name = ""], flags) => {
 			const { createFederation } = await import("../federation/founding.ts");
@@ -61,7 +61,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		federation.command("presets").description("say what each preset allows, and what it gives up"),
+		federation.command("presets").description("describe what each preset of rules allows and its trade-offs"),
 		async ({ out }) => {
 			const { foundingRules } = await import("../../federation/rules/rulesFile.ts");
 			const all = PRESET_NAMES.map((name) => {
@@ -82,10 +82,10 @@ export function registerFederation(program: Command, bind: Bind): void {
 			.description("issue a single-use invitation ticket")
 			.option(
 				"--output <directory>",
-				"write a file for each organization, with its ticket and the federation's rules",
+				"directory for the invitation files, each with a ticket and the federation's rules",
 			)
-			.option("--without-records", "also propose to mark the organization as holding no records")
-			.option("--expires-in-hours <hours>", "hours until it expires", parseInteger, 72),
+			.option("--without-records", "also propose marking the invited organization as holding no data")
+			.option("--expires-in-hours <hours>", "hours until the ticket expires", parseInteger, 72),
 		async ({ client, out }, organizations, { output, expiresInHours, withoutRecords }) => {
 			if (output !== undefined) {
 				const { writeInvitations } = await import("../federation/invitation.ts");
@@ -123,30 +123,30 @@ export function registerFederation(program: Command, bind: Bind): void {
 		withStartFlags(
 			federation
 				.command("join [ticket]")
-				.description("show an invitation's rules, and request admission")
+				.description("show the rules in an invitation and ask to join the federation")
 				.option(
 					"--ticket-file <file>",
 					"read the invitation or ticket from a file, or from standard input with -",
 				)
-				.option("--dry-run", "only show the invitation; needs no node")
-				.option("--yes", "do not ask for confirmation in a terminal")
+				.option("--dry-run", "only show the invitation; no node is required")
+				.option("--yes", "do not ask for confirmation")
 				.option(
 					"--declaration <file>",
-					"YAML file with this organization's declaration about itself and its data",
+					"YAML file that overrides what this node reports to the federation when it joins, such as its record count and addresses",
 				)
 				.option(
 					"--hold-jobs",
-					"accept no job by policy until the charter is confirmed; always so at a terminal",
+					"do not approve jobs automatically until you run `federation confirm`; this is the default on a terminal without --json",
 				)
 				.option(
 					"--wait <seconds>",
-					"fail unless a member receives the request in this time, at most 50; with 0, return without checking",
+					"fail if no member receives the join request within this time (at most 50); 0 skips the check",
 					parseInteger,
 					20,
 				)
 				.option(
 					"--wait-for-admission <seconds>",
-					"also wait this long for the members' approval, then exit with code 7",
+					"how long to wait for the members to admit this node (exit code 7 on timeout)",
 					parsePositive,
 				),
 		),
@@ -159,7 +159,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind(
 		federation
 			.command("confirm <hash>")
-			.description("confirm the charter after joining, with the charter hash that other members report"),
+			.description(
+				"after joining, confirm that this node's charter matches the hash that other members give you",
+			),
 		async ({ client, out }, [charterHash = ""]) => {
 			const view = await (await client()).call("federation.confirm", { charterHash });
 			out.result(
@@ -170,7 +172,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		federation.command("pending").description("list requests that are waiting for approval"),
+		federation
+			.command("pending")
+			.description("list pending requests to change the federation's members or rules"),
 		async ({ client, out }) => {
 			const node = await client();
 			const answer = await node.call("federation.pending", {});
@@ -183,11 +187,13 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ wait?: number; yes?: boolean }>(
 		federation
 			.command("approve <request...>")
-			.description("approve pending requests; requests approved together share one charter version")
+			.description(
+				"approve pending requests, such as to join or to change the rules; those approved together produce one new charter version",
+			)
 			.addOption(waitOption("all the requests to arrive"))
 			.option(
 				"--yes",
-				"do not ask for confirmation in a terminal, for requests given by name or that replace a running node",
+				"skip the confirmation prompt for requests that you select by name or that replace a running node",
 			)
 			.addHelpText("after", REQUEST_NAMES),
 		async (session, texts, { wait, yes }) => {
@@ -235,8 +241,8 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ wait?: number; connected?: number; hash?: boolean }>(
 		federation
 			.command("show")
-			.description("show the charter, members, quorum and fault tolerance")
-			.addOption(waitOption("this node's admission and for --connected"))
+			.description("show the federation's charter (its signed rules), members, quorum and fault tolerance")
+			.addOption(waitOption("this node to be admitted and for --connected to be met"))
 			.option(
 				"--connected <members>",
 				"require this many connected members, including this node",
@@ -255,9 +261,9 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ output: string; charterVersion?: number; force?: boolean }>(
 		federation
 			.command("export")
-			.description("export the charter with the federation's signature, for others to verify")
+			.description("export the federation's charter and its signature, so that others can verify them")
 			.option("--output <directory>", "output directory", ".")
-			.option("--charter-version <number>", "export an earlier version", parseInteger)
+			.option("--charter-version <number>", "export this earlier version of the charter", parseInteger)
 			.option("--force", "overwrite existing files"),
 		async ({ client, out }, _, { output, charterVersion, force }) => {
 			const { exportCharter } = await import("../operations/charterExport.ts");
@@ -283,10 +289,12 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<AbandonFlags>(
 		federation
 			.command("abandon")
-			.description("end a stopped node's membership without the others, and keep its ledger and results")
+			.description(
+				"leave the federation without contacting the other members; the node must be stopped, and keeps its budget ledger and results",
+			)
 			.option(
 				"--passphrase-file <file>",
-				"file with the node's passphrase (default: ALTHING_PASSPHRASE or a prompt)",
+				"file with the node's passphrase (default: ALTHING_PASSPHRASE, the stored one, or a prompt)",
 			)
 			.option("--yes", "do not ask for confirmation; required without a terminal"),
 		async (session, _, flags) => {
@@ -298,8 +306,8 @@ export function registerFederation(program: Command, bind: Bind): void {
 	bind<{ reason: string }>(
 		federation
 			.command("expel <peer>")
-			.description("propose expelling a member, by name, peer ID or short ID; requires a quorum's approval")
-			.requiredOption("--reason <text>", "reason to send to the other members, in up to 128 characters"),
+			.description("propose expelling a member, given by name, peer ID or short ID; a quorum must approve it")
+			.requiredOption("--reason <text>", "reason to send to the other members (at most 128 characters)"),
 		async ({ client, out }, [peer = ""], { reason }) => {
 			const node = await client();
 			const proposed = await node.call("federation.expel", { peer, reason });

@@ -24,7 +24,9 @@ interface AmendFlags {
 
 export function registerFederationRules(federation: Command, bind: Bind): void {
 	bind(
-		federation.command("rules").description("print the rules in force as a YAML file for `federation amend`"),
+		federation
+			.command("rules")
+			.description("print the current rules as YAML, which you can edit and pass to `federation amend`"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("federation.rules", {}), ({ file }) => file.trimEnd());
 		},
@@ -33,19 +35,21 @@ export function registerFederationRules(federation: Command, bind: Bind): void {
 	bind<AmendFlags>(
 		federation
 			.command("amend")
-			.description("show how a file changes the rules, and propose it; requires a quorum's approval")
+			.description("preview and propose a change to the federation's rules; a quorum must approve it")
 			.option("--rules <file>", "YAML file with the rules to change; omitted rules keep their values")
 			.addOption(
-				new Option("--preset <name>", "change the rules that a preset sets")
+				new Option("--preset <name>", "apply the rules of this preset")
 					.choices(PRESET_NAMES)
 					.conflicts("rules"),
 			)
 			.addOption(
-				createMarkOption("--without-records <organization>", "mark an organization as holding no records"),
+				createMarkOption("--without-records <organization>", "mark an organization as holding no data"),
 			)
-			.addOption(createMarkOption("--with-records <organization>", "remove that mark"))
-			.option("--dry-run", "only show the difference")
-			.option("--yes", "do not ask for confirmation in a terminal"),
+			.addOption(
+				createMarkOption("--with-records <organization>", "undo --without-records for an organization"),
+			)
+			.option("--dry-run", "show the changes without proposing them")
+			.option("--yes", "do not ask for confirmation"),
 		async ({ client, out }, _, options) => {
 			const rules = await draftIn(options, client);
 			const node = await client();

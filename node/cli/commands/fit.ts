@@ -33,8 +33,8 @@ import { type WaitForFlag, waitForKey, waitForOption } from "../jobs/waitForOpti
 const NOTES = `
 The default family is cox for Surv(time, event), binomial for an outcome with two values or a column with the
 bounds 0 and 1, and otherwise gaussian. Without --epsilon, the fit is exact and has no differential privacy.
-If the check warns that the noise will hide the intervals, nothing is submitted or spent without --force.
-The exit code is 6 if a policy, a member or a disclosure guard refuses the fit, or if it has no estimate.`;
+If the fit is expected to be too noisy for confidence intervals, nothing is submitted or spent without --force.
+The exit code is 6 if a policy, a member or a disclosure check refuses the fit, or if it yields no estimate.`;
 
 interface Options extends FitOptions, WaitForFlag {
 	readonly check?: boolean;
@@ -48,10 +48,10 @@ export function registerFit(program: Command, bind: Bind): void {
 		program
 			.command("fit")
 			.description("fit a generalized linear, ordinal, multinomial or survival model across the federation")
-			.argument("<formula>", "the model in R's notation, in quotes")
+			.argument("<formula>", "model formula in R syntax, in quotes")
 			.requiredOption("--data <set>", "dataset to analyze")
 			.addOption(
-				new Option("--family <family>", "kind of model (default: from the outcome's schema)").choices([
+				new Option("--family <family>", "model family (default: inferred from the outcome column)").choices([
 					"gaussian",
 					"binomial",
 					"poisson",
@@ -65,7 +65,7 @@ export function registerFit(program: Command, bind: Bind): void {
 				]),
 			)
 			.addOption(
-				new Option("--link <link>", "link of the gamma family (default: inverse)").choices([
+				new Option("--link <link>", "link function for the gamma family (default: inverse)").choices([
 					"inverse",
 					"log",
 				]),
@@ -73,7 +73,7 @@ export function registerFit(program: Command, bind: Bind): void {
 			.addOption(
 				new Option(
 					"--distribution <name>",
-					"fit Surv() by an accelerated failure time model, instead of Cox's",
+					"fit an accelerated failure time model with this distribution instead of a Cox model",
 				).choices(["weibull", "exponential", "lognormal", "loglogistic"]),
 			)
 			.addOption(
@@ -82,52 +82,64 @@ export function registerFit(program: Command, bind: Bind): void {
 					"working correlation of generalized estimating equations",
 				).choices(["exchangeable"]),
 			)
-			.option("--order <level>", "level of an ordinal outcome; repeat for each, from the lowest", repeated)
+			.option(
+				"--order <level>",
+				"level of an ordinal outcome; repeat it for all levels, from lowest to highest",
+				repeated,
+			)
 			.option(
 				"--where <condition>",
-				"SQL condition that selects the rows; repeat to require several",
+				"SQL condition that selects the rows; if repeated, all must hold",
 				repeated,
 			)
 			.option(...DERIVE_OPTION, repeated)
-			.option("--weights <column>", "column of weights")
+			.option("--weights <column>", "column of observation weights")
 			.addOption(
-				new Option("--errors <kind>", "standard errors; robust ones are clustered by person, if any").choices(
-					["model", "robust"],
-				),
+				new Option(
+					"--errors <kind>",
+					"type of standard errors; robust errors are clustered by person if there is a person column",
+				).choices(["model", "robust"]),
 			)
-			.option("--reference <column=level>", "reference level of a factor; repeat for each", repeated)
+			.option("--reference <column=level>", "reference level of a factor; repeatable", repeated)
 			.option("--ridge <penalty>", "ridge penalty on the standardized coefficients", parseNonNegative)
 			.addOption(
 				new Option(
 					"--small-levels <action>",
-					"merge a level that has too few records with its neighbor",
+					"merge a factor level that has too few records with a neighboring level",
 				).choices(["merge"]),
 			)
 			.option("--horizon <time>", "end of follow-up in a survival model", parsePositive)
 			.option("--standardize <column>", "report the standardized risk or mean for each level of this column")
-			.option("--times <times>", "times of a survival model's risks, such as 365,1825", parseHorizons)
-			.option("--competing <level>", "competing event of a Fine-Gray model; repeat for each", repeated)
+			.option(
+				"--times <times>",
+				"times at which to report a survival model's risks, such as 365,1825",
+				parseHorizons,
+			)
+			.option("--competing <level>", "competing event for a Fine-Gray model; repeatable", repeated)
 			.option("--split-at <times>", "estimate hazard ratios before and after these times", parseHorizons)
 			.option(
 				"--split-term <term>",
-				"term that changes at --split-at; repeat for each (default: all)",
+				"term whose hazard ratio may change at the --split-at times; repeatable (default: all)",
 				repeated,
 			)
 			.option("--epsilon <epsilon>", "fit with differential privacy, and spend this epsilon", parsePositive)
 			.option("--delta <delta>", "delta to spend (default: 1e-6)", parseDelta)
 			.option(
 				"--rows-per-person <count>",
-				"weight each person's rows down to this many in total (default: 1)",
+				"maximum total weight of one person's rows (default: 1)",
 				parseInteger,
 			)
 			.addOption(sitesPerPersonOption())
 			.option("--name <name>", "name of the job", "fit")
 			.addOption(purposeOption())
 			.addOption(waitForOption())
-			.option("--check", "show what the fit would reveal and cost, without submitting it")
-			.option("--force", "submit a private fit even if its intervals will probably be withheld")
+			.option("--check", "show what the fit would reveal and its privacy cost, without submitting it")
+			.option(
+				"--force",
+				"submit a private fit even if it will probably be too noisy to report confidence intervals",
+			)
 			.addOption(new Option("--no-wait", "submit the job and exit").conflicts(["timeout", "check"]))
-			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
+			.option("--timeout <seconds>", "how long to wait for the job (exit code 7 on timeout)", parsePositive)
 			.addHelpText("after", NOTES),
 		(session, [formula = ""], options) => runFit(session, formula, options),
 	);

@@ -47,9 +47,12 @@ export function registerInbox(program: Command, bind: Bind): void {
 		program
 			.command("inbox [request]")
 			.description("list requests that need this organization's decision, or show one by its name or ID")
-			.addOption(waitOption("the request to arrive, or for any"))
-			.option("--full", "show a job's full disclosure statement, its details and the members' decisions")
-			.option("--files", "show the request's code in full, instead of its difference")
+			.addOption(waitOption("the named request, or any request, to arrive"))
+			.option(
+				"--full",
+				"show the full statement of what a job reveals, its details and the members' decisions",
+			)
+			.option("--files", "show the submitted code in full instead of as a diff")
 			.option("--forecast", "include a training job's expected accuracy, simulated without your records"),
 		async (session, [text], options) => {
 			const { client, out } = session;

@@ -48,18 +48,18 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("submit <file>")
 			.description(
-				"propose a job file (YAML) to the federation; exit code 6 if this node refuses a job that needs it",
+				"submit a job file (YAML) to the federation; exit code 6 if this node must take part but refuses the job",
 			)
 			.option(
 				"--code <folder>",
-				"send the trainer's code with the job; each organization approves a new version",
+				"send this training code with the job; every organization must approve each new version",
 			)
 			.option(
 				"--include <path>",
-				"with --code, also send this file of the folder, which Git ignores or which looks like records; repeatable",
+				"with --code, send this file even though Git ignores it or it looks like data; repeatable",
 				repeated,
 			)
-			.option("--wait", "then follow the job to its end, and say whom it waits for")
+			.option("--wait", "follow the job until it ends, and show which members it is waiting for")
 			.option(...ACCEPT_KEYS),
 		async (session, [file = ""], { acceptKeys, code, include, wait }) => {
 			if (include !== undefined && code === undefined)
@@ -97,7 +97,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("check <file>")
 			.description(
-				"show what a job would reveal and cost without submitting it; exit code 6 if it would be refused",
+				"show what a job would reveal and its privacy cost, without submitting it; exit code 6 if it would be refused",
 			),
 		async (session, [file = ""]) => {
 			const { client, out } = session;
@@ -120,7 +120,7 @@ export function registerJob(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		job.command("keys <job>").description("show how a job parses this organization's record keys"),
+		job.command("keys <job>").description("show how a job parses this organization's record identifiers"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.keys", { job: id }), ({ keys }) =>
 				keys === undefined
@@ -136,7 +136,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			.description("forecast a training job's accuracy, or estimate a job's cost under each protocol")
 			.option(
 				"--records <number>",
-				"record count of the largest organization (default: this node's)",
+				"number of records at the largest organization (default: the number on this node)",
 				parsePositive,
 			)
 			.option("--round-trip <ms>", "round-trip time between organizations (default: measured)", parsePositive)
@@ -145,13 +145,15 @@ export function registerJob(program: Command, bind: Bind): void {
 				"bandwidth between organizations in Mbit/s (default: 100)",
 				parsePositive,
 			)
-			.option("--stand-in <file>", "public data similar to the job's, to base the forecast on", (path) =>
-				resolve(path),
+			.option(
+				"--stand-in <file>",
+				"base the forecast on this public data, which should resemble the job's data (admin only)",
+				(path) => resolve(path),
 			)
 			.addOption(
 				new Option(
 					"--ceiling <accuracy>",
-					"expected accuracy without noise, e.g. 0.9, to base the forecast on",
+					"base the forecast on this expected accuracy without noise, e.g. 0.9",
 				)
 					.argParser(parsePositive)
 					.conflicts("standIn"),
@@ -170,8 +172,8 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ all?: boolean }>(
 		job
 			.command("ls")
-			.description(`list the jobs; on a terminal, only the ${LISTED_ENDED} newest of those that have ended`)
-			.option("--all", "list every job on a terminal too"),
+			.description(`list jobs; on a terminal, finished jobs are limited to the ${LISTED_ENDED} most recent`)
+			.option("--all", "list all jobs, even on a terminal"),
 		async ({ client, out }, _, { all }) => {
 			const answer = await (await client()).call(
 				"job.list",
@@ -213,7 +215,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("curve <job>")
 			.description(
-				"show how a trainer's model does on this organization's own records, and the script's scalars",
+				"show a custom trainer's learning curves on local data, and the metrics that its script logged",
 			),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.curve", { job: id }), (curve) => curveText(curve, out));
@@ -239,8 +241,8 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind<{ timeout?: number }>(
 		job
 			.command("watch <job>")
-			.description("follow a job until it ends, and print its answer if it has one")
-			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive),
+			.description("follow a job until it ends, and print its result, if any")
+			.option("--timeout <seconds>", "how long to wait for the job (exit code 7 on timeout)", parsePositive),
 		async (session, [id = ""], { timeout }) => {
 			const { watchToAnswer } = await import("../jobs/answeredJob.ts");
 			return watchToAnswer(session, id, { timeoutSeconds: timeout });
@@ -249,7 +251,7 @@ export function registerJob(program: Command, bind: Bind): void {
 
 	bind<FileFlags>(
 		withFileFlags(job.command("file <job> <file>")).description(
-			"name this organization's file for a job that asks for one, without approving the job",
+			"supply this organization's data file for a job, without approving the job",
 		),
 		async (session, [id = "", file = ""], flags) => {
 			const { nameFile } = await import("../train/joint/namingFile.ts");
@@ -264,19 +266,25 @@ export function registerJob(program: Command, bind: Bind): void {
 				.command("approve <job>")
 				.option(
 					"--file <file>",
-					"this organization's file if the job asks for one, or a new delivery for a later training",
+					"this organization's data file if the job needs one, or new records if it repeats a training",
 				),
 		)
 			.description("approve a job on behalf of this organization")
 			.option(
 				"--without <analyses>",
-				"decline these analyses of an exact study, such as 2,5, and approve the others",
+				"approve a noise-free study except for the analyses with these numbers, such as 2,5",
 			)
-			.option("--code <request>", "also approve the job's new code, by the ID that `althing inbox JOB` shows")
-			.option("--charter <hash>", "first confirm the charter with this hash, as `federation confirm` does")
+			.option(
+				"--code <request>",
+				"also approve the job's new code; pass the request ID that `althing inbox JOB` shows",
+			)
+			.option(
+				"--charter <hash>",
+				"first confirm that the federation's charter has this hash, as `federation confirm` does",
+			)
 			.option(
 				"--yes",
-				"do not ask for confirmation in a terminal, for a job given by name, a flagged study or a validation",
+				"skip the confirmation prompt for a job selected by name, a study with disclosure warnings or a model validation",
 			)
 			.option(...ACCEPT_KEYS),
 		async (
@@ -329,7 +337,9 @@ export function registerJob(program: Command, bind: Bind): void {
 	}
 
 	bind(
-		job.command("resume <job>").description("resume a waiting or failed job from its last agreed round"),
+		job
+			.command("resume <job>")
+			.description("resume a waiting or failed job from the last round that the participants agreed on"),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.resume", { job: id }), jobLine);
 		},
@@ -338,7 +348,9 @@ export function registerJob(program: Command, bind: Bind): void {
 	bind(
 		job
 			.command("continue <job>")
-			.description("allow a halted job to continue, after a lost noise-free round or at the key quota"),
+			.description(
+				"let a job continue that halted because a noise-free round failed or the quota of PSI lookups was reached",
+			),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},

@@ -13,7 +13,7 @@ export function registerKeys(program: Command, bind: Bind): void {
 	const keys = program.command("keys").description("manage the federation's threshold key");
 
 	bind(
-		keys.command("show").description("show the key, its shareholders and its threshold"),
+		keys.command("show").description("show the key, its threshold and the members that hold shares"),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("keys.show", {}), (status) => keysText(status, out));
 		},
@@ -37,7 +37,7 @@ export function registerKeys(program: Command, bind: Bind): void {
 	bind<{ threshold?: number; refreshDays?: number; newKey?: boolean }>(
 		keys
 			.command("reshare")
-			.description("propose a new threshold, refresh interval or key; requires a quorum's approval")
+			.description("propose a new threshold, refresh interval or key; a quorum must approve it")
 			.option("--threshold <members>", "number of members needed to use the key", parseInteger)
 			.option("--refresh-days <days>", "days between share refreshes", parseInteger)
 			.option(
@@ -54,7 +54,7 @@ export function registerKeys(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		keys.command("recover").description("ask the other holders to restore this node's lost share"),
+		keys.command("recover").description("ask the other members to restore this node's lost key share"),
 		async ({ client, out }) => {
 			const status = await (await client()).call("keys.recover", {});
 			const has = status.key?.holders.some(({ self, ready }) => self && ready);
@@ -69,7 +69,9 @@ export function registerKeys(program: Command, bind: Bind): void {
 	bind(
 		keys
 			.command("approve <member>")
-			.description("approve the repair of a member's share; first confirm with its operator that it asked"),
+			.description(
+				"approve restoring a member's lost key share; first check with its operator that the request is genuine",
+			),
 		async ({ client, out }, [member = ""]) => {
 			const status = await (await client()).call("keys.approve", { member });
 			out.result(

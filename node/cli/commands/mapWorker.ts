@@ -7,7 +7,7 @@ export function registerMapWorker(program: Command, bind: Bind): void {
 	bind(
 		program
 			.command("map-worker", { hidden: true })
-			.description("read files for a node, on a Ray worker; Ray starts this command")
+			.description("internal command that Ray runs on its workers to read files for a node")
 			.addHelpText("after", "\nALTHING_CLUSTER_KEY_FILE names the worker's copy of the cluster's key."),
 		async () => {
 			if (process.stdin.isTTY)

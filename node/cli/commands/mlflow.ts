@@ -10,7 +10,9 @@ export function registerMlflow(program: Command, bind: Bind): void {
 	bind(
 		mlflow
 			.command("status")
-			.description("show each training job's sync state, including retried and withheld uploads"),
+			.description(
+				"show the status of each training job's upload to MLflow, including retried and withheld uploads",
+			),
 		async ({ client, out }) => {
 			out.result(await (await client()).call("mlflow.status", {}), (status) =>
 				statusText(status, out.colors.bold),

@@ -129,7 +129,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			.option("--personal", "use this organization's personalized model instead of the global model")
 			.option(
 				"--own-names",
-				"name the unnamed categories that this organization holds; such an export must not be shared",
+				"label unnamed categories with their names from your private data; do not share such an export",
 			)
 			.option("--force", "overwrite existing files"),
 		async (
@@ -167,7 +167,7 @@ export function registerModel(program: Command, bind: Bind): void {
 			.command("encrypt <file-or-job>")
 			.alias("seal")
 			.description(
-				"encrypt a file or a job's latest model so that only a threshold of members can decrypt it",
+				"encrypt a file or a job's latest model so that decryption needs a threshold number of members",
 			)
 			.addOption(formatOption("file format of a job's model"))
 			.option("--output <file>", "output file (default: NAME.sealed)")
@@ -200,11 +200,11 @@ export function registerModel(program: Command, bind: Bind): void {
 		model
 			.command("decrypt <file>")
 			.alias("open")
-			.description("ask the members to decrypt a file, and write its contents")
+			.description("ask the members to decrypt a file, and save the decrypted contents")
 			.option("--output <directory>", "output directory", ".")
 			.option(
 				"--timeout <seconds>",
-				"stop waiting after this long, with exit code 7; the request stays open",
+				"how long to wait for approval (exit code 7 on timeout); the request stays open",
 				parsePositive,
 			)
 			.option("--force", "overwrite existing files"),
@@ -252,13 +252,14 @@ function personalText({
 type Round = number | "best";
 
 function roundOption(): Option {
-	return new Option("--round <round>", "the checkpoint after this round, or `best`").argParser(
-		(text): Round => {
-			if (text === "best") return text;
-			if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-			throw new InvalidArgumentError("Expected the number of a round, or `best`.");
-		},
-	);
+	return new Option(
+		"--round <round>",
+		"use the checkpoint from this round, or `best` for the best one",
+	).argParser((text): Round => {
+		if (text === "best") return text;
+		if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
+		throw new InvalidArgumentError("Expected the number of a round, or `best`.");
+	});
 }
 
 function checkpointsText(checkpoints: NonNullable<ModelDetail["checkpoints"]>): string {

@@ -27,14 +27,14 @@ export function registerNode(program: Command, bind: Bind): void {
 			.option("--organization <name>", "this organization's name, as shown to the federation")
 			.option(
 				"--relay <address>",
-				"a relay through which this node can be reached; repeatable (default: the ticket's)",
+				"relay through which this node can be reached; repeatable (default: from the ticket)",
 				repeated,
 			)
 			.option("--no-listen", "accept no inbound connections")
 			.addOption(loopbackOption().conflicts("listen"))
 			.option(
 				"--passphrase-file <file>",
-				"passphrase that encrypts the keys (default: ALTHING_PASSPHRASE or a prompt)",
+				"file with the passphrase for the keys (default: ALTHING_PASSPHRASE or a prompt)",
 			),
 		async ({ dataDirectory, out }, _, options) => {
 			const { initialize } = await import("../operations/initialize.ts");
@@ -63,26 +63,29 @@ export function registerNode(program: Command, bind: Bind): void {
 			.description("run the node")
 			.option(
 				"--detach",
-				"run it in the background, with node.log in the data directory, and return once it is ready",
+				"run in the background, log to node.log in the data directory, and return once the node is ready",
 			)
 			.addOption(new Option("--detached").hideHelp())
 			.option("--init", "initialize the data directory if it is new, such as a container's empty volume")
-			.option("--organization <name>", "with --init: this organization's name, if there is no configuration")
+			.option("--organization <name>", "with --init, this organization's name if no configuration exists yet")
 			.addOption(loopbackOption())
 			.option("--config <file>", "configuration file (default: node.yaml in the data directory)")
 			.option(
 				"--passphrase-file <file>",
-				"passphrase that unlocks the keys (default: ALTHING_PASSPHRASE or a prompt)",
+				"file with the node's passphrase (default: ALTHING_PASSPHRASE, the stored one, or a prompt)",
 			)
 			.option(
 				"--allow-technique <name>",
-				"consent to a technique, such as study: add it to policy.techniques, and record that in the audit log; repeatable",
+				"allow a kind of job, such as study, by adding it to policy.techniques; the change is recorded in the audit log; repeatable",
 				repeated,
 			)
-			.option("--halt-jobs", "halt every unfinished job, until `althing job resume` or `althing job abort`")
+			.option(
+				"--halt-jobs",
+				"halt all unfinished jobs until you run `althing job resume` or `althing job abort`",
+			)
 			.addHelpText(
 				"after",
-				"\nExit codes: 0 stopped, 1 forced stop, 70 internal error, 74 storage, 75 busy, 77 keys, 78 configuration.",
+				"\nExit codes: 0 stopped, 1 forced stop, 70 internal error, 74 storage error,\n75 directory or port in use, 77 wrong passphrase or file permissions,\n78 invalid configuration or peer-to-peer port in use.",
 			),
 		async (session, _, options) => {
 			const { start } = await import("../operations/start.ts");
@@ -91,7 +94,7 @@ export function registerNode(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		program.command("stop").description("stop the node after running work reaches a safe point"),
+		program.command("stop").description("stop the node once its current work reaches a safe point"),
 		async (session) => {
 			const { stop } = await import("../operations/stop.ts");
 			await stop(session);
@@ -115,17 +118,21 @@ export function registerNode(program: Command, bind: Bind): void {
 		program
 			.command("doctor")
 			.description("diagnose this machine and, if it is running, the node")
-			.option("--advisory <id>", "only explain this advisory, and list every stored result that it concerns")
+			.option(
+				"--advisory <id>",
+				"only explain this advisory (a known defect) and list the stored results it affects",
+			)
 			.addOption(
 				new Option(
 					"--all-advisories",
-					"only list every advisory, and whether it can apply to this node",
+					"only list all advisories (known defects) and whether each may affect this node",
 				).conflicts(["advisory", "ticketFile"]),
 			)
 			.addOption(
-				new Option("--ticket-file <file>", "only test the addresses in this invitation or ticket").conflicts(
-					"advisory",
-				),
+				new Option(
+					"--ticket-file <file>",
+					"only test whether the addresses in this invitation or ticket are reachable",
+				).conflicts("advisory"),
 			),
 		async (session, _, options: { advisory?: string; allAdvisories?: true; ticketFile?: string }) => {
 			const { advisory, allAdvisories, ticketFile } = options;

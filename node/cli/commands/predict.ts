@@ -12,12 +12,12 @@ import type { FileOptions } from "../models/predictions.ts";
 export function createHorizonsOption(): Option {
 	return new Option(
 		"--horizons <times>",
-		"for a survival model: the times at which to predict risks, such as 365,1825",
+		"times at which a survival model predicts risk, such as 365,1825",
 	).argParser(parseHorizons);
 }
 
 export function createAnalysisOption(): Option {
-	return new Option("--analysis <name-or-number>", "for a study with several fits: the one to use");
+	return new Option("--analysis <name-or-number>", "model to use if the study fitted several");
 }
 
 function parseThreshold(text: string): number {
@@ -50,7 +50,7 @@ export function registerPredict(model: Command, bind: Bind): void {
 					"add a column that is 1 if the predicted probability is at least this, and otherwise 0",
 					parseThreshold,
 				)
-				.option("--csv", "print the predictions as CSV, with all their digits")
+				.option("--csv", "print the predictions as CSV at full precision")
 				.addOption(createHorizonsOption())
 				.addOption(createAnalysisOption()),
 		),
@@ -72,8 +72,10 @@ export function registerPredict(model: Command, bind: Bind): void {
 		withInputOptions(
 			model
 				.command("inputs <job> <file>")
-				.description("print a file's records as JSON Lines, normalized for the job's exported model")
-				.option("--derived", "print the model's features, with the job's derived columns computed")
+				.description(
+					"convert a file's records to the input format of the job's exported model, and print them as JSON Lines",
+				)
+				.option("--derived", "print the model's features, including the columns that the job derives")
 				.addOption(createAnalysisOption()),
 		),
 		async ({ client, out }, [job = "", file = ""], { derived, analysis, ...options }) => {

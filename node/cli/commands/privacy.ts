@@ -58,14 +58,14 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.addOption(
 				new Option(
 					"--strategy <strategy>",
-					"allocation rule: equal, linear, geometric, by sensitivity, or minimizing the weighted variance",
+					"how to divide the budget: equally, linearly, geometrically, by sensitivity, or so as to minimize the weighted variance",
 				)
 					.choices(allocationStrategies)
 					.default("uniform"),
 			)
 			.option(
 				"--ratio <ratio>",
-				"with geometric: ratio of each round's share to the previous one",
+				"for the geometric strategy, the ratio of each round's budget to that of the previous round",
 				parsePositive,
 			)
 			.option("--rounds <rounds>", "number of rounds", parseInteger)
@@ -86,7 +86,7 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 		privacy
 			.command("cost")
 			.addArgument(new Argument("<dataset>", "dataset whose budget to check"))
-			.description("show the cost of additional rounds and how many fit in a dataset's budget")
+			.description("show the privacy cost of more training rounds, and how many fit in a dataset's budget")
 			.requiredOption("--rounds <rounds>", "number of rounds", parseInteger)
 			.requiredOption("--noise <multiplier>", "noise multiplier per round", parsePositive)
 			.option("--sampling <probability>", "probability that a record is sampled in a round", parsePositive, 1)
@@ -128,19 +128,19 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			.requiredOption("--delta <delta>", "total delta, e.g. 1e-6", parsePositive)
 			.requiredOption(
 				"--records <count>",
-				"total records (or persons) of all organizations, public or estimated",
+				"public or estimated number of records (or persons) across all organizations",
 				parseInteger,
 			)
 			.requiredOption("--parameters <count>", "number of model parameters", parseInteger)
 			.option("--limit <ratio>", "maximum acceptable noise-to-signal ratio (default: 1)", parsePositive)
 			.option(
 				"--signal <share>",
-				"public guess of the mean clipped gradient's norm, as a fraction of the clipping norm (default: 0.3)",
+				"assumed norm of the mean clipped gradient as a fraction of the clipping norm; use public knowledge only (default: 0.3)",
 				parsePositive,
 			)
 			.option(
 				"--work <gradients>",
-				"maximum gradients to compute in the whole job (default: 100 per record)",
+				"maximum number of gradients to compute in the whole job (default: 100 per record)",
 				parsePositive,
 			)
 			.option("--frontier <epsilons>", "list the best settings for these epsilons, e.g. 0.5,1,2", parseList)
@@ -151,16 +151,16 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 	bind<AuditOptions>(
 		privacy
 			.command("audit")
-			.addArgument(new Argument("[id]", "id or name of a job on this node, as `althing train` prints it"))
+			.addArgument(new Argument("[id]", "ID or name of a job on this node, as printed by `althing train`"))
 			.description(
 				"test a job's privacy claim by training with canaries on local data; exit code 1 on a violation",
 			)
 			.option("--data <set>", "local dataset to train on (default: the job's)")
-			.option("--job <file>", "job file whose settings to audit, instead of an id")
+			.option("--job <file>", "audit the settings in this job file instead of an existing job")
 			.addOption(
 				new Option(
 					"--attacker <attacker>",
-					"sums: sees every round's aggregate; model: sees only the final model (mislabeled records)",
+					"what the attacker sees: every round's aggregate (sums), or only the final model (model), which uses mislabeled records as canaries",
 				)
 					.choices(["sums", "model"])
 					.default("sums"),
@@ -172,12 +172,12 @@ export function registerPrivacy(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--rounds <rounds>",
-				"number of rounds (default: the job's; at most 200 unless its optimizer is automatic)",
+				"number of rounds (default: as in the job, but at most 200 unless the job's optimizer is automatic)",
 				parseInteger,
 			)
 			.option(
 				"--participants <count>",
-				"participants assumed in each aggregate (default: 3, or 1 for a single-organization job)",
+				"assumed number of participants in each aggregate (default: 3, or 1 for a single-organization job)",
 				parseInteger,
 			)
 			.option(

@@ -46,23 +46,23 @@ export function registerPsi(program: Command, bind: Bind): void {
 		program
 			.command("psi")
 			.description("find the records shared with other organizations by private set intersection (PSI)")
-			.requiredOption("--data <set>", "dataset name, the same at every organization")
+			.requiredOption("--data <set>", "dataset name, which must be the same at every organization")
 			.option(
 				"--with <organization...>",
 				"names or peer IDs of the other parties; required if the federation has more than two members",
 			)
-			.option("--where <condition>", "compare only the rows here that meet this SQL condition")
+			.option("--where <condition>", "compare only the local rows that meet this SQL condition")
 			.option(
 				"--their-where <condition>",
 				"compare only the other parties' rows that meet this SQL condition",
 			)
 			.option(
 				"--at-least <count>",
-				"multi-party: each party learns which of its records are held by at least this many, itself included",
+				"with three or more parties, find the records that at least this many parties hold; each learns only which of its own records qualify",
 				parseInteger,
 			)
 			.addOption(
-				new Option("--tell <who>", "who learns the intersection")
+				new Option("--tell <who>", "which parties learn the intersection")
 					.choices(["both", "us", "them"])
 					.default("both"),
 			)
@@ -74,37 +74,37 @@ export function registerPsi(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--published",
-				"query the other party's large, static set, which is encoded and sent once, then reused by later jobs",
+				"match against the other party's large, static set, which is encoded and sent once and reused by later jobs",
 			)
 			.option("--count", "reveal only the size of the intersection")
 			.option("--sum <column>", "reveal only this column's sum over the intersection")
 			.option(
 				"--largest <value>",
-				"with --sum: public upper bound to which values are clamped",
+				"with --sum, the public upper bound to which values are clamped",
 				parsePositive,
 			)
-			.option("--theirs", "with --sum: the column belongs to the other organization")
+			.option("--theirs", "take the --sum column from the other organization's data")
 			.option(
 				"--epsilon <epsilon>",
-				"with --count or --sum: add noise for differential privacy at this epsilon",
+				"with --count or --sum, add noise for differential privacy at this epsilon",
 				parsePositive,
 			)
-			.option("--delta <delta>", "with --epsilon: delta of the guarantee", parsePositive, 1e-6)
+			.option("--delta <delta>", "with --epsilon, the delta of the privacy guarantee", parsePositive, 1e-6)
 			.option(
 				"--maximum-records <count>",
-				"public bound on any organization's record count (default: 1000000)",
+				"public upper bound on records per organization (default: 1000000)",
 				parseInteger,
 			)
 			.option(
 				"--maximum-keys-queried <count>",
-				"public bound on the padded key list of a party that learns the result; approvers see this number",
+				"maximum number of identifiers, including padding, that a party receiving the result may look up; shown to approvers",
 				parseInteger,
 			)
 			.option("--ignore-leading-zeros", "treat the keys 00123 and 123 as equal")
 			.option("--ignore-separators", "treat the keys 12-345, 123-45 and 12345 as equal")
-			.option("--check", "show how local keys are parsed, without submitting a job")
+			.option("--check", "show how local record identifiers are parsed, without submitting a job")
 			.option(...ACCEPT_KEYS)
-			.option("--timeout <seconds>", "stop waiting after this long, with exit code 7", parsePositive)
+			.option("--timeout <seconds>", "how long to wait for the job (exit code 7 on timeout)", parsePositive)
 			.addHelpText("after", NOTES),
 		(session, _, options) => intersect(session, options),
 	);

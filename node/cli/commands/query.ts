@@ -66,7 +66,7 @@ Every query requires --data and --epsilon. Some kinds require more:
   topK                             --by (categories) and --top
   contingencyTable                 --by, twice
 
-If the schema names a person, the person is the unit of privacy, and one row of each counts by default.`;
+If the schema has a person column, privacy is per person, and by default one row per person is used.`;
 
 interface AskOptions extends QueryOptions, WaitForFlag {
 	readonly data: string;
@@ -85,7 +85,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 	bind<AskOptions>(
 		query
 			.command("ask", { isDefault: true })
-			.description("run one query; `ask` is optional")
+			.description("run one query; the word `ask` can be omitted")
 			.addArgument(new Argument("<kind>", "kind of query").choices(KINDS))
 			.requiredOption("--data <set>", "dataset to query")
 			.option("--federation", "query all participating organizations with secure aggregation")
@@ -95,7 +95,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.option("--bounds <least,largest>", "public bounds to which values are clamped")
 			.option(
 				"--by <dimension>",
-				"group by a categorical column, column=value,value,... or column:edge,edge,...; repeat for each dimension",
+				"group by a categorical column, by listed values (column=value,value,...) or by bins (column:edge,edge,...); repeatable",
 				repeated,
 			)
 			.option(...WHERE_OPTION, repeated)
@@ -104,12 +104,12 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.option("--top <k>", "number of categories that topK returns", parseInteger)
 			.option(
 				"--levels <levels>",
-				"quantile resolution, as 1 / 4^levels of the range (default: 5)",
+				"precision of quantiles; the range is divided into 4^levels bins (default: 5)",
 				parseInteger,
 			)
 			.option(
 				"--maximum-records <count>",
-				"public bound on one organization's record count (default: the largest public size)",
+				"public upper bound on records per organization (default: the largest published dataset size)",
 				parseInteger,
 			)
 			.option(
@@ -132,7 +132,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			.option("--delta <delta>", "delta to spend, e.g. 1e-6; required with --federation", parsePositive)
 			.option(
 				"--timeout <seconds>",
-				"stop waiting for the federation after this long, with exit code 7",
+				"how long to wait for the federation (exit code 7 on timeout)",
 				parsePositive,
 			)
 			.addHelpText("after", NOTES),
@@ -142,17 +142,17 @@ export function registerQuery(program: Command, bind: Bind): void {
 	bind<BoundOptions & CohortOptions & { data: string }>(
 		query
 			.command("release <file>")
-			.description("answer a file of queries with the exponential mechanism")
+			.description("answer the queries in a file, using the exponential mechanism")
 			.requiredOption("--data <set>", "dataset to query")
 			.option(
 				"--where <condition>",
-				"SQL condition that selects the rows; repeat to require several",
+				"SQL condition that selects the rows; if repeated, all must hold",
 				repeated,
 			)
 			.option(...DERIVE_OPTION, repeated)
 			.option(
 				"--rows-per-person <count>",
-				"use at most this many matching rows of each person (default: the file's, or 1)",
+				"use at most this many matching rows of each person (default: from the query file, or 1)",
 				parseInteger,
 			),
 		async ({ client, out }, [file = ""], { data, where, derive, ...bounds }) => {

@@ -14,9 +14,9 @@ export function registerRecovery(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--passphrase-file <file>",
-				"verify with this passphrase (default: through the running node, or with ALTHING_PASSPHRASE)",
+				"passphrase file for verifying the backup (default: use the running node, ALTHING_PASSPHRASE or the stored passphrase)",
 			)
-			.option("--verify-only", "verify the existing backup in the directory, with its passphrase"),
+			.option("--verify-only", "only verify an existing backup; requires its passphrase"),
 		async (session, [directory = ""], options) => {
 			const { backUpNode } = await import("../operations/backingUp.ts");
 			await backUpNode(session, directory, options);
@@ -26,13 +26,16 @@ export function registerRecovery(program: Command, bind: Bind): void {
 	bind<RestoreOptions>(
 		program
 			.command("restore <backup>")
-			.description("create a node from a backup, with a new identity and frozen budgets")
+			.description("restore a node from a backup; it gets a new identity, and its privacy budgets are frozen")
 			.option(
 				"--passphrase-file <file>",
-				"passphrase that unlocks the backup (default: ALTHING_PASSPHRASE or a prompt)",
+				"file with the backup's passphrase (default: ALTHING_PASSPHRASE or a prompt)",
 			)
-			.option("--start", "also start the node in the background, and wait until it is back in its federation")
-			.addOption(waitOption("the other members with --start (default: no limit)")),
+			.option(
+				"--start",
+				"also start the node in the background, and wait until it has rejoined its federation",
+			)
+			.addOption(waitOption("the other members after --start; unlimited by default")),
 		async (session, [backup = ""], options) => {
 			const { restoreNode } = await import("../operations/restoring.ts");
 			await restoreNode(session, backup, options);
@@ -45,10 +48,13 @@ export function registerRecovery(program: Command, bind: Bind): void {
 			.description("manage the passphrase that encrypts the node's keys")
 			.command("change")
 			.description("encrypt the keys with a new passphrase; works while the node is running or stopped")
-			.option("--passphrase-file <file>", "the current passphrase (default: ALTHING_PASSPHRASE or a prompt)")
+			.option(
+				"--passphrase-file <file>",
+				"file with the current passphrase (default: ALTHING_PASSPHRASE, the stored one, or a prompt)",
+			)
 			.option(
 				"--new-passphrase-file <file>",
-				"the new passphrase (default: ALTHING_NEW_PASSPHRASE or a prompt)",
+				"file with the new passphrase (default: ALTHING_NEW_PASSPHRASE or a prompt)",
 			),
 		async ({ dataDirectory: directory, out }, _, options) => {
 			const { readPassphrase } = await import("../../keystore/passphrase.ts");

@@ -10,8 +10,8 @@ export function registerRelay(program: Command, bind: Bind): void {
 	bind<RelayFlags & { printAddress?: boolean }>(
 		program
 			.command("relay")
-			.description("forward encrypted connections between members that can only dial out")
-			.option("--federation <id>", "the id of the federation to serve; peers that do not know it are refused")
+			.description("relay encrypted traffic between members that cannot accept inbound connections")
+			.option("--federation <id>", "ID of the federation to serve; peers that do not know it are refused")
 			.option(
 				"--listen <address>",
 				"address to accept connections on; repeatable (default: the ports in --announce, or /ip4/0.0.0.0/tcp/4001)",
@@ -24,7 +24,11 @@ export function registerRelay(program: Command, bind: Bind): void {
 			)
 			.option("--certificate <file>", "PEM file with the certificate chain for a /wss address")
 			.option("--key <file>", "PEM file with the certificate's private key")
-			.option("--only <peer>", "refuse all peers but those listed, candidates included; repeatable", repeated)
+			.option(
+				"--only <peer>",
+				"accept only these peer IDs; nodes that want to join must be listed too; repeatable",
+				repeated,
+			)
 			.option("--health-port <port>", "serve /healthz, /readyz and /metrics on this port", parseInteger)
 			.option(
 				"--health-host <address>",
@@ -36,7 +40,7 @@ export function registerRelay(program: Command, bind: Bind): void {
 			)
 			.addHelpText(
 				"after",
-				"\nExit codes: 0 stopped, 70 internal error, 74 storage, 75 health port in use, 77 key, 78 options or port.",
+				"\nExit codes: 0 stopped, 70 internal error, 74 storage error, 75 health port in use,\n77 key error, 78 invalid options or unavailable port.",
 			),
 		async ({ dataDirectory, out }, _, { printAddress, ...flags }) => {
 			const { relayContact, runRelay } = await import("../../relay/run.ts");

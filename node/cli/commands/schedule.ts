@@ -10,16 +10,31 @@ import { ACCEPT_KEYS, reviewKeys } from "../data/keyReport.ts";
 import { disclosureBlocks } from "../jobs/disclosureText.ts";
 
 export function registerSchedule(program: Command, bind: Bind): void {
-	const schedule = program.command("schedule").description("repeat a job within a yearly privacy budget");
+	const schedule = program
+		.command("schedule")
+		.description("run a job periodically within a yearly privacy budget");
 
 	bind<Omit<ScheduleRequest, "name" | "spec"> & { acceptKeys?: boolean }>(
 		schedule
 			.command("add <name> <file>")
-			.description("submit a job file (YAML) once in every period")
-			.addOption(new Option("--every <period>", "how often").choices(PERIODS).makeOptionMandatory())
-			.requiredOption("--yearly-epsilon <number>", "limit on the sum of a year's epsilons", parsePositive)
-			.option("--yearly-delta <number>", "the same for delta (default: what the jobs need)", parsePositive)
-			.option("--start <time>", "first job, e.g. 2027-01-05 or 2027-01-05T02:00:00Z (default: now)")
+			.description("submit a job file (YAML) at regular intervals")
+			.addOption(
+				new Option("--every <period>", "how often to submit the job").choices(PERIODS).makeOptionMandatory(),
+			)
+			.requiredOption(
+				"--yearly-epsilon <number>",
+				"maximum total epsilon of the jobs per year",
+				parsePositive,
+			)
+			.option(
+				"--yearly-delta <number>",
+				"maximum total delta per year (default: enough for all the jobs)",
+				parsePositive,
+			)
+			.option(
+				"--start <time>",
+				"time of the first job, e.g. 2027-01-05 or 2027-01-05T02:00:00Z (default: now)",
+			)
 			.option(...ACCEPT_KEYS),
 		async (session, [name = "", file = ""], { every, yearlyEpsilon, yearlyDelta, start, acceptKeys }) => {
 			const { client, out } = session;
@@ -61,7 +76,7 @@ export function registerSchedule(program: Command, bind: Bind): void {
 	);
 
 	bind(
-		schedule.command("rm <name>").description("remove a schedule; its submitted jobs continue"),
+		schedule.command("rm <name>").description("remove a schedule; jobs already submitted keep running"),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("schedule.remove", { name }), () => `Removed ${name}.`);
 		},

@@ -20,7 +20,9 @@ export function registerSessions(program: Command, bind: Bind): void {
 	bind(
 		session
 			.command("revoke <id>")
-			.description("end a session by its ID, or all sessions of a token name or a person's sso: ID"),
+			.description(
+				"end one session by its ID, or all sessions of a token (by name) or of a single sign-on user (sso:ID)",
+			),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("session.revoke", { id }), ({ sessions }) =>
 				sessions.length === 1 ? "Ended 1 session." : `Ended ${sessions.length} sessions.`,

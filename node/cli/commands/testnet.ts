@@ -21,13 +21,17 @@ export function registerTestnet(program: Command, bind: Bind, launch: LaunchTest
 			.find((command) => command.name() === "job")!
 			.command("rehearse <file>")
 			.description(
-				"run a job locally on mock rows from its public schema, without records, budget or approval",
+				"test a job locally on mock data generated from its schema; needs no real data, budget or approval",
 			)
-			.option("--schema <file>", "the dataset's schema (default: the job's, this node's or a published one)")
-			.option("--rows <number>", "mock rows at each organization (default: 1000)", wholeNumber(10, 100_000))
+			.option("--schema <file>", "schema of the dataset (default: from the job, this node or another member)")
+			.option(
+				"--rows <number>",
+				"number of mock rows per organization (default: 1000)",
+				wholeNumber(10, 100_000),
+			)
 			.option(
 				"--nodes <number>",
-				"organizations (default: as in the federation, from 3 to 8)",
+				"number of organizations to simulate (default: the federation's size, limited to between 3 and 8, or 2 for two partners)",
 				wholeNumber(2, 20),
 			)
 			.option("--out <file>", "also write the report to this file")

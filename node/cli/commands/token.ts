@@ -30,7 +30,7 @@ export function registerToken(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--expires-in-days <days>",
-				`days until it expires, from 1 to ${MAX_TOKEN_DAYS}`,
+				`days until the token expires, from 1 to ${MAX_TOKEN_DAYS}`,
 				parseDays,
 				90,
 			),
@@ -66,7 +66,9 @@ export function registerToken(program: Command, bind: Bind): void {
 	bind(
 		token
 			.command("rotate <token>")
-			.description("renew or replace a token, by name or ID; the old token stops working immediately"),
+			.description(
+				"replace a token, given by name or ID, with a new one; the old token stops working immediately",
+			),
 		async ({ client, out }, [which = ""]) => {
 			const rotated = await (await client()).call("token.rotate", { token: which });
 			if ("file" in rotated) {

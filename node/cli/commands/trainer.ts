@@ -29,7 +29,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		trainer
 			.command("add <name> <folder> [command...]")
 			.description(
-				"approve a folder's current code as a trainer; with a command after --, the node starts it on demand",
+				"register and approve a folder's current code as a trainer; the node runs the command after --, if any, on demand",
 			),
 		async ({ client, out }, [name = "", folder = "", ...command]) => {
 			const start = command.length === 0 ? {} : { start: { command, directory: process.cwd() } };
@@ -59,7 +59,9 @@ export function registerTrainer(program: Command, bind: Bind): void {
 	bind(
 		trainer
 			.command("show <name>")
-			.description("show a trainer and, while its process is attached, the `model` section for a job file"),
+			.description(
+				"show a trainer; if its process is connected, also print the `model` section for a job file",
+			),
 		async ({ client, out }, [name = ""]) => {
 			const shown = await (await client()).call("trainer.show", { name });
 			const text = await trainerText(shown);
@@ -71,7 +73,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		trainer
 			.command("check <name>")
 			.description(
-				"check that an attached trainer clips each record's gradient separately, before any budget is spent",
+				"check that a connected trainer clips each record's gradient separately; spends no budget",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(
@@ -88,7 +90,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		trainer
 			.command("try <name>")
 			.description(
-				"train one round with a Flower app or a FLARE script outside any job, and discard the update",
+				"test a Flower app or FLARE script by training one round locally and discarding the update",
 			),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("trainer.trial", { name }), formatTrialRound);
@@ -102,7 +104,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		bind(
 			trainer
 				.command(`${verb} <request>`)
-				.description(`${verb} a version of the code that came with a job, as \`althing inbox\` lists it`),
+				.description(`${verb} training code that was sent with a job; \`althing inbox\` lists the requests`),
 			async ({ client, out }, [request = ""]) => {
 				out.result(
 					await (await client()).call(`trainer.${verb}`, { request }),
@@ -131,7 +133,7 @@ export function registerTrainer(program: Command, bind: Bind): void {
 		trainer
 			.command("rm <name>")
 			.alias("remove")
-			.description("remove a trainer, so that its code can no longer train"),
+			.description("remove a trainer, so that jobs can no longer use its code"),
 		async ({ client, out }, [name = ""]) => {
 			out.result(await (await client()).call("trainer.remove", { name }), () => `Removed ${name}.`);
 		},
@@ -143,21 +145,21 @@ function registerCredentials(trainer: Command, bind: Bind): void {
 		trainer
 			.command("grant <name>")
 			.description(
-				"write the credentials with which a trainer attaches from another machine; earlier ones are revoked",
+				"issue credentials for a trainer to connect from another machine, and revoke its earlier ones",
 			)
-			.requiredOption("--dataset <name>", "the only dataset that the trainer may hold")
-			.requiredOption("--output <file>", "file for the credentials, which only you can read")
+			.requiredOption("--dataset <name>", "the only dataset that the credentials are valid for")
+			.requiredOption("--output <file>", "file to write the credentials to, readable only by you")
 			.option(
 				"--url <url>",
 				"https://HOST:PORT at which the trainer reaches the node (default: trainers.listen)",
 			)
 			.option(
 				"--certificate-authority <file>",
-				"PEM file of the private authority behind trainers.listen.tls",
+				"PEM file of the private CA that issued the certificate in trainers.listen.tls",
 			)
 			.option(
 				"--expires-in-days <days>",
-				`days until they expire, from 1 to ${MAX_TOKEN_DAYS}`,
+				`days until the credentials expire, from 1 to ${MAX_TOKEN_DAYS}`,
 				parseDays,
 				90,
 			)
@@ -199,7 +201,7 @@ function registerCredentials(trainer: Command, bind: Bind): void {
 	bind(
 		trainer
 			.command("revoke <name>")
-			.description("revoke a trainer's credentials, and detach the process that uses them"),
+			.description("revoke a trainer's credentials and disconnect the process that uses them"),
 		async ({ client, out }, [name = ""]) => {
 			out.result(
 				await (await client()).call("trainer.revoke", { name }),

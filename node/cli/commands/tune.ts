@@ -27,13 +27,13 @@ export function registerTune(program: Command, bind: Bind): void {
 	bind(
 		tune
 			.command("run <job> <tuning>", { isDefault: true })
-			.description("try a tuning file's candidates on a job file; `run` is optional"),
+			.description("tune a job over the candidate settings in a tuning file; the word `run` can be omitted"),
 		run,
 	);
 
 	bind<TargetOptions>(
 		withTargetOptions(tune.command("target <job>")).description(
-			"write a job with the best score for an epsilon, or the smallest epsilon for a score; uses public data and no node",
+			"write a job file tuned for the best score at a given epsilon, or the smallest epsilon for a given score; uses public data and needs no node",
 		),
 		async ({ out }, jobs, options) => (await import("../analyze/commands.ts")).target(out, jobs, options),
 	);

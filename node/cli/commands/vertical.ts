@@ -19,10 +19,12 @@ export function registerVertical(program: Command, bind: Bind): void {
 		withInputOptions(
 			vertical
 				.command("score <job> <file>")
-				.description("print each record's key and exact score from one organization's trees, as JSON")
+				.description(
+					"print each record's ID and noise-free partial score from one organization's trees, as JSON",
+				)
 				.requiredOption(
 					"--part <number>",
-					"part whose columns the file contains, as numbered by `job show`",
+					"number of the model part that uses this file's columns, as listed by `job show`",
 					parseInteger,
 				),
 		),
@@ -41,7 +43,9 @@ export function registerVertical(program: Command, bind: Bind): void {
 	bind(
 		vertical
 			.command("predict <job> <scores...>")
-			.description("join the scores of all parts by key, and print each record's class and probabilities"),
+			.description(
+				"combine all organizations' score files by record ID, and print the predicted classes and probabilities",
+			),
 		async ({ client, out }, [job = "", ...files]) => {
 			const { predictFromScores } = await import("../models/verticalScores.ts");
 			const answer = await predictFromScores(await (await client()).call("job.show", { job }), files);

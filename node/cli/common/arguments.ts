@@ -71,7 +71,7 @@ export function headerLineOption(): Option {
 export function purposeOption(): Option {
 	return new Option(
 		"--purpose <text>",
-		"purpose of the job, which approvers see and a standing approval can cover",
+		"purpose of the job, which is shown to approvers and matched against standing approvals",
 	);
 }
 

@@ -204,7 +204,7 @@ export function takingJobNames(
 ): Bind {
 	return <Options extends object>(command: Command, handler: Parameters<typeof bind<Options>>[1]) => {
 		const isFirst = command.registeredArguments[0]?.name() === "job";
-		if (isFirst && canWait) command.addOption(waitOption("the job to reach this node"));
+		if (isFirst && canWait) command.addOption(waitOption("the job to arrive"));
 
 		bind<Options & { job?: string; like?: string; wait?: number }>(
 			command,

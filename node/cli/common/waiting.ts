@@ -22,9 +22,9 @@ export class Awaited {
 	}
 }
 
-/** @param what completes "wait this long for" */
+/** @param what completes "how long to wait for" */
 export function waitOption(what: string): Option {
-	return new Option("--wait <seconds>", `wait this long for ${what}, then exit with code 7`).argParser(
+	return new Option("--wait <seconds>", `how long to wait for ${what} (exit code 7 on timeout)`).argParser(
 		parsePositive,
 	);
 }

@@ -24,8 +24,8 @@ export function registerDeclarations(compliance: Command, bind: Bind): void {
 function registerAttestations(compliance: Command, bind: Bind): void {
 	bind<DocumentOptions & { role: string; expires?: string }>(
 		withDocument(compliance.command("attest <attestation>"))
-			.description("attest to a control's statement, such as GDPR-01-a")
-			.requiredOption("--role <role>", "role in which you attest, as shown by `status CONTROL`")
+			.description("attest that a statement of a compliance control, such as GDPR-01-a, is true")
+			.requiredOption("--role <role>", "role in which you attest, as shown by `compliance status CONTROL`")
 			.option("--expires <time>", "expiry time, if earlier than the control's default", parseTime),
 		async ({ client, out }, [attestation = ""], options) => {
 			const given = {
@@ -47,7 +47,7 @@ function registerAttestations(compliance: Command, bind: Bind): void {
 
 	bind<DocumentOptions & { through: number }>(
 		withDocument(compliance.command("review"))
-			.description("record that alarms, crashes and bursts of failed calls were reviewed")
+			.description("record that you have reviewed the logged alarms, crashes and bursts of failed calls")
 			.requiredOption("--through <index>", "last audit log entry that was reviewed", parseInteger),
 		async ({ client, out }, _, options) => {
 			const given = { through: options.through, ...(await hashed(options)) };
@@ -79,7 +79,7 @@ function registerOrganization(compliance: Command, bind: Bind): void {
 	bind<{ reason: string }>(
 		compliance
 			.command("exclude <subject>")
-			.description("mark a law or a conditional control as not applicable")
+			.description("mark a law, or a control that applies only in some cases, as not applicable")
 			.requiredOption("--reason <reason>", "justification, shown in every report"),
 		async ({ client, out }, [subject = ""], { reason: excludedBecause }) => {
 			out.result(

@@ -39,7 +39,7 @@ export function registerRegisters(compliance: Command, bind: Bind): void {
 function registerProcessing(compliance: Command, bind: Bind): void {
 	bind<Statement>(
 		withStatementFlags(compliance.command("processing <dataset>")).description(
-			"show or update a dataset's record of processing; entries are permanent, so do not name individuals",
+			"show or update a dataset's record of processing activities; entries are permanent, so do not name individuals",
 		),
 		async ({ client, out }, [dataset = ""], options) => {
 			const node = await client();
@@ -58,7 +58,9 @@ function registerRequests(request: Command, bind: Bind): void {
 	bind<{ law: Law; received?: string; dataset?: string }>(
 		request
 			.command("open")
-			.description("record a request; the node assigns a reference and stores nothing about the person")
+			.description(
+				"record a data subject request; the node assigns a reference and stores nothing about the person",
+			)
 			.addArgument(new Argument("<right>", "right being exercised").choices(RIGHTS))
 			.addOption(
 				new Option("--law <law>", "law under which the request is made").choices(LAWS).makeOptionMandatory(),
@@ -79,7 +81,9 @@ function registerRequests(request: Command, bind: Bind): void {
 		},
 	);
 	bind(
-		request.command("extend <reference>").description("extend the deadline once, as far as the law allows"),
+		request
+			.command("extend <reference>")
+			.description("extend a request's deadline by as much as the law allows; this is possible only once"),
 		async ({ client, out }, [reference = ""]) => {
 			const extended = await (await client()).call("request.extend", { reference });
 			out.result(
@@ -138,9 +142,11 @@ function registerErasure(compliance: Command, bind: Bind): void {
 	bind<{ request?: string; shared?: true }>(
 		compliance
 			.command("erase <dataset>")
-			.description("withdraw a dataset and stop its jobs; does not delete its file or the models")
-			.option("--request <reference>", "data subject request that this fulfills")
-			.option("--shared", "also withdraw the datasets that share its budget and hold other records"),
+			.description(
+				"unregister a dataset for erasure and stop its jobs; its file and the trained models are not deleted",
+			)
+			.option("--request <reference>", "data subject request that this erasure fulfills")
+			.option("--shared", "also unregister datasets that share this dataset's budget but hold other records"),
 		async ({ client, out }, [dataset = ""], { request, shared }) => {
 			out.result(
 				await (await client()).call("erasure.order", { dataset, reference: request, shared }),
@@ -160,11 +166,11 @@ function registerErasure(compliance: Command, bind: Bind): void {
 		compliance
 			.command("retrain <job>")
 			.description(
-				"resubmit a job without the withdrawn records, charged like any job; the policy may require a second person to run the same command",
+				"resubmit a job without the erased records; this spends privacy budget, and the policy may require a second person to run the same command",
 			)
 			.option(
 				"--start <model>",
-				"starting model: a hash or random (default: the job's starting model or its replacement)",
+				"hash of the model to start from, or `random` (default: the job's starting model or its replacement)",
 			),
 		async ({ client, out }, [job = ""], { start }) => {
 			const retrained = await (await client()).call("erasure.retrain", { job, start });

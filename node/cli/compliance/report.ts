@@ -47,7 +47,7 @@ export function registerReport(compliance: Command, bind: Bind): void {
 	bind(
 		compliance
 			.command("report")
-			.description("write a report of controls and registers")
+			.description("write a compliance report with the status of the controls and the supporting records")
 			.addOption(new Option("--law <law...>", "laws to cover (default: all)").choices(LAWS))
 			.addOption(
 				new Option(
@@ -67,7 +67,7 @@ export function registerReport(compliance: Command, bind: Bind): void {
 			.option("--to <time>", "end of the period (exclusive)", parseTime)
 			.option(
 				"--entries <count>",
-				"use only this many initial log entries, to reproduce an earlier report byte for byte",
+				"use only this many entries from the start of the audit log, to reproduce an earlier report exactly",
 				parseInteger,
 			)
 			.option("--output <file>", "output file (default: in the current directory)")
@@ -84,7 +84,7 @@ export function registerReport(compliance: Command, bind: Bind): void {
 			)
 			.option(
 				"--output <file>",
-				"write the regenerated report, also for one in other words whose digest the log has",
+				"write the regenerated report to this file; also works if another release worded the report differently, provided that its hash is in the log",
 			)
 			.option("--force", "overwrite an existing file"),
 		verify,

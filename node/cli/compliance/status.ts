@@ -15,7 +15,9 @@ export function registerStatus(compliance: Command, bind: Bind): void {
 	bind<Scope & { law?: Law }>(
 		compliance
 			.command("status [control]")
-			.description("show the state of all controls, or one with its evidence; exit code 1 if a check failed")
+			.description(
+				"show the status of all compliance controls, or of one with its evidence; exit code 1 if a check failed",
+			)
 			.addOption(new Option("--law <law>", "limit to one law").choices(LAWS))
 			.option("--job <job>", "limit to one job")
 			.option("--account <account>", "limit to a dataset, or to an account and its descendants")

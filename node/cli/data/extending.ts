@@ -19,31 +19,33 @@ type Flags = InputFlags & Omit<Extension, keyof InputFlags | "name" | "path">;
 export function registerExtending(data: Command, bind: Bind): void {
 	bind<Flags>(
 		withFormatOptions(data.command("extend <name> [location]"))
-			.description("add a delivery: the new files of the dataset's folder, or the given file or folder")
+			.description(
+				"add a batch of records (a delivery) to a dataset, from the given file or folder or from new files in the dataset's folder",
+			)
 			.option(
 				"--capacity <records>",
-				"public upper bound on the delivery's records or persons (default: the last one declared, or the size rounded up)",
+				"public upper bound on the number of records or persons added (default: the last declared bound, or the actual size rounded up)",
 				parseInteger,
 			)
-			.option("--disjoint", "declare that none of its persons is in an earlier delivery")
+			.option("--disjoint", "declare that no person in the new data appears in earlier deliveries")
 			.addOption(
 				new Option(
 					"--replace <deliveries>",
-					"the files compact or correct this delivery, such as 3 or 1-12, and keep its budget",
+					"replace earlier deliveries, such as 3 or 1-12, with corrected or merged files that keep the same privacy budget",
 				)
 					.argParser(parseRange)
 					.conflicts("disjoint"),
 			)
 			.option(
 				"--reason <text>",
-				"why a reported overlap with known records is false, recorded in the audit log",
+				"explain why a detected overlap with existing records is a false match; recorded in the audit log",
 			)
 			.option(
 				"--mapping <file>",
-				"YAML file that maps its column names, units and codes to the schema (default: the latest delivery's)",
+				"YAML file that maps your column names, units and codes to the schema (default: the previous mapping)",
 			)
-			.option("--no-mapping", "the files have the schema's names, units and codes")
-			.option("--stream", "stream the dataset from now on")
+			.option("--no-mapping", "apply no mapping, because the files already match the schema")
+			.option("--stream", "from now on, stream the dataset instead of loading it into memory")
 			.option("--credentials <file>", "YAML file with S3 credentials (mode 0600), for another folder on S3")
 			.option("--accept", "add the data even if its values do not seem to match the schema"),
 		async (session, [name = "", location], options) => {

@@ -76,8 +76,11 @@ export function withFormatOptions(command: Command): Command {
 /** Adds the options for {@link InputFlags} and `--sheet`. */
 export function withInputOptions(command: Command): Command {
 	return withFormatOptions(command)
-		.option("--mapping <file>", "mapping of the file to the schema (default: that of the job's dataset)")
-		.option("--no-mapping", "the file already has the schema's names, units and codes");
+		.option(
+			"--mapping <file>",
+			"file that maps your columns to the schema (default: the mapping of the job's dataset)",
+		)
+		.option("--no-mapping", "apply no mapping, because the file already matches the schema");
 }
 
 /**

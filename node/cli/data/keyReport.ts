@@ -10,7 +10,7 @@ type Subject = { readonly job: string } | { readonly spec: JsonObject };
 
 export const ACCEPT_KEYS = [
 	"--accept-keys",
-	"continue even if nearly all local keys are unreadable",
+	"continue even if nearly all local record identifiers are invalid",
 ] as const;
 
 export const UNUSABLE_KEYS = {

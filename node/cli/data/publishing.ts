@@ -10,7 +10,7 @@ export function registerPublishing(data: Command, bind: Bind): void {
 		data
 			.command("publish <name>")
 			.description("publish a dataset's name and public schema to the federation")
-			.option("--accept", "publish the schema even if it seems to be measured from the records"),
+			.option("--accept", "publish the schema even if it seems to be derived from the private records"),
 		async ({ client, out }, [name = ""], { accept }) => {
 			const answer = await (await client()).call("data.publish", { name, ...(accept && { accept }) });
 			out.result(answer, () => publishedText(name));

@@ -27,7 +27,7 @@ const GROUPS: readonly Group[] = [
 		common: {
 			train: "train a model with differential privacy",
 			fit: "fit a linear, logistic, Poisson or Cox model",
-			query: "get private counts, means and histograms",
+			query: "run differentially private queries",
 			psi: "find the records shared with other organizations",
 			job: "check, submit, approve and watch jobs",
 			model: "evaluate, export and use trained models",
@@ -37,7 +37,7 @@ const GROUPS: readonly Group[] = [
 	{
 		heading: "Privacy officers and auditors:",
 		common: {
-			inbox: "see the requests that wait for your decision",
+			inbox: "list the requests that need your decision",
 			approval: "approve the jobs of a project in advance",
 			budget: "set and review privacy budgets",
 			compliance: "report evidence for GDPR, HIPAA and CCPA",
@@ -52,7 +52,7 @@ const GROUPS: readonly Group[] = [
 			doctor: "diagnose this machine and the node",
 			stop: "stop the node at a safe point",
 			backup: "write an encrypted backup",
-			token: "give people and programs access",
+			token: "manage access tokens",
 		},
 		more: [
 			"init",

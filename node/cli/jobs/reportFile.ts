@@ -51,7 +51,7 @@ export function registerJobReport(job: Command, bind: Bind): void {
 export function createFontOption(): Option {
 	return new Option(
 		"--font <file>",
-		"a font for the characters that a PDF or a Word figure lacks; repeatable",
+		"fallback font for missing characters in a PDF or in Word figures; repeatable",
 	).argParser(repeated);
 }
 

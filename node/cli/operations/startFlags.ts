@@ -4,16 +4,16 @@ import { type Command, Option } from "commander";
 export function loopbackOption(): Option {
 	return new Option(
 		"--loopback",
-		"for a trial with several nodes on this machine: a new node listens on 127.0.0.1, on a free port that it keeps",
+		"make a new node listen on 127.0.0.1 and save a free port for it, to test several nodes on one machine",
 	);
 }
 
 export function withStartFlags(command: Command): Command {
 	return command
-		.option("--start", "start the node in the background unless it is running, and create it if it is new")
+		.option("--start", "create the node if necessary, and start it in the background if it is not running")
 		.option(
 			"--passphrase-file <file>",
-			"with --start: passphrase of the keys (default: ALTHING_PASSPHRASE or a prompt)",
+			"passphrase file for --start (default: ALTHING_PASSPHRASE, the stored one, or a prompt)",
 		)
 		.addOption(loopbackOption());
 }

@@ -38,10 +38,13 @@ export const ANSWER_OPTION = [
 
 export function withFileFlags(command: Command): Command {
 	return withFormatOptions(withGroundsFlags(command))
-		.option("--mapping <file>", "YAML file that maps the file's column names, units and codes to the job's")
+		.option("--mapping <file>", "YAML file that maps your column names, units and codes to the job's schema")
 		.option(...ACCEPT_MAPPING_OPTION)
 		.option(...ANSWER_OPTION, repeated)
-		.option("--review", "approve the training separately, after seeing how the file differs from the others'")
+		.option(
+			"--review",
+			"require a second approval before training, so that you can first see how your data differs from the other members' data",
+		)
 		.option("--stream", "stream the file instead of loading it into memory");
 }
 
