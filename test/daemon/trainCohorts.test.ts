@@ -5,6 +5,8 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { runCli } from "../node/cli/cli.ts";
 import { Fleet, type FleetNode } from "./fleet.ts";
 
+/** Each cell of a count has Laplace noise of scale 25. Two cells exceed this bound in 7 of a million runs. */
+const MAX_COUNT_ERROR = 350;
 const TEST = { timeout: 240_000 };
 
 let fleet: Fleet;
@@ -87,8 +89,8 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 		rowsPerPerson: 2,
 		epsilon: { description: 0, size: 0.04 },
 	});
-	// 750 patients are in the ward. The noise has a standard deviation of 7.
-	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(80);
+	// 750 of the 1,501 patients are in the ward.
+	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(MAX_COUNT_ERROR);
 	expect(await train(file, "--label", "trend", "--person", "age")).toMatchObject({
 		detail: expect.stringContaining('whose person is "patient_id"'),
 		facts: { epsilonSpent: 0 },
@@ -122,8 +124,7 @@ it("trains a cohort on a derived label, and its model predicts from the file's c
 		});
 	const trained = await train(file, ...flags, "--derive", `bmi:10..50=${bmi}`, "--where", "wing = 'east'");
 	expect(trained.accuracy).toBeGreaterThan(0.75);
-	// Far beyond the count's Laplace noise, and far from the 4,000 records of the file.
-	expect(Math.abs(trained.cohort.size - 2000)).toBeLessThan(500);
+	expect(Math.abs(trained.cohort.size - 2000)).toBeLessThan(MAX_COUNT_ERROR);
 	expect(trained.warnings).toContainEqual(
 		expect.stringMatching(/"mrn" looks like an identifier.*--person mrn/),
 	);
@@ -142,9 +143,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	expect(heat.warnings).toContainEqual(
 		expect.stringContaining("missing in 1000 of 3000 records, which are left out"),
 	);
-	// Each cell of the count has Laplace noise of scale 25. Two cells exceed this bound in 7 of a million runs.
-	const maxCountError = 350;
-	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(maxCountError);
+	expect(Math.abs(heat.cohort.size - 2000)).toBeLessThan(MAX_COUNT_ERROR);
 	const card = await readFile(join(`${file}.model`, "model-card.md"), "utf8");
 	expect(card).toMatch(/Not protected:\n.*\n- whether any label is missing/s);
 	expect(heat.cost).toMatchObject({
@@ -153,7 +152,7 @@ it("trains on the labelled rows, and charges one budget whichever label is chose
 	});
 	expect(card).not.toContain("1000 of");
 	const dry = await train(file, "--label", "dry", "--categories", "dry=NO,YES");
-	expect(Math.abs(dry.cohort.size - 2400)).toBeLessThan(maxCountError);
+	expect(Math.abs(dry.cohort.size - 2400)).toBeLessThan(MAX_COUNT_ERROR);
 	expect(dry.accuracy).toBeGreaterThan(0.75);
 	expect(dry.budget.spent).toBeGreaterThan(heat.budget.spent + 1);
 });
