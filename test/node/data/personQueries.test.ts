@@ -5,7 +5,7 @@ import { DuckDBInstance } from "@duckdb/node-api";
 import { describe, expect, it } from "vitest";
 import { scratch } from "./files/tables.ts";
 
-const PAGE = readFileSync(new URL("../../../docs/how-to/clinical-files.md", import.meta.url), "utf8");
+const PAGE = readFileSync(new URL("../../../docs/reference/clinical-formats.md", import.meta.url), "utf8");
 const [OMOP = "", FHIR = ""] = Array.from(PAGE.matchAll(/```sql\n(.*?)```/gs), ([, query]) => query);
 const { folder } = scratch();
 
