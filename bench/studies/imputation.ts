@@ -1,4 +1,4 @@
-/** Measures the bias and coverage of imputed fits, on simulated tables. docs/how-to/impute.md quotes a run of 50 trials. */
+/** Measures the bias and coverage of imputed fits, on simulated tables. docs/reference/study-accuracy.md quotes a run of 50 trials. */
 import { recovery, SCENARIOS } from "../../test/src/techniques/study/imputation/simulation.ts";
 import type { Bench } from "../bench.ts";
 
