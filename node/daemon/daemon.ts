@@ -164,7 +164,10 @@ function rotateLog({ config, log }: NodeContext, path: string | undefined): Part
 	return { stop: async () => stop?.() };
 }
 
-/** Returns the configuration of a temporary node for one command, which listens only on loopback ports. */
+/**
+ * Returns the configuration of a temporary node for one command. Its peer-to-peer and health ports are on
+ * loopback. Any listeners for the admin RPC and for trainers stay as configured.
+ */
 function loopbackOnly(config: NodeConfig): NodeConfig {
 	const { network } = config;
 	return {

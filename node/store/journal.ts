@@ -19,8 +19,9 @@
  *   rebuilt from the archive.
  *
  * The journal refuses to open if the records that it reads fail their integrity checks, and accepts no more
- * records after a failed write. On its own, it cannot detect a rollback of all its files to older copies.
- * Only one process may write a journal, which node/lifecycle/instanceLock.ts enforces.
+ * records after a failed write. On its own, it cannot detect that its newest records are missing, as after a
+ * rollback to an older copy. Only one process may write a journal, which node/lifecycle/instanceLock.ts
+ * enforces.
  */
 
 import { toHex } from "../../crypto/encoding/cbor.ts";
@@ -95,7 +96,8 @@ export interface Journal<Kind extends string = string> {
 	 * @param kind 1 to 255 bytes of UTF-8
 	 * @param body at most 16 MiB
 	 * @throws AlthingError `store.bad_record` beyond these limits, `store.closed`, or `store.journal_failed`
-	 *   after any other write error. The journal is then unusable, and the process must exit and reopen it.
+	 *   after any other write error. That last error leaves the journal unusable, and the process must exit and
+	 *   reopen it.
 	 */
 	append(kind: Kind, body: Uint8Array, options?: AppendOptions): Promise<number>;
 	/**

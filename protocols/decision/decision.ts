@@ -1,7 +1,7 @@
 /**
- * Single-value BFT consensus, based on Simplex (Chan and Pass, TCC 2023). One instance decides one *slot*: a
- * job's start, a round's sum, a version of the charter or a threshold key. Values are hashes, and their
- * content travels separately.
+ * Single-value BFT consensus, based on Simplex (Chan and Pass, TCC 2023). One instance decides one *slot*,
+ * such as a job's start, a round's sum, a version of the charter or a threshold key. Values are hashes, and
+ * their content travels separately.
  *
  * The voters, called the *electorate*, are n members of which at most f are Byzantine. A quorum is
  * `floor((n + f) / 2) + 1` of them, so any two quorums share an honest member. The protocol proceeds in

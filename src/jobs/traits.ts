@@ -47,7 +47,7 @@ export interface JobTraits {
 	readonly readsClusters?: boolean;
 	/**
 	 * Whether the job reads its records as unscaled codes. Each record then comes with its side of the
-	 * train/test split and its *lot*, a pseudorandom number that the split draws for it.
+	 * train/test split and its *lot*, a pseudorandom number that is independent of the split.
 	 */
 	readonly readsSides?: boolean;
 	/**
@@ -179,7 +179,8 @@ export interface JobTraits {
 	readonly waitsForUsableKeys?: boolean;
 	/**
 	 * Returns the maximum number of keys that others can test against this peer's records with an exact answer.
-	 * They count toward the peer's *key quota*, a yearly limit on such tests.
+	 * They count toward the peer's *key quota*, the number of such tests per year beyond which a job needs a
+	 * privacy officer's approval.
 	 */
 	keysQueried?(peer: string): number;
 	/** Derives the job's answer from the metrics of its rounds. Returns undefined until they are complete. */

@@ -36,7 +36,10 @@ export function registerApproval(program: Command, bind: Bind): void {
 			.description(
 				"grant a standing approval, which automatically approves matching jobs, including pending ones",
 			)
-			.option("--purpose <text>", "purpose of the project; a job's description must start with this text")
+			.option(
+				"--purpose <text>",
+				"purpose of the project; a job's description must be this text, or start with it and a colon",
+			)
 			.option("--member <name>", "name or peer ID of a member that may submit jobs; repeatable", repeated)
 			.option("--dataset <name>", "the dataset that jobs may use")
 			.option("--columns <names>", "the columns that jobs may read, separated by commas", parseNames)
@@ -75,7 +78,9 @@ export function registerApproval(program: Command, bind: Bind): void {
 	bind<Pick<GrantOptions, "until" | "epsilon" | "delta" | "exactAnalyses">>(
 		approval
 			.command("renew <approval>")
-			.description("grant a new standing approval with the same terms and with its usage reset to zero")
+			.description(
+				"grant a new standing approval with the same terms and full limits; the old one stays active until it expires",
+			)
 			.requiredOption("--until <date>", "last day of validity (UTC), e.g. 2028-12-31")
 			.option("--epsilon <number>", "new maximum total epsilon of the jobs", parsePositive)
 			.option("--delta <number>", "new maximum total delta of the jobs", parseDelta)

@@ -65,7 +65,7 @@ export function registerBudgetReview(budget: Command, bind: Bind): void {
 		budget
 			.command("audit")
 			.description(
-				"check the budget ledger against the node's journal, to verify that every computation was charged; exit code 1 on a mismatch",
+				"check the budget ledger against the node's journal, to verify that every recorded execution was charged; exit code 1 on a mismatch",
 			),
 		async ({ client, out }) => {
 			const node = await client();

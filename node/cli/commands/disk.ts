@@ -45,7 +45,7 @@ export function registerDisk(program: Command, bind: Bind): void {
 		disk
 			.command("free [jobs...]")
 			.description(
-				"delete the models and round data of finished jobs; budget charges and the audit log are kept",
+				"delete the models and round data of jobs that have ended; budget charges and the audit log are kept",
 			)
 			.option("--older-than <days>", "select every job that ended at least this many days ago", parseDays)
 			.option("--yes", "delete without prompting; without this option, a script only gets a preview"),

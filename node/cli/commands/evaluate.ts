@@ -124,7 +124,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				.addOption(sitesPerPersonOption())
 				.option(
 					"--maximum-records <count>",
-					"public upper bound on test records per organization (default: the largest published dataset size)",
+					"public upper bound on test records per organization (default: the largest public size that a participant declares)",
 					parseInteger,
 				)
 				.option(

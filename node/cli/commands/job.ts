@@ -349,7 +349,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		job
 			.command("continue <job>")
 			.description(
-				"let a job continue that halted because a noise-free round failed or the quota of PSI lookups was reached",
+				"let a job continue that halted because a noise-free round failed or the quota of identifier lookups was reached",
 			),
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);

@@ -58,7 +58,7 @@ export function registerPsi(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--at-least <count>",
-				"with three or more parties, find the records that at least this many parties hold; each learns only which of its own records qualify",
+				"with three or more parties, each party learns which of its records are held by at least this many, itself included, and can work out who holds them",
 				parseInteger,
 			)
 			.addOption(

@@ -66,7 +66,7 @@ Every query requires --data and --epsilon. Some kinds require more:
   topK                             --by (categories) and --top
   contingencyTable                 --by, twice
 
-If the schema has a person column, privacy is per person, and by default one row per person is used.`;
+If the schema has a person column, privacy is per person, and by default a person counts as one row.`;
 
 interface AskOptions extends QueryOptions, WaitForFlag {
 	readonly data: string;
@@ -109,7 +109,7 @@ export function registerQuery(program: Command, bind: Bind): void {
 			)
 			.option(
 				"--maximum-records <count>",
-				"public upper bound on records per organization (default: the largest published dataset size)",
+				"public upper bound on records per organization (default: the largest public size that a participant declares)",
 				parseInteger,
 			)
 			.option(

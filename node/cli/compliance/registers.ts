@@ -166,7 +166,7 @@ function registerErasure(compliance: Command, bind: Bind): void {
 		compliance
 			.command("retrain <job>")
 			.description(
-				"resubmit a job without the erased records; this spends privacy budget, and the policy may require a second person to run the same command",
+				"resubmit a job without the erased records; it is charged like any other job, and the policy may require a second person to run the same command",
 			)
 			.option(
 				"--start <model>",

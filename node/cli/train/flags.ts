@@ -105,7 +105,7 @@ function addPrivacyOptions(command: Command): void {
 	command
 		.option(
 			"--delta <number>",
-			"delta of the privacy guarantee; keep it far below 1 divided by the number of records",
+			"total delta of the privacy guarantee; keep it far below 1 divided by the number of records",
 			positive,
 			1e-6,
 		)

@@ -7,9 +7,8 @@
  * the charter version that it was proposed under. The version in force is checked as well, so that a
  * submitter cannot evade a new rule by naming an old version.
  *
- * All members can read the reason for a refusal, so it must not reveal anything about records beyond what the
- * disclosure statement lists. Acceptance does not replace the ledger's own check, which is repeated for every
- * charge.
+ * All members can read the reason for a refusal, so it must never quote a record. Acceptance does not replace
+ * the ledger's own check, which is repeated for every charge.
  */
 
 import { listMembersWithRecords, memberOf } from "../../../protocols/federation/index.ts";
@@ -37,7 +36,7 @@ import { adviseRegistration } from "./validatedModel.ts";
 /**
  * Returns this organization's answer to a job: `accept`, `refuse` with a reason, or `ask` if a privacy
  * officer must approve it. With `isRoutine`, a *standing approval*, which an officer gives in advance for a
- * project's jobs, is enough.
+ * project's jobs, may be enough.
  *
  * The expensive checks come last, because any member can propose a job and most refusals need no plan.
  * @throws any untyped error or failure of a worker. It does not become a refusal, because its text could
@@ -103,9 +102,9 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 }
 
 /**
- * Whether a privacy officer must decide on a job that has passed every check. The organization's own jobs
- * need approval only if a rule requires it for exact disclosures, or if they are joint jobs that read
- * identifying columns.
+ * Whether a privacy officer must decide on a job that has passed every check. That includes the organization's
+ * own jobs if a rule requires approval of exact disclosures, or if they are joint jobs that read identifying
+ * columns. Checks outside this file can hold a job for approval too.
  */
 function needsApproval(input: Judgement): boolean {
 	const { spec, charter, currentCharter, policy, self, submitter } = input;

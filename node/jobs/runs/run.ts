@@ -9,7 +9,8 @@
  *
  * A round may take several *attempts*, for example when its leader fails. The participants whose
  * contributions are in its sum are its *survivors*. Its outcome is *released* if the sum was revealed and
- * used, and *void* if it could not be. A void round leaves the model unchanged, but its charges remain spent.
+ * used, and *void* if it could not be. A void round leaves the model unchanged, but the charge for its decided
+ * attempt remains spent.
  */
 
 import type { ByteParts } from "../../../crypto/encoding/byteParts.ts";

@@ -7,7 +7,7 @@
  * 2. Once the job has started and the node has capacity for it, the runtime plans the job and opens its *run*
  *    (../runs/run.ts), which executes the rounds. The run is seeded by a *beacon*, a random value that all
  *    participants share. It comes from the federation's threshold key, or from the participants' committed
- *    nonces if no key can be used.
+ *    nonces if no key can be used. In the latter case, a leader can bias it.
  *
  * The agreement keeps running beside the run, so that later generations and aborts still arrive. The run can
  * be stopped and reopened from the journal at any time. The runtime keeps these invariants:

@@ -9,7 +9,8 @@
  * 2. {@link RoundCharges.release} checks that the plan's charges cover the noise that was actually drawn,
  *    writes them durably, and only then returns the value. The charges are now *held*, and count in full.
  * 3. {@link RoundCharges.settle} makes the charges *final* if the contribution was in the released sum, and
- *    refunds the attempts that can never be unmasked.
+ *    refunds the attempts that can never be unmasked. A job whose guarantee does not rely on masks gets no
+ *    refunds.
  *
  * Sending the same contribution in another attempt costs nothing, because a round unmasks at most one sum.
  * Fresh noise needs a new charge, except in some jobs after this node's own restart. Published privacy
@@ -319,10 +320,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Refuses a contribution to a round before the latest one that was charged. If the guarantee does not rely
-	 * on masks, it also refuses a second contribution to the same round. The check uses only this node's own
-	 * history, so other participants cannot make a job exceed its epsilon by misleading the protocol into
-	 * repeating rounds.
+	 * In a private job, refuses a contribution to a round before the latest one that was charged. If the
+	 * guarantee does not rely on masks, it also refuses a second contribution to the same round. The check uses
+	 * only this node's own history, so it holds whatever other participants tell the protocol.
 	 * @throws AlthingError `budget.repeated_round`
 	 */
 	#requireNew({ jobId, spec }: ChargedJob, round: number, contribution: HeldContribution): void {
@@ -396,9 +396,9 @@ export class RoundCharges {
 	}
 
 	/**
-	 * Refunds every attempt of a round except the decided one, and then calls {@link finalise}. If the decided
-	 * attempt is unknown, nothing is refunded. Use this only for a protocol that unmasks at most one attempt
-	 * per round.
+	 * Refunds every attempt of a round except the decided one, and then calls {@link finalise}. It never refunds
+	 * a standing charge, and refunds nothing if the decided attempt is unknown. Use this only if the job's
+	 * guarantee relies on masks, and its protocol unmasks at most one attempt per round.
 	 * @returns the charges that became final
 	 */
 	async settle(jobId: string, decided: SettledRound): Promise<readonly ChargeView[]> {

@@ -20,10 +20,10 @@
  * it withholds the result. In a fast session, a member reveals its seed with its final vote, and the sum
  * opens only when enough members have done so to rule out any other decision.
  *
- * The protocol hides the inputs, but does not make the sum correct: a corrupt leader can add a vector of its
- * choice. The composition is the project's own. The papers' proofs do not cover it, and it has not been
- * independently reviewed. ../README.md has the privacy argument, and docs/reference/protocol/aggregation.md
- * has the rules. {@link RoundSum} documents the public methods.
+ * The protocol hides the inputs, apart from what the sum itself reveals. It does not make the sum correct: a
+ * corrupt leader can add a vector of its choice. The composition is the project's own. The papers' proofs do
+ * not cover it, and it has not been independently reviewed. ../README.md has the privacy argument, and
+ * docs/reference/protocol/aggregation.md has the rules. {@link RoundSum} documents the public methods.
  */
 
 import type { FastInput } from "../../../crypto/aggregation/fastSums.ts";

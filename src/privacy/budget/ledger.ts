@@ -4,14 +4,14 @@
  * other.
  *
  * An *account* is a budget with limits on epsilon and delta. Accounts form a tree, in which datasets can
- * share a group's budget. A charge applies to one partition of one dataset, and must fit every account above
- * it. Group accounts compose their children sequentially, unless the children are declared disjoint. The
- * limits of a dataset that grows apply to each of its deliveries (deliveries.ts).
+ * share a group's budget. A charge applies to one dataset, and must fit every account above it. Group
+ * accounts compose their children sequentially, unless the children are declared disjoint. The limits of a
+ * dataset that grows apply to each of its deliveries (deliveries.ts).
  *
- * By default, an account is a Rényi privacy filter (Feldman and Zrnic 2021), extended to several orders. Its
- * limits therefore hold even if jobs are chosen adaptively and interleaved (Haney et al. 2023). The guarantee
- * holds for each person with at most one record per dataset or, if all charges are per person, for every
- * person. README.md explains the composition.
+ * By default, an account is a Rényi privacy filter (Feldman and Zrnic 2021), with the project's own extension
+ * to several orders. Its limits hold even if jobs are chosen adaptively and interleaved (Haney et al. 2023),
+ * provided that the limits are fixed in advance. The guarantee holds for each person with at most one record
+ * per dataset or, if all charges are per person, for every person. README.md explains the composition.
  *
  * The ledger is held in memory, and replaying its journal entries in order rebuilds it. The caller must call
  * `prepareCharges`, write the returned entries durably, and only then release what they pay for. A crash
@@ -83,8 +83,8 @@ export class BudgetLedger {
 	readonly plans = new Plans(this.#tree, this.#balances, this.#charges, this.totals);
 	readonly jobs: JobTotals = new JobTotals(this.#tree, this.#balances, this.#charges, this.#prices);
 	/**
-	 * The cached results of the *tight accountant*, which gives a smaller epsilon than the Rényi bound, but is
-	 * slow and valid only for mechanisms that were planned in advance. Give it only proven upper bounds.
+	 * The cached results of the *tight accountant*, which usually gives a smaller epsilon than the Rényi bound,
+	 * but is slow and valid only for mechanisms that were planned in advance. Give it only proven upper bounds.
 	 */
 	readonly tight = this.#balances.tight;
 

@@ -7,7 +7,8 @@
  * docs/explanation/privacy-theorem.md).
  *
  * The types, together with the import rules in scripts/imports/kernelBoundary.ts, protect against mistakes in
- * a technique. They do not protect against hostile code in the same process.
+ * a technique. They do not protect against hostile code in the same process. MPC, PSI and vertical jobs pay
+ * through the kernel too, but it does not check their noise.
  */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Cost } from "../budget/balances.ts";

@@ -6,8 +6,9 @@
  * of statistics that is computed in the same way. The participant draws a Poisson sample of its records,
  * clips each one's vector (usually its gradient), adds them up, rounds the sum to integers and adds its share
  * of discrete Gaussian noise (Kairouz, Liu and Steinke 2021). Steps 2 to 4 of
- * docs/explanation/privacy-theorem.md give the argument and the differences from these papers. In the other
- * modes, the participant takes several local steps and contributes the change in its model.
+ * docs/explanation/privacy-theorem.md give the argument and the differences from these papers. With correlated
+ * noise, a fixed assignment of records to rounds replaces the sampling. In the other modes, the participant
+ * usually trains locally and contributes the change in its model.
  *
  * The sampling, clipping and noise are the work of the *privacy kernel* (src/privacy/kernel/README.md), a
  * small body of trusted code. It keeps a sum of clipped vectors in an opaque `BoundedSum`, and records each
@@ -16,7 +17,8 @@
  *
  * If the unit of privacy is a record or a person, the training records go only to the kernel and to the code
  * for personal models, which stay at the node. Of a contribution, only the integer vector leaves the node,
- * masked, unless the job's mode sends the update itself (`publicPart`, or a model in gossip).
+ * masked, unless the job's mode sends the update itself (`publicPart`, or a model in gossip). The caller adds
+ * a noised loss report outside the vector if the plan has one (../workerTasks.ts).
  */
 
 import type { FastInput, FastSet } from "../../../../crypto/aggregation/fastSums.ts";

@@ -13,7 +13,7 @@
  * - `distributed_gaussian`: each participant adds a share of the noise (Kairouz, Liu and Steinke 2021). If a
  *   sum has at least m survivors and the adversary knows k of their shares, each share has `1 / (m - k)` of
  *   the required variance. Here `k = max(1, f)`, because every participant knows its own share. An
- *   organization that trains alone has m = 1 and k = 0.
+ *   organization that trains alone has m = 1 and k = 0. A fast session may use smaller shares.
  * - `site_gaussian`: each participant runs DP-SGD locally with all of the noise, and relies on no other.
  * - `none`: there is no noise and no differential privacy.
  */
