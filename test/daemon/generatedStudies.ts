@@ -149,6 +149,6 @@ export async function completePinnedStudy(
 /** Returns an answer without the sentences of its warnings and refusals, which each build words for itself. */
 export function omitSentences(answer: unknown): unknown {
 	return JSON.parse(JSON.stringify(answer), (key, value) =>
-		key === "message" || key === "reason" ? undefined : value,
+		["message", "reason", "explanation"].includes(key) ? undefined : value,
 	);
 }

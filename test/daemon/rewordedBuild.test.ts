@@ -12,7 +12,9 @@ import { completePinnedStudy, omitSentences, STUDY_RULES, STUDY_SETTINGS } from 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 const REWORDED = "This sentence was reworded.";
-const REWORDING = `for (const key of Object.keys(SENTENCES)) SENTENCES[key] = () => ${JSON.stringify(REWORDED)};\n`;
+// The sentences must stay distinct, because a study lists equal warnings only once.
+const REWORDING = `for (const [key, word] of Object.entries(SENTENCES))
+	SENTENCES[key] = (...facts) => ${JSON.stringify(`${REWORDED} `)} + word(...facts);\n`;
 
 let fleet: Fleet;
 

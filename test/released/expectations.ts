@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect } from "vitest";
+import { parse } from "yaml";
 import type { JobDetail } from "../../node/index.ts";
 import { until } from "../../testnet/deadline.ts";
 import type { ReleasedCommit } from "./commits.ts";
@@ -55,9 +56,18 @@ export async function expectAnswers(
 	for (const [command, answer] of Object.entries(answers)) {
 		const printed = await organizations.answer(slug, command).catch((error: unknown) => ({ error }));
 		expect
-			.soft(command === "model ls" ? withoutFits(printed) : printed, `althing ${command}`)
-			.toMatchObject(lasting(answer));
+			.soft(makeComparable(command, printed), `althing ${command}`)
+			.toMatchObject(lasting(makeComparable(command, answer)));
 	}
+}
+
+function makeComparable(command: string, printed: unknown): unknown {
+	if (command === "model ls") return withoutFits(printed);
+
+	// The rules are YAML inside a string, where a new rule is a new field too.
+	const { file } = printed as { file?: string };
+	if (command !== "federation rules" || file === undefined) return printed;
+	return { ...(printed as object), file: parse(file) };
 }
 
 /** Releases up to 0.4.0 listed only trained models. */
