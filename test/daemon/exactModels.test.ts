@@ -166,7 +166,7 @@ describe("a federation's boosted splines", () => {
 		expect(own[0]!.groups?.each.map(({ name }) => name)).toEqual(["sex = female", "sex = male"]);
 
 		const compared = await althing(fleet.node(1), "model", "evaluate", job, "--against", "own");
-		expect(compared.stdout).toMatch(/second\s+fit.*own\s+model|own\s+model.*second\s+fit/s);
+		expect(compared.stdout).toMatch(/your own model.*describe a second model/s);
 
 		const flags = "--federation --epsilon 6 --delta 1e-6".split(" ");
 		const all = await answerOf(fleet.node(1), "model", "evaluate", job, ...flags);
