@@ -7,18 +7,18 @@ const settings = z.strictObject({
 	records: z
 		.record(z.string().regex(/^[a-z0-9][a-z0-9-]{0,63}$/, "must be a trainer's name"), path)
 		.describe(
-			"The trainers whose code may come with a job, each with the file or folder that its code may read, such as `ward-cnn: /data/wards.csv`. It must lie outside the data directory.",
+			"Maps the name of each trainer whose code may be sent with a job to the file or folder that the code may read, such as `ward-cnn: /data/wards.csv`. The path must be outside the data directory.",
 		),
 	python: path
 		.default("/usr/bin/python3")
 		.describe(
-			"The Python program that runs the code, inside the container if there is one. Its environment needs `althing-node` and all that the code imports. The node installs nothing.",
+			"The Python interpreter that runs a job's code, inside the container if there is one. Its environment needs `althing-node` and every package that the code imports. The node installs nothing.",
 		),
 	readOnly: z
 		.array(path)
 		.default([])
 		.describe(
-			"Further files and folders that all code may read under bubblewrap, such as pretrained weights. It can always read /usr and Python's environment.",
+			"Additional files and folders that any job's code may read in the bubblewrap sandbox, such as pretrained weights. It can always read /usr and Python's environment.",
 		),
 	environment: z
 		.record(z.string().regex(/^[A-Za-z_]\w*$/, "must be a variable's name"), z.coerce.string())
@@ -29,7 +29,7 @@ const settings = z.strictObject({
 		.min(1)
 		.optional()
 		.describe(
-			"The node configuration of a Flower app besides `data-path`, such as `partition-id=0 num-partitions=3`.",
+			"Entries to add to a Flower app's `node_config`, in addition to `data-path`, such as `partition-id=0 num-partitions=3`.",
 		),
 	startMinutes: z
 		.number()
@@ -43,26 +43,28 @@ const settings = z.strictObject({
 		.int()
 		.min(1)
 		.default(1024)
-		.describe("The size of /tmp, the only folder that the code can write. It is kept in memory."),
+		.describe(
+			"The size of the sandbox's /tmp, in MiB. It is the only folder that a job's code can write to. It is kept in memory.",
+		),
 	memoryMiB: z
 		.int()
 		.min(64)
 		.optional()
 		.describe(
-			"The limit on the data of each of the code's processes under bubblewrap. The default is half of the machine's memory, or of the node's control group.",
+			"The memory limit (data segment size) of each process in the bubblewrap sandbox, in MiB. The default is half of the machine's memory, or half of the node's cgroup limit.",
 		),
 	gpus: z
 		.array(z.coerce.string().min(1).max(4096))
 		.default([])
 		.describe(
-			"NVIDIA GPUs for the code, such as `/dev/nvidia0`. Each process gets one to itself. With `container`, these are the values of `{gpu}` in its command. Untested on hardware.",
+			"NVIDIA GPUs for the code, such as `/dev/nvidia0`. Each process gets exclusive use of one. With `container`, the assigned GPU replaces `{gpu}` in the command. This has not been tested on real GPUs.",
 		),
 	container: z
 		.array(z.string().min(1))
 		.min(1)
 		.optional()
 		.describe(
-			"A command that isolates the code in place of bubblewrap, up to the image's name. It must mount `{bundle}` at /althing and `{records}` at `{recordsInside}`, both read-only.",
+			"A container command that runs a job's code instead of bubblewrap. Give its arguments up to and including the image name. It must mount `{bundle}` at /althing and `{records}` at `{recordsInside}`, both read-only.",
 		),
 });
 

@@ -11,7 +11,7 @@ export const dashboardSettings = z
 			.max(65_535)
 			.default(0)
 			.describe(
-				"The port on 127.0.0.1, opened at startup if people can sign in with a token or with `oidc`. 0 picks a free port at the first `althing dashboard`. It accepts access tokens only for signing in.",
+				"The port on 127.0.0.1, opened at startup if people can sign in with a token or with `oidc`. With 0, the node picks a free port when you first run `althing dashboard`. On this port, access tokens can be used only to sign in.",
 			),
 		idleMinutes: z
 			.int()
@@ -19,7 +19,7 @@ export const dashboardSettings = z
 			.max(10_080)
 			.default(15)
 			.describe(
-				"Minutes of inactivity after which a session ends. Keys, clicks and scrolling count as activity; live updates do not. The page warns one minute before, and clears itself even if the node is unreachable.",
+				"Minutes of inactivity after which a session ends. Keystrokes, clicks and scrolling count as activity; live updates do not. The page shows a warning one minute in advance, and clears itself even if the node is unreachable.",
 			),
 		sessionHours: z
 			.int()

@@ -26,7 +26,7 @@ export const mlflowConfig = z.strictObject({
 		.array(z.string().regex(/^[0-9a-f]{64}$/, "must be a model hash, as in a job's model.start"))
 		.default([])
 		.describe(
-			"Hashes of starting models that contain no private information, so that jobs that start from them can be sent. `althing mlflow status` prints the hash to add. A model that was trained with differential privacy on this node needs no entry.",
+			"Hashes of initial models that contain no private information. Jobs that start from these models can be sent to MLflow. `althing mlflow status` prints the hash to add. A model that was trained with differential privacy on this node needs no entry.",
 		),
 	exactMetrics: z
 		.boolean()

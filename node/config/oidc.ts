@@ -34,7 +34,7 @@ export const oidcSettings = z
 				"must not have a path or a query",
 			)
 			.describe(
-				"Where browsers reach `rpc.http` or `dashboard.port`, such as `https://node.example.org:8443`. The redirect URI is this plus `/dashboard/`.",
+				"The origin at which browsers reach `rpc.http` or `dashboard.port`, such as `https://node.example.org:8443`. The redirect URI is this plus `/dashboard/`.",
 			),
 		scopes: z
 			.array(z.string().regex(/^[\x21\x23-\x5b\x5d-\x7e]+$/, "must be one scope, without spaces"))
@@ -54,7 +54,9 @@ export const oidcSettings = z
 				}),
 			)
 			.min(1)
-			.describe("The first entry that matches decides a person's role. Without a match, sign-in is refused."),
+			.describe(
+				"Maps values of the `rolesClaim` claim to roles. The first matching entry determines a person's role. Without a match, sign-in is refused.",
+			),
 	})
 	.describe("Sign-in with OpenID Connect.");
 

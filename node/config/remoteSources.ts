@@ -10,34 +10,40 @@ export const remoteSources = z
 			.min(1)
 			.optional()
 			.describe(
-				"Not needed. If this directory holds DuckDB's httpfs extension, DuckDB streams a single remote file without a temporary copy, and without the node's proxy and certificate authorities.",
+				"An optional directory with DuckDB's httpfs extension. If it is set, DuckDB streams a single remote file without making a temporary copy, and does not use the node's proxy or certificate authorities.",
 			),
 		allowHostRole: z
 			.boolean()
 			.optional()
 			.describe(
-				"Let a credentials file for S3 use the role of this EC2 instance, ECS task or EKS pod. The node then asks AWS's metadata address for keys, which it never does by default.",
+				"Allow an S3 credentials file to use the IAM role of this EC2 instance, ECS task or EKS pod. The node then requests credentials from the AWS metadata endpoint, which it never does by default.",
 			),
 		maximumObjectMiB: z
 			.int()
 			.min(1)
 			.max(1_048_576)
 			.default(REMOTE_DEFAULTS.maximumObjectMiB)
-			.describe("The largest remote file, in MiB. Each reader keeps a temporary copy of one file on disk."),
+			.describe(
+				"The maximum size of a remote file, in MiB. Each reader keeps a temporary copy of one file on disk.",
+			),
 		timeoutSeconds: z
 			.int()
 			.min(1)
 			.max(3600)
 			.default(REMOTE_DEFAULTS.timeoutSeconds)
-			.describe("How long the server of a remote file may stay silent before a request fails."),
+			.describe(
+				"The number of seconds without data from the server after which a request for a remote file fails.",
+			),
 		retries: z
 			.int()
 			.min(0)
 			.max(100)
 			.default(REMOTE_DEFAULTS.retries)
 			.describe(
-				"How often a request for a remote file is repeated after transient failures. With credentials for S3, a transfer continues where it broke, and each new byte starts the count again. The pause doubles from 0.1 s to at most 20 s.",
+				"The number of times that a request for a remote file is retried after transient failures. With S3 credentials, an interrupted download resumes where it stopped, and any progress resets the count. The delay between retries doubles from 0.1 s up to 20 s.",
 			),
 	})
 	.optional()
-	.describe("Allow datasets at https:// and s3:// URLs, which are refused by default. `{}` is enough.");
+	.describe(
+		"Allow datasets at https:// and s3:// URLs, which are refused by default. Set it to `{}` to allow them with the default settings.",
+	);

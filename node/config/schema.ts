@@ -50,7 +50,7 @@ const limits = z
 			.max(1024)
 			.default(DEFAULT_PAYLOAD_MIB)
 			.describe(
-				"The maximum size of one payload, in MiB. The participants of an accepted job may exceed it by as much as that job needs, up to 1,024 MiB. A value below the default holds for jobs too: a job is then refused unless its whole update fits, and its model at 4 bytes per parameter.",
+				"The maximum size of one incoming payload, such as a model update, in MiB. Participants in an accepted job may send payloads as large as the job needs, up to 1,024 MiB. A value below the default also limits jobs: the node then refuses a job if its update, or its model at 4 bytes per parameter, is larger.",
 			),
 		payloadsInMemory: z
 			.int()
@@ -63,7 +63,7 @@ const limits = z
 			.min(1)
 			.default(192)
 			.describe(
-				"Memory for all incoming payloads, in MiB. While a larger payload is received, no other large one is. Payloads above `maximumPayloadMiB` count toward their job's memory instead.",
+				"The total memory for incoming payloads, in MiB. While the node receives a payload that exceeds this limit, other large payloads wait. Payloads above `maximumPayloadMiB` count toward their job's memory instead.",
 			),
 		messagesPerSecond: z
 			.int()
@@ -95,13 +95,13 @@ const relay = z
 			.boolean()
 			.optional()
 			.describe(
-				"Unless `false`, the node relays encrypted traffic between two members while their own link is broken. If no member does, such a link can stop jobs.",
+				"Whether the node relays encrypted traffic between two members whose direct connection is broken. The default is true. If no member relays, a broken connection can stall jobs.",
 			),
 		use: z
 			.array(multiaddr.refine(isRelayAddress, RELAY_ADDRESS_RULE))
 			.default([])
 			.describe(
-				"Addresses of relays, including /p2p/, through which this node can be reached. When empty, the node uses the relays in the ticket that it joined with.",
+				"Addresses of relays, including /p2p/, through which this node can be reached. When empty, the node uses the relays listed in its invitation ticket.",
 			),
 	})
 	.describe("Circuit relay, for nodes that accept no inbound connections.");
@@ -206,7 +206,7 @@ const policy = z
 			// A function, so that the array is not copied and `althing doctor` can recognize it.
 			.default(() => UNWRITTEN_TECHNIQUES as never)
 			.describe(
-				"The techniques that this organization participates in. `althing init` writes this list out. The default never gains a technique.",
+				"The techniques that this organization participates in. `althing init` writes this list to node.yaml. Upgrades never add techniques to the default.",
 			),
 		dataSets: z
 			.union([z.literal("all"), z.array(z.string().min(1))])
@@ -236,25 +236,25 @@ const policy = z
 			.min(0)
 			.optional()
 			.describe(
-				"The maximum number of keys that other organizations can test exactly against one dataset within 365 days without manual approval (PSI, vertical and joined jobs). A job that would exceed it waits for a privacy officer, even with autoApproveJobs. Default: 20,000 times exactResultsPerYear.",
+				"The maximum number of record identifiers that other organizations can look up in one dataset, with exact answers, within 365 days. It applies to PSI, vertical learning and other jobs that join records. A job that would exceed it waits for a privacy officer, even with autoApproveJobs. Default: 20,000 times exactResultsPerYear.",
 			),
 		exactDisclosures: z
 			.enum(EXACT_DISCLOSURE_RULES)
 			.default("allow")
 			.describe(
-				"How to handle jobs whose disclosure statement includes an exact item, meaning one without differential privacy. `require_approval` waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs, unless a standing approval covers the job. The stricter of this rule and the charter's applies.",
+				"How to handle jobs that reveal anything without differential privacy, according to their disclosure statement. With `require_approval`, such a job waits for a privacy officer, even with autoApproveJobs and for this organization's own jobs, unless a standing approval covers the job. If the charter's rule is stricter, it applies instead.",
 			),
 		leftOutPerformance: z
 			.enum(["allow", "withhold"])
 			.optional()
 			.describe(
-				"Whether a training with `leaveSitesOut` may show how well its model predicts this organization's records. With `withhold`, they still count in the pooled figures, and the participants still learn this organization's own totals. To prevent that, reject the job. The default is `allow`.",
+				"Whether a training job with `leaveSitesOut` may report its model's performance on this organization's records. With `withhold`, the records still count in the pooled metrics, and the participants still learn this organization's totals. To prevent that, reject the job. The default is `allow`.",
 			),
 		...unitRuleKeys,
 		maximumQueryEpsilon: epsilon
 			.optional()
 			.describe(
-				"The maximum epsilon of one local query, or of a job that computes a statistic (query, evaluation, MPC, homomorphic encryption, PSI). It does not apply to training or exact jobs. A release of several queries counts as one. A local query with a noise multiplier, or a delta above 1e-6, is measured at delta 1e-6. A larger query is refused with `policy.epsilon` before any charge. By default, only the budget and, for jobs, maximumEpsilon apply.",
+				"The maximum epsilon of one local query, or of a job that computes a statistic (query, evaluation, MPC, homomorphic encryption, PSI). It does not apply to training or exact jobs. Queries that are released together count as one. If a local query specifies a noise multiplier or a delta above 1e-6, its epsilon is computed at delta 1e-6. A larger query is refused with `policy.epsilon` before any charge. By default, only the budget and, for jobs, maximumEpsilon apply.",
 			),
 		retrainNeedsSecondPerson: z
 			.boolean()
@@ -266,7 +266,7 @@ const policy = z
 			.boolean()
 			.optional()
 			.describe(
-				"With `false`, this node takes no part in fast rounds of secure aggregation. Every job that it participates in then runs full rounds at all participants: eight round trips instead of two. By default, it takes part.",
+				"Whether this node allows fast rounds of secure aggregation, which take two network round trips instead of eight. The default is true. With `false`, all participants use the full protocol in every job that includes this node.",
 			),
 		autoApproveJobs: z
 			.boolean()
@@ -275,7 +275,7 @@ const policy = z
 		autoApproveMembers: z
 			.boolean()
 			.default(false)
-			.describe("Automatically approve candidates that hold a valid invitation."),
+			.describe("Automatically approve requests to join the federation that have a valid invitation."),
 		autoApproveOpenings: z
 			.boolean()
 			.default(false)
@@ -309,7 +309,7 @@ const streaming = z
 			.max(1_048_576)
 			.default(512)
 			.describe(
-				"Memory per job for the batches of upcoming rounds, in MiB. More memory lets one pass over the data serve more rounds. Three quarters form the shuffle window for local epochs, which should hold several Parquet row groups. A test set that fits in one quarter is cached. A job is refused if one batch does not fit.",
+				"Memory per job for the batches of upcoming rounds, in MiB. More memory lets one pass over the data serve more rounds. Three quarters of it are the shuffle buffer for local epochs, which should hold several Parquet row groups. The test set is cached if it fits in the remaining quarter. A job is refused if one batch does not fit.",
 			),
 		engineMemoryMiB: z
 			.int()
@@ -317,16 +317,21 @@ const streaming = z
 			.max(1_048_576)
 			.default(512)
 			.describe(
-				"DuckDB's memory limit for one pass, in MiB. It never spills to disk. A table with more than 256 columns gets an allowance for each in addition.",
+				"DuckDB's memory limit for one pass over the data, in MiB. It never spills to disk. For a table with more than 256 columns, the limit is raised by a fixed amount per column and thread.",
 			),
-		engineThreads: z.int().min(1).max(256).default(1).describe("The number of DuckDB threads for one pass."),
+		engineThreads: z
+			.int()
+			.min(1)
+			.max(256)
+			.default(1)
+			.describe("The number of DuckDB threads for one pass over the data."),
 		parallelFiles: z
 			.int()
 			.min(1)
 			.max(256)
 			.optional()
 			.describe(
-				"The number of files of a folder that are read at once, each with its own DuckDB instance. The default is the number of cores, or as many as fit in three quarters of the memory of the machine or container, at `engineMemoryMiB` plus 128 MiB each. `althing start` sets `UV_THREADPOOL_SIZE` to this number, or that of the cores, plus 8, unless it is set.",
+				"The number of files in a folder that are read in parallel, each by its own DuckDB instance. The default is one per core, reduced if necessary so that the readers fit in three quarters of the machine's or container's memory. Each needs `engineMemoryMiB` plus 128 MiB. If `UV_THREADPOOL_SIZE` is not set, `althing start` sets it to 8 plus this value, or by default to 8 plus the number of cores.",
 			),
 		remote: remoteSources,
 	})
@@ -343,7 +348,7 @@ const data = z
 			.max(100)
 			.optional()
 			.describe(
-				"The folders whose files an admin can choose in the dashboard, with their subfolders. Once this is set, even to `[]`, a dashboard session can name no other path. Without it, no files are listed, and an admin's session can name any path. It does not limit an admin's access token.",
+				"The folders, including subfolders, in which an admin can choose files in the dashboard. If this is set, even to `[]`, dashboard sessions cannot use any other path. Otherwise, the dashboard lists no files, and an admin can enter any path. It does not limit an admin's access token.",
 			),
 	})
 	.describe("Datasets.");
@@ -363,7 +368,7 @@ const training = z
 			.max(256)
 			.optional()
 			.describe(
-				"The most threads among which one worker thread divides a large sample of a private additive model, itself included. By default, it is the processor's cores divided by `training.threads`, from 1 to 8. The result does not depend on it.",
+				"The maximum number of threads that each worker uses, including its own, to process a large batch when it trains an additive model with differential privacy. The default is the number of cores divided by `training.threads`, limited to between 1 and 8. The result does not depend on it.",
 			),
 	})
 	.describe("Local training.");
@@ -376,7 +381,7 @@ const jobs = z
 			.max(10_000)
 			.default(100)
 			.describe(
-				"The maximum number of jobs that run concurrently. Additional jobs are queued and start in order of arrival. So that members with different queues cannot deadlock, a job lends its slot and keeps running if it has certified no round for two minutes, or if after five seconds it has no first round and an older job is queued.",
+				"The maximum number of jobs that run concurrently. Additional jobs are queued and start in order of arrival. To prevent deadlocks between members, a stalled job keeps running but lets a queued job start, which can exceed the limit. This happens if it has completed no round for two minutes, or if its first round is not complete after five seconds and an older job is queued.",
 			),
 		taskSeconds: z
 			.int()
@@ -384,7 +389,7 @@ const jobs = z
 			.max(86_400)
 			.optional()
 			.describe(
-				"The time limit for one task on a worker thread. By default, an accepted job's work on the records, such as a round of local training, may take a day, and any other task 300 seconds. A task that exceeds it is stopped. Its job misses the round, or fails on this node if the model could not be updated.",
+				"The time limit for one task on a worker thread. The default is one day for tasks that process an accepted job's records, such as a round of local training, and 300 seconds for other tasks. A task that exceeds it is stopped. Its job misses the round, or fails on this node if the model could not be updated.",
 			),
 		drainSeconds: z
 			.int()
@@ -422,10 +427,14 @@ export const nodeConfigSchema = z.strictObject({
 	jobs: jobs.prefault({}),
 	bundles: bundlesConfig
 		.optional()
-		.describe("Run code that comes with jobs, in isolation and after a person's approval. Off if absent."),
+		.describe(
+			"Allow training code that is sent with a job to run in a sandbox, after manual approval. This is disabled if the section is absent.",
+		),
 	trainers: trainersConfig
 		.optional()
-		.describe("Let trainers attach from other machines of this organization, over TLS. Off if absent."),
+		.describe(
+			"Let trainers attach from other machines of this organization, over TLS. This is disabled if the section is absent.",
+		),
 	alerts: alertsConfig.prefault({}),
 	mlflow: mlflowConfig
 		.optional()

@@ -7,7 +7,7 @@ const tls = z
 		key: z.string().min(1).describe("PEM file with the private key."),
 	})
 	.describe(
-		"A certificate from your own authority. By default, the node generates one, which the trainer's credentials pin.",
+		"A TLS certificate from your own certificate authority. By default, the node generates a certificate, which is pinned in each trainer's credentials.",
 	);
 
 export const trainersConfig = z.strictObject({

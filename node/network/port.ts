@@ -79,7 +79,7 @@ export interface LinkFailure {
 export interface PeerRelease {
 	/** The name and version of the peer's software. */
 	readonly software?: string | undefined;
-	/** The digest of its code. Builds from before capabilities state none. */
+	/** The digest of its code. Older builds, which do not announce capabilities, do not report it. */
 	readonly build?: string | undefined;
 	readonly capabilities?: readonly string[] | undefined;
 	/** The newest protocol version that both nodes speak. */

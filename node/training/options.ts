@@ -56,7 +56,7 @@ export interface TrainOptions extends CommonOptions, StatedFormats {
 	readonly description?: string | undefined;
 	/** The name of a YAML file that maps the file's names, units and codes to `description`. */
 	readonly mapping?: string | undefined;
-	/** `age=0,110` each. */
+	/** Public bounds, each written like `age=0,110`. */
 	readonly bounds?: readonly string[] | undefined;
 	/** Declarations of the form `ward=east,west`. */
 	readonly categories?: readonly string[] | undefined;

@@ -19,7 +19,7 @@ export type EntryType = keyof typeof ENTRY_TYPES;
 export type FactsOf<Type extends EntryType> = z.output<(typeof ENTRY_TYPES)[Type]>;
 
 const subjectSchema = z.object({
-	/** A caller, as actor.ts describes, or a member's peer ID. Absent if the node acted on its own. */
+	/** The caller that caused the entry, or a member's peer ID. Absent if the node acted on its own. */
 	actor: label.optional(),
 	/** The ID of a job, or of a local query or tuning run. */
 	job: label.optional(),

@@ -4,11 +4,13 @@ import { z } from "zod";
 const statedItemSchema = z.object({
 	id: z.string().describe("stable name of the item"),
 	what: z.string(),
-	details: z.array(z.string()).optional().describe("the particulars that `what` summarizes"),
+	details: z.array(z.string()).optional().describe("The details that `what` summarizes"),
 	to: z.string().describe("who learns the item"),
 	protection: z.enum(["exact", "differential_privacy", "public_size", "declared"]),
 	protectionText: z.string(),
-	assumes: z.array(z.string()).describe("assumptions; if one fails, more is revealed"),
+	assumes: z
+		.array(z.string())
+		.describe("The assumptions that the protection depends on. If one fails, more is revealed"),
 });
 
 export const statedDisclosureSchema = z.object({

@@ -14,7 +14,7 @@ const fieldSourceSchema = z.strictObject({
 	kind: z
 		.enum(["header", "declared", "measured", "exact"])
 		.describe(
-			"The header of a file, a person's declaration, a measurement with differential privacy, or a reading of records without noise.",
+			"The source of the field: a file's header, a user's declaration, a differentially private measurement, or records that were read without noise.",
 		),
 	release: z
 		.string()

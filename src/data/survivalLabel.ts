@@ -14,7 +14,9 @@ export const survivalLabelSchema = z.strictObject({
 		),
 	column: z.string().min(1).describe("Name of the time column."),
 	event: z.string().min(1).describe("Name of the event column, or `COLUMN=VALUE`."),
-	bounds: boundsSchema.describe("Zero, and the public time at which longer follow-up is censored."),
+	bounds: boundsSchema.describe(
+		"The public bounds of the survival time. The minimum is zero, and longer follow-up is censored at the maximum.",
+	),
 	horizons: horizonsKey.optional().describe("The times at which the model predicts risks by default."),
 });
 

@@ -112,7 +112,7 @@ export const assessmentView = z.object({
 });
 
 export const recordPage = z.object({
-	/** The store has already validated these records against node/store/records.ts. */
+	/** The stored records, which the node has validated against their schemas. */
 	records: z.array(z.looseObject({ id: text })),
 	/** Absent on the last page. */
 	next: text.optional(),

@@ -23,8 +23,14 @@ export interface Erased {
 
 export const erasureView = z.object({
 	removes: z.array(z.string()).describe("The registered datasets that an erasure would withdraw now"),
-	shared: z.array(z.string()).describe("Those of them that hold other records, and so need `shared`"),
-	stops: z.array(z.object({ job: z.string(), name: z.string() })).describe("The jobs that it would stop"),
+	shared: z
+		.array(z.string())
+		.describe(
+			"The datasets in `removes` that hold other records. Erasing them requires the `shared` parameter",
+		),
+	stops: z
+		.array(z.object({ job: z.string(), name: z.string() }))
+		.describe("The jobs that the erasure would stop"),
 	jobs: z.array(affectedJobSchema),
 	retrainable: z
 		.array(

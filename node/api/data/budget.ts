@@ -34,7 +34,7 @@ export const budgetAccount = z.object({
 	account: z.string(),
 	kind: accountKindSchema,
 	parent: z.string().optional(),
-	/** The datasets of other names that are or were charged to it, such as those of trainings on the same file. */
+	/** Other datasets that are or were charged to this account, such as those registered from the same file for training. */
 	sharedBy: z.array(z.string()).optional(),
 	/** The account's limits. */
 	epsilon,
@@ -43,11 +43,17 @@ export const budgetAccount = z.object({
 	children: childrenSchema,
 	/** The unit of the current period's limit and spending. `mixed` is not a guarantee per person. */
 	unit: accountUnitSchema.optional(),
-	/** With the unit `person`, the number of organizations at which every charge of the period covers a person. */
+	/**
+	 * With the unit `person`, the number of organizations at which a person may have rows and still be
+	 * protected by every charge of the period.
+	 */
 	sitesPerPerson: z.int().min(1).optional(),
-	/** Present on a dataset's account that refuses charges per record. */
+	/** The required unit of privacy. Present on a dataset's account that refuses record-level charges. */
 	requiredUnit: z.literal("person").optional(),
-	/** The epsilon of each unit's charges alone, over all periods. Present if persons share the account with another unit. */
+	/**
+	 * The epsilon spent under each unit of privacy, over all periods. Present if the account has both
+	 * person-level and other charges.
+	 */
 	byUnit: z.array(z.object({ unit: privacyUnitSchema, epsilon: stated })).optional(),
 	/** The enforced spending in the current period. Absent if no finite bound is proven. */
 	epsilonSpent: stated,
@@ -75,7 +81,10 @@ export const budgetAccount = z.object({
 		z.object({ analyst: z.string(), name: z.string().optional(), epsilon, epsilonSpent: stated }),
 	),
 	openedAt: time,
-	/** The delivery accounts of a dataset that has grown. Each has these limits; the figures above are the most used one's. */
+	/**
+	 * The accounts of the dataset's deliveries, if data was added after registration. Each has the same
+	 * limits, and the other fields describe the one that has spent the most.
+	 */
 	deliveries: z
 		.array(z.object({ account: count, epsilonSpent: stated, epsilonRemaining: z.number().nonnegative() }))
 		.optional(),
@@ -111,7 +120,7 @@ export const budget = budgetAccount.extend({
 			epsilonAfter: stated,
 		}),
 	),
-	/** From `budget.set`: the accepted jobs that the new limits cannot pay for to their end. */
+	/** From `budget.set`: the accepted jobs that cannot finish within the new limits. */
 	unaffordableJobs: z.array(z.string()).optional(),
 	/** Changes to the account, oldest first. Present only when a single account is requested. */
 	changes: z.array(z.object({ at: time, by: z.string(), change: z.string() })).optional(),
@@ -134,13 +143,15 @@ export const budgetUnfreezing = z.strictObject({
 	force: z
 		.boolean()
 		.optional()
-		.describe("After a restore: even if a member has not reported the missed jobs"),
+		.describe(
+			"After a restore from backup, unfreeze even if a member has not reported the jobs that ran since the backup",
+		),
 });
 
 export const unfrozenAccount = budgetAccount.extend({
-	/** Present if the freeze was a restore's: what the ledger lacks, and what to do about it. */
+	/** If a restore from backup caused the freeze: what is missing from the ledger, and what to do about it. */
 	notice: z.string().optional(),
-	/** Present if the restored node takes its former seat: what was charged, and who had reported. */
+	/** Present if the restored node resumes its former membership: what was charged, and who had reported. */
 	missed: recovery.optional(),
 });
 

@@ -17,8 +17,8 @@ export const dataset = z.object({
 	/** The name of the catalog schema, or `inline`. */
 	description: z.string(),
 	/**
-	 * If the schema names a person, these two repeat `persons` and `heldOutPersons` for data scientists and auditors,
-	 * who must not learn the number of rows, and for a trainer's dataset.
+	 * The number of rows. If the schema names a person, `rows` and `heldOutRows` count persons instead for a
+	 * trainer's dataset, and for data scientists and auditors, who must not learn the number of rows.
 	 */
 	rows: count,
 	heldOutRows: count,
@@ -26,7 +26,7 @@ export const dataset = z.object({
 		.enum(["record", "person"])
 		.optional()
 		.describe("What `rows` and `heldOutRows` count, if the schema names a person."),
-	/** The number of persons in all and in the test set, if the schema names a person. */
+	/** The total number of persons, if the schema names a person. `heldOutPersons` counts those in the test set. */
 	persons: count.optional(),
 	heldOutPersons: count.optional(),
 	features: count,
@@ -63,13 +63,21 @@ export const datasetDetail = dataset.extend({
 		.optional()
 		.describe("Where the fields of the schema come from. Absent if a release up to 0.4.0 registered it."),
 	jobs: z.array(z.string()),
-	/** These two are about a dataset that the members measured together. Only roles that approve get them. */
+	/**
+	 * For a dataset that the members measured together, how this organization's file differs from the others.
+	 * Only roles that can approve jobs see this and `bucketLabels`.
+	 */
 	fileWarnings: z.array(z.string()).optional(),
 	bucketLabels: z
 		.array(z.object({ column: z.string(), bucket: z.string(), text: z.string() }))
 		.optional()
-		.describe("This organization's own text for the buckets of hashed categories, and of unlisted ones"),
-	/** Oldest first. Absent if the dataset never grew. Only the operator sees their formats and mappings. */
+		.describe(
+			"The values in this organization's data that correspond to the buckets of hashed and unlisted categories",
+		),
+	/**
+	 * The deliveries, oldest first. Absent if no data was added after registration. Only the operator sees
+	 * their formats and mappings.
+	 */
 	deliveries: z
 		.array(deliveryView.extend({ formats, fileFormats, mapping: jsonObject.optional() }))
 		.optional(),

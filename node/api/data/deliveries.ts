@@ -14,11 +14,14 @@ export const deliveryView = deliveryRange.extend({
 	addedAt: time,
 	/** The public upper bound on its records, or on its persons if the schema names them. */
 	capacity: count,
-	/** The delivery accounts that pay for reading it. */
+	/** The budget accounts that are charged when a job reads this delivery. */
 	accounts: z.array(count),
 	/** Whether it shares no person with earlier deliveries. */
 	disjoint: z.boolean(),
-	/** Of its most used account, in the current period. Absent if no finite bound is proven. */
+	/**
+	 * The highest epsilon spent from any of the delivery's accounts in the current period. Absent if no finite
+	 * bound is proven.
+	 */
 	epsilonSpent: z.number().nonnegative().optional(),
 	epsilonRemaining: z.number().nonnegative(),
 	/** The delta at which the epsilons are stated. */
@@ -27,7 +30,7 @@ export const deliveryView = deliveryRange.extend({
 
 export const extension = z.strictObject({
 	name: shortName,
-	/** An absolute path, or a folder on S3. Defaults to the dataset's folder. Known files are left out. */
+	/** An absolute path, or a folder on S3. Defaults to the dataset's folder. Files that were already added are skipped. */
 	path: z
 		.string()
 		.max(4096)
@@ -37,13 +40,16 @@ export const extension = z.strictObject({
 	capacity: z.int().min(1).optional(),
 	/** Declares that none of its persons is in an earlier delivery. A replacement keeps the earlier declaration. */
 	disjoint: z.boolean().optional(),
-	/** The deliveries that the files compact or correct. They keep their accounts. */
+	/** The deliveries that the new files replace, for compaction or correction. They keep their budget accounts. */
 	replace: z.strictObject(numbers).optional(),
-	/** Why an estimated overlap with known records is false. It is recorded in the audit log. */
+	/**
+	 * A justification for overriding the node's estimate that the files overlap with registered records. It is
+	 * recorded in the audit log.
+	 */
 	reason: z.string().trim().min(1).max(256).optional(),
 	/** As for `data.add`. Defaults to that of the latest delivery, or of those replaced if they agree. `{}` means none. */
 	mapping: jsonObject.optional(),
-	/** The remaining fields are those of `data.add`. */
+	/** Streams the files regardless of their size. This and the following fields are the same as in `data.add`. */
 	stream: z.boolean().optional(),
 	accept: z.boolean().optional(),
 	credentials: z.string().max(4096).startsWith("/", "must be an absolute path").optional(),

@@ -6,7 +6,7 @@ import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 export const fileFormat = z.object({
 	/** Absent for a worksheet, as is `separator`. */
 	encoding: z.enum(ENCODINGS).optional(),
-	/** A blank stands for any run of blanks. */
+	/** The field separator. A space means any sequence of spaces. */
 	separator: z.string().optional(),
 	/** The line of the column names, from 1. Absent if the file has none. */
 	headerLine: z.int().optional(),

@@ -22,7 +22,9 @@ export const fileListing = z.object({
 	folders: z.array(z.string()).describe("The folders of `data.folders` in node.yaml"),
 	isRestricted: z
 		.boolean()
-		.describe("Whether `data.folders` is set, so that dashboard sessions can name no other files"),
+		.describe(
+			"Whether `data.folders` is set, so that dashboard sessions cannot use files outside those folders",
+		),
 	entries: z
 		.array(entry)
 		.describe(

@@ -24,7 +24,7 @@ export const federationDatasets = z.object({
 		member.extend({
 			/** False until a valid list arrives: the member is offline, runs an older release, or sent an invalid one. */
 			known: z.boolean(),
-			/** If false, its offers may be out of date. */
+			/** Whether the member is connected. If false, its published schemas may be out of date. */
 			connected: z.boolean(),
 		}),
 	),
@@ -83,14 +83,17 @@ export const foundSchema = z.object({
 export const schemaFit = z.object({
 	members: z.array(
 		member.extend({
-			/** `not_needed`: the job reads none of its records. `unknown`: it has sent no valid list of offers. */
+			/**
+			 * `not_needed`: the job reads none of its records. `unknown`: the member has sent no valid
+			 * list of published schemas.
+			 */
 			fit: z.enum(["matches", "differs", "unpublished", "unknown", "not_needed"]),
 			message: z.string(),
 			/** The differences from the job's schema, if the technique requires the same one. */
 			differences: z.array(difference).optional(),
 		}),
 	),
-	/** The least number of members that must accept the job. */
+	/** The minimum number of members that must accept the job. */
 	needed: z.int(),
 	/** Whether enough members remain. `unknown` if that depends on members without a published schema. */
 	enough: z.enum(["yes", "no", "unknown"]),

@@ -73,7 +73,7 @@ export const roundsRequest = z.strictObject({
 });
 
 export const cost = z.object({
-	/** Epsilon spent now and after those rounds, at the account's delta. */
+	/** The epsilon spent so far, at the account's delta. `after` also includes the estimated rounds. */
 	before: nonnegative,
 	after: nonnegative,
 	cost: nonnegative,
@@ -189,7 +189,9 @@ export const auditView = z.object({
 	violated: z.boolean(),
 	inconclusive: z
 		.boolean()
-		.describe("The canaries or rounds were too few to refute the claim, even if the job added no noise."),
+		.describe(
+			"Whether there were too few canaries or rounds to refute the claim, even if the job had added no noise.",
+		),
 	ceiling: z
 		.object({
 			epsilonLower: nonnegative,

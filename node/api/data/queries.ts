@@ -29,7 +29,7 @@ export const localAnswer = z.object({
 	answer: jsonObject,
 	/** The cost of this answer in isolation. */
 	charged: chargedForAnswer,
-	/** The deliveries that are read, if the dataset has grown. */
+	/** The deliveries that are read, if data was added after registration. */
 	deliveries: deliveryRange.optional(),
 });
 
@@ -49,7 +49,7 @@ export const localRelease = z.object({
 	/** Reasons why an answer's error may exceed `error95`. */
 	warnings: z.array(z.object({ code: z.string(), message: z.string() })).optional(),
 	charged: chargedForAnswer,
-	/** The deliveries that are read, if the dataset has grown. */
+	/** The deliveries that are read, if data was added after registration. */
 	deliveries: deliveryRange.optional(),
 });
 

@@ -11,9 +11,17 @@ const missedJob = z.object({
 	dataset: z.string().optional(),
 	epsilon: z.number().optional().describe("The job's whole cost. Absent if it charges nothing here."),
 	delta: z.number().optional(),
-	begunBeforeBackup: z.boolean().optional().describe("The backup held a part of the cost already."),
-	exact: z.boolean().optional().describe("It reveals exact results of this organization's records."),
-	keysQueried: count.optional().describe("The most keys that it can have tested against them."),
+	begunBeforeBackup: z
+		.boolean()
+		.optional()
+		.describe("Set if the backup already included part of the job's cost."),
+	exact: z
+		.boolean()
+		.optional()
+		.describe("Set if the job reveals exact results about this organization's records."),
+	keysQueried: count
+		.optional()
+		.describe("The maximum number of keys that the job may have looked up in this organization's records."),
 	charged: z.boolean(),
 	problem: z.string().optional().describe("Why the last attempt to charge it failed."),
 });
@@ -32,7 +40,9 @@ const unattributed = z.object({
 	account: z.string().describe("The account that holds their charges."),
 	reused: z
 		.boolean()
-		.describe("This node knows the name, but the jobs may have read other records under it."),
+		.describe(
+			"Set if this node knows a dataset of this name, but the jobs may have read different records under that name.",
+		),
 	jobs: z.array(recognizedJob),
 });
 
@@ -40,7 +50,7 @@ export const recovery = z.object({
 	stage: z
 		.enum(["none", "awaiting_seat", "collecting", "collected"])
 		.describe(
-			"`none` unless the node was restored and takes its former seat. `collected` once every member has reported and every job is charged.",
+			"`none` unless the node was restored from a backup and resumes its former membership. `collected` once every member has reported and every job is charged.",
 		),
 	request: z
 		.object({
@@ -50,21 +60,28 @@ export const recovery = z.object({
 			remedy: z.string(),
 		})
 		.optional()
-		.describe("While the node awaits its seat: the request that the other members must approve."),
+		.describe(
+			"While the restored node waits to be readmitted, the request that the other members must approve.",
+		),
 	takenAt: time.optional().describe("The time of the backup."),
 	frozen: z
 		.array(z.string())
-		.describe("The accounts that the restore has frozen, and a person has yet to unfreeze."),
+		.describe("The accounts that the restore froze and that must still be unfrozen manually."),
 	members: z.array(
 		z.object({
 			peer: peerId,
 			organization: z.string(),
 			reported: z.boolean(),
-			remark: z.string().optional().describe("Why it has not reported, or what its report may lack."),
+			remark: z
+				.string()
+				.optional()
+				.describe("Why the member has not reported, or what may be missing from its report."),
 		}),
 	),
 	jobs: z.array(missedJob),
-	unregistered: z.array(z.string()).describe("Datasets that missed jobs read, and the backup lacks."),
+	unregistered: z
+		.array(z.string())
+		.describe("Datasets that the missed jobs read but that are not in the backup."),
 	schemas: z.array(z.string()).describe("Datasets whose schemas are published again on unfreezing."),
 	unattributed: z
 		.array(unattributed)
@@ -86,7 +103,10 @@ export const attribution = z
 			"The dataset's name in the missed jobs. With `token`, a job's ID or its prefix",
 		),
 		to: shortText.optional().describe("The dataset or dataset budget whose records the jobs read"),
-		gone: z.boolean().optional().describe("The records are in no dataset, and will not be added again"),
+		gone: z
+			.boolean()
+			.optional()
+			.describe("Declares that the records are no longer in any dataset and will not be added again"),
 		token: shortText.optional().describe("The name of the access token that submitted the job"),
 	})
 	.refine(({ to, gone, token }) => [to, gone, token].filter(Boolean).length === 1, {

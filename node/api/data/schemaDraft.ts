@@ -32,7 +32,7 @@ export const draftRequest = z.strictObject({
 	unreadableAsMissing: z
 		.boolean()
 		.optional()
-		.describe("Whether a feature's cells that cannot be read as its kind count as missing"),
+		.describe("Whether feature values that cannot be parsed as the column's type are treated as missing"),
 });
 
 export const schemaDraft = z.object({
@@ -46,11 +46,18 @@ export const schemaDraft = z.object({
 			isOpen: z.boolean().describe("Whether its bounds or categories must still be declared"),
 		}),
 	),
-	likelyLabel: z.string().optional().describe("A guess from the columns' names and order"),
+	likelyLabel: z
+		.string()
+		.optional()
+		.describe("The likely label column, guessed from the columns' names and order"),
 	likelyPerson: z.string().optional().describe("A column that seems to identify persons with several rows"),
-	text: z.string().describe("The schema as YAML. Open columns have placeholders"),
-	schema: jsonObject.optional().describe("For data.add. Absent while a column is open"),
-	warnings: z.array(z.string()).describe("For the operator only"),
+	text: z
+		.string()
+		.describe("The schema as YAML, with placeholders for bounds and categories that must still be declared"),
+	schema: jsonObject
+		.optional()
+		.describe("The schema to pass to data.add. Absent until all bounds and categories are declared"),
+	warnings: z.array(z.string()).describe("Warnings that are meant for the operator only"),
 });
 
 export type DraftRequest = z.output<typeof draftRequest>;

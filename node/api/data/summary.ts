@@ -16,11 +16,14 @@ export const summary = z.object({
 			outside: count,
 			/** How many of those lie below the bounds. The others lie above them. */
 			below: count.optional(),
-			/** How many of the missing cells hold a code, a word or an invalid value. It is absent for 0, as are the next two. */
+			/**
+			 * How many of the missing cells hold a code, a word or an invalid value. This field,
+			 * `merged` and `converted` are omitted when they are 0.
+			 */
 			madeMissing: count.optional(),
-			/** The number of cells that count as a value which other spellings or codes have too. */
+			/** The number of cells that are mapped to the same value as a different spelling or code. */
 			merged: count.optional(),
-			/** The number of cells that are read in another unit or as another value, or lose a part of their time. */
+			/** The number of cells that are read in another unit or as another value, or whose time of day is truncated. */
 			converted: count.optional(),
 			/** Whether clamping to the bounds collapses different values into one. */
 			flattened: z.boolean(),
@@ -35,7 +38,7 @@ export const summary = z.object({
 	/** The number of persons, and the median and maximum of rows per person. */
 	persons: z.object({ count, medianRows: count, maxRows: count }).optional(),
 	unseenClasses: z.array(z.string()),
-	/** The warnings about rows that repeat or are no records, each with its kind. */
+	/** The warnings about rows that are duplicates or are not data records, each with its kind. */
 	rowWarnings: z
 		.array(
 			z.object({

@@ -13,15 +13,15 @@ export const tuningView = z.object({
 	dataset: z.string(),
 	state: z.enum(["running", "done", "failed"]),
 	charged: chargedForAnswer,
-	/** The deliveries that are read, if the dataset has grown. */
+	/** The deliveries that are read, if data was added after registration. */
 	deliveries: deliveryRange.optional(),
 	/** When the result is revealed. It is delayed so that the timing does not reveal the number of trials. */
 	toldAt: time.optional(),
 	/** Absent while the run is in progress, or if it made no trials. */
 	chosen: z.object({ index: z.int().nonnegative(), settings: jsonObject }).optional(),
 	/**
-	 * What `score` is: the AUC, the number of correct predictions, or a regression's summed loss over minus 8. Runs of earlier
-	 * releases do not say, and have one of the last two.
+	 * The metric that `score` holds: the AUC, the number of correct predictions, or a regression's total loss
+	 * divided by -8. Absent for runs from older versions, which used one of the last two.
 	 */
 	measure: z.enum(["auc", "accuracy", "loss"]).optional(),
 	/** The noisy score of the chosen trial. */

@@ -10,7 +10,9 @@ export const brokenLink = z.object({
 	code: z.literal("link_broken"),
 	pair: z.array(member).describe("The two members, which are both running."),
 	via: member.optional().describe("The member that relays between them. Absent if none does."),
-	reportedBy: z.array(peerId).describe("Those of the two that say so. No other member can verify it."),
+	reportedBy: z
+		.array(peerId)
+		.describe("Which of the two members report the broken link. Other members cannot verify it."),
 	message: z.string(),
 	remedy: z.string(),
 });

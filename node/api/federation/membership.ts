@@ -22,7 +22,7 @@ export const ruleChange = z.object({
 	key: z.string(),
 	before: z.string(),
 	after: z.string(),
-	/** What becomes possible. Present only if the change weakens privacy or security. */
+	/** The risk that the change introduces. Present only if the change weakens privacy or security. */
 	risk: z.string().optional(),
 });
 
@@ -48,7 +48,10 @@ export const amendmentDraft = z.strictObject({
 export const amendmentPreview = amendmentReview.extend({
 	/** The version that the differences refer to. */
 	charterVersion: count,
-	/** Includes the proposer. It is the quorum, or all members if one gains or loses the mark of holding no records. */
+	/**
+	 * The number of approvals needed, including the proposer's. It is the quorum, or all members if the
+	 * amendment changes `membersWithoutRecords`.
+	 */
 	approvalsNeeded: count,
 });
 
@@ -64,7 +67,7 @@ export const pendingRequest = z.object({
 	subject: peerId,
 	/** The member that made the request or issued the invitation. */
 	sponsor: peerId.optional(),
-	/** Set if the peer was restored from this member's backup, and asks for its seat. `kind` is then `join`. */
+	/** Set if the peer was restored from this member's backup, and asks to take its place. `kind` is then `join`. */
 	replaces: peerId.optional(),
 	/** The name of the member that would leave or be expelled. `organization` names only a newcomer. */
 	memberName: z.string().optional(),
@@ -77,7 +80,10 @@ export const pendingRequest = z.object({
 	rejections: z.array(peerId),
 	/** Approvals needed for the next charter version: usually the quorum. */
 	approvalsNeeded: count,
-	/** Set if the request is in force, but this node reshares the key only once it approves. The counts are its own. */
+	/**
+	 * Set if the change is already in force, but this node will not reshare the threshold key until this
+	 * organization approves. The approval counts then refer to this node only.
+	 */
 	awaitedByKey: z.literal(true).optional(),
 	declaration: jsonObject.optional(),
 	/** For an amendment, the rules that would change. */

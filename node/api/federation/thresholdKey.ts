@@ -18,7 +18,10 @@ export const keyView = z.object({
 			charterVersion: count,
 			/** The number of shareholders needed to use the key. */
 			threshold: count,
-			/** Set if this node remembers a lower threshold. That many holders of that time can still reconstruct the key. */
+			/**
+			 * Set if this node remembers a lower threshold. That many of the shareholders from that
+			 * time can still reconstruct the key.
+			 */
 			earlierThreshold: count.optional(),
 			holders: z.array(
 				z.object({

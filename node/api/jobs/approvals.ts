@@ -23,7 +23,7 @@ export const approvalRequest = z.strictObject({
 		.max(200)
 		.regex(/^[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]*$/u, "must be one line of printable text")
 		.describe(
-			"A job claims the approval with a `description` that is this text, or this text, a colon and more",
+			"The project's purpose. A job matches if its `description` equals this text, or starts with this text and a colon",
 		),
 	members: names.describe("The members that may submit, by name or peer ID"),
 	dataset: z.string().min(1).max(256),
@@ -31,8 +31,10 @@ export const approvalRequest = z.strictObject({
 	techniques: names,
 	epsilon: z.number().min(0).default(0).describe("The limit on the sum of the jobs' epsilons"),
 	delta: z.number().min(0).lt(1).default(DEFAULT_DELTA).describe("The limit on the sum of their deltas"),
-	exactAnalyses: count.default(0).describe("The limit on analyses with results that have no noise"),
-	until: z.iso.date("give a date, such as 2027-12-31").describe("The last day, in UTC"),
+	exactAnalyses: count.default(0).describe("The maximum number of analyses without differential privacy"),
+	until: z.iso
+		.date("give a date, such as 2027-12-31")
+		.describe("The last day on which the approval is valid, in UTC"),
 });
 
 export const approvalView = z.object({
@@ -45,7 +47,7 @@ export const approvalView = z.object({
 	techniques: z.array(z.string()),
 	until: z.string(),
 	limits: share,
-	used: share.describe("The sum of its jobs' shares, including jobs that have yet to run"),
+	used: share.describe("How much of the approval's limits its jobs use, including jobs that have yet to run"),
 	left: share,
 	grantedBy: z.string(),
 	grantedAt: time,
@@ -61,7 +63,9 @@ export const approvalDetail = approvalView.extend({
 			name: z.string().optional(),
 			submitter: z.string().optional(),
 			state: jobSummary.shape.state.optional(),
-			share: share.describe("Zero if the job ended before it started here"),
+			share: share.describe(
+				"How much of the approval's limits the job uses. It is zero if the job ended before it started on this node",
+			),
 		}),
 	),
 	notices: z.array(z.string()),

@@ -13,7 +13,9 @@ const member = z.object({
 		.enum(Object.keys(GAPS) as (keyof typeof GAPS)[])
 		.optional()
 		.describe("Why the extent is `part` or `none`."),
-	rounds: count.optional().describe("The number of rounds that used its records, if not all did."),
+	rounds: count
+		.optional()
+		.describe("The number of rounds that used the member's records, if some rounds did not."),
 });
 
 export const coverage = z
@@ -21,7 +23,9 @@ export const coverage = z
 		summary: z.string().describe("One line that names the covered organizations."),
 		warnings: z
 			.array(z.object({ code: z.string(), message: z.string() }))
-			.describe("What the result lacks. An `answer` has these among its own."),
+			.describe(
+				"Warnings about records that the result does not cover. They also appear among the warnings of an `answer`.",
+			),
 		members: z.array(member).readonly().describe("The federation's members when the job was proposed."),
 		rounds: count,
 		isPartlySeen: z
@@ -30,6 +34,8 @@ export const coverage = z
 			.describe("This node did not see who contributed to every round."),
 		fewestContributors: count
 			.optional()
-			.describe("An analysis has records of only so many of the covered members."),
+			.describe(
+				"The smallest number of members that contributed records to one analysis, if that is fewer than all covered members.",
+			),
 	})
 	.describe("Whose records the answer or the model covers. Absent for a job of one organization.");

@@ -10,10 +10,12 @@ const scalarValue = z.union([z.number(), z.enum(["NaN", "Infinity", "-Infinity"]
 export const scalarSeries = z.object({
 	tag: z.string(),
 	count: z.int().positive().describe("How many values the script logged under this tag."),
-	mean: scalarValue.describe("The mean of all of them."),
+	mean: scalarValue.describe("The mean of all values logged under this tag."),
 	points: z
 		.array(z.tuple([z.int(), scalarValue, count]))
-		.describe("The values that have a step, as [step, value, Unix time in ms]. Many are thinned evenly."),
+		.describe(
+			"The values that have a step, as [step, value, Unix time in ms]. Long series are downsampled evenly.",
+		),
 });
 
 export const siteFigures = heldOutMetrics.pick({
@@ -25,12 +27,18 @@ export const siteFigures = heldOutMetrics.pick({
 });
 
 const curveRound = z.object({
-	round: count.describe("From 0. An evaluation describes the model that the round started from."),
-	isFinal: z.literal(true).optional().describe("The round evaluated the final model."),
+	round: count.describe(
+		"The zero-based round. An evaluation describes the model that the round started from.",
+	),
+	isFinal: z.literal(true).optional().describe("Whether the round evaluated the final model."),
 	federation: heldOutMetrics.optional(),
-	site: siteFigures.optional().describe("Exact, from this organization's records alone."),
+	site: siteFigures.optional().describe("Exact metrics from this organization's records alone."),
 	scalars: z.array(scalarSeries).optional().describe("What the script passed to `log_scalar`."),
-	droppedScalars: count.optional().describe("Logged values that were invalid, or had one tag too many."),
+	droppedScalars: count
+		.optional()
+		.describe(
+			"The number of logged values that were dropped because they were invalid or exceeded the limit on tags.",
+		),
 });
 
 export const jobCurve = z.object({
@@ -40,8 +48,8 @@ export const jobCurve = z.object({
 	ownFiguresWithheld: z
 		.literal(true)
 		.optional()
-		.describe("The caller's role gets no `site` and no `scalars`."),
-	notes: z.array(z.string()).describe("Why figures or scalars are missing."),
+		.describe("Set if `site` and `scalars` are omitted because the caller's role may not see them."),
+	notes: z.array(z.string()).describe("Why metrics or scalars are missing."),
 });
 
 export type ScalarValue = z.infer<typeof scalarValue>;

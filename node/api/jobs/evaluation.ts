@@ -86,7 +86,10 @@ export const localEvaluation = z.object({
 	dataset: z.string(),
 	/** Present if each person counts once, with the mean of their rows. All numbers of records then count persons. */
 	unit: z.literal("person").optional(),
-	/** The size of the test set. For a study's fit, the complete records of its cohort, of the whole dataset. */
+	/**
+	 * The size of the test set. For a model fitted by a study, it is the number of complete records in the
+	 * study's cohort, from the whole dataset.
+	 */
 	records: z.int(),
 	apparent: z
 		.literal(true)

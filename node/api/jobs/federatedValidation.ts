@@ -38,7 +38,7 @@ export const federatedValidationRequest = z.strictObject({
 		.max(64)
 		.optional()
 		.describe(
-			"The name under which the members registered their records. Default: the model's dataset, of which its trainers use only their test sets",
+			"The name under which the members registered their records. The default is the model's dataset, in which case the members that trained the model use only their test sets",
 		),
 	file: validatedFile
 		.optional()
@@ -63,7 +63,9 @@ export const federatedValidationRequest = z.strictObject({
 		.min(1)
 		.max(32)
 		.optional()
-		.describe("For a classifier: the probabilities, or the points, of the table of thresholds"),
+		.describe(
+			"For a classifier, the thresholds at which to report metrics, as probabilities or score points",
+		),
 	sites: z.boolean().optional().describe("Also reveal each organization's own metrics, by name"),
 });
 

@@ -6,7 +6,11 @@ import { jsonObject, shortName } from "../common.ts";
 const range = z.object({ low: z.number(), median: z.number(), high: z.number() });
 
 const mismatch = z.object({
-	id: z.string().describe("The key under which `answers` takes one of `choices`"),
+	id: z
+		.string()
+		.describe(
+			"The mismatch's ID. To resolve it, use this ID as a key in `answers`, with one of `choices` as the value",
+		),
 	code: z.enum([
 		"renamed_column",
 		"absent_column",
@@ -28,16 +32,19 @@ const mismatch = z.object({
 	translations: z
 		.array(z.object({ from: z.string(), to: z.string() }))
 		.optional()
-		.describe("The file's values, and the schema's for them"),
+		.describe("Values in the file, with the corresponding values in the schema"),
 	values: z
 		.array(z.string())
 		.optional()
-		.describe("The file's most frequent values that the schema does not know"),
-	share: z.number().optional().describe("Their share of the column's cells that are not missing"),
+		.describe("The file's most frequent values that the schema does not list"),
+	share: z
+		.number()
+		.optional()
+		.describe("The proportion of the column's non-missing cells that hold unlisted values"),
 	countsAsMissing: z
 		.literal(true)
 		.optional()
-		.describe("Without an answer, the mapping takes them for missing"),
+		.describe("Set if the mapping treats the unlisted values as missing unless an answer is given"),
 	expected: z.array(z.string()).optional().describe("The schema's values"),
 	conversion: z
 		.object({
@@ -47,9 +54,15 @@ const mismatch = z.object({
 			offset: z.number(),
 		})
 		.optional()
-		.describe("The schema's value is the file's times `factor`, plus `offset`"),
+		.describe(
+			"A unit conversion: each value in the file is multiplied by `factor`, and then `offset` is added",
+		),
 	range: range.optional().describe("The 10th, 50th and 90th percentile in the file"),
-	expectedRange: range.optional().describe("The same, coarsely, at the proposer or in the previous delivery"),
+	expectedRange: range
+		.optional()
+		.describe(
+			"The approximate 10th, 50th and 90th percentile in the proposer's file or the previous delivery",
+		),
 	choices: z.array(z.string()).optional().describe("The possible answers. An empty answer declines them all"),
 	message: z.string(),
 });
@@ -57,14 +70,17 @@ const mismatch = z.object({
 export const fileFit = z.object({
 	mismatches: z.array(mismatch),
 	mapping: jsonObject.describe("The given mapping, with every suggestion and answer"),
-	warnings: z.array(z.string()).optional().describe("With `schema`: doubts about its unit of privacy"),
+	warnings: z
+		.array(z.string())
+		.optional()
+		.describe("With `schema`, warnings that its unit of privacy may not fit the file"),
 });
 
 const answers = z
 	.record(z.string().max(70_000), z.string().max(70_000))
 	.optional()
 	.describe(
-		"By the `id` of a mismatch, one of its `choices`, or an empty text for none. `column:NAME` takes any column of the file. An empty `unit:NAME` or `values:NAME` declines a conversion or a translation",
+		"Maps the `id` of each mismatch to one of its `choices`, or to an empty string for none. `column:NAME` takes any column of the file. An empty `unit:NAME` or `values:NAME` declines a conversion or a translation",
 	);
 
 /** What to do about a file's mismatches. By default, a file is used as it is if it can be, with warnings. */
@@ -73,21 +89,21 @@ export const fitChoiceKeys = {
 		.boolean()
 		.optional()
 		.describe(
-			"Read the file through the mapping that data.match suggests. An open question refuses the file",
+			"Read the file through the mapping that data.match suggests. The file is refused if a mismatch still needs an answer",
 		),
 	answers,
 	strict: z
 		.boolean()
 		.optional()
 		.describe(
-			"Without `acceptMapping`, refuse a file for which a correction is suggested or a question is open. A new delivery always is, unless it has a mapping of its own",
+			"Without `acceptMapping`, refuse a file for which a correction is suggested or a question is open. This always applies to a new delivery, unless it has its own mapping",
 		),
 };
 
 export const matchRequest = z
 	.strictObject({
 		path: z.string().max(4096).startsWith("/", "must be an absolute path"),
-		job: z.string().min(4).max(128).optional().describe("A job that takes this organization's file"),
+		job: z.string().min(4).max(128).optional().describe("The job to compare the file with"),
 		again: shortName.optional().describe("Instead of a job, a training to repeat, as in train.start"),
 		model: z
 			.string()
@@ -99,7 +115,9 @@ export const matchRequest = z
 		...statedFormatsSchema.shape,
 		mapping: jsonObject
 			.optional()
-			.describe("What is already known. A dataset that grows has its own as the default"),
+			.describe(
+				"The mapping to start from. When a file is added to a dataset, the default is that dataset's mapping",
+			),
 		answers,
 		schema: jsonObject
 			.optional()

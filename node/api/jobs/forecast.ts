@@ -27,13 +27,13 @@ export const forecast = z.object({
 	/** The expected range for one run: a 95% interval on public records, and a heuristic on synthetic ones. */
 	band: interval,
 	basis: z.enum(["public_records", "earlier_job", "ceiling"]),
-	/** A description of the basis. */
+	/** A description of what the forecast is based on. */
 	restsOn: z.string(),
 	trials: z.int(),
 	participants: z.int(),
 	/** The total over all participants, from public sizes. */
 	trainingRecords: z.int(),
-	/** The number of records in a trial. If the job has more, the forecast is pessimistic. */
+	/** The number of records in each simulation. If the job has more, the forecast is pessimistic. */
 	simulatedRecords: z.int(),
 	madeAt: z.string(),
 });

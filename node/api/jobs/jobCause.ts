@@ -30,7 +30,7 @@ export const jobCause = z.object({
 			.map(([code, meaning]) => `\`${code}\`: ${meaning}`)
 			.join(" "),
 	),
-	members: z.array(peerId).describe("The members at which the cause lies. This node can be one of them."),
+	members: z.array(peerId).describe("The members that cause the wait. This node can be one of them."),
 	needed: z
 		.int()
 		.positive()

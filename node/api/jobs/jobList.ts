@@ -7,13 +7,16 @@ import { type JobSummary, jobSummary } from "./jobs.ts";
 export const jobListRequest = z.strictObject({
 	endedLimit: count
 		.optional()
-		.describe("Lists only this many of the ended jobs, the newest. Jobs under way are always listed."),
+		.describe("The maximum number of ended jobs to list, newest first. Unfinished jobs are always listed."),
 });
 
 export const jobList = z.object({
 	jobs: z.array(jobSummary),
 	omitted: z
-		.object({ completed: count, stopped: count.describe("those that ended in any other way") })
+		.object({
+			completed: count,
+			stopped: count.describe("The number of omitted jobs that ended without completing"),
+		})
 		.optional()
 		.describe("The numbers of older jobs that `endedLimit` left out, if it left out any."),
 });

@@ -16,7 +16,7 @@ const jobNow = z.object({
 	step: z.enum(["approval", "start", "queue", "preparation", "quorum", ...STEPS]),
 	/** A description of who the job is waiting for, and why. */
 	message: z.string(),
-	cause: jobCause.describe("The same for programs."),
+	cause: jobCause.describe("The reason for waiting, in machine-readable form."),
 	/** The round in progress, zero-based. */
 	round: count.optional(),
 	/** The time since that round began on this node. */
@@ -44,9 +44,12 @@ export const jobStatus = jobSummary.extend({
 });
 
 export const jobCheck = z.object({
-	/** The job's retired options with what replaces them, and its technique's warnings about the result. */
+	/** Notices about retired options in the job and their replacements, and warnings about the expected result. */
 	notices: z.array(z.string()).optional(),
-	notes: z.array(z.string()).optional().describe("Who must take part, where that may surprise."),
+	notes: z
+		.array(z.string())
+		.optional()
+		.describe("Notes on which members must take part, if that is not obvious."),
 	unapprovedNote: z
 		.string()
 		.optional()
@@ -54,7 +57,9 @@ export const jobCheck = z.object({
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()
-		.describe("Why this organization would refuse the job, if the others cannot run it alone."),
+		.describe(
+			"Why this organization would refuse the job, if the other members cannot run it without this organization.",
+		),
 	/** Empty if this organization would propose and accept the job. Other members apply their own policies. */
 	problems: z.array(
 		z.object({
@@ -102,7 +107,7 @@ export const jobCheck = z.object({
 			parameters: count.optional(),
 			/** The size of a round's largest message. */
 			messageBytes: z.number(),
-			/** For a large model, the bits that a value of an update takes in secure aggregation, and why. */
+			/** For a large model, the number of bits per value in secure aggregation, and the reason for it. */
 			ring: z.object({ bits: count, reason: z.string() }).optional(),
 			/** The job's privacy guarantee. Absent without differential privacy. */
 			promise: z.object({ epsilon: z.number(), delta: z.number(), ...unitFields }).optional(),
@@ -111,7 +116,7 @@ export const jobCheck = z.object({
 			derivation,
 			/** The local dataset's budget before the job and after all of its rounds. */
 			budget: jobDetail.shape.here.unwrap().shape.budget,
-			/** The epsilon that this budget would state if the job were its only charge. */
+			/** The epsilon that this budget would report as spent if the job were its only charge. */
 			ledgerEpsilon: z.number().nonnegative().optional(),
 			/** The public size that this organization would declare, if the job asks for one. */
 			declaredSize: count.optional(),

@@ -20,7 +20,10 @@ import { trainingPlan } from "./trainingPlan.ts";
 /** The unit of privacy of an epsilon. */
 export const unitFields = {
 	unit: privacyUnitSchema.optional(),
-	/** With the unit `person`, the number of participants at which the guarantee covers a person. */
+	/**
+	 * With the unit `person`, the number of participants at which a person may have rows and still be covered
+	 * by the guarantee.
+	 */
 	sitesPerPerson: z.int().min(1).optional(),
 };
 
@@ -42,8 +45,13 @@ export const jobSummary = z.object({
 	measuresColumns: z
 		.literal(true)
 		.optional()
-		.describe("The job measures the columns for a training, which follows under the same name."),
-	partOf: z.string().optional().describe("The ID of the held study of which this job runs some analyses."),
+		.describe(
+			"Set if the job measures column statistics for a training job that follows under the same name.",
+		),
+	partOf: z
+		.string()
+		.optional()
+		.describe("If this job runs some analyses of a study that is held for review, the ID of that study."),
 	dataset: z.string().optional(),
 	state: jobState,
 	/** This organization's decision. */
@@ -59,7 +67,7 @@ export const jobSummary = z.object({
 		.array(z.string())
 		.optional()
 		.describe(
-			"Once the job is completed: the members that took no part. `coverage` also has those that dropped out.",
+			"Once the job is completed: the members that took no part. `coverage` also lists those that dropped out.",
 		),
 	/** The number of rounds agreed so far, and the number planned. */
 	round: count,
@@ -94,7 +102,10 @@ export const roundView = z.object({
 	excluded: z.array(peerId).optional(),
 	/** With plaintext robust aggregation, the survivors whose updates the rule discarded. */
 	leftOut: z.array(peerId).optional(),
-	/** Set if this node saw the round's sum open in a fast session, without an allowance for dropouts. */
+	/**
+	 * Set if this node saw the round complete with the fast protocol of secure aggregation, which does not
+	 * allow for dropouts.
+	 */
 	fast: z.boolean().optional(),
 	trainingLoss: z.number().optional(),
 	/** Metrics of the model at the start of the round. */
@@ -163,11 +174,16 @@ export const jobDetail = jobSummary.extend({
 			organization: z.string(),
 			decision: z.enum(["pending", "accepted", "rejected"]),
 			reason: z.string().optional(),
-			absentColumns: z.array(z.string()).optional().describe("The proposal's columns that its file lacks."),
+			absentColumns: z
+				.array(z.string())
+				.optional()
+				.describe("The proposed columns that are missing from this member's file."),
 			namedCategories: z
 				.array(z.object({ column: z.string(), values: z.array(z.string()) }))
 				.optional()
-				.describe("In a training without noise: its frequent categories that the schema does not list."),
+				.describe(
+					"For training without noise, this member's frequent categories that the schema does not list.",
+				),
 			upgrade: upgradeNeeded.optional(),
 		}),
 	),
@@ -179,19 +195,24 @@ export const jobDetail = jobSummary.extend({
 		.object({ epsilon: z.number(), delta: z.number() })
 		.optional()
 		.describe(
-			"For a job of `althing train`: the epsilon and delta that were typed or approved here. They bound this job together with the other releases that its model contains.",
+			"For a job of `althing train`: the epsilon and delta that were entered or approved on this node. They bound the total cost of this job and the other releases that its model depends on.",
 		),
-	/** What the job reveals, to whom, and with what protection. Once it is decided, the statement of that time. */
+	/**
+	 * What the job reveals, to whom, and with what protection. After the decision on the job, it is the
+	 * statement as it was at that time.
+	 */
 	disclosure: statedDisclosureSchema.optional(),
 	disclosureCorrection: disclosureCorrectionSchema
 		.optional()
-		.describe("How this version's statement differs from `disclosure`, if it does. Nobody approved it."),
+		.describe(
+			"How the disclosure statement that this software version would generate differs from `disclosure`, if it does. The new statement has not been approved.",
+		),
 	assumedCorrupt: count.optional().describe("The number of corrupt members that the statement allows for."),
 	/** Keys that other organizations have tested exactly against this organization's records so far. */
 	keysQueried: count.optional(),
 	/** The number of parameters in the trained model. */
 	parameters: count.optional(),
-	/** The deliveries that the job reads here, if the dataset has grown. */
+	/** The deliveries that the job reads at this organization, if data was added after registration. */
 	deliveries: deliveryRange.optional(),
 	/** Notices for this organization. */
 	notices: z.array(z.string()).optional(),
@@ -212,7 +233,10 @@ export const jobDetail = jobSummary.extend({
 				z.object({
 					peer: peerId,
 					organization: z.string(),
-					resultHash: z.string().optional().describe("Absent if the member has not named its result."),
+					resultHash: z
+						.string()
+						.optional()
+						.describe("The hash of the member's result. Absent if the member has not reported it."),
 					software: z.string().optional().describe("The version that the member announces."),
 					build: z.string().optional().describe("The build that the member announces."),
 				}),
@@ -224,13 +248,13 @@ export const jobDetail = jobSummary.extend({
 		.array(z.object({ bucket: z.string(), text: z.string() }))
 		.optional()
 		.describe(
-			"This organization's own text for the buckets of hashed categories. Only roles that approve get it.",
+			"The values in this organization's data that correspond to hashed categories. Only roles that can approve jobs see them.",
 		),
 	fileWarnings: z
 		.array(z.string())
 		.optional()
 		.describe(
-			"How this organization's file differs from the other members'. Only roles that approve get it.",
+			"How this organization's file differs from the other members'. Only roles that can approve jobs see this.",
 		),
 	/** The local effect of approving the job. Present until this organization decides. */
 	here: z
@@ -243,7 +267,7 @@ export const jobDetail = jobSummary.extend({
 					epsilonBefore: z.number().nonnegative(),
 					epsilonAfter: z.number().nonnegative(),
 					epsilonLimit: z.number().positive(),
-					/** The unit of the total after the job. `mixed` is not a guarantee per person. */
+					/** The unit of privacy of the total spending after the job. `mixed` is not a guarantee per person. */
 					unit: accountUnitSchema.optional(),
 					delta: z.number(),
 				})
@@ -275,7 +299,9 @@ export const jobDetail = jobSummary.extend({
 	ring: z
 		.object({ bits: count, reason: z.string() })
 		.optional()
-		.describe("For a large model, the bits that a value of an update takes in secure aggregation, and why."),
+		.describe(
+			"For a large model, the number of bits per value in secure aggregation, and the reason for it.",
+		),
 	/** Id of the latest model, once a round has been agreed. */
 	model: z.string().optional(),
 	/** `promise` and the rounds' `epsilonSpent` are those of this job alone. */
@@ -284,13 +310,15 @@ export const jobDetail = jobSummary.extend({
 	answer: jsonObject.optional(),
 	held: z
 		.object({
-			analyses: z.array(count).describe("Their indices, from 0."),
+			analyses: z.array(count).describe("The zero-based indices of these analyses."),
 			message: z.string(),
 			part: z.string().optional().describe("The ID of the job that runs the other analyses."),
 			partState: jobState.optional(),
 		})
 		.optional()
-		.describe("The analyses of an unfinished study that a member holds for a person, or has declined."),
+		.describe(
+			"The analyses of an unfinished study that a member is holding for manual review, or has declined.",
+		),
 	partialAnswer: jsonObject
 		.optional()
 		.describe(
@@ -314,8 +342,12 @@ export const submittedJob = jobSummary.extend({
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()
-		.describe("This organization's refusal, if the job cannot run without it."),
-	plan: trainingPlan.optional().describe("For a training job without `model`, what the node chose."),
+		.describe(
+			"The reason why this organization refuses the job, if the job cannot run without this organization.",
+		),
+	plan: trainingPlan
+		.optional()
+		.describe("For a training job without `model`, the model and settings that the node chose."),
 });
 
 export type SubmittedJob = z.infer<typeof submittedJob>;

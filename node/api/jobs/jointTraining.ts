@@ -14,7 +14,11 @@ import { trainingPlan } from "./trainingPlan.ts";
 
 const column = z.string().min(1).max(200);
 const columns = z.array(z.string().min(1)).max(10_000).optional();
-const job = z.string().min(4).max(128).describe("The ID of the measurement or of the training");
+const job = z
+	.string()
+	.min(4)
+	.max(128)
+	.describe("The ID of the training job, or of the job that measures the columns for it");
 
 const fileKeys = {
 	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
@@ -46,8 +50,10 @@ export const outline = z.object({
 	schema: jsonObject.describe(
 		"For train.propose. It holds the column names and the declarations. Every other column is a placeholder, which train.propose measures with noise",
 	),
-	columns: z.array(z.object({ name: z.string(), text: z.string() })).describe("The same, in words"),
-	warnings: z.array(z.string()).describe("For the operator only"),
+	columns: z
+		.array(z.object({ name: z.string(), text: z.string() }))
+		.describe("A readable description of each column"),
+	warnings: z.array(z.string()).describe("Warnings that are meant for the operator only"),
 });
 
 export const trainingChoices = z.strictObject({
@@ -89,7 +95,7 @@ export const jointProgress = z.object({
 	isMeasured: z.boolean().describe("Whether the dataset has its measured schema"),
 	training: z.string().optional().describe("The ID of the training, once it is proposed"),
 	plan: trainingPlan.optional().describe("At the proposer: the training's plan"),
-	problem: z.string().optional().describe("Why the run does not continue here"),
+	problem: z.string().optional().describe("Why the run cannot continue on this node"),
 	warnings: z.array(z.string()).describe("How this organization's file differs from the others'"),
 });
 
@@ -98,7 +104,7 @@ export const proposed = jointProgress.extend({
 		.enum(["same", "measured"])
 		.optional()
 		.describe(
-			"Nothing new was proposed. `same`: this request was made before. `measured`: the file was measured for other terms, so train on `dataset`",
+			"Nothing new was proposed. `same`: this request was made before. `measured`: the file was already measured for a different request, so train on `dataset` instead",
 		),
 	notices: z.array(z.string()),
 });
@@ -110,7 +116,7 @@ export const nameFileRequest = z.strictObject({
 	review: z
 		.boolean()
 		.optional()
-		.describe("The training then waits for a second approval, so that the warnings can be read first"),
+		.describe("If true, the training waits for a second approval, so that the warnings can be read first"),
 	...fitChoiceKeys,
 });
 
@@ -120,7 +126,9 @@ export const validatedFile = nameFileRequest.omit({ job: true, review: true });
 /** What became of a file that was named for a dataset which exists already. */
 export const deliveredFile = z.object({
 	warnings: z.array(z.string()),
-	mismatches: fileFit.shape.mismatches.optional().describe("All that were found, whether corrected or not"),
+	mismatches: fileFit.shape.mismatches
+		.optional()
+		.describe("All mismatches between the file and the schema, whether corrected or not"),
 	mapping: jsonObject.optional().describe("The mapping through which the file is read"),
 	delivery: extended
 		.pick({ change: true, newAccount: true, rows: true })
@@ -129,7 +137,7 @@ export const deliveredFile = z.object({
 			sharesEarlierBudget: z
 				.boolean()
 				.optional()
-				.describe("Whether an account of the dataset's earlier deliveries pays for it"),
+				.describe("Whether the new delivery shares a budget account with the dataset's earlier deliveries"),
 		})
 		.optional()
 		.describe("Present if the file was added to an existing dataset, or has replaced some of its deliveries"),

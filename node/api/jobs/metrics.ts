@@ -24,7 +24,10 @@ export const heldOutMetrics = z.object({
 	tooNoisy: z.boolean().optional(),
 	/** The loss is mostly noise and should not be shown. */
 	lossTooNoisy: z.boolean().optional(),
-	/** Each record's loss counts as 0 to this. A trainer's loss has a cap with noise, and in jobs of earlier editions. */
+	/**
+	 * Each record's loss is clamped between 0 and this value. A trainer's loss is capped in jobs with noise,
+	 * and in jobs from older versions.
+	 */
 	lossCap: z.number().optional(),
 	/** The loss is at or near `lossCap`, so the true loss may be far higher. Without noise, it is then left out. */
 	lossAtCap: z.boolean().optional(),
@@ -36,11 +39,14 @@ export const heldOutMetrics = z.object({
 	coversSampling: z.boolean().optional(),
 	/** `training.patience` has ended the job with the model that these metrics describe. */
 	stoppedEarly: z.boolean().optional(),
-	/** The number of test records or persons, with noise. It and all below come from `training.finalMetrics: full`. */
+	/**
+	 * The number of test records or persons, with noise. This and the following fields require
+	 * `training.finalMetrics: full`.
+	 */
 	testRecords: z.number().optional(),
-	/** Each person counts once, with the mean of their rows. Jobs of earlier editions do not say so. */
+	/** Each person counts once, with the mean of their rows. Jobs from older versions do not set this field. */
 	countsPersons: z.boolean().optional(),
-	/** With more than two classes, the mean one-vs-rest area. */
+	/** The area under the ROC curve. With more than two classes, it is the mean of the one-vs-rest areas. */
 	auc: share.optional(),
 	aucInterval: interval,
 	/** For a survival model, Harrell's concordance index. */
@@ -50,24 +56,27 @@ export const heldOutMetrics = z.object({
 	riskHorizon: z.number().optional(),
 	/** The accuracy of predicting the majority class. */
 	majorityAccuracy: share.optional(),
-	/** The log loss of predicting each class's share. */
+	/** The log loss of a model that always predicts the class frequencies. */
 	baselineLoss: z.number().nonnegative().optional(),
 	/** The mean probability of the second class or, with more than two, of the predicted class. */
 	meanPredicted: share.optional(),
 	meanPredictedInterval: interval,
-	/** The share of the records that are of that class. */
+	/** The observed proportion of records in the class that `meanPredicted` refers to. */
 	observedRate: share.optional(),
 	observedRateInterval: interval,
 	/** The ROC curve, as false-positive and true-positive rates. */
 	roc: z.array(bounds).optional(),
 	/** `meanPredicted` and `observedRate` in groups of records with similar predictions. */
 	calibration: z.array(z.object({ predicted: share, observed: share, interval: bounds })).optional(),
-	/** These and `thresholds` are about the second of two classes, in a job with noise or a default training without. Jobs of earlier editions have none. */
+	/**
+	 * The calibration intercept for the second of two classes. Like the slope and `thresholds`, it is reported
+	 * by jobs with noise and by default training without noise, but not by jobs from older versions.
+	 */
 	calibrationIntercept: z.number().optional(),
 	calibrationInterceptInterval: interval,
 	calibrationSlope: z.number().optional(),
 	calibrationSlopeInterval: interval,
-	/** What follows from calling a record positive from each probability on. `treatAll` is the net benefit of treating everyone. */
+	/** The classification metrics at each probability threshold. `treatAll` is the net benefit of treating everyone. */
 	thresholds: z
 		.array(
 			z.object({
@@ -82,21 +91,22 @@ export const heldOutMetrics = z.object({
 			}),
 		)
 		.optional(),
-	/** With noise, it is absent if the few largest errors decide it. With `errorCap`, it can be far too high. */
+	/** R². With noise, it is absent if a few very large errors dominate it. With `errorCap`, it can be far too high. */
 	r2: z.number().max(1).optional(),
 	r2Interval: interval,
 	/** The mean error of predicting a typical label for every record. */
 	baselineError: z.number().nonnegative().optional(),
-	/** With noise, the regression metrics of version 0.4.0 count each record's error as at most this. */
+	/** With noise, the regression metrics of version 0.4.0 cap each record's error at this value. */
 	errorCap: z.number().nonnegative().optional(),
 	/**
-	 * R² counts the squared error that a record saves over a typical label as at most the square of this. The smaller of the
-	 * two caps holds for a loss, and the larger for a label's distance from the typical one.
+	 * In R², each record's reduction in squared error, compared with predicting a typical label, is capped at
+	 * the square of this value. The smaller of `errorCap` and `gainCap` applies where the model does worse
+	 * than that baseline, and the larger applies to a label's distance from the typical label.
 	 */
 	gainCap: z.number().nonnegative().optional(),
-	/** Present if some errors seem to be about this large, and would lower R² by a third or more. */
+	/** The approximate size of outlying errors. Present if they would lower R² by a third or more. */
 	extremeError: z.number().nonnegative().optional(),
-	/** A regression's mean of the prediction less the label. */
+	/** For regression, the mean signed error (prediction minus label). */
 	bias: z.number().optional(),
 	biasInterval: interval,
 	/** `meanLabel` plus `bias`. Both means are absent for a network whose training did not measure the label, and if the noise hides them. */

@@ -27,8 +27,14 @@ export const modelCost = z
 		counted: z
 			.object({ epsilon: nonnegative, delta: nonnegative, method: z.string() })
 			.optional()
-			.describe("The composition of the parts without a gap. By itself, it is no guarantee for the model."),
-		parts: z.array(costPart).describe("The releases that the model contains. Its own training comes first."),
+			.describe(
+				"The composed cost of only those parts that have no `gap`. It is not a guarantee for the whole model.",
+			),
+		parts: z
+			.array(costPart)
+			.describe("The releases that the model depends on. Its own training comes first."),
 		notProtected: z.array(z.string()).describe("What the model reveals without noise, or treats as public."),
 	})
-	.describe("The composed privacy cost of all that the model contains, by this node's own records.");
+	.describe(
+		"The composed privacy cost of all releases that the model depends on, according to this node's records.",
+	);

@@ -31,7 +31,7 @@ export const modelSummary = z.object({
 	createdAt: time,
 	...heldOutMetrics.shape,
 	/**
-	 * The number of rounds behind the evaluated model. It is less than `round` only for jobs from older
+	 * The number of rounds that the evaluated model was trained for. It is less than `round` only for jobs from older
 	 * versions.
 	 */
 	evaluatedRounds: count.optional(),
@@ -40,7 +40,7 @@ export const modelSummary = z.object({
 		.nonnegative()
 		.optional()
 		.describe(
-			"The composed epsilon of all that the model contains. If it is absent, `cost.status` says why.",
+			"The composed epsilon of all releases that the model depends on. If it is absent, `cost.status` says why.",
 		),
 	delta: z.number().nonnegative().optional(),
 	...unitFields,
@@ -94,7 +94,9 @@ export const modelDetail = modelSummary.extend({
 	unfinishedWarning: z
 		.string()
 		.optional()
-		.describe("Present if the job has not completed. It says after how many rounds the model is."),
+		.describe(
+			"Present if the job has not completed. It states how many rounds the model has been trained for.",
+		),
 	/**
 	 * For a job with personalization, this organization's personalized model and its metrics on the local test
 	 * set.
@@ -102,7 +104,7 @@ export const modelDetail = modelSummary.extend({
 	personal: z
 		.object({
 			id: z.string(),
-			/** The number of rounds behind the global model that it was compared with. */
+			/** The number of training rounds of the global model that the personalized model was compared with. */
 			rounds: count.optional(),
 			records: count.optional(),
 			personal: ownFigures.optional(),
@@ -179,11 +181,13 @@ export const predictions = z.object({
 				missing: count,
 				learned: count
 					.optional()
-					.describe("In a column with `codes`, the unknown cells that have an effect of their own."),
+					.describe(
+						"In a column with `codes`, the number of unlisted values for which the model has learned an effect.",
+					),
 			}),
 		)
 		.optional(),
-	/** Puts `inputGaps` in words, unless the model has learned all of those cells. */
+	/** A readable summary of `inputGaps`. Absent if the model has learned an effect for all of those values. */
 	inputWarning: z.string().optional(),
 	/** Present if the outputs need a caveat, such as that the model lacks one of its training's horizons. */
 	warning: z.string().optional(),
@@ -214,7 +218,7 @@ export const ownNamesChoice = z
 	.boolean()
 	.optional()
 	.describe(
-		"For an admin: name the model's unnamed categories that this organization's file holds. The names are read without noise, so do not share the result",
+		"For admins only: label the model's hashed categories with the matching values from this organization's file. The names are read without noise, so do not share the result",
 	);
 
 /** A file with the full IDs of its model and of the job that trained it. */

@@ -14,7 +14,7 @@ type Measure = (typeof MEASURES)[number];
 const measures = z
 	.object(Object.fromEntries(MEASURES.map((name) => [name, estimate])) as Record<Measure, typeof estimate>)
 	.partial()
-	.describe("A measure that the rows do not determine is absent");
+	.describe("The performance metrics. A metric is absent if it cannot be computed from these rows");
 
 const calibration = z
 	.array(z.object({ records: z.number(), predicted: z.number(), observed: estimate.optional() }))
@@ -46,7 +46,7 @@ const performance = z.object({
 	classes: z
 		.array(z.object({ name: z.string(), events: count, measures, calibration, thresholds }))
 		.optional()
-		.describe("With more than two classes, each against the others"),
+		.describe("With more than two classes, the one-vs-rest metrics of each class"),
 	horizons: z
 		.array(z.object({ time: z.number(), events: count, eventFree: count, measures, calibration }))
 		.optional(),
@@ -80,8 +80,11 @@ export const comparison = z.object({
 	learner: z
 		.enum(["constant", "ridge regression", "boosted trees"])
 		.optional()
-		.describe("The kind of the own model"),
-	trainingRows: z.int().optional().describe("The rows that the own model was fitted to"),
+		.describe("The kind of model that the node fitted locally for `against: own`"),
+	trainingRows: z
+		.int()
+		.optional()
+		.describe("The number of rows that the local comparison model was fitted to"),
 	records: z.int().describe("The records, or persons, that both models were scored on"),
 	...pairedPerformance.shape,
 	decisionCurve: z
@@ -89,9 +92,13 @@ export const comparison = z.object({
 		.optional()
 		.describe("The net benefit of both models, if both predict the probability of one of two classes"),
 	other: performance.describe(
-		"The other model on these records. Scores that only rank have only the AUC or concordance",
+		"The other model's metrics on these records. For scores that only rank records, only the AUC or concordance is reported",
 	),
-	verdict: z.enum(VERDICTS).describe("By the interval of the gain in AUC, R² or concordance"),
+	verdict: z
+		.enum(VERDICTS)
+		.describe(
+			"The outcome of the comparison, based on the confidence interval of the difference in AUC, R² or concordance",
+		),
 	summary: z.string().describe("The verdict in one sentence"),
 	notes: z.array(z.string()),
 });

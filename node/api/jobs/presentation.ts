@@ -33,7 +33,7 @@ const section = z.object({
 		.record(z.string(), z.unknown())
 		.optional()
 		.describe(
-			"The fields that replace those of an exact analysis's answer in a table. A hidden count is null.",
+			"For an exact analysis, the values to display in tables instead of the same fields of its answer. A hidden count is null.",
 		),
 	design: z
 		.record(z.string(), z.unknown())
@@ -60,11 +60,13 @@ export const presentation = z
 				sections: list(section).optional(),
 				earlier: list(z.int())
 					.optional()
-					.describe("The sections that the first part of a held study has shown."),
+					.describe(
+						"For a study that was partly held for review, the sections already shown for the analyses that ran first.",
+					),
 				models: list(z.int())
 					.optional()
 					.describe(
-						"The numbers, from 1, of a study's analyses that `model.predict` and `model.export` can use.",
+						"The one-based numbers of a study's analyses that `model.predict` and `model.export` can use.",
 					),
 				methods: texts.optional(),
 			})

@@ -14,7 +14,14 @@ export const scheduleRequest = z.strictObject({
 	spec: jsonObject.describe("The job, as for `job.submit`"),
 	every: z.enum(PERIODS),
 	yearlyEpsilon: z.number().positive().describe("The limit on the sum of the epsilons of a year's jobs"),
-	yearlyDelta: z.number().min(0).lt(1).optional().describe("The same for delta; by default, what they need"),
+	yearlyDelta: z
+		.number()
+		.min(0)
+		.lt(1)
+		.optional()
+		.describe(
+			"The limit on the sum of the deltas of a year's jobs. By default, it is the total that they need",
+		),
 	start: z
 		.union([z.iso.date(), z.iso.datetime({ offset: true })], "give a date, or a time with its zone")
 		.optional()
@@ -28,7 +35,7 @@ export const scheduleView = z.object({
 	owner: z.string().describe("The name of the access token on whose behalf jobs are submitted"),
 	nextAt: time.describe("When the next job is due"),
 	yearlyLimit: privacyCost,
-	committed: privacyCost.describe("The sum of the guarantees of this year's jobs, even of those that failed"),
+	committed: privacyCost.describe("The total privacy cost of this year's jobs, including those that failed"),
 	yearEndsAt: time,
 	problem: z
 		.object({ code: z.string(), message: z.string() })

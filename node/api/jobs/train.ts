@@ -19,7 +19,7 @@ export const trainOpenRequest = z.strictObject({
 			decimal: z.enum(["point", "comma"]).optional(),
 			encoding: encodingSchema.optional(),
 			layout: layoutSchema.optional(),
-			/** Columns that `header` leaves out. */
+			/** The file's columns to ignore, which are not listed in `header`. */
 			mapping: z.strictObject({ ignore: z.array(z.string()).min(1) }).optional(),
 			sheet: z.string().min(1).max(256).optional(),
 		})
@@ -52,7 +52,7 @@ export const trainOpened = z.object({
 			}),
 		)
 		.describe(
-			"The charged measurements that a registered dataset's schema comes from. Its models contain them.",
+			"The charged measurements that a registered dataset's schema comes from. Their cost is part of the privacy cost of every model trained on it.",
 		),
 	warnings: z.array(z.string()),
 });

@@ -52,7 +52,7 @@ export const trainerView = z.object({
 	unit: z.enum(["record", "person"]).optional(),
 	/** The `model` section for a job file. */
 	model: jsonObject.optional(),
-	/** The `training.learningRateFactors` of jobs that leave the learning rate open. */
+	/** The `training.learningRateFactors` for jobs that do not set a learning rate. */
 	learningRateFactors: z.record(z.string(), z.number()).optional(),
 });
 

@@ -3,13 +3,16 @@ import { z } from "zod";
 import { jsonObject } from "../common.ts";
 
 export const trainingPlan = z.object({
-	/** Identifies the job apart from its name, purpose and waiting. Every client gets the same for the same request. */
+	/**
+	 * A hash of the job, excluding its name, purpose and waiting options. The same request gives the same hash
+	 * in every client.
+	 */
 	hash: z.string(),
 	/** The job, for `job.submit`. */
 	job: jsonObject,
-	/** `reason` is a clause that follows "because". */
+	/** The chosen kind of model. `reason` explains the choice, as a clause that can follow "because". */
 	model: z.object({ kind: z.string(), reason: z.string() }),
-	/** A sentence each on the model, the settings and the privacy. */
+	/** Sentences that explain the choice of model, the settings and the privacy parameters. */
 	reasons: z.array(z.string()),
 	exact: z
 		.literal(true)
@@ -24,7 +27,10 @@ export const trainingPlan = z.object({
 		/** The job's own guarantee. */
 		jobEpsilon: z.number(),
 		jobDelta: z.number(),
-		/** What the ledger would count for all of it, if it were the dataset's only charge. */
+		/**
+		 * The epsilon that the ledger would report for the job and the releases before it, if the dataset
+		 * had no other charges.
+		 */
 		ledgerEpsilon: z.number(),
 	}),
 });

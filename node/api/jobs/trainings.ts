@@ -33,7 +33,9 @@ const wanted = {
 		.number()
 		.positive()
 		.optional()
-		.describe("What the whole training may cost, as the ledger counts it. Give this or `exact`"),
+		.describe(
+			"The total epsilon that training may spend, as the privacy ledger counts it. Give this or `exact`",
+		),
 	label: column.optional().describe("The column to predict; by default, the label of the dataset's schema"),
 	federation: z.boolean().optional().describe("Train together with the other members"),
 	delta: z.number().positive().optional().describe("1e-6 by default"),
@@ -88,19 +90,19 @@ export const trainPlanRequest = z.strictObject({
 
 const trainingFile = z.strictObject({
 	path: z.string().max(4096).startsWith("/", "must be an absolute path"),
-	/** What a new dataset is named after, instead of the file. */
+	/** The name from which a new dataset's name is derived, instead of the file name. */
 	name: z.string().max(4096).optional(),
-	/** A catalog name or a schema. Without it, part of epsilon measures one. */
+	/** A catalog name or a schema. Without it, part of epsilon is spent on inferring a schema from the file. */
 	schema: z.union([z.string(), jsonObject]).optional(),
 	/** The contents of a mapping file, in YAML or JSON. */
 	mapping: z.string().optional(),
-	/** What errors call the schema and the mapping. */
+	/** The name of the schema in error messages. `mappingName` is the name of the mapping. */
 	schemaName: z.string().optional(),
 	mappingName: z.string().optional(),
 	person: column.optional(),
-	/** `age=0,110` each. */
+	/** Public bounds, each written like `age=0,110`. */
 	bounds: texts.optional(),
-	/** `ward=east,west` each. */
+	/** Public categories, each written like `ward=east,west`. */
 	categories: texts.optional(),
 	ignore: texts.optional(),
 	embedded: z
@@ -138,7 +140,7 @@ export const trainStartRequest = z
 		again: shortName
 			.optional()
 			.describe(
-				"The name of an earlier training or of its dataset. It is repeated with its choices, after `file` or else the dataset's new records are added; for admins only",
+				"The name of an earlier training or of its dataset. That training is repeated with the same settings, after adding `file` to the dataset, or by default the dataset's new records. For admins only",
 			),
 		...fitChoiceKeys,
 		leaveSitesOut,
@@ -154,11 +156,11 @@ export const trainChoicesRequest = z.strictObject({
 });
 
 export const trainChoices = z.object({
-	choices: trainPlanRequest.describe("What `again` trains with"),
+	choices: trainPlanRequest.describe("The settings that `again` reuses"),
 	grownFile: z
 		.string()
 		.optional()
-		.describe("The dataset's one file that has changed, which `again` reads again"),
+		.describe("The dataset's single file, if it has changed. Training with `again` rereads it"),
 });
 
 export const trainContinueRequest = z.strictObject({
@@ -214,7 +216,7 @@ const startedTraining = z.object({
 
 export const trainingProgress = z.object({
 	spent,
-	/** With `stepwise`, until the job is submitted. */
+	/** With `stepwise`, the step at which the run is paused. Absent once the job is submitted. */
 	paused: z.object({ run: z.string(), step: trainingStep }).optional(),
 	started: startedTraining.optional(),
 	/** For a file in a federation, instead of `started`. Follow it with `train.progress`. */

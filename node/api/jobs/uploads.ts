@@ -8,7 +8,7 @@ import { MAX_UPLOAD_MIB } from "./uploadLimits.ts";
 import { type Validation, validationRequest } from "./validation.ts";
 
 const uploadedFile = z.strictObject({
-	name: z.string().min(1).max(255).describe("What messages call the file"),
+	name: z.string().min(1).max(255).describe("The file name to use in messages"),
 	base64: z
 		.string()
 		.describe(`The contents, of at most ${MAX_UPLOAD_MIB} MiB, in any format that \`data.add\` reads`),

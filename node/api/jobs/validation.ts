@@ -39,7 +39,7 @@ export const validationRequest = z.strictObject({
 		.min(1)
 		.max(MAX_THRESHOLDS)
 		.optional()
-		.describe("For a classifier: the probabilities of the table of thresholds"),
+		.describe("For a classifier, the probability thresholds at which to report metrics"),
 	weights: z
 		.enum(["persons", "rows"])
 		.optional()

@@ -4,7 +4,7 @@ import { z } from "zod";
 const concernedResult = z.object({
 	kind: z
 		.enum(["job", "dataset", "query", "tuning", "evaluation", "audit", "export", "report", "key", "blame"])
-		.describe("A job stands for its answer, models and reports."),
+		.describe("The kind of affected result. A job includes its answer, models and reports."),
 	id: z
 		.string()
 		.describe("Its ID, a dataset's name, an export's `FORMAT/MODEL`, or `entry N` of the audit log."),
@@ -16,27 +16,33 @@ const concernedResult = z.object({
 	unknown: z
 		.enum(["source", "contents", "language", "tuning"])
 		.optional()
-		.describe("Present if it is listed only because the store does not show this fact about it."),
+		.describe(
+			"A fact that the node could not determine. Present if the result is listed only for that reason.",
+		),
 });
 
 const advisoryView = z.object({
 	id: z.string(),
 	kind: z.enum(["wrong", "leak", "attack"]),
 	severity: z.enum(["high", "medium", "low"]),
-	canApply: z.boolean().describe("False if the node's versions, jobs and datasets rule it out."),
+	canApply: z
+		.boolean()
+		.describe("False if the advisory cannot apply, given the node's versions, jobs and datasets."),
 	affected: z.array(z.string()).describe("The released versions that have the fault."),
 	fixed: z.string(),
 	subject: z.string(),
 	fault: z.string().optional(),
 	remedy: z.string(),
-	unchecked: z.string().optional().describe("Why `results` may lack some."),
+	unchecked: z.string().optional().describe("Why `results` may be incomplete."),
 	results: z.array(concernedResult),
 });
 
 export const advisoryReport = z.object({
 	complete: z
 		.boolean()
-		.describe("If false, `advisories` is empty. The next call continues to read the store."),
+		.describe(
+			"Whether the scan of the store has finished. If false, `advisories` is empty, and the next call continues the scan.",
+		),
 	advisories: z.array(advisoryView),
 });
 

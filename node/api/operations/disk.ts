@@ -17,9 +17,11 @@ export const diskUse = z.object({
 	directory: z.string(),
 	usedBytes: count,
 	freeBytes: count.describe("What the node's user can still write on the data directory's file system."),
-	kinds: z.array(z.object({ kind: z.enum(DISK_KINDS), sizeBytes: count })).describe("The largest first."),
+	kinds: z
+		.array(z.object({ kind: z.enum(DISK_KINDS), sizeBytes: count }))
+		.describe("Disk usage by kind of data, largest first."),
 	jobsWithData: count,
-	jobs: z.array(jobOnDisk).describe("The largest jobs. A file that several share counts for each."),
+	jobs: z.array(jobOnDisk).describe("The largest jobs. A file that several jobs share is counted for each."),
 });
 
 export const freeRequest = z

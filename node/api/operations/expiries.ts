@@ -18,11 +18,13 @@ const RULES = [
 ] as const satisfies readonly Rule[];
 
 export const expiry = z.object({
-	rule: z.enum(RULES).describe("The alert rule that it fires"),
-	name: z.string().describe("Names the thing, such as `token ann`. It is unique within the rule"),
+	rule: z.enum(RULES).describe("The alert rule that this item triggers"),
+	name: z.string().describe("The name of the item, such as `token ann`. It is unique within the rule"),
 	detail: z.string(),
 	remedy: z.string(),
-	endsAt: time.optional().describe("Absent for a limit that use reaches, and not time"),
+	endsAt: time
+		.optional()
+		.describe("When the item expires. Absent for a quota, which runs out through use rather than time"),
 });
 
 export type Expiry = z.infer<typeof expiry>;

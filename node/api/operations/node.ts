@@ -64,7 +64,7 @@ export const doctorReport = z.object({
 			detail: z.string(),
 			/** How to fix a warning or failure. */
 			remedy: z.string().optional(),
-			/** The facts of a check that reports two members without a direct link. */
+			/** The details, if the check reports two members without a direct link. */
 			brokenLink: brokenLink.optional(),
 		}),
 	),
@@ -84,7 +84,7 @@ export const peerView = z.object({
 	bytesOut: count,
 	/** The peer's software name and version, once it has reported them. */
 	software: z.string().optional(),
-	/** The digest of the peer's code. Builds from before capabilities state none. */
+	/** The digest of the peer's code. Older builds, which do not announce capabilities, do not report it. */
 	build: z.string().optional(),
 	/** The newest protocol version that both nodes speak. */
 	protocolVersion: count.optional(),

@@ -67,7 +67,7 @@ export const linkFailure = finding.extend({
 
 const memberReach = z.object({
 	peer: peerId,
-	/** Absent before this node has the charter. */
+	/** The member's name. Absent until this node has received the charter. */
 	organization: z.string().optional(),
 	connected: z.boolean(),
 	/** Whether a new connection can be opened, in either direction or through a relay. */
@@ -98,7 +98,7 @@ const firewallRule = z.object({
 	/** The outside host and port to forward to the destination. */
 	forwardFrom: z.string().optional(),
 	purpose: z.string(),
-	/** What the test saw. */
+	/** What the connection test observed. */
 	observed: z.string(),
 });
 
@@ -109,7 +109,7 @@ export const reachReport = z.object({
 	members: z.array(memberReach),
 	relays: z.array(z.object({ address: z.string(), failure: linkFailure.optional() })),
 	inbound: z.object({
-		/** Whether some member, or the next to join, depends on dialing this node. */
+		/** Whether a current member, or the next one to join, needs to open connections to this node. */
 		needed: z.boolean(),
 		/** The address from which members see this node's connections, if it is not one of this machine's. */
 		seenAs: z.string().optional(),

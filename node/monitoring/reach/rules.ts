@@ -40,7 +40,7 @@ const RULE_KINDS: Partial<Record<Obstacle["code"], FirewallRule["kind"]>> = {
 /** The rule for these obstacles has the proxy itself as its destination. */
 const OBSTACLES_AT_PROXY: readonly Obstacle["code"][] = ["proxy_dns", "proxy_unreachable", "proxy_login"];
 
-/** Whether some member, or the next to join, depends on dialing this node. */
+/** Whether a current member, or the next one to join, needs to open connections to this node. */
 export function needsInbound(situation: Situation): boolean {
 	const { members, relays, isMember } = situation;
 	if (members.length === 0) return isMember && relays.length === 0;

@@ -44,7 +44,8 @@ export const approvalMethods = [
 	}),
 	defineMethod({
 		name: "approval.choices",
-		summary: "List what a standing approval can name, and draft one that covers jobs like a given one",
+		summary:
+			"List the choices for a standing approval, and draft an approval that covers jobs like a given one",
 		roles: ["privacy_officer"],
 		params: z.strictObject({ job: z.string().min(4).max(128).optional() }),
 		result: approvalChoices,

@@ -46,7 +46,7 @@ export const budgetMethods = [
 		params: z.strictObject({}),
 		result: z.object({
 			accounts: z.array(budgetAccount),
-			/** Why some accounts show less spent than one below them. Absent if none does. */
+			/** Why some accounts show less spending than one of their descendants. Absent if none does. */
 			notes: z.array(z.string()).optional(),
 		}),
 		handler: async (context) => {
@@ -137,7 +137,8 @@ export const budgetMethods = [
 	}),
 	defineMethod({
 		name: "budget.attribute",
-		summary: "After a restore, say whose records some missed jobs read, or which access token submitted one",
+		summary:
+			"After a restore, attribute jobs that ran since the backup to the dataset that they read, or to the access token that submitted one",
 		roles: ["privacy_officer"],
 		params: attribution,
 		result: recovery,

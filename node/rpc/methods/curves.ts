@@ -7,7 +7,7 @@ export const curveMethods = [
 	defineMethod({
 		name: "job.curve",
 		summary:
-			"Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's",
+			"Show a job's federated metrics, its metrics on this organization's records and the scalars that its script logged, from round `first` (zero-based); auditors get only the federated metrics",
 		roles: ["privacy_officer", "auditor"],
 		params: z.strictObject({ job: z.string().min(4).max(128), first: z.int().nonnegative().default(0) }),
 		result: jobCurve,

@@ -87,7 +87,7 @@ export const evaluationMethods = [
 		result: validation.extend({
 			...modelWarnings.shape,
 			against: otherModelWarnings,
-			report: jobReportFile.optional().describe("It holds the exact figures too"),
+			report: jobReportFile.optional().describe("The report, which also contains the exact metrics"),
 		}),
 		errors: [
 			...errors.filter((code) => code !== "evaluation.not_for_fits"),

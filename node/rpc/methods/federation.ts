@@ -57,7 +57,9 @@ export const federationMethods = [
 			amendment: z
 				.string()
 				.optional()
-				.describe("The ID of the request that marks the organization, if it is not marked yet."),
+				.describe(
+					"The ID of the amendment that marks the organization as holding no records, if it is not marked yet.",
+				),
 		}),
 		errors: [
 			"federation.none",
@@ -87,7 +89,7 @@ export const federationMethods = [
 			holdJobs: z
 				.boolean()
 				.optional()
-				.describe("Accept no job without a person's approval until `federation.confirm` has succeeded."),
+				.describe("Require manual approval of every job until `federation.confirm` has succeeded."),
 		}),
 		result: joinOutcome,
 		errors: [
@@ -114,7 +116,7 @@ export const federationMethods = [
 				.min(1)
 				.optional()
 				.describe(
-					"The charter version that the person has read. The call is refused if there is a newer one.",
+					"The charter version that the user has reviewed. The call is refused if there is a newer one.",
 				),
 		}),
 		result: federationView,

@@ -54,10 +54,7 @@ export const jobMethods = [
 		roles: ["data_scientist"],
 		params: z.strictObject({
 			spec: jsonObject,
-			code: z
-				.array(bundleFile)
-				.optional()
-				.describe("The files of the trainer's code, which then travel with the job"),
+			code: z.array(bundleFile).optional().describe("The trainer's code files, to be sent with the job"),
 		}),
 		result: submittedJob,
 		errors: [
@@ -167,7 +164,8 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.figures",
-		summary: "Draw the figures of a job's result as SVG; a model's curves need the role that may export it",
+		summary:
+			"Draw the figures of a job's result as SVG; plots of a model require a role that may export the model",
 		roles: ["data_scientist", "privacy_officer", "auditor"],
 		params: z.strictObject({ job, ownNames: ownNamesChoice }),
 		result: z.object({ figures: z.array(jobFigure) }),
@@ -231,7 +229,9 @@ export const jobMethods = [
 				.min(1)
 				.max(MAX_ANALYSES)
 				.optional()
-				.describe("Declines these analyses of an exact study, counted from 0, and approves the others"),
+				.describe(
+					"The zero-based indices of the analyses of an exact study to decline. The others are approved",
+				),
 		}),
 		result: jobSummary,
 		errors: [

@@ -56,7 +56,7 @@ export const jointTrainingMethods = [
 	defineMethod({
 		name: "train.progress",
 		summary:
-			"Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs",
+			"Show the local progress of a proposal from train.start or train.propose, and how this organization's file differs from the others",
 		roles: ["privacy_officer"],
 		params: progressRequest,
 		result: jointProgress,
@@ -90,7 +90,8 @@ export const jointTrainingMethods = [
 	}),
 	defineMethod({
 		name: "job.file",
-		summary: "Name this organization's file for a job that asks for one; job.approve then accepts the job",
+		summary:
+			"Select this organization's data file for a job that asks for one; job.approve then accepts the job",
 		roles: [],
 		params: nameFileRequest,
 		result: namedFile,

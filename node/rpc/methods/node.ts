@@ -47,7 +47,7 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "node.expiries",
-		summary: "List what will soon expire or run out, each with the command that mends it",
+		summary: "List what will soon expire or run out, with the command that fixes each",
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: z.object({ expiries: z.array(expiry) }),
@@ -70,7 +70,7 @@ export const nodeMethods = [
 	}),
 	defineMethod({
 		name: "advisory.list",
-		summary: "List the advisories, each with the stored results that it concerns",
+		summary: "List the advisories about known defects, each with the stored results that it affects",
 		roles: ["privacy_officer", "auditor"],
 		params: nothing,
 		result: advisoryReport,
@@ -89,7 +89,7 @@ export const nodeMethods = [
 	defineMethod({
 		name: "peer.test",
 		summary:
-			"Test the connections to and from each member, name each obstacle, and write the firewall request",
+			"Test the connections to and from each member, report what blocks them, and draft a request for firewall changes",
 		roles: [],
 		params: z.strictObject({
 			ticket: z.string().optional().describe("Test this ticket's addresses instead, without using it up."),

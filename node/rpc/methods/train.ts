@@ -47,7 +47,7 @@ export const trainMethods = [
 	defineMethod({
 		name: "train.plan",
 		summary:
-			"Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent",
+			"Choose the default model and training settings for a registered dataset, and return the reasons, cost and hash; nothing is proposed or spent",
 		roles: ["data_scientist"],
 		params: trainPlanRequest,
 		result: plannedTraining,
@@ -58,7 +58,7 @@ export const trainMethods = [
 	defineMethod({
 		name: "train.start",
 		summary:
-			"Submit the default training of a registered dataset, or of a file, which is measured and registered first",
+			"Start training with default settings on a registered dataset, or on a file, which is measured and registered first",
 		roles: ["data_scientist"],
 		params: trainStartRequest,
 		result: trainingProgress,
@@ -68,7 +68,7 @@ export const trainMethods = [
 	}),
 	defineMethod({
 		name: "train.choices",
-		summary: "Show the choices with which train.start repeats an earlier training",
+		summary: "Show the settings with which train.start repeats an earlier training",
 		roles: [],
 		params: trainChoicesRequest,
 		result: trainChoices,
@@ -78,7 +78,8 @@ export const trainMethods = [
 	}),
 	defineMethod({
 		name: "train.continue",
-		summary: "Answer the step at which a training on a file has paused, and go on to the next",
+		summary:
+			"Answer the question at which stepwise training on a file has paused, and continue to the next step",
 		roles: [],
 		params: trainContinueRequest,
 		result: trainingProgress,

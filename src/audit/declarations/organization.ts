@@ -13,7 +13,7 @@ export const reason = z.string().trim().min(1).max(500);
 /** A reference to a document that the organization keeps. The node never sees the document. */
 export const documentSchema = z.strictObject({
 	documentSha256: z.string().regex(/^[0-9a-f]{64}$/, "expected 64 lowercase hexadecimal digits"),
-	/** Where it is kept. */
+	/** Where the document is kept. */
 	reference: text.optional(),
 });
 

@@ -25,7 +25,7 @@ export const approvalEntries = {
 			columns: z.union([z.literal("all"), z.array(z.string())]),
 			techniques: z.array(label),
 			limits: share,
-			/** The last day, in UTC. */
+			/** The last day on which the approval is valid, in UTC. */
 			until: z.iso.date(),
 			role: label,
 		})

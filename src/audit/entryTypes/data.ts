@@ -46,7 +46,7 @@ export const dataEntries = {
 			/** The delivery's public size. `recordsAtMost` is that of the whole dataset afterward. */
 			capacity: count,
 			recordsAtMost,
-			/** The delivery accounts that pay for reading it. */
+			/** The budget accounts that are charged when a job reads this delivery. */
 			accounts: z.array(count),
 			/** Whether it is declared to share no person with earlier deliveries. */
 			disjoint: z.boolean(),

@@ -15,7 +15,7 @@ export const clustersKey = z
 	.max(8)
 	.refine((names) => new Set(names).size === names.length, "a column is listed twice")
 	.describe(
-		"Columns whose groups each lie within one organization, such as its hospitals. A study can use them in `(1 | hospital)`, `cluster(hospital)` and `strata(hospital)`. Their labels need no list, and stay at the node. Equal labels at two organizations are two clusters.",
+		"Columns that identify clusters nested within an organization, such as its hospitals. A study can use them in `(1 | hospital)`, `cluster(hospital)` and `strata(hospital)`. Their values need not be listed, and never leave the node. The same value at two organizations denotes two different clusters.",
 	);
 
 interface Schema {

@@ -60,7 +60,7 @@ export const layoutSchema = z
 		),
 	)
 	.max(3)
-	.describe("How to read a text file whose lines can be read in two ways.");
+	.describe("How to parse a text file whose layout is ambiguous.");
 export type StatedLayout = z.infer<typeof layoutSchema>;
 
 /**

@@ -17,7 +17,7 @@ const date = z.iso.date("must be a date such as 1980-12-31");
 const derivedColumn = z.strictObject(
 	{
 		expression: expressionKey.describe(
-			"SQL expression over the schema's columns and earlier derived columns. A condition gives a yes-no column, and texts or bins give a category.",
+			"SQL expression over the schema's columns and earlier derived columns. A Boolean expression produces a yes-no column, and strings or bins produce a categorical one.",
 		),
 		bounds: z
 			.union([z.tuple([number, number]), z.tuple([date, date])])
@@ -30,7 +30,7 @@ const derivedColumn = z.strictObject(
 			.union([number, z.boolean(), z.enum(["yes", "no"]), date])
 			.optional()
 			.describe(
-				"Public value that replaces null in a model, next to an input that marks it as missing. The default is the middle of the bounds, or no.",
+				"The public value that models use in place of null. They also get a missing-value indicator. The default is the midpoint of the bounds, or `no` for a yes-no column.",
 			),
 	},
 	{
@@ -83,12 +83,12 @@ export const derivationKeys = z.strictObject({
 	label: normalizedText
 		.optional()
 		.describe(
-			"The column to predict, from the schema or derived. Rows in which it is null or unlisted are left out. The default is the schema's label.",
+			"The schema column or derived column to predict. Rows in which it is null or an unlisted category are left out. The default is the schema's label.",
 		),
 	time: normalizedText
 		.optional()
 		.describe(
-			"For a survival model, instead of `label`: the number column with the time to the event or to censoring. Rows without a time, or with a negative one, are left out. A time above the column's upper bound is censored at that bound.",
+			"For a survival model, instead of `label`: the numeric column with the time to the event or to censoring. Rows without a time, or with a negative one, are left out. A time above the column's upper bound is censored at that bound.",
 		),
 	event: normalizedText
 		.optional()
@@ -98,7 +98,7 @@ export const derivationKeys = z.strictObject({
 	horizons: horizonsKey
 		.optional()
 		.describe(
-			"With `time`: the ascending times at which the model predicts risks, unless a prediction or an export asks for others. The default is three round times within the follow-up.",
+			"With `time`: the ascending times at which the model predicts risks, unless a prediction or an export asks for others. The default is three round-numbered times within the follow-up period.",
 		),
 	features: z
 		.array(normalizedText)

@@ -40,12 +40,14 @@ export const textColumn = z.strictObject({
 	encoder: pinnedEncoder
 		.optional()
 		.describe("The pretrained encoder. Without this key, the words of a text are hashed."),
-	width: width.default(HASHED_WORDS_WIDTH).describe("Number of model inputs that a text becomes."),
+	width: width
+		.default(HASHED_WORDS_WIDTH)
+		.describe("Length of the feature vector that represents each text."),
 	version: z
 		.literal(NEWEST_RULES)
 		.optional()
 		.describe(
-			"For hashed words: version 2 also splits Thai, Lao, Khmer and Burmese. Without this key, it is 1.",
+			"The version of the tokenizer for hashed words. Version 2 also splits Thai, Lao, Khmer and Burmese text, into pairs of adjacent letters. The default is 1.",
 		),
 	missingValues: missingValuesSchema.optional(),
 });
@@ -54,17 +56,17 @@ export const imageColumn = z.strictObject({
 	kind: z.literal("image").describe("Names of image files, relative to the dataset's folder."),
 	description: descriptionKey,
 	encoder: pinnedEncoder.describe("The pretrained encoder."),
-	width: width.describe("Number of model inputs that an image becomes."),
+	width: width.describe("Length of the feature vector that represents each image."),
 	pixels: z
 		.int()
 		.gte(MIN_PIXELS)
 		.lte(MAX_PIXELS)
-		.describe("Side of the square to which the encoder resizes an image."),
+		.describe("Width and height, in pixels, to which the encoder resizes an image."),
 	version: z
 		.literal(NEWEST_RULES)
 		.optional()
 		.describe(
-			"The encoder's version: 2 stretches 16-bit images to their own range. Without this key, it is 1.",
+			"The version of the image preprocessing. Version 2 rescales each 16-bit image to its own range of intensities. The default is 1.",
 		),
 	missingValues: missingValuesSchema.optional(),
 });

@@ -41,14 +41,14 @@ const unreadable = z
 	.literal("missing")
 	.optional()
 	.describe(
-		"Treat cells that are not of the column's kind as missing instead of rejecting them. The column may then have one cell in another format for every ten in its own.",
+		"Treat values that cannot be parsed as the column's type as missing, instead of rejecting them. The column may then contain up to one value in a different format for every ten in the expected format.",
 	);
 
 const codes = z
 	.literal(true)
 	.optional()
 	.describe(
-		"The column holds codes, such as diagnoses or postcodes. Twelve more model inputs spell each code's bucket among 4,096, so a model can learn from codes that no list names.",
+		"The column holds codes, such as diagnoses or postcodes. Each code is hashed into one of 4,096 buckets, which twelve additional model inputs encode in binary. A model can thus learn from codes that the schema does not list.",
 	);
 
 const numberColumn = z.strictObject({
@@ -66,7 +66,9 @@ const numberColumn = z.strictObject({
 	spacing: z
 		.literal("logarithmic")
 		.optional()
-		.describe("Models take a signed logarithm of the value, so that very wide bounds lose nothing."),
+		.describe(
+			"Models use a signed logarithm of the value, which preserves resolution when the bounds are very wide.",
+		),
 	codes,
 	decimal: decimalSchema.optional(),
 	missing: z.number().optional().describe(MISSING),
@@ -84,7 +86,9 @@ const categoryColumn = z.strictObject({
 	hashed: z
 		.literal(true)
 		.optional()
-		.describe("The values are names of buckets, such as #0123, and a cell matches by its bucket."),
+		.describe(
+			"The entries of `values` are hash buckets, such as #0123. A value in the file matches the bucket that it hashes to.",
+		),
 	codes,
 	missingValues,
 });
@@ -125,13 +129,15 @@ const dateColumn = z.strictObject({
 	unreadable,
 });
 const timestampColumn = dateColumn.extend({
-	kind: z.literal("timestamp").describe("A date with a time of day, read as the wall clock that is written."),
+	kind: z
+		.literal("timestamp")
+		.describe("A date with a time of day. It is read as written, without time zone conversion."),
 	parts: z
 		.array(z.enum(CYCLES))
 		.max(CYCLES.length)
 		.optional()
 		.describe(
-			"The cycles that models see beside the date, each one-hot encoded. The default is [hour, weekday, month].",
+			"The parts of the timestamp that models get as one-hot features, in addition to the date. The default is [hour, weekday, month].",
 		),
 });
 

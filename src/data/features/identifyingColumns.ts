@@ -11,7 +11,7 @@ export type Bins = z.infer<typeof bins>;
 export const identifyingKey = z
 	.record(normalizedText, bins)
 	.describe(
-		"Columns that can identify a person, each with the finest use that needs no review: the width of a number's bins, `month` or `year` for a date, or `never`. An exact study that uses one more finely waits for a person.",
+		"Columns that can identify a person, each with the finest resolution that may be used without review: a bin width for a number, `month` or `year` for a date, or `never`. An exact study that uses a finer resolution needs manual approval.",
 	);
 
 /** @param kind of the column, or undefined if the schema has none of that name */

@@ -27,7 +27,7 @@ const singleFields = [
 			.array(z.enum(DIFFERENCES))
 			.optional()
 			.describe(
-				"Ignores exactly these differences, even between digits, instead of applying the default normalization. Use `[]` if case or accents distinguish your identifiers.",
+				"The differences to ignore when values are compared, even between digits. The list replaces the default normalization. Use `[]` if case or accents distinguish your identifiers.",
 			),
 		ignoreLeadingZeros,
 		...everyField,

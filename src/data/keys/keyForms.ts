@@ -51,7 +51,7 @@ export const comparedKeysSchema = z
 			)
 			.optional()
 			.describe(
-				"Multi-pass matching: lists of fields, strongest first. Two records match if all fields of one list agree. Names and texts have the parts `.sound` and `.initial`, and dates have `.year` and `.month_day`. `auto` derives up to 64 passes from at most 12 fields, and assumes that `date` is the birth date. A record whose match keys are all shared with other local records counts as `ambiguous`. If only one party receives the result, two of its records may have the same partner.",
+				"Multi-pass matching: lists of fields, strongest first. Two records match if all fields of one list agree. Names and texts have the parts `.sound` and `.initial`, and dates have `.year` and `.month_day`. `auto` derives up to 64 passes from at most 12 fields, and assumes that `date` is the birth date. A record whose match keys are all shared with other local records counts as `ambiguous`. If only one party receives the result, two of its records may match the same record at the other party.",
 			),
 	})
 	.refine(({ fields }) => fields.filter(({ kind }) => kind === "similar").length <= 1, {

@@ -20,13 +20,15 @@ export const columnMappingShape = z.strictObject({
 		.record(z.string().max(MAX_MAPPED_TEXT_LENGTH), text)
 		.optional()
 		.describe(
-			"Each code in the file, and the schema's value for it. Several codes may share a value. For a numeric column: texts such as `> 89`, and their numbers in the file's unit.",
+			"Maps each code in the file to a value in the schema. Several codes may map to the same value. For a numeric column, it maps strings such as `> 89` to numbers in the file's unit.",
 		),
 	factor: z
 		.number()
 		.refine((factor) => factor !== 0, "must not be 0")
 		.optional()
-		.describe("For a numeric column: the schema's value is the cell times `factor`, plus `offset`."),
+		.describe(
+			"Converts the unit of a numeric column: each value in the file is multiplied by `factor`, and then `offset` is added.",
+		),
 	offset: z.number().optional().describe("Added after the multiplication by `factor`."),
 	missingValues: missingValuesSchema
 		.optional()

@@ -31,7 +31,7 @@ export interface ColumnSummary {
 	readonly madeMissing?: number;
 	/** Cells that count as a value which other spellings or codes have too. Absent for 0. */
 	readonly merged?: number;
-	/** Cells that are read in another unit or as another value, or lose a part of their time. Absent for 0. */
+	/** Cells that are read in another unit or as another value, or whose time of day is truncated. Absent for 0. */
 	readonly converted?: number;
 	/** Whether clamping makes differing values all equal. */
 	readonly flattened: boolean;

@@ -29,7 +29,7 @@ function byOrganization<Shape extends z.ZodRawShape>(shape: Shape) {
 		)
 		.optional()
 		.describe(
-			"Cohorts and columns for single organizations, by peer ID. The same keys directly under `data` apply at every organization with records.",
+			"Row filters, derived columns and features for individual organizations, by peer ID. The same keys directly under `data` apply to every organization that contributes records.",
 		);
 }
 
@@ -43,7 +43,7 @@ export const modelColumnKeys = {
 	where,
 	derive,
 	label: label.describe(
-		"The submitter's column to predict, from its schema or derived. Its rows in which the column is null or unlisted are left out. The default is its schema's label.",
+		"The schema column or derived column to predict, which the submitter holds. Rows in which it is null or an unlisted category are left out. The default is the label in the submitter's schema.",
 	),
 	features,
 	at: byOrganization({ where, derive, features }),

@@ -24,14 +24,14 @@ export const minimumSurvivors = z
 	.max(1024)
 	.optional()
 	.describe(
-		"The minimum number of contributions in a revealed sum. The default and lower limit is the charter's fraction of the participants, or of the selected participants if the job has `selection`. Above 128 participants, it also determines how many neighbors each participant masks with.",
+		"The minimum number of participants that must contribute before an aggregate is revealed. The default, which is also the lowest allowed value, is the charter's `minimumSurvivorFraction` of the participants, or of the selected participants if the job has `selection`. Above 128 participants, it also determines how many neighbors each participant masks with.",
 	);
 
 export const assumedCorrupt = z
 	.literal(1)
 	.optional()
 	.describe(
-		"The number of corrupt participants that the sums withstand if the charter's f is 0. The submitting node sets it, unless the charter lets two of three participants form a sum.",
+		"The number of corrupt participants that secure aggregation tolerates when the charter assumes none (f = 0). The submitting node sets it, unless the charter allows an aggregate of only two out of three participants.",
 	);
 
 export const cohortSize = z
@@ -40,7 +40,7 @@ export const cohortSize = z
 	.max(1024)
 	.optional()
 	.describe(
-		"Assigns the participants to cohorts of at least this size, using the beacon of the job's start, and adds the cohorts' sums along a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must survive. By default, all participants form one sum.",
+		"Enables hierarchical aggregation. Participants are assigned to cohorts of at least this size, using the shared random beacon from the job's start, and the cohorts' sums are added up in a tree. Every participant sees each cohort's sum, so noise shares are calibrated for one cohort. In each cohort, the charter's `minimumSurvivorFraction` and at least three participants must contribute. By default, all participants are aggregated together.",
 	);
 
 export const DEFAULT_PHASE_TIMEOUT_MS = 5000;
@@ -51,7 +51,7 @@ export const phaseTimeoutMs = z
 	.max(600_000)
 	.default(DEFAULT_PHASE_TIMEOUT_MS)
 	.describe(
-		"How long each phase of a round waits for a participant, in milliseconds. At its default, a round of secure aggregation waits a second for each participant, from 5 to 60 seconds, and does not count the time in which participants compute or transfer. Any other value makes its deadlines fixed.",
+		"How long each phase of a round waits for a participant, in milliseconds. With the default value, secure aggregation adapts the timeout: it allows one second per participant, between 5 and 60 seconds in total, excluding computation and transfer time. Any other value is a fixed timeout.",
 	);
 
 /**

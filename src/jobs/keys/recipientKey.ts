@@ -11,6 +11,6 @@ export const recipientKey = {
 		.union([z.literal(NO_RECIPIENT), z.string().max(64).refine(isPeerId, "must be none, or left out")])
 		.optional()
 		.describe(
-			"If the submitting node has no dataset named `data.set`, it writes its own peer ID here. It then contributes no records, and receives the result. With `none`, the job runs for the other members only. Any other value in a job file is replaced.",
+			"The member that receives the result without contributing records. The submitting node fills in its own peer ID if it does not have the dataset in `data.set`. With `none`, such a submitter does not receive the result, and the job runs for the other members only. Any other value in a job file is replaced.",
 		),
 };

@@ -23,7 +23,7 @@ export function statedRecordCap(largest = MAX_RECORD_CAP) {
 		.max(largest)
 		.optional()
 		.describe(
-			"public limit on the records of one organization, which refuses if its public size is larger. By default, the largest public size among the participants",
+			"A public upper bound on the number of records at each organization. An organization whose public dataset size is larger refuses the job. By default, the largest public size among the participants",
 		);
 }
 

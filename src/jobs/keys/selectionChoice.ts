@@ -24,7 +24,7 @@ const size = z
 	.min(2)
 	.max(1024)
 	.describe(
-		"The contributions per round. A round proceeds when it has this many, or when the phase times out. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt.",
+		"The number of participants that contribute to each round. A round proceeds when it has this many, or when the phase times out. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt.",
 	);
 const overselection = z
 	.number()
@@ -54,20 +54,20 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 		strategy: z
 			.literal("weighted")
 			.describe(
-				"Samples without replacement, in proportion to the weight of each participant's declared value.",
+				"Samples without replacement, in proportion to the weight of each participant's value of `characteristic`.",
 			),
 		size,
 		overselection,
 		characteristic,
 		weights: perValue(z.int().min(1).max(1000)).describe(
-			"The weight of each declared value. It sets how often a participant is selected, not how much its update counts. Participants with none of these values get the smallest weight.",
+			"The selection weight for each value of `characteristic`. It sets how often a participant is selected, not how much its update counts. Participants with none of these values get the smallest weight.",
 		),
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("poisson")
 			.describe(
-				"Selects each participant independently with the same probability, and never fewer than must survive.",
+				"Selects each participant independently with the same probability, but never fewer than secure aggregation requires.",
 			),
 		probability: z
 			.number()
@@ -78,18 +78,20 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 	z.strictObject({
 		strategy: z
 			.literal("stratified")
-			.describe("Selects a fixed number for each declared value, uniformly within it."),
+			.describe(
+				"Selects a fixed number of participants for each value of `characteristic`, uniformly at random within each group.",
+			),
 		overselection,
 		characteristic,
 		strata: perValue(z.int().min(1).max(1024)).describe(
-			"The contributions for each declared value. If too few participants declared it, others fill the gap.",
+			"The number of contributions per round for each value of `characteristic`. If too few participants have a value, others are selected instead.",
 		),
 	}),
 	z.strictObject({
 		strategy: z
 			.literal("availability")
 			.describe(
-				"Prefers participants that recently survived when they were selected. An unreliable participant is selected at least 1/16 as often as a reliable one.",
+				"Prefers participants that completed the recent rounds for which they were selected. An unreliable participant is selected at least 1/16 as often as a reliable one.",
 			),
 		size,
 		overselection,
@@ -97,7 +99,9 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 	z.strictObject({
 		strategy: z
 			.literal("fair")
-			.describe("Selects the participants that were selected least often, so none gets two rounds ahead."),
+			.describe(
+				"Selects the participants that were selected least often, so that their selection counts differ by at most one.",
+			),
 		size,
 		overselection,
 	}),
@@ -105,7 +109,7 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 		strategy: z
 			.literal("power_of_choice")
 			.describe(
-				"Selects the highest reported losses among uniformly drawn candidates. Supports at most 128 participants, each with a few hundred test records. The noisy loss reports share the test set's budget, which makes metrics 1.41 times noisier.",
+				"Draws candidates uniformly at random, and selects those that report the highest losses. Supports at most 128 participants, each with a few hundred test records. The noisy loss reports share the test set's budget, which makes metrics 1.41 times noisier.",
 			),
 		size,
 		overselection,
@@ -128,7 +132,9 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 			.min(0.1)
 			.max(1)
 			.default(0.3)
-			.describe("The fraction of the selection that is drawn uniformly, regardless of reports."),
+			.describe(
+				"The fraction of the selected participants that are drawn uniformly at random, regardless of their reported utility.",
+			),
 	}),
 ]);
 

@@ -12,7 +12,7 @@ export const sumBits = z
 	.literal(WIDE_BITS)
 	.optional()
 	.describe(
-		"Uses 64-bit sums, which doubles their traffic. By default, sums have 32 bits if the public sizes fit, and otherwise 64.",
+		"Aggregates with 64-bit integers, which doubles the traffic. By default, aggregation uses 32 bits if that is enough for the datasets' public sizes, and otherwise 64.",
 	);
 
 export interface SumBitsChoice {

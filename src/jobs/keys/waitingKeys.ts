@@ -26,7 +26,7 @@ export const waitingKeys = {
 	waitFor: waitFor
 		.optional()
 		.describe(
-			"Whom the start waits for. `all` waits until every member has accepted or refused, even one that is offline. A list names members that must take part. `quorum` starts five seconds after enough members have accepted. The default is the charter's `jobDefaults.waitFor`. Without that rule, a query or a study waits for the connected members, and other jobs for a quorum.",
+			"Which members the job waits for before it starts. `all` waits until every member has accepted or refused, even one that is offline. A list names members that must take part. `quorum` starts five seconds after enough members have accepted. The default is the charter's `jobDefaults.waitFor`. Without that rule, a query or a study waits for the connected members, and other jobs for a quorum.",
 		),
 	expires: z
 		.union([lifetime, z.iso.date(), z.iso.datetime({ offset: true }).max(40)], {
@@ -35,7 +35,7 @@ export const waitingKeys = {
 		})
 		.optional()
 		.describe(
-			"When the proposal ends if the job has not started: a time span after its submission (`90m`, `12h`, `14d`), a date (to its end in UTC), or a time with its zone. The default is the charter's `jobDefaults.expires`, or else never.",
+			"When the proposal expires if the job has not started: a duration after submission (`90m`, `12h`, `14d`), a date (the end of that day in UTC), or a timestamp with a time zone. The default is the charter's `jobDefaults.expires`, or else never.",
 		),
 };
 

@@ -24,7 +24,7 @@ export interface CoveredMember {
 	readonly extent: "whole" | "part" | "none" | "not_asked";
 	/** Present if the extent is `part` or `none`. */
 	readonly gap?: keyof typeof GAPS | undefined;
-	/** The number of rounds that used its records, if not all did. */
+	/** The number of rounds that used the member's records, if some rounds did not. */
 	readonly rounds?: number | undefined;
 }
 

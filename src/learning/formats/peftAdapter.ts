@@ -46,7 +46,9 @@ export const peftAdapterSchema = z
 			.optional()
 			.describe("The base model's name on the Hugging Face Hub. Absent if it was loaded from a folder."),
 		tensors: namePairs.min(1).describe("Pairs of a name in the adapter's file and a name in `model.layout`."),
-		buffers: namePairs.describe("The same for buffers. Only those in `model.buffers` are exported."),
+		buffers: namePairs.describe(
+			"Pairs of a buffer's name in the adapter's file and its name in the model. Only those in `model.buffers` are exported.",
+		),
 	})
 	.refine(({ tensors, buffers }) => {
 		const names = ["__metadata__", ...[...tensors, ...buffers].map(([name]) => name)];

@@ -98,7 +98,7 @@ const sharedJobSchema = z.strictObject({
 			),
 		oneRowPerPerson,
 		at: cohortKeys.at.describe(
-			"with data.records: cohorts and derived columns for single organizations, by peer ID. data.where and data.derive apply at every organization with records",
+			"With data.records: row filters and derived columns for individual organizations, by peer ID. data.where and data.derive apply at every organization with records",
 		),
 	}),
 	keys: keysSchema

@@ -19,7 +19,7 @@ export const oneRowPerPerson = z
 	.literal(true)
 	.optional()
 	.describe(
-		"Joins one row of each person, which each organization draws at random and independently of the others. A job without noise requires it if any schema names a `person`. With noise, `privacy.unit: person` implies it.",
+		"Uses only one row per person when records are joined across organizations. Each organization picks that row at random, independently of the others. A job without noise requires it if any schema names a `person`. With noise, `privacy.unit: person` implies it.",
 	);
 
 export const alignedKeys = keysSchema

@@ -75,7 +75,7 @@ export const psiJobSchema = z
 				.max(MAX_KEYS)
 				.optional()
 				.describe(
-					"A public upper bound on a recipient's list of keys, padding included. The other organizations refuse a longer list. A record counts once per pass, and 40 times with a `similar` name. If the bound exceeds the remaining key quota, the job waits for approval. By default, only `maximumRecords` limits the list.",
+					"A public upper bound on the number of match keys that a recipient looks up, including padding. The other organizations refuse a larger number. Each record has one key per matching pass, or 40 with a `similar` field. If the bound exceeds what remains of `policy.keysQueriedPerYear`, the job waits for approval. By default, only `maximumRecords` limits the number.",
 				),
 			...cohortKeys,
 		}),
@@ -114,7 +114,7 @@ export const psiJobSchema = z
 							.max(100)
 							.default(20)
 							.describe(
-								"Values are stochastically rounded to this many steps between 0 and `largest`, so the sum is unbiased. Time and noise, measured in steps, grow in proportion.",
+								"Values are stochastically rounded to this many steps between 0 and `largest`, so the sum is unbiased. The running time, and the noise measured in steps, are proportional to this number.",
 							),
 					})
 					.optional()

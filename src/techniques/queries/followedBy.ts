@@ -18,15 +18,17 @@ import { columnName, type FederatedQuery, type GriddedColumn } from "./spec.ts";
 
 export const followedBySchema = z
 	.strictObject({
-		label: columnName.describe("The column that the model predicts. With `event`, it is the time."),
+		label: columnName.describe(
+			"The column that the model predicts. With `event`, it is the survival time column.",
+		),
 		epsilon: z.number().positive().max(100).describe("The epsilon of the query and the training together."),
-		delta: z.number().positive().max(1e-2).describe("Their delta."),
+		delta: z.number().positive().max(1e-2).describe("The delta of the query and the training together."),
 		rowsPerPerson: z
 			.int()
 			.min(1)
 			.max(MAX_ROWS_PER_PERSON)
 			.optional()
-			.describe("The most rows of a person that a round of the training averages."),
+			.describe("The maximum number of a person's rows that are averaged in one training round."),
 		event: columnName
 			.optional()
 			.describe("For a survival model: the event column, or `COLUMN=VALUE`, as in `data.event`."),
@@ -36,7 +38,7 @@ export const followedBySchema = z
 		ranges: proposedRangesSchema.optional(),
 	})
 	.describe(
-		"The terms of one training on the measured columns, which the approval of this query also covers. `althing train FILE --federation` writes it.",
+		"The settings of one training job that follows this query and uses the measured columns. Approving the query also approves that job. `althing train FILE --federation` writes it.",
 	);
 
 export type TrainingTerms = z.infer<typeof followedBySchema>;

@@ -63,7 +63,7 @@ const griddedColumnSchema = z.strictObject({
 	grid: z
 		.enum(["magnitudes", "years", "buckets"])
 		.describe(
-			"The cells: powers of two on both sides of zero for a number, the years from 1900 to 2099 for a date, or the 4,096 buckets of a category.",
+			"The histogram's bins: positive and negative powers of two for a numeric column, the years 1900 to 2099 for a date, or 4,096 hash buckets for a categorical column.",
 		),
 });
 
@@ -86,7 +86,7 @@ const epsilonSchema = z
 	.min(1e-3)
 	.max(100)
 	.describe(
-		"The privacy budget that the answer spends. At delta 1e-6, values from about 35 to 50 upward are refused with `query.delta_too_small`.",
+		"The privacy budget that the answer spends. At delta 1e-6, values above a limit of roughly 35 to 50 are refused with `query.delta_too_small`.",
 	);
 const deltaSchema = z.number().positive().max(1e-2);
 
@@ -139,7 +139,9 @@ export const whereSchema = z
 	})
 	.max(16)
 	.default([])
-	.describe("Conditions that a record must all satisfy. Every record is charged, whether or not it matches.");
+	.describe(
+		"Filter conditions, all of which a record must satisfy. The privacy budget is charged for all records, including those that do not match.",
+	);
 
 /** The maximum number of cells in a query. */
 const MAX_DOMAIN = 65_536;
@@ -161,7 +163,9 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 		z.strictObject({
 			kind: z
 				.literal("sum")
-				.describe("The sum of a column. Intervals include rounding to 2^-22 of the bounds."),
+				.describe(
+					"The sum of a column. Its interval also covers the rounding of values to 2^-22 of the bounds.",
+				),
 			column: columnName,
 			bounds: boundsSchema,
 			...common,
@@ -228,7 +232,7 @@ function queriesUnder<Privacy extends z.ZodType>(privacy: Privacy) {
 			kind: z
 				.literal("columns")
 				.describe(
-					"A histogram of each column on a fixed grid, with its number of missing values. Only the buckets above 4.2 standard errors are listed.",
+					"A histogram of each column on a fixed grid, with its number of missing values. Hash buckets are listed only if their noisy count exceeds 4.2 standard errors.",
 				),
 			columns: z.array(griddedColumnSchema).min(1).max(MAX_GRIDDED_COLUMNS),
 			...common,

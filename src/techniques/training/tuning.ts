@@ -75,7 +75,7 @@ export const tuningSchema = z.strictObject({
 		.array(tuningCandidateSchema)
 		.min(1)
 		.max(1000)
-		.describe("The candidates that trials are drawn from."),
+		.describe("The hyperparameter settings from which each trial draws one."),
 	epsilon: z.number().min(0.01).max(100).describe("The record-level epsilon of the whole tuning."),
 	delta: z.number().positive().max(1e-2).describe("The delta of the whole tuning."),
 	meanTrials: z
@@ -92,7 +92,7 @@ export const tuningSchema = z.strictObject({
 		.enum(["auc", "accuracy"])
 		.optional()
 		.describe(
-			"What a classifier's trials are ranked by: `accuracy` unless stated. With a rare label, only `auc` tells good trials from useless ones. A regression's are ranked by their loss.",
+			"The metric that ranks a classifier's trials. The default is `accuracy`. Use `auc` if a class is rare, because accuracy then cannot separate good models from useless ones. Regression trials are ranked by their loss.",
 		),
 });
 

@@ -60,11 +60,13 @@ export const verticalJobSchema = z.strictObject({
 			kind: z
 				.literal("split_network")
 				.describe(
-					"A split neural network. Each organization's part ends in `cut` units, whose sum is the input of the label holder's part.",
+					"A split neural network. Each organization's bottom model has `cut` outputs, which are summed to form the input of the label holder's top model.",
 				),
-			bottom: hidden.default([]).describe("The hidden layer sizes of each organization's part."),
+			bottom: hidden.default([]).describe("The hidden layer sizes of each organization's bottom model."),
 			cut: z.int().min(1).max(256).default(8).describe("The number of units in the cut layer."),
-			top: hidden.default([16]).describe("The hidden layer sizes of the label holder's part."),
+			top: hidden
+				.default([16])
+				.describe("The hidden layer sizes of the top model, which the label holder runs."),
 		}),
 	]),
 	training: z.strictObject({
@@ -79,10 +81,10 @@ export const verticalJobSchema = z.strictObject({
 			.max(4096)
 			.default(64)
 			.describe("The number of records per step. Batches are public."),
-		learningRate: rate.default(0.5).describe("The step size of each organization's part."),
+		learningRate: rate.default(0.5).describe("The learning rate of each organization's bottom model."),
 		topLearningRate: rate
 			.optional()
-			.describe("The step size of the label holder's part. Defaults to `learningRate`."),
+			.describe("The learning rate of the label holder's top model. Defaults to `learningRate`."),
 		// The schema has no default, because stored specifications are parsed again and must not gain the key.
 		metricIntervals: z
 			.literal(true)
@@ -105,7 +107,7 @@ export const verticalJobSchema = z.strictObject({
 			errorNorm: norm.default(1).describe("The L2 bound on one record's error at the cut layer."),
 			gradientNorm: norm
 				.default(1)
-				.describe("The L2 bound on one record's gradient in an organization's part."),
+				.describe("The L2 bound on one record's gradient in an organization's part of the model."),
 		}),
 		z.strictObject({
 			mechanism: z.literal("none").describe("No differential privacy."),

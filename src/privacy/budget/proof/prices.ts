@@ -24,7 +24,7 @@ export interface PriceRule {
 export const UNITS = 2 ** 32;
 
 export interface Prices {
-	/** The constant term of the linear bound, in units. */
+	/** The constant term of the linear bound on epsilon, in the statement's integer units. */
 	readonly constant: number;
 	/** The maximum total slack that may be charged directly to delta. */
 	readonly slackLimit: number;

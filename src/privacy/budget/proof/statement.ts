@@ -22,14 +22,14 @@ const units = z.int().nonnegative();
 const entrySchema = z.strictObject({
 	/** The job ID. Absent in the entry that combines the organization's local queries. */
 	job: z.string().min(1).max(256).optional(),
-	/** Absent if the train/test split has changed, in which case all charges add up. */
+	/** The data partition that was charged. Absent if the train/test split has changed, in which case all charges add up. */
 	part: partitionSchema.optional(),
 	charges: z.int().min(1),
 	firstAt: time,
 	lastAt: time,
 	/** The total slack that the charges add directly to delta. */
 	extraDelta: z.number().gte(0).lt(1),
-	/** A commitment to the cost, in the units of prices.ts. */
+	/** A cryptographic commitment to the cost, in the statement's integer units. */
 	commitment: hex(32),
 });
 
@@ -40,17 +40,20 @@ export const statementSchema = z.strictObject({
 	/** The start of the current period. Earlier charges are not included. */
 	since: time,
 	madeAt: time,
-	/** The unit of the period's total (see accountUnits.ts). Absent means `record`. */
+	/** The unit of privacy of the period's total. Absent means `record`. */
 	unit: accountUnitSchema.exclude(["record"]).optional(),
-	/** With the unit `person`, the number of organizations at which every charge covers a person. */
+	/**
+	 * With the unit `person`, the number of organizations at which a person may have rows and still be
+	 * protected by every charge.
+	 */
 	sitesPerPerson: z.int().min(1).optional(),
 	/** A public upper bound on the epsilon limit. */
 	ceiling: z.number().positive().finite(),
 	delta: z.number().gt(0).lt(1),
 	reference: privacyEventSchema,
-	/** The constant term of the linear bound, in units. */
+	/** The constant term of the linear bound on epsilon, in the statement's integer units. */
 	constant: units,
-	/** A commitment to the limit, in units. */
+	/** A cryptographic commitment to the limit, in the statement's integer units. */
 	limit: hex(32),
 	entries: z.array(entrySchema).max(10_000),
 });

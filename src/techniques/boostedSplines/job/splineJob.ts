@@ -57,12 +57,12 @@ export const splineJobSchema = z.strictObject({
 		.max(1000)
 		.optional()
 		.describe(
-			"The fewest records or persons that a bin, a category or a leaf of the model may hold. The default, and the least that members accept, is the charter's, or 10 if it has none.",
+			"The minimum number of records or persons in any bin, category or leaf of the model. The default is the charter's minimum, or 10 if the charter sets none. Members refuse a lower value.",
 		),
 	aggregation: z
 		.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(
-				"The minimum number of organizations that the job starts with. Every sum holds all that started it. By default, a quorum.",
+				"The minimum number of organizations that the job starts with. Every aggregate includes all organizations that started. The default is a quorum.",
 			),
 			assumedCorrupt,
 			phaseTimeoutMs,

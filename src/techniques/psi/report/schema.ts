@@ -31,7 +31,7 @@ export const keyReportSchema = z.object({
 	merged: count.describe("The number of spellings that normalize to the same key as an earlier spelling."),
 	mergedAmong: count
 		.optional()
-		.describe("Present if `merged` covers only the first this many normalized keys."),
+		.describe("The number of normalized keys that were checked for `merged`, if only the first ones were."),
 	mergedExamples: z.array(z.array(z.string())).describe("Pairs of merged spellings. Only admins see them."),
 	fields: z.array(
 		z.object({

@@ -16,7 +16,7 @@ export const aftKeys = z.strictObject({
 		"The model in R's notation, such as `Surv(months, died) ~ age + arm`. The times are positive and right-censored. The terms may include `site()`, `ns()` and `cluster()`, but no offset, strata or random effects.",
 	),
 	distribution: distributionKey
-		.describe("The distribution of the time. The default is `weibull`.")
+		.describe("The distribution of the survival time. The default is `weibull`.")
 		.optional(),
 	horizon: coxKeys.shape.horizon,
 	weights: glmKeys.shape.weights,

@@ -24,15 +24,19 @@ export const selectionKeys = {
 		.union([condition, z.array(condition).min(1).max(MAX_CONDITIONS)])
 		.optional()
 		.describe(
-			"A condition as in `data.where`, for this analysis only. Each of a list must hold, and gets a step in the cohort flow.",
+			"A SQL condition as in `data.where`, for this analysis only. In a list, all conditions must hold, and each is reported as a step in the cohort flow (the table of excluded records).",
 		),
 	onePerPerson: z
 		.union([
-			z.strictObject({ first: order.describe("Keeps the row with the least value of this number or date.") }),
-			z.strictObject({ last: order.describe("Keeps the row with the greatest value.") }),
+			z.strictObject({
+				first: order.describe("Keeps the row with the smallest value in this numeric or date column."),
+			}),
+			z.strictObject({
+				last: order.describe("Keeps the row with the largest value in this numeric or date column."),
+			}),
 		])
 		.optional()
-		.describe("Keeps one of a person's rows at each organization, among those that meet `where`."),
+		.describe("Keeps one row per person at each organization, among those that meet `where`."),
 };
 
 export interface Selection {

@@ -31,7 +31,7 @@ export const comparisonKeys = {
 				),
 		})
 		.describe(
-			"Estimates one term's effect in subgroups, with a Wald test of each interaction and a forest plot. Each entry of `by` gets one more model, which adds it and its interaction with the effect. Only for exact studies.",
+			"Estimates one term's effect in subgroups, with a Wald test of each interaction and a forest plot. For each variable in `by`, an additional model is fitted that includes the variable and its interaction with `effect`. Only for exact studies.",
 		)
 		.optional(),
 };

@@ -15,16 +15,20 @@ export const MAX_PREDICTED_CLASSES = 16;
 const outputs = z.discriminatedUnion("task", [
 	z.strictObject({
 		task: z.literal("classification").describe("The model predicts the probabilities of classes."),
-		classes: z.array(z.string().max(256)).min(2).max(MAX_PREDICTED_CLASSES).describe("The classes."),
+		classes: z
+			.array(z.string().max(256))
+			.min(2)
+			.max(MAX_PREDICTED_CLASSES)
+			.describe("The classes whose probabilities the model predicts."),
 	}),
 	z.strictObject({
 		task: z.literal("regression").describe("The model predicts a number."),
-		bounds: boundsSchema.describe("The public bounds of that number."),
+		bounds: boundsSchema.describe("The public bounds of the predicted value."),
 	}),
 	z.strictObject({
 		task: z.literal("survival").describe("The model predicts the risks of an event."),
-		horizons: horizonsKey.describe("The times of the risks."),
-		bounds: boundsSchema.describe("The public bounds of the time."),
+		horizons: horizonsKey.describe("The times at which the model predicts risks."),
+		bounds: boundsSchema.describe("The public bounds of the survival time."),
 	}),
 ]);
 
@@ -38,12 +42,16 @@ export const predictionsKey = z
 			.string()
 			.regex(/^[0-9a-z-]{1,64}$/)
 			.describe("The model's ID."),
-		trainedOn: jobName.describe("The dataset of that job."),
+		trainedOn: jobName.describe("The name of the dataset that the model was trained on."),
 		digest: z
 			.string()
 			.regex(/^[0-9a-f]{64}$/)
 			.describe("The SHA-256 hash of the model, in the form in which members fetch it."),
-		sizeBytes: z.int().min(1).max(MAX_PACKED_MODEL_BYTES).describe("The size of that form."),
+		sizeBytes: z
+			.int()
+			.min(1)
+			.max(MAX_PACKED_MODEL_BYTES)
+			.describe("The size of the serialized model that members fetch, in bytes."),
 		parameters: z
 			.int()
 			.min(0)
@@ -64,7 +72,7 @@ export const predictionsKey = z
 			.literal(true)
 			.optional()
 			.describe(
-				"Whether every member applies the fit that left out the test sets, because the final model was fitted to them too.",
+				"Whether members evaluate a second fit of the model that excluded the test sets. It is needed when the final model was also trained on the test sets.",
 			),
 	})
 	.describe(

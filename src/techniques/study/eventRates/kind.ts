@@ -25,7 +25,7 @@ const keys = z
 		kind: z.literal("event_rates").describe("Rates of events per person-time or population, by group."),
 		name: analysisName.optional(),
 		formula: formulaKey.describe(
-			"The events and the groups, such as `deaths ~ sex`, `I(status == 2) ~ site()` or `deaths ~ 1`. The left side counts each record's events, or has two values.",
+			"The events and the groups, such as `deaths ~ sex`, `I(status == 2) ~ site()` or `deaths ~ 1`. The left side is each record's event count or a binary outcome.",
 		),
 		personTime: z
 			.string()

@@ -20,7 +20,7 @@ export const imputeKey = z
 				.max(MAX_SWEEPS)
 				.optional()
 				.describe(
-					"The most sweeps over the incomplete columns. The imputation stops once it has settled, and warns if it reaches this limit first. The default is 100, or fewer if their sums would add more than 32 MiB to the study's state.",
+					"The maximum number of chained-equation iterations. Imputation stops when it has converged, and warns if it reaches this limit first. The default is 100, or fewer if the iterations would add more than 32 MiB to the study's state.",
 				),
 		}),
 	])

@@ -27,8 +27,8 @@ export const labelsKey = z
 		z.union([
 			label,
 			z.strictObject({
-				label: label.optional().describe("The label of the column."),
-				levels: z.record(name, label).optional().describe("The labels of its levels."),
+				label: label.optional().describe("The column's display name in tables and figures."),
+				levels: z.record(name, label).optional().describe("The display names of the column's levels."),
 			}),
 		]),
 	)

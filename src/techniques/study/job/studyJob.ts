@@ -43,7 +43,7 @@ const noised = z.strictObject({
 	delta: z.number().positive().max(1e-2).default(1e-6).describe("The delta of the guarantee."),
 	...unitKeys,
 	rowsPerPerson: rowsPerPerson.describe(
-		"With `unit: person`, the maximum total weight of one person's rows. A person with more rows has all of them weighted down. The default is 1.",
+		"With `unit: person`, the maximum total weight of one person's rows. If a person has more rows than this, all of them are down-weighted. The default is 1.",
 	),
 });
 
@@ -89,25 +89,25 @@ export const studyJobSchema = z.strictObject({
 		.max(1000)
 		.optional()
 		.describe(
-			"The fewest records or persons that a group, level or cell of an exact study may have. The default, and the least that members accept, is the charter's, or 10 if it has none.",
+			"The minimum number of records or persons in any group, level or cell of an exact study. The default is the charter's minimum, or 10 if the charter sets none. Members refuse a lower value.",
 		),
 	revision: z
 		.literal(REVISIONS)
 		.optional()
 		.describe(
-			"The revision of the study's sums. The node fills in the newest that all members run. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. Revision 3 is the oldest that imputes, and needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
+			"The version of the study's computations. The node fills in the newest one that all members support. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. Revision 3 is the first that supports imputation, and needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
 		),
 	partOf: z
 		.strictObject({
 			job: z
 				.string()
 				.regex(/^[0-9a-f]{32}$/)
-				.describe("The ID of the whole study."),
+				.describe("The ID of the study that this job is a part of."),
 			analyses: z
 				.array(z.int().min(0).lt(MAX_ANALYSES))
 				.min(1)
 				.max(MAX_ANALYSES)
-				.describe("The indices of this job's analyses in it, from 0."),
+				.describe("The zero-based indices of this job's analyses in the full study."),
 		})
 		.optional()
 		.describe(
@@ -116,15 +116,15 @@ export const studyJobSchema = z.strictObject({
 	aggregation: z
 		.strictObject({
 			minimumSurvivors: minimumSurvivors.describe(
-				"The minimum number of organizations that the study starts with. Every sum holds all that started it. By default, a quorum. The start waits for every member's answer, unless that member has been offline since the proposal.",
+				"The minimum number of organizations that the study starts with. Every aggregate includes all organizations that started. The default is a quorum. The study waits for every member to accept or refuse, unless that member has been offline since the proposal.",
 			),
 			assumedCorrupt,
 			phaseTimeoutMs,
 			contributionTimeoutMs: contributionTimeoutMs.describe(
-				"How long a round waits for the slowest organization's passes before it exchanges keys again. At most a day, and at least `phaseTimeoutMs`. By default, it waits while they are still computing.",
+				"How long a round waits for the slowest organization to process its data before it repeats the key exchange. At most a day, and at least `phaseTimeoutMs`. By default, it waits while they are still computing.",
 			),
 			sumBits: sumBits.describe(
-				"Uses 64-bit sums. An exact study always gets them, and a differentially private one if the public sizes do not fit 32 bits.",
+				"Aggregates with 64-bit integers. An exact study always does. A differentially private study does by default if 32 bits are not enough for the datasets' public sizes.",
 			),
 		})
 		.prefault({}),

@@ -10,7 +10,7 @@ export const metaAnalysisKeys = z.strictObject({
 	kind: z
 		.literal("meta_analysis")
 		.describe(
-			"One fit at each site, pooled with fixed and random effects. It reveals each site's estimates.",
+			"Fits the model separately at each site, and pools the estimates by fixed-effect and random-effects meta-analysis. It reveals each site's estimates.",
 		),
 	name: analysisName.optional(),
 	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
@@ -25,7 +25,7 @@ export const metaAnalysisKeys = z.strictObject({
 	knappHartung: z
 		.boolean()
 		.describe(
-			"Uses Knapp and Hartung's standard errors and Student's t for the random-effects intervals, which cover better with few sites. The default is false.",
+			"Uses Knapp and Hartung's standard errors and Student's t for the random-effects intervals, which improves their coverage with few sites. The default is false.",
 		)
 		.optional(),
 });

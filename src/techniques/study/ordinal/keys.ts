@@ -17,7 +17,7 @@ export const ordinalKeys = z.strictObject({
 	proportionalOddsTest: z
 		.boolean()
 		.describe(
-			"Whether to test that each term has the same odds ratio at every threshold. The default is true. The test takes one more sum, and is left out if the errors are robust.",
+			"Whether to test that each term has the same odds ratio at every threshold. The default is true. The test needs one more aggregation, and is skipped with robust standard errors.",
 		)
 		.optional(),
 });

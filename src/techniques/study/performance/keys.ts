@@ -17,9 +17,14 @@ export const performanceKeys = z.strictObject({
 		.max(MAX_THRESHOLDS)
 		.optional()
 		.describe(
-			"For a classification: the predictions from which a record counts as positive. By default, they are round values within the range of the predictions.",
+			"For a classifier, the decision thresholds at or above which a prediction counts as positive. By default, they are round values within the range of the predictions.",
 		),
-	by: z.string().min(1).max(256).optional().describe("The column whose levels are also measured apart."),
+	by: z
+		.string()
+		.min(1)
+		.max(256)
+		.optional()
+		.describe("A grouping column. Performance is also reported separately for each level."),
 	sites: z
 		.boolean()
 		.optional()

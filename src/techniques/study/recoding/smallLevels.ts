@@ -17,7 +17,7 @@ const smallLevelsKey = z
 	.literal("merge")
 	.optional()
 	.describe(
-		"Merges rare levels instead of refusing the analysis. A level or group with fewer records or persons than the smallest cell joins the nearest earlier level that is large enough, or else the nearest later one. The result names the merged levels. Only in an exact study.",
+		"Merges rare levels instead of refusing the analysis. A level or group with fewer records or persons than `smallestCell` is merged with the nearest earlier level that is large enough, or else the nearest later one. The result names the merged levels. Only in an exact study.",
 	);
 
 const REVEALED = [

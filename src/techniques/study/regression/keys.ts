@@ -33,7 +33,7 @@ export const ridgeKey = z
 export const basicFamilyKey = z
 	.enum(["gaussian", "binomial", "poisson"])
 	.describe(
-		"The outcome's distribution. The links are the identity, the logit and the logarithm. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+		"The outcome's distribution. `gaussian` uses the identity link, `binomial` the logit link, and `poisson` the log link. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
 	)
 	.optional();
 
@@ -43,7 +43,7 @@ export const glmKeys = z.strictObject({
 	family: z
 		.enum(["gaussian", "binomial", "poisson", "quasibinomial", "quasipoisson", "negative_binomial", "gamma"])
 		.describe(
-			"The outcome's distribution. `gaussian` has the identity link, the binomial families have the logit, and the families of counts have the logarithm. The last four estimate a dispersion or theta, and need an exact study. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
+			"The outcome's distribution. `gaussian` has the identity link, the binomial families use the logit link, and the count families use the log link. The last four values estimate a dispersion or theta, and need an exact study. The default is `binomial` for an outcome with two values or a column with the bounds 0 and 1, and otherwise `gaussian`.",
 		)
 		.optional(),
 	link: z
@@ -53,7 +53,7 @@ export const glmKeys = z.strictObject({
 		)
 		.optional(),
 	formula: text.describe(
-		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A linear model also takes random slopes and two nested levels, as in `(age | person)` or `(1 | site/person)`. A column under the schema's `clusters` can have `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
+		"The model in R's notation, such as `died ~ age + sex * stage`. Add `strata(site())` to adjust for organizations, or `(1 | site)` or `(1 | person)` for random intercepts. A linear model also takes random slopes and two nested levels, as in `(age | person)` or `(1 | site/person)`. A column that the schema lists under `clusters` can be used as in `(1 | hospital)`, `strata(hospital)` and `cluster(hospital)`.",
 	),
 	correlation: z
 		.literal("exchangeable")
@@ -76,7 +76,7 @@ export const glmKeys = z.strictObject({
 	clusterEffects: z
 		.boolean()
 		.describe(
-			"Whether the result has the predicted random effects of named clusters: organizations, and a column of clusters that the schema also lists as a category. The default is false.",
+			"Whether to report each cluster's predicted random effect, by name. This applies to organizations, and to cluster columns that the schema also lists as categorical. The default is false.",
 		)
 		.optional(),
 	weights: weightsKey.optional(),
@@ -95,7 +95,9 @@ export const propensityKeys = z.strictObject({
 	kind: z
 		.literal("propensity")
 		.describe("Inverse-probability weights from a logistic model of the treatment."),
-	name: analysisName.describe("The name by which later analyses use the weights."),
+	name: analysisName.describe(
+		"The name that later analyses give in `weights` to use these propensity weights.",
+	),
 	formula: text.describe(
 		"The treatment and its confounders in R's notation, such as `treated ~ age + stage`.",
 	),
@@ -107,7 +109,9 @@ export const propensityKeys = z.strictObject({
 		.optional(),
 	stabilized: z
 		.boolean()
-		.describe("Multiplies each weight by the share of its treatment group. The default is false.")
+		.describe(
+			"Stabilizes the weights by multiplying each by the proportion of records in its treatment group. The default is false.",
+		)
 		.optional(),
 	reference: referenceKey.optional(),
 });

@@ -24,7 +24,7 @@ export const standardizeKey = z
 			.max(MAX_SCENARIOS),
 	])
 	.describe(
-		"Reports the mean prediction if all records had the same value, with differences and ratios. Name a column to compare its levels with the reference level, or list scenarios such as `[{ arm: control, age: 60 }, { arm: treated, age: 60 }]` to compare them with the first. A Cox model also needs `times`. Only in an exact study.",
+		"Reports standardized (marginal) predictions: the mean prediction with a column set to the same value in all records, and the differences and ratios between such means. Name a column to compare its levels with the reference level, or list scenarios such as `[{ arm: control, age: 60 }, { arm: treated, age: 60 }]` to compare them with the first. A Cox model also needs `times`. Only in an exact study.",
 	);
 
 export interface Standardizing {

@@ -9,7 +9,9 @@ const column = z.string().min(1).max(256);
 const duration = z.number().positive();
 const horizon = duration
 	.optional()
-	.describe("The end of follow-up, in the unit of the time. Records that last longer are censored there.");
+	.describe(
+		"The end of follow-up, in the unit of the time column. Longer follow-up is censored at this time.",
+	);
 const MAX_RISK_TIMES = 10;
 const MAX_STRATIFYING = 4;
 const MAX_SPLITS = 5;
@@ -29,8 +31,8 @@ export const kaplanMeierKeys = z
 		kind: z.literal("kaplan_meier").describe("Kaplan-Meier curves, with the log-rank test between groups."),
 		name: analysisName.optional(),
 		time: column.describe("The numeric column with the time to the event or to censoring."),
-		event: column.describe("The column with two values that says whether the event occurred."),
-		by: column.optional().describe("The column whose levels each get a curve."),
+		event: column.describe("The binary column that indicates whether the event occurred."),
+		by: column.optional().describe("The grouping column. A separate curve is estimated for each level."),
 		strata: z
 			.union([column, z.array(column).min(1).max(MAX_STRATIFYING)])
 			.optional()
@@ -46,7 +48,7 @@ export const kaplanMeierKeys = z
 		step: duration
 			.optional()
 			.describe(
-				"Times are rounded up to multiples of this, and a larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
+				"Times are rounded up to multiples of this value. A larger step reveals less. In an exact study, the default is the smallest power of ten that gives at most 25,000 intervals within the time's bounds, or fewer with more than four groups. A differentially private study has at most 200 intervals, and by default chooses the step from noised follow-up times.",
 			),
 		horizon,
 		times: listTimes(MAX_TIMES).describe(
@@ -55,7 +57,7 @@ export const kaplanMeierKeys = z
 		restrictedMean: duration
 			.optional()
 			.describe(
-				"Reports each group's mean time without the event up to this time, and its difference from and ratio to that of the first group. Only in an exact study.",
+				"Reports each group's restricted mean survival time up to this time, and its difference from and ratio to that of the first group. Only in an exact study.",
 			),
 		weights: column
 			.optional()
@@ -75,7 +77,7 @@ export const cumulativeIncidenceKeys = kaplanMeierKeys
 		kind: z
 			.literal("cumulative_incidence")
 			.describe("Cumulative incidence under competing risks, with Gray's test between groups."),
-		event: column.describe("The column whose levels are censoring and up to five causes."),
+		event: column.describe("The event type column, with one level for censoring and up to five causes."),
 		censored: z
 			.union([column, z.number()])
 			.optional()
@@ -85,7 +87,7 @@ export const cumulativeIncidenceKeys = kaplanMeierKeys
 		step: duration
 			.optional()
 			.describe(
-				"Times are rounded up to multiples of this, and a larger step reveals less. The default is as for `kaplan_meier`, and coarser with many groups and causes.",
+				"Times are rounded up to multiples of this value. A larger step reveals less. The default is as for `kaplan_meier`, and coarser with many groups and causes.",
 			),
 	})
 	.describe("Aalen-Johansen estimates of each cause's probability by each time, with pointwise 95% bands.");
@@ -101,7 +103,7 @@ export const coxKeys = z
 			.min(1)
 			.max(4096)
 			.describe(
-				"The model as in R, such as `Surv(months, died) ~ arm + age + strata(stage)`. `Surv(start, stop, event)` allows late entry and terms that change.",
+				"The model as in R, such as `Surv(months, died) ~ arm + age + strata(stage)`. `Surv(start, stop, event)` allows delayed entry and time-varying covariates.",
 			),
 		weights: column
 			.optional()
@@ -123,13 +125,13 @@ export const coxKeys = z
 		step: duration
 			.optional()
 			.describe(
-				"With `baseline: common`, rounds times up to multiples of this, instead of choosing the intervals from the events. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
+				"With `baseline: common`, rounds times up to multiples of this value, instead of choosing the intervals from the events. Each interval must have 0 or at least 10 events, and 0 or at least 10 censored records.",
 			),
 		revealTimes: z
 			.boolean()
 			.optional()
 			.describe(
-				"With `baseline: common`, reveals every event's time and the numbers at risk then, as a curve does. The fit is then usually closer to that of the pooled records. Only in an exact study.",
+				"With `baseline: common`, reveals every event time and the number at risk at that time, as a Kaplan-Meier curve does. The fit is then usually closer to that of the pooled records. Only in an exact study.",
 			),
 		ties: z
 			.enum(["efron", "breslow"])
@@ -147,7 +149,7 @@ export const coxKeys = z
 			.max(MAX_LISTED)
 			.optional()
 			.describe(
-				'Fits a Fine-Gray model. It lists the values of the event\'s column or calculation that prevent the event, such as `[transplant]` for `Surv(days, status == "dead")`. Only in an exact study.',
+				'Fits a Fine-Gray model. List the values of the event column or expression that are competing events, such as `[transplant]` for `Surv(days, status == "dead")`. Only in an exact study.',
 			),
 		splitAt: listTimes(MAX_SPLITS).describe(
 			"Splits the follow-up at these times, and estimates hazard ratios for each period, as with R's `survSplit`. Only in an exact study.",
@@ -164,7 +166,7 @@ export const coxKeys = z
 			})
 			.optional()
 			.describe(
-				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. `true` means `identity`, a change in proportion to the time, and `log` one in proportion to its logarithm. `km` is R's default, and reveals every event's time, as a curve does.",
+				"Tests for each term, and for all together, whether the hazard ratio changes with time, as R's `cox.zph` does. The value selects the time transform: `identity` (or `true`) for time itself, and `log` for its logarithm. `km` is R's default, and reveals every event time, as a Kaplan-Meier curve does.",
 			),
 	})
 	.describe("Hazard ratios from Cox's model.");

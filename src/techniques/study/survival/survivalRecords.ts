@@ -20,7 +20,7 @@ export interface SurvivalRecords {
 	readonly by: Grouping | undefined;
 	readonly strata: readonly ReturnType<typeof groupsBy>[];
 	readonly weights: ReturnType<typeof weightsOf> | undefined;
-	/** The public bounds of the time. */
+	/** The public bounds of the survival time. */
 	readonly bounds: readonly [number, number];
 	/** The levels of the event column that count as events. */
 	readonly causes: readonly string[];

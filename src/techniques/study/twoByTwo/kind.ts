@@ -29,7 +29,7 @@ const keys = z
 			),
 		name: analysisName.optional(),
 		formula: formulaKey.describe(
-			"An outcome with two values, the exposure and any strata, such as `died ~ smoker + strata(sex, site())`. Each level of the exposure is compared with the reference.",
+			"A formula with a binary outcome, the exposure and any strata, such as `died ~ smoker + strata(sex, site())`. Each level of the exposure is compared with the reference.",
 		),
 		reference: referenceKey.optional(),
 	})

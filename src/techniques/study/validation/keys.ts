@@ -9,11 +9,13 @@ export const validationKeys = z.strictObject({
 	kind: z
 		.literal("validation")
 		.describe(
-			"A prediction model's discrimination and calibration, on its own records and leaving out one site at a time. It reveals each site's totals.",
+			"Fits a prediction model and measures its discrimination and calibration, both on the training records and by leave-one-site-out cross-validation. It reveals each site's totals.",
 		),
 	name: analysisName.optional(),
 	formula: formula.describe("The model in R's notation. A `Surv(time, event)` outcome means a Cox model."),
-	family: basicFamilyKey.describe("`binomial` or `gaussian`, with the default of `glm`."),
+	family: basicFamilyKey.describe(
+		"The outcome's distribution, `binomial` or `gaussian`. The default is the same as for `glm`.",
+	),
 	offset,
 	ridge,
 	reference,
@@ -21,13 +23,13 @@ export const validationKeys = z.strictObject({
 		.number()
 		.positive()
 		.describe(
-			"For a Cox model, which needs it: the time by which the risk is predicted. Records that last longer are censored there.",
+			"The time horizon of the predicted risk, which a Cox model requires. Longer follow-up is censored at this time.",
 		)
 		.optional(),
 	crossValidation: z
 		.boolean()
 		.describe(
-			"Whether to leave out one site at a time. The default is true. Without it, the disclosure guards on the terms apply to all sites together, so smaller sites take part.",
+			"Whether to run leave-one-site-out cross-validation. The default is true. With false, the minimum counts for the model's terms apply to the pooled records instead of to each site, so smaller sites can take part.",
 		)
 		.optional(),
 });

@@ -20,7 +20,7 @@ export const finalEvaluationShare = z
 	.max(1)
 	.optional()
 	.describe(
-		`The share of the test set's privacy budget that evaluates the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
+		`The fraction of the test set's privacy budget that is spent on evaluating the final model; ${DEFAULT_SHARE} by default. The rest pays for the learning curve, so 1 means no curve.`,
 	);
 
 /** Like {@link finalEvaluationShare}, it has no default in the schema. Only `full` is signed. */
@@ -28,7 +28,7 @@ export const finalMetrics = z
 	.enum(["full", "basic"])
 	.optional()
 	.describe(
-		"`full` measures the final model's AUC, log loss and calibration, or its R², with intervals that include sampling error. `basic` measures only loss and accuracy, or mean error. The default is `full`, except with a trainer, `privacy.unit: client`, `robustness.mode: secret_sharing`, or a member whose version lacks it.",
+		"`full` measures the final model's AUC, log loss and calibration, or its R², with intervals that include sampling error. `basic` measures only loss and accuracy, or mean error. The default is `full`, except with a trainer, `privacy.unit: client`, `robustness.mode: secret_sharing`, or if a member runs a version that does not support it.",
 	);
 
 /** The value of `training.testRecordsPerSite` that gives the final evaluation 64-bit sums. */
@@ -38,7 +38,7 @@ export const testRecordsPerSite = z
 	.union([z.int().min(1).max(1e11), z.literal(MAXIMUM_ROOM)])
 	.optional()
 	.describe(
-		"Makes room in the final evaluation for this many test records at each participant, by rounding its sums more coarsely. `maximum` uses 64-bit sums, which hold 34 billion each at full precision. `finalMetrics: full` always has that room. Otherwise, by default, the participants share room for 532 million equally, or get `maximum` if the submitter's test set needs more.",
+		"The maximum number of test records per participant in the final evaluation. Larger values round its sums more coarsely to avoid overflow. `maximum` uses 64-bit sums, which allow 34 billion records per participant at full precision, as `finalMetrics: full` always does. Otherwise, the default is 532 million divided by the number of participants, or `maximum` if the submitter's test set is larger than that.",
 	);
 
 /** The keys of `training` that decide when a job evaluates. */

@@ -32,7 +32,7 @@ export const compressionSchema = z.strictObject({
 		.enum(["hadamard", "none"])
 		.default("hadamard")
 		.describe(
-			"`hadamard` spreads each update evenly over its coordinates first, so that each needs few bits.",
+			"`hadamard` applies a random Hadamard rotation before quantization. This spreads the update evenly over its coordinates, so that each needs few bits.",
 		),
 	coordinates: z
 		.enum(["all", "random", "informed"])
@@ -66,7 +66,7 @@ export const compressionSchema = z.strictObject({
 		.max(100_000)
 		.optional()
 		.describe(
-			"The record count up to which a participant's weight grows. Use about the largest participant's count, or 1 for equal weights. Required with `bits` if the job has neither privacy nor robustness, and not allowed otherwise.",
+			"Updates are weighted by the participant's record count, capped at this value. Use about the largest participant's count, or 1 for equal weights. Required with `bits` if the job has neither privacy nor robustness, and not allowed otherwise.",
 		),
 	sketch: sketchSchema.optional().meta({
 		deprecated: true,

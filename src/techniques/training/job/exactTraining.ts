@@ -32,7 +32,7 @@ export const leaveSitesOut = z
 	.boolean()
 	.optional()
 	.describe(
-		`Also repeats the training without each organization in turn, and tests each of these models on the organization that it has not seen. The participants learn each organization's own totals. The federation may have at most ${MAX_LEFT_OUT_SITES} members.`,
+		`Also runs leave-one-site-out validation: training is repeated without each organization in turn, and each model is tested on the organization that was left out. The participants learn each organization's own totals. The federation may have at most ${MAX_LEFT_OUT_SITES} members.`,
 	);
 
 export const exactTrainingSchema = z.strictObject({

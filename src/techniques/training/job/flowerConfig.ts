@@ -9,7 +9,9 @@ const config = z
 export const flowerSchema = z.strictObject({
 	runConfig: config.describe("The app's `context.run_config`."),
 	trainConfig: config.describe("The `ConfigRecord` of each train message, without `server-round`."),
-	evaluateConfig: config.optional().describe("The same for evaluation. Absent if the app does not evaluate."),
+	evaluateConfig: config
+		.optional()
+		.describe("The `ConfigRecord` of each evaluate message. Absent if the app does not evaluate."),
 });
 
 export type FlowerChoice = z.infer<typeof flowerSchema>;

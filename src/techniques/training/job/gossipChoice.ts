@@ -17,7 +17,7 @@ export const gossipSchema = z.strictObject({
 		.max(1e9)
 		.optional()
 		.describe(
-			"The L2 bound on the step toward one neighbor, before weighting. Defaults to 4 x `serverLearningRate` x `aggregation.updateNormBound`.",
+			"The L2 bound on the step toward one neighbor's model, before weighting. Defaults to 4 x `serverLearningRate` x `aggregation.updateNormBound`.",
 		),
 });
 

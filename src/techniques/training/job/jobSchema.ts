@@ -43,13 +43,13 @@ const aggregationSchema = z.strictObject({
 		.boolean()
 		.optional()
 		.describe(
-			"Whether the participants sum a large update in slices, which are masked and added while others travel. The submitting node sets it for a large model if every member supports it.",
+			"Whether large updates are aggregated in chunks, so that masking and summing overlap with network transfer. The submitting node sets it for a large model if every member supports it.",
 		),
 	narrowRing: z
 		.boolean()
 		.optional()
 		.describe(
-			"A model of a million parameters or more sums its updates in the narrowest ring whose rounding error does not matter, where its other settings allow that. Set `false` to keep the full ring: up to 32 bits, or 64 for a trainer's own loop.",
+			"Whether secure aggregation uses the fewest bits per value that keep the rounding error negligible. This is the default for models with at least a million parameters, if the job's other settings allow it. With `false`, values keep their full width: up to 32 bits, or 64 if a trainer runs its own loop.",
 		),
 	updateNormBound: z
 		.number()

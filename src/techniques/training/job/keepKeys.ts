@@ -13,7 +13,7 @@ export const keepSchema = z
 			.max(100_000)
 			.optional()
 			.describe(
-				`Keeps the model after every this many rounds as a checkpoint, for \`althing model export --round\`. A job keeps at most ${MAX_CHECKPOINTS}.`,
+				`The number of rounds between saved model checkpoints, for use with \`althing model export --round\`. A job keeps at most ${MAX_CHECKPOINTS}.`,
 			),
 		best: z
 			.union([z.boolean(), z.strictObject({ lowest: metricName }), z.strictObject({ highest: metricName })])

@@ -58,14 +58,14 @@ const loopSchema = z
 	.enum(["epoch", "flare"])
 	.optional()
 	.describe(
-		"Present if the trainer runs its own loop, whose updates are averaged by the number of records, without clipping or noise: `epoch` for `althing_node.torch.train(epoch=)`, and `flare` for FLARE's Client API. The submitting node sets it, for `epoch` only if the job leaves `training.algorithm`, the optimizer and `robustness` open.",
+		"Present if the trainer runs its own training loop: `epoch` for `althing_node.torch.train(epoch=)`, or `flare` for FLARE's Client API. Updates are then averaged, weighted by record count, without clipping or noise. The submitting node sets this key. It sets `epoch` only if the job does not specify `training.algorithm`, the optimizer or `robustness`.",
 	);
 
 const errorReports = z
 	.boolean()
 	.optional()
 	.describe(
-		"Whether participants are told the type of an error that ends another's trainer, and its place in the job's code. It needs `privacy.mechanism: none`, and is then the default for code that travels with the job, if all members support it.",
+		"Whether the error type and its location in the job's code are reported to the other participants when a trainer fails. It needs `privacy.mechanism: none`, and is then the default for code that is sent with the job, if all members support it.",
 	);
 
 const networks = [
@@ -73,7 +73,7 @@ const networks = [
 		kind: z
 			.literal("additive")
 			.describe(
-				"The default model of `althing train`: a curve for each number and a weight for each category, with a few interactions, and calibrated. It needs differential privacy, and takes up to 128 numbers and dates.",
+				"A calibrated generalized additive model, with a curve for each numeric column, a weight for each category and a few interactions. It is the default model of `althing train`, needs differential privacy, and supports up to 128 numeric and date columns.",
 			),
 		cells: z
 			.int()
@@ -81,15 +81,15 @@ const networks = [
 			.max(MAX_CELLS)
 			.optional()
 			.describe(
-				`The most weights for codes and for tables of two columns. Tables need at least ${MIN_CELLS_FOR_TABLES}. Without this key, the model has neither. \`althing train\` sets it from the number of records.`,
+				`The maximum number of weights for high-cardinality code columns and for interaction tables of two columns. Interaction tables need at least ${MIN_CELLS_FOR_TABLES}. Without this key, the model has neither kind of term. \`althing train\` sets it from the number of records.`,
 			),
 		neutralGaps: z
 			.boolean()
 			.optional()
 			.describe(
-				"Gives a missing value or unlisted category its column's mean effect, if training saw too few to tell them from noise. Otherwise their effect is mostly noise. A new job gets true if every member supports it.",
+				"Assigns the column's mean effect to missing values and unlisted categories that were too rare in training to estimate. Without this, their estimated effect is mostly noise. The default for new jobs is true if every member supports it.",
 			),
-		start: start.describe("Not supported: an additive model cannot continue from another."),
+		start: start.describe("Not supported: an additive model cannot be initialized from an earlier model."),
 	}),
 	z.strictObject({
 		kind: z.literal("linear_regression").describe("Linear regression, for a numeric label."),
@@ -181,9 +181,9 @@ const networks = [
 		bundle: z
 			.literal(true)
 			.optional()
-			.describe("Present if the code travels with the job. `althing job submit --code` sets it."),
+			.describe("Present if the trainer's code is sent with the job. `althing job submit --code` sets it."),
 		layout: tensorsSchema.describe(
-			"The names and shapes of the trainable parameters, in order. These are exchanged.",
+			"The names and shapes of the trainable parameters, in order. Participants exchange updates to these parameters.",
 		),
 		buffers: buffersSchema,
 		adapter: adapterSchema,
@@ -191,7 +191,7 @@ const networks = [
 			"The hash of the frozen parameters, which are not exchanged, and of the initial buffers.",
 		),
 		start: hash.describe(
-			"The hash of the initial parameters, followed by any `buffers`. To continue from an earlier model, state its hash beside `name`.",
+			"The hash of the initial parameters, followed by any `buffers`. To continue from an earlier model, give its hash together with `name`.",
 		),
 		arguments: argumentsSchema,
 		errorReports,

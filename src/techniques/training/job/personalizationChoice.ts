@@ -26,7 +26,9 @@ const ownLayers = z
 	.min(1)
 	.max(64)
 	.default(1)
-	.describe("The number of final layers with parameters that stay with each participant.");
+	.describe(
+		"The number of final layers that each participant keeps private instead of sharing. Only layers with parameters count.",
+	);
 
 export const personalizationSchema = z.discriminatedUnion("method", [
 	z.strictObject({
@@ -97,7 +99,7 @@ export const personalizationSchema = z.discriminatedUnion("method", [
 			.min(1)
 			.max(100)
 			.default(5)
-			.describe("The steps that approximate the personal model within each local step."),
+			.describe("The number of inner steps that approximate the personal model within each local step."),
 		learningRate,
 	}),
 	z.strictObject({
@@ -118,7 +120,7 @@ export const personalizationSchema = z.discriminatedUnion("method", [
 			.max(100_000)
 			.optional()
 			.describe(
-				"The rounds in which all global models are trained together before they separate. The last of them only measures losses. Defaults to a quarter of the rounds.",
+				"The number of initial rounds in which the clusters' models are trained together, before they are trained separately. The last of them only measures losses. Defaults to a quarter of the rounds.",
 			),
 	}),
 ]);

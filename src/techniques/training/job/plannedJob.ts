@@ -55,7 +55,7 @@ export interface PlannedJob {
 	readonly job: ReturnType<typeof jobOf>;
 	/** Why this model. A clause that follows "because". */
 	readonly modelReason: string;
-	/** A sentence each on the model, the settings and the privacy. */
+	/** Sentences that explain the choice of model, the settings and the privacy parameters. */
 	readonly reasons: string[];
 	readonly cost: TrainingCost;
 }

@@ -34,7 +34,7 @@ export const DEFAULT_SAMPLING_RATE = 0.2;
 
 const personKeys = {
 	rowsPerPerson: unitKeys.rowsPerPerson.describe(
-		`With \`unit: person\`, the maximum number of a sampled person's rows whose gradients are averaged. They are drawn anew in each step. More rows cost time, not privacy; ${DEFAULT_SAMPLED_ROWS} by default.`,
+		`With \`unit: person\`, the maximum number of a sampled person's rows whose gradients are averaged. They are resampled in each step. More rows take more time but no more privacy budget. The default is ${DEFAULT_SAMPLED_ROWS}.`,
 	),
 	sitesPerPerson: unitKeys.sitesPerPerson,
 };
@@ -50,7 +50,7 @@ const distributedGaussianSchema = z.strictObject({
 		.boolean()
 		.optional()
 		.describe(
-			"An optional assertion that is checked against the mechanism. It must be true with `distributed_gaussian`, which adds noise to the sum, and false with `site_gaussian`.",
+			"Optionally states whether noise is added to the aggregate. It is only checked against the mechanism, and must be true with `distributed_gaussian` and false with `site_gaussian`.",
 		),
 	epsilon,
 	delta,
@@ -129,13 +129,13 @@ const distributedGaussianSchema = z.strictObject({
 		.boolean()
 		.optional()
 		.describe(
-			"With `correlation: tree`, counts a void round as an update of zero. Otherwise a void round can undo or repeat up to a cycle of training. True by default if every member supports it.",
+			"With `correlation: tree`, treats a void round (one whose aggregate cannot be used) as a zero update. Otherwise, such a round can undo or repeat up to `minimumSeparation` rounds of training. True by default if every member supports it.",
 		),
 	tightNoise: z
 		.boolean()
 		.optional()
 		.describe(
-			"Adds less noise at the same epsilon: fast rounds make no allowance for dropouts, and sums are computed more precisely. Each value takes up to 4 more bits. True by default, except with correlated noise.",
+			"Reduces the noise needed for the same epsilon. Fast rounds, which every participant must complete, add no extra noise to cover dropouts, and aggregation uses up to 4 more bits per value for precision. True by default, except with correlated noise.",
 		),
 });
 
@@ -148,7 +148,9 @@ const siteGaussianSchema = z.strictObject({
 	server_side: z
 		.boolean()
 		.optional()
-		.describe("An optional assertion. It must be false with `site_gaussian`."),
+		.describe(
+			"Optionally states whether noise is added to the aggregate. It must be false with `site_gaussian`.",
+		),
 	epsilon,
 	delta,
 	unit: z

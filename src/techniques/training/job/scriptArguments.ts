@@ -16,7 +16,7 @@ export const argumentsSchema = z
 	.refine((values) => Object.keys(values).length <= MAX_ARGUMENTS, `pass at most ${MAX_ARGUMENTS} arguments`)
 	.optional()
 	.describe(
-		"Command-line arguments for code that travels with the job, such as `{lr: 0.01}` for `--lr=0.01`. The code declares their names and ranges in `althing.yaml`, so new values need no new review of the code.",
+		"Command-line arguments for code that is sent with the job, such as `{lr: 0.01}` for `--lr=0.01`. The code declares their names and ranges in `althing.yaml`, so new values need no new review of the code.",
 	);
 
 export type ScriptArguments = NonNullable<z.infer<typeof argumentsSchema>>;

@@ -14,7 +14,7 @@ export const serverStepSchema = z
 	})
 	.optional()
 	.describe(
-		"Set by the adapter of an app whose server code takes its own step or reacts to results. Each of the app's rounds then takes two rounds of the job: one sums the updates, and one agrees on the next model and evaluates it.",
+		"Set automatically for an app, such as a Flower app, whose server code computes its own model update or reacts to results. Each round of the app then takes two rounds of the job: one to aggregate the updates, and one to agree on the next model and evaluate it.",
 	);
 
 interface Training {

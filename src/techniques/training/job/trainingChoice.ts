@@ -23,13 +23,13 @@ export const trainingSchema = z.strictObject({
 		.max(100_000)
 		.default(100)
 		.describe(
-			"The number of training rounds; 10 by default for `model.loop: epoch`, and 200 for a perceptron with the `automatic` optimizer, and for DP-SGD in a trainer if the job sets no optimizer keys.",
+			"The number of training rounds. With `model.loop: epoch`, the default is 10. It is 200 for a perceptron with the `automatic` optimizer, and for DP-SGD in a trainer if the job sets no optimizer keys.",
 		),
 	records: z
 		.enum(["train", "all"])
 		.optional()
 		.describe(
-			"`train` by default. With `all`, a trainer also uses the test set: nothing is evaluated, both parts of the budget are charged, and `expectedBatch` counts the test records too.",
+			"The records to train on. The default, `train`, is the training set. With `all`, a trainer also trains on the test set: nothing is evaluated, the privacy budgets of both sets are charged, and `expectedBatch` counts the test records too.",
 		),
 	serverLearningRate: z
 		.number()
@@ -42,7 +42,7 @@ export const trainingSchema = z.strictObject({
 		.enum(["sgd", "adam", "yogi", "adagrad", "append", "automatic"])
 		.default("sgd")
 		.describe(
-			"The server optimizer. `automatic` spends 18 rounds on standardizing the columns, and derives the learning rate and clipping norm, which `serverLearningRate` and `privacy.clippingNorm` then multiply. It is the only optimizer of an `additive` model, and the default for regressions and perceptrons in a job that sets no optimizer keys and leaves out `rounds` or a needed `expectedBatch`. With `fedavg` these give FedAvg (FedAvgM with `momentum`), FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
+			"The server optimizer. `automatic` spends 18 rounds on standardizing the columns, and derives the learning rate and clipping norm, which `serverLearningRate` and `privacy.clippingNorm` then multiply. It is the only optimizer of an `additive` model, and the default for regressions and perceptrons in a job that sets no optimizer keys and leaves out `rounds` or a needed `expectedBatch`. With `fedavg`, `sgd` gives FedAvg (FedAvgM with `momentum`), and `adam`, `yogi` and `adagrad` give FedAdam, FedYogi and FedAdagrad; the adaptive ones usually need `serverLearningRate` near 0.03 and `optimizerEpsilon` near 1e-3. `append`, for trainers whose last tensor is a matrix, stores each sum in its next row and ignores `serverLearningRate` and `momentum`.",
 		),
 	momentum: z
 		.number()
@@ -54,7 +54,7 @@ export const trainingSchema = z.strictObject({
 		.boolean()
 		.optional()
 		.describe(
-			"Whether the last tenth of the rounds calibrates the probabilities of a linear model or a perceptron of two classes and at most 131,072 parameters. It needs the `automatic` optimizer and `distributed_gaussian`, and is then the default if all members support it. An `additive` model is always calibrated.",
+			"Whether to use the last tenth of the rounds to calibrate the predicted probabilities. It applies to linear models and perceptrons with two classes and at most 131,072 parameters. It needs the `automatic` optimizer and `distributed_gaussian`, and is then the default if all members support it. An `additive` model is always calibrated.",
 		),
 	secondMomentDecay: z
 		.number()
@@ -109,7 +109,7 @@ export const trainingSchema = z.strictObject({
 		.max(1e9)
 		.optional()
 		.describe(
-			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records (or persons) of one round's contributors. It must exceed what any one participant samples, judged by its public size; a larger participant sits out. By default, it follows from the public sizes that the participants declare.",
+			"For `fedsgd` with privacy, the public number that the summed gradients are divided by. Use about `samplingRate` x the records (or persons) of one round's contributors. It must exceed each participant's sample size, as estimated from its public dataset size. Otherwise, that participant does not contribute. By default, it is computed from the participants' public sizes.",
 		),
 	evaluateEveryRounds: z
 		.int()
@@ -139,7 +139,7 @@ export const trainingSchema = z.strictObject({
 		.max(1024)
 		.optional()
 		.describe(
-			"With `schedule: buffered`, the contributions per round. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt. If no more arrive for four phase timeouts, a round proceeds with fewer, provided that enough remain.",
+			"With `schedule: buffered`, the number of updates that each round aggregates. At least max(f + 2, 2f), where f is the number of members that the charter assumes corrupt. If no more arrive for four phase timeouts, a round proceeds with fewer, provided that enough remain.",
 		),
 	maximumStaleness: z
 		.int()

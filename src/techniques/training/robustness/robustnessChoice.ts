@@ -9,7 +9,7 @@ const attackers = z
 	.min(1)
 	.max(31)
 	.describe(
-		"f, the number of Byzantine participants to tolerate. With `reputation`, it is the most that are excluded per round and must be less than half; leave room for honest outliers, and make sure that the charter's `minimumSurvivorFraction` allows it.",
+		"f, the number of Byzantine participants to tolerate. With `reputation`, it is the maximum number excluded per round, and must be less than half of the participants. Allow for honest outliers, and make sure that the charter's `minimumSurvivorFraction` allows it.",
 	);
 const clientMomentum = z
 	.number()
@@ -40,7 +40,7 @@ const normBoundSchema = z.strictObject({
 		.max(100_000)
 		.optional()
 		.describe(
-			"Without privacy, the record count up to which a participant's weight grows. Steps shrink if it exceeds eight times the mean record count. Weights are equal by default.",
+			"Without differential privacy, weights each update by the participant's record count, capped at this value. Steps shrink if it exceeds eight times the mean record count. Weights are equal by default.",
 		),
 	clientMomentum,
 });

@@ -61,7 +61,7 @@ const bins = z
 			.min(2)
 			.max(MAX_BINS)
 			.default(32)
-			.describe("The maximum number of bins for a number or date."),
+			.describe("The maximum number of bins for a numeric or date column."),
 		edges: z
 			.record(
 				z.string(),
@@ -88,7 +88,9 @@ const modelSchema = z.discriminatedUnion("kind", [
 				z.array(z.tuple([normalizedText, normalizedText])).max(MAX_PAIRS),
 			])
 			.default(10)
-			.describe("The maximum number of column pairs to search for, or the pairs by name: `[[age, weight]]`."),
+			.describe(
+				"The maximum number of pairwise interactions to select automatically, or a list of column pairs, such as `[[age, weight]]`.",
+			),
 		bins,
 	}),
 	z.strictObject({
@@ -123,7 +125,7 @@ const modelSchema = z.discriminatedUnion("kind", [
 			.enum(["fixed", "automatic"])
 			.optional()
 			.describe(
-				"With noise, `automatic` samples 3 columns for each split. For ten classes or more it samples 1, spends most of the budget on the leaves, and takes gradient steps instead of Newton steps. It is the default of a job with noise that leaves out `privacy.mechanism` or `privacy.delta`, and `fixed` is that of any other.",
+				"The tree-growing strategy. With differential privacy, `automatic` samples 3 columns for each split. For ten classes or more it samples 1, spends most of the budget on the leaves, and takes gradient steps instead of Newton steps. It is the default if a differentially private job omits `privacy.mechanism` or `privacy.delta`. Otherwise, the default is `fixed`.",
 			),
 		minimumLeafRecords: z
 			.int()
@@ -152,11 +154,11 @@ const noised = {
 		.max(10)
 		.default(0.5)
 		.describe(
-			"The L2 bound on one record's residual. A completely wrong class has a residual of 1. For `boosted_trees`, the default is 0.25 if the job leaves out `mechanism` or `delta`.",
+			"The L2 bound on one record's residual. A completely wrong class prediction has a residual of 1. For `boosted_trees`, the default is 0.25 if the job leaves out `mechanism` or `delta`.",
 		),
 	samplingRate,
 	rowsPerPerson: rowsPerPerson.describe(
-		`With \`unit: person\`, the maximum number of a person's rows in a round, drawn anew at random; ${DEFAULT_ROWS_PER_PERSON} by default.`,
+		`With \`unit: person\`, the maximum number of a person's rows that are used in a round. They are resampled in each round. The limit is ${DEFAULT_ROWS_PER_PERSON} by default.`,
 	),
 	sitesPerPerson,
 };
@@ -209,7 +211,7 @@ export const treeJobSchema = z.strictObject({
 				.min(2)
 				.max(2000)
 				.default(100)
-				.describe("The total number of rounds, including those that find bins and pairs."),
+				.describe("The total number of rounds, including those that choose bin edges and interaction pairs."),
 			learningRate: z
 				.number()
 				.positive()

@@ -22,7 +22,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 		kind: z
 			.literal("boosted_trees")
 			.describe(
-				"Each organization boosts trees on its own columns. Numbers and dates split at 32 even steps between their bounds, and at finer steps near zero. Each schema may take at most 64 KiB.",
+				"Each organization boosts trees on its own columns. Numeric and date columns can be split at 32 evenly spaced steps between their bounds, and at finer steps near zero. Each schema may take at most 64 KiB.",
 			),
 		trees: z.int().min(1).max(100).default(25).describe("The number of trees that each organization trains."),
 		depth: z.int().min(1).max(4).default(2).describe("The maximum depth of a tree."),
@@ -31,7 +31,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 			.min(1)
 			.max(1_000_000)
 			.default(20)
-			.describe("A leaf with a lower noisy count is merged."),
+			.describe("The minimum number of records in a leaf. A leaf whose noisy count is lower is merged."),
 	}),
 	training: z
 		.strictObject({
@@ -47,7 +47,7 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 				.max(100)
 				.default(2)
 				.describe(
-					"Rounds in addition to the six required ones. Every two give an absent organization another chance. The job fails without the label holder's trees and at least one other organization's.",
+					"The number of extra rounds beyond the six required ones. Each pair of extra rounds gives an absent organization another chance to contribute its trees. The job fails without the label holder's trees and at least one other organization's.",
 				),
 		})
 		.prefault({}),

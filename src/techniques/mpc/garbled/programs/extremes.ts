@@ -26,7 +26,7 @@ const schema = z.strictObject({
 		.max(1_000_000)
 		.default(10)
 		.describe(
-			"no value is revealed if all organizations together have fewer records, or fewer persons if the schema names a person",
+			"no value is revealed if all organizations together have fewer than this many records, or persons if the schema names a person",
 		),
 });
 type Choice = z.infer<typeof schema>;

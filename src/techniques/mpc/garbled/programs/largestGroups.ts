@@ -21,7 +21,7 @@ const schema = z.strictObject({
 		.describe("number of groups to reveal, largest first. Secret sharing can rank at most 100 groups"),
 	...groupKeys,
 	minimumRecords: groupKeys.minimumRecords.describe(
-		"a group with fewer records in total, or fewer persons if the schema names a person, is never revealed",
+		"A group with fewer than this many records in total, or persons if the schema names a person, is never revealed",
 	),
 });
 type Choice = z.infer<typeof schema>;

@@ -16,7 +16,7 @@ const schema = z.strictObject({
 	compared: comparedSchema("sum", "mean").describe("measure by which organizations are compared"),
 	...groupKeys,
 	minimumRecords: groupKeys.minimumRecords.describe(
-		"an organization with fewer records, or fewer persons if the schema names a person, is never reported as the largest",
+		"An organization with fewer than this many records, or persons if the schema names a person, is never reported as the largest",
 	),
 });
 type Choice = z.infer<typeof schema>;

@@ -25,7 +25,7 @@ const schema = z.strictObject({
 		.max(MAX_MEDIAN_VALUES)
 		.optional()
 		.describe(
-			"values that each organization shares, with padding; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
+			"Number of values that each organization secret-shares, padded to hide its true count; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
 		),
 	minimumRecords: z
 		.int()
@@ -33,7 +33,7 @@ const schema = z.strictObject({
 		.max(2 ** 16)
 		.default(10)
 		.describe(
-			"the median is withheld if both organizations together have fewer records, or fewer persons if the schema names a person",
+			"the median is withheld if both organizations together have fewer than this many records, or persons if the schema names a person",
 		),
 });
 type Choice = z.infer<typeof schema>;

@@ -29,7 +29,7 @@ export const groupKeys = {
 		.max(1_000_000)
 		.default(10)
 		.describe(
-			"results over fewer records, or fewer persons if the schema names a person, are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
+			"The minimum number of records, or persons if the schema names a person, that a result must cover. Smaller results are withheld. With joined columns, the result is withheld if fewer than about this many records account for a column's variance; normally distributed columns need about three times this many. No effect with differential privacy",
 		),
 	maximumRecordsPerSite: statedRecordCap(MAX_NARROW_CAP).describe(
 		"public limit on one organization's records; an organization with a larger public size refuses the job. By default, the largest public size among the participants. No effect on differentially private or encrypted sums",

@@ -37,7 +37,7 @@ const schema = z
 			.max(1)
 			.default(0)
 			.describe(
-				"penalty that is added to each feature's correlation with itself; 0 gives ordinary least squares",
+				"Ridge penalty, which is added to the diagonal of the features' correlation matrix; 0 gives ordinary least squares",
 			),
 		...groupKeys,
 	})

@@ -14,13 +14,15 @@ export const survivalSchema = z
 		until: z
 			.number()
 			.positive()
-			.describe("end of the curves and the test; records that are observed for longer are censored there"),
+			.describe(
+				"End of follow-up for the curves and the log-rank test; longer follow-up is censored at this time",
+			),
 		step: z
 			.number()
 			.positive()
 			.default(1)
 			.describe(
-				"spacing of the reported times, from 0. S(t) includes events at t, and records censored at t are at risk for them. Exact jobs order other times on a grid of about 256 cells, events first; differentially private jobs move censorings to the nearest step. The median is the first reported time with S(t) <= 0.5",
+				"spacing of the reported times, from 0. S(t) includes events at t, and records censored at t are at risk for them. Exact jobs order the times in between on a grid of about 256 intervals, with events before censorings in each; differentially private jobs move censorings to the nearest step. The median is the first reported time with S(t) <= 0.5",
 			),
 		event: z
 			.strictObject({
@@ -30,10 +32,12 @@ export const survivalSchema = z
 			.describe("condition that marks an event; all other records are censored"),
 		by: categoricalSchema
 			.optional()
-			.describe("column whose categories each get a curve; two categories are compared by the log-rank test"),
+			.describe(
+				"Grouping column, with a separate curve for each category; two categories are compared by the log-rank test",
+			),
 		...groupKeys,
 		minimumRecords: groupKeys.minimumRecords.describe(
-			"a value is null if fewer records were at risk at the start of its step, and logRank is null if a group is smaller or there are no events. No effect with differential privacy",
+			"A point of a survival curve is null if fewer than this many records were at risk at the start of its interval. logRank is null if a group has fewer records or there are no events. No effect with differential privacy",
 		),
 	})
 	.refine(({ until, step }) => until / step < MAX_INTERVALS, `at most ${MAX_INTERVALS} intervals`);

@@ -45,7 +45,9 @@ const schema = z
 			.min(1)
 			.max(500)
 			.default(100)
-			.describe("number of training steps; if half of the rows are padding, twice as many are needed"),
+			.describe(
+				"number of training steps; if half of the rows are empty padding (see recordsPerSite), twice as many steps are needed",
+			),
 		batches: z
 			.int()
 			.min(1)

@@ -47,7 +47,7 @@ const schema = z
 		...keys,
 		scored: z.strictObject({
 			where: whereSchema.describe(
-				"records to score; they are also used for training unless program.where excludes them. Log-odds are revealed to 1/64",
+				"records to score; they are also used for training unless program.where excludes them. Log-odds are revealed with a precision of 1/64",
 			),
 			recordsPerSite: z
 				.int()

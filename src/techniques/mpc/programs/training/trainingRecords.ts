@@ -36,7 +36,7 @@ export const trainingKeys = {
 		.max(MAX_SHARED_ROWS)
 		.optional()
 		.describe(
-			"rows that each organization shares, padded with empty ones; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
+			"Number of rows that each organization secret-shares, padded with empty rows to hide its true count; an organization whose dataset has a larger public size refuses the job. By default, the largest public size among the participants",
 		),
 	heldOut: z
 		.number()

@@ -21,7 +21,7 @@ export const coefficientsKey = z
 		intercept: z
 			.number()
 			.optional()
-			.describe("Required, except in a Cox model or with `- 1` in the formula."),
+			.describe("The model's intercept. It is required, except in a Cox model or with `- 1` in the formula."),
 		terms: z
 			.record(text, z.number())
 			.refine((terms) => Object.keys(terms).length <= MAX_TERMS, `must have at most ${MAX_TERMS} entries`)
@@ -36,21 +36,21 @@ export const coefficientsKey = z
 			)
 			.optional()
 			.describe(
-				"For a Cox model: by time, the survival of a record whose linear predictor is `center`, such as `{365: 0.96}`. Without it, only the concordance is measured.",
+				"For a Cox model, maps each time to the survival probability of a record whose linear predictor equals `center`, such as `{365: 0.96}`. Without it, only the concordance is measured.",
 			),
 		center: z
 			.number()
 			.optional()
 			.describe(
-				"Required with `baselineSurvival`: the linear predictor that it refers to. That is 0, or the mean in the model's own data, as its publication says.",
+				"The value of the linear predictor that `baselineSurvival` refers to, and required with that key. Depending on the publication, it is 0 or the mean in the model's development data.",
 			),
 	})
-	.describe("A published regression.");
+	.describe("A published regression model to evaluate, given by its formula and coefficients.");
 
 export const scoreTypeKey = z
 	.enum(["probability", "points", "number"])
 	.describe(
-		"What `score` holds: the probability of the outcome, or of the event by the horizon; points that rise with the risk; or the predicted value of a numeric outcome. By default, it follows from the outcome and the column's bounds.",
+		"The type of `score`: the probability of the outcome (or of the event by the horizon), a points score that increases with risk, or the predicted value of a numeric outcome. By default, it is inferred from the outcome and the column's bounds.",
 	);
 
 export const sourceKeys = {
@@ -65,7 +65,7 @@ export const sourceKeys = {
 	horizons: horizonsKey
 		.optional()
 		.describe(
-			"The one time that the risks in `score` refer to, or some of the times of `coefficients.baselineSurvival`.",
+			"The prediction horizons: either the single time that the risks in `score` refer to, or a subset of the times in `coefficients.baselineSurvival`.",
 		),
 };
 
