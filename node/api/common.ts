@@ -32,7 +32,10 @@ export const count = z.int().nonnegative();
 /** Present if this node or a peer must upgrade before the two can work together. */
 export const upgradeNeeded = z.object({
 	who: z.enum(["peer", "self"]),
-	/** The newer side's software, such as `althing 0.2.0`. The other side needs that release or a later one. */
+	/**
+	 * The software of the newer of the two nodes, such as `althing 0.2.0`. The other node needs that release
+	 * or a later one.
+	 */
 	to: z.string(),
 });
 

@@ -37,7 +37,7 @@ const organization = z
 		characteristics: characteristicsSchema
 			.default({})
 			.describe(
-				"Coarse labels that jobs can select participants by, such as `region: north`. When you accept a job, the labels that it asks for are revealed to all members and fixed for that job. Never derive them from your records.",
+				"Coarse labels that jobs can use to select participants, such as `region: north`. When you accept a job, the labels that it asks for are revealed to all members and fixed for that job. Never derive them from your records.",
 			),
 	})
 	.describe("The organization that runs this node.");

@@ -17,7 +17,9 @@ export const statedDisclosureSchema = z.object({
 	summary: z.string().describe("one-line summary that begins with the exact disclosures, if there are any"),
 	status: z.enum(["stable", "experimental"]),
 	statusReason: z.string().optional(),
-	items: z.array(statedItemSchema).describe("exact disclosures come first"),
+	items: z
+		.array(statedItemSchema)
+		.describe("The items that the job reveals. Those without differential privacy come first"),
 	keysQueried: z
 		.number()
 		.nonnegative()

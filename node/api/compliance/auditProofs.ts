@@ -5,7 +5,9 @@ import { alarmReason } from "../../../src/audit/entryTypes/checkpoints.ts";
 import type { CallContext } from "../call.ts";
 import type { CheckView } from "./automaticChecks.ts";
 
-const note = z.string().describe("A signed note: c2sp.org/tlog-checkpoint");
+const note = z
+	.string()
+	.describe("The checkpoint as a signed note, in the format of c2sp.org/tlog-checkpoint");
 const required = z.int().describe("The number of cosignatures that the federation's policy requires");
 
 export const checkpointView = z.object({ size: z.int(), note, cosignatures: z.int(), required });

@@ -114,7 +114,7 @@ export const assessmentView = z.object({
 export const recordPage = z.object({
 	/** The stored records, which the node has validated against their schemas. */
 	records: z.array(z.looseObject({ id: text })),
-	/** Absent on the last page. */
+	/** The cursor for the next page. Absent on the last page. */
 	next: text.optional(),
 });
 

@@ -110,7 +110,10 @@ export const budget = budgetAccount.extend({
 			mechanism: z.string(),
 			partition: partitionSchema,
 			unit: privacyUnitSchema.optional(),
-			/** Present if above 1. The charge then counts toward both partitions. */
+			/**
+			 * The number of organizations at which a person may have rows, if above 1. The charge then
+			 * counts toward both the training and the test partition.
+			 */
 			sitesPerPerson: z.int().min(2).optional(),
 			state: z.enum(["released", "refunded", "held"]),
 			analyst: z.string().optional(),
@@ -285,7 +288,10 @@ export const budgetAudit = z.object({
 		}),
 	),
 	overdrawn: z.array(z.string()),
-	/** Findings that are not differences: jobs above their stated epsilon, and refunds that cannot be checked. */
+	/**
+	 * Findings other than mismatches between charges and executions: jobs above their stated epsilon, and
+	 * refunds that cannot be checked.
+	 */
 	notices: z.array(z.string()).optional(),
 });
 

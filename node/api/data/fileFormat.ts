@@ -4,7 +4,7 @@ import { ENCODINGS } from "../../../src/data/encodingNames.ts";
 import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 
 export const fileFormat = z.object({
-	/** Absent for a worksheet, as is `separator`. */
+	/** The file's text encoding. It is absent for a worksheet, as is `separator`. */
 	encoding: z.enum(ENCODINGS).optional(),
 	/** The field separator. A space means any sequence of spaces. */
 	separator: z.string().optional(),

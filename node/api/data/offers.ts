@@ -37,14 +37,14 @@ export const federationDatasets = z.object({
 			parts: z.array(z.object({ part: z.string(), value: z.string() })).optional(),
 			holders: z.array(
 				member.extend({
-					/** False only for this organization's own datasets. */
+					/** Whether the schema is published. It can be false only for this organization's own datasets. */
 					published: z.boolean(),
 					/** Why publishing this organization's schema needs `accept`. */
 					warning: z.string().optional(),
 					/** The unit of privacy that the schema implies. */
 					unit: z.enum(["record", "person"]),
 					differences: z.array(difference),
-					/** Only if one dataset was requested. */
+					/** The schema. Present only if one dataset was requested. */
 					schema: jsonObject.optional(),
 				}),
 			),
@@ -54,7 +54,7 @@ export const federationDatasets = z.object({
 
 export const publication = z.object({
 	name: shortName,
-	/** Exactly what the members receive, besides the name. */
+	/** The published schema, exactly as the members receive it with the dataset's name. */
 	schema: jsonObject,
 });
 
@@ -74,7 +74,7 @@ export const foundSchema = z.object({
 	publishers: z.array(member.omit({ self: true })),
 	/** Says where the schema comes from. Absent for this organization's own dataset. */
 	note: z.string().optional(),
-	/** As in `data.show`. */
+	/** The public schema, as in `data.show`. */
 	records: jsonObject,
 	columns: datasetDetail.shape.columns,
 });

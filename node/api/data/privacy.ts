@@ -149,7 +149,7 @@ const setting = z.object({
 export const optimization = z.object({
 	best: setting,
 	meetsLimit: z.boolean(),
-	/** If greater than 1, the factor by which the limit is missed. */
+	/** If greater than 1, the factor by which the noise-to-signal ratio exceeds `utilityLimit`. */
 	excess: nonnegative,
 	/** The record count or epsilon that would meet the limit, with everything else unchanged. */
 	wouldMeet: z.object({ records: z.int(), epsilon: positive.optional() }).optional(),
@@ -184,7 +184,7 @@ export const auditView = z.object({
 	significance: z.number(),
 	delta: z.number(),
 	claimedEpsilon: nonnegative,
-	/** The larger of the lower bounds below. */
+	/** The empirical lower bound on epsilon, which is the larger of the two tests' bounds. */
 	epsilonLower: nonnegative,
 	violated: z.boolean(),
 	inconclusive: z

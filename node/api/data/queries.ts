@@ -35,7 +35,7 @@ export const localAnswer = z.object({
 
 export const localRelease = z.object({
 	id: z.string(),
-	/** In the order of the queries. */
+	/** The answers, in the order of the queries. */
 	answers: z.array(
 		z.object({
 			kind: z.string(),

@@ -6,7 +6,7 @@ import { count, peerId, time } from "../common.ts";
 const missedJob = z.object({
 	id: z.string(),
 	createdAt: z.string(),
-	/** The name, dataset and cost are absent if this build cannot read the job. */
+	/** The job's name. It is absent, like the dataset and cost, if this build cannot read the job. */
 	name: z.string().optional(),
 	dataset: z.string().optional(),
 	epsilon: z.number().optional().describe("The job's whole cost. Absent if it charges nothing here."),

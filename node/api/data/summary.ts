@@ -14,7 +14,7 @@ export const summary = z.object({
 			firstUnreadable: count.optional(),
 			/** The number of cells outside the public bounds or list of values. */
 			outside: count,
-			/** How many of those lie below the bounds. The others lie above them. */
+			/** The number of out-of-bounds cells that are below the lower bound. The rest are above the upper bound. */
 			below: count.optional(),
 			/**
 			 * How many of the missing cells hold a code, a word or an invalid value. This field,

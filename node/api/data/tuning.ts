@@ -17,7 +17,7 @@ export const tuningView = z.object({
 	deliveries: deliveryRange.optional(),
 	/** When the result is revealed. It is delayed so that the timing does not reveal the number of trials. */
 	toldAt: time.optional(),
-	/** Absent while the run is in progress, or if it made no trials. */
+	/** The chosen settings. Absent while the run is in progress, or if it made no trials. */
 	chosen: z.object({ index: z.int().nonnegative(), settings: jsonObject }).optional(),
 	/**
 	 * The metric that `score` holds: the AUC, the number of correct predictions, or a regression's total loss

@@ -137,7 +137,7 @@ export const charterFile = z.object({
 
 export const joinOutcome = z.object({
 	requestId: z.string(),
-	/** Present if the call waited for a member's answer. A candidate is waiting for approval. */
+	/** This node's membership status, if the call waited for a member's answer. A candidate is waiting for approval. */
 	standing: z.enum(["candidate", "member"]).optional(),
 });
 

@@ -7,7 +7,7 @@ const peerId = z.string();
 const count = z.int().min(0);
 
 export const keyView = z.object({
-	/** Null until a key has been generated. */
+	/** The federation's threshold key, or null until one has been generated. */
 	key: z
 		.object({
 			/** Increments whenever the shares change. */

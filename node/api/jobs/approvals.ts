@@ -59,7 +59,7 @@ export const approvalDetail = approvalView.extend({
 	jobs: z.array(
 		z.object({
 			id: z.string(),
-			/** The name, submitter and state are absent if the node no longer lists the job. */
+			/** The job's name. It is absent, like the submitter and state, if the node no longer lists the job. */
 			name: z.string().optional(),
 			submitter: z.string().optional(),
 			state: jobSummary.shape.state.optional(),
@@ -76,13 +76,19 @@ export const approvalChoices = z.object({
 	datasets: z.array(
 		z.object({
 			name: z.string(),
-			columns: z.array(z.string()).describe("Empty if only `all` can be granted"),
+			columns: z
+				.array(z.string())
+				.describe("The columns that an approval can list. Empty if only `all` can be granted"),
 		}),
 	),
 	techniques: z.array(z.string()),
 	draft: z
 		.object({
-			purpose: z.string().describe("Empty if the job has no description, so that no approval can cover it"),
+			purpose: z
+				.string()
+				.describe(
+					"The purpose, taken from the job's description. It is empty if the job has none, in which case no approval can cover the job",
+				),
 			members: z.array(peerId),
 			dataset: z.string(),
 			columns,

@@ -8,7 +8,9 @@ const member = z.object({
 	organization: z.string(),
 	extent: z
 		.enum(["whole", "part", "none", "not_asked"])
-		.describe("`not_asked`: the job takes no records from this member."),
+		.describe(
+			"How much of this member's data the result covers. `not_asked` means that the job takes no records from it.",
+		),
 	gap: z
 		.enum(Object.keys(GAPS) as (keyof typeof GAPS)[])
 		.optional()
@@ -31,7 +33,7 @@ export const coverage = z
 		isPartlySeen: z
 			.literal(true)
 			.optional()
-			.describe("This node did not see who contributed to every round."),
+			.describe("Set if this node does not know the contributors of some rounds."),
 		fewestContributors: count
 			.optional()
 			.describe(

@@ -84,7 +84,10 @@ const compared = figures(
 export const localEvaluation = z.object({
 	model: z.string(),
 	dataset: z.string(),
-	/** Present if each person counts once, with the mean of their rows. All numbers of records then count persons. */
+	/**
+	 * Present if the metrics are averaged per person, so that each person counts once. All numbers of records
+	 * then count persons.
+	 */
 	unit: z.literal("person").optional(),
 	/**
 	 * The size of the test set. For a model fitted by a study, it is the number of complete records in the
@@ -135,7 +138,9 @@ export const localEvaluation = z.object({
 		.describe(
 			"The full report of `model.validate` for these records. Absent if they are too many to hold in memory",
 		),
-	comparison: comparison.optional().describe("Present with `against` or `againstColumn`"),
+	comparison: comparison
+		.optional()
+		.describe("The comparison with another model. Present with `against` or `againstColumn`"),
 });
 
 export type LocalEvaluationRequest = z.infer<typeof localEvaluationRequest>;

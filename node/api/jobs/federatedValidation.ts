@@ -43,7 +43,7 @@ export const federatedValidationRequest = z.strictObject({
 	file: validatedFile
 		.optional()
 		.describe(
-			"In place of `dataset`, this organization's file for a job's model. Each other member names its own with job.file. Only an admin may name one",
+			"In place of `dataset`, this organization's file for a job's model. Each other member selects its own file with job.file. Only an admin may use this parameter",
 		),
 	exact: z.boolean().optional().describe("Add no noise. Give either this or `epsilon`"),
 	epsilon: z.number().positive().optional().describe("The privacy budget to spend"),
@@ -80,7 +80,7 @@ const { by, where, horizons, thresholds } = federatedValidationRequest.shape;
 export const externalValidationRequest = z.strictObject({
 	...externalModelShape,
 	path: validationRequest.shape.path.describe(
-		"A file or folder with the model's columns and its outcome. Only an admin may name one",
+		"A file or folder with the model's columns and its outcome. Only an admin may use this parameter",
 	),
 	dataset: z
 		.string()

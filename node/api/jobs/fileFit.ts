@@ -27,8 +27,8 @@ const mismatch = z.object({
 		.describe(
 			"`suggested`: the mapping corrects it. `question`: it needs an answer, unless the file is read as it is. `warning`: no correction is known. `blocking`: the file cannot be used until it is answered or corrected",
 		),
-	column: z.string().describe("The name in the job's schema"),
-	fileColumn: z.string().optional().describe("The name in the file"),
+	column: z.string().describe("The column's name in the job's schema"),
+	fileColumn: z.string().optional().describe("The column's name in the file"),
 	translations: z
 		.array(z.object({ from: z.string(), to: z.string() }))
 		.optional()
@@ -45,7 +45,7 @@ const mismatch = z.object({
 		.literal(true)
 		.optional()
 		.describe("Set if the mapping treats the unlisted values as missing unless an answer is given"),
-	expected: z.array(z.string()).optional().describe("The schema's values"),
+	expected: z.array(z.string()).optional().describe("The values that the schema allows"),
 	conversion: z
 		.object({
 			from: z.string().optional(),

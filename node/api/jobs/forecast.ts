@@ -39,7 +39,7 @@ export const forecast = z.object({
 });
 
 export const checkedForecast = forecast.extend({
-	/** Absent until metrics of the final model are released. */
+	/** How the final model compares with the forecast. Absent until its metrics are released. */
 	outcome: z
 		.object({
 			value: z.number(),

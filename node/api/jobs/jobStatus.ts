@@ -36,7 +36,7 @@ const jobNow = z.object({
 });
 
 export const jobStatus = jobSummary.extend({
-	/** Absent once the job has ended for this organization. */
+	/** The job's current state. Absent once the job has ended for this organization. */
 	now: jobNow.optional(),
 	/** The pairs of the job's members that have no direct link. Absent if there are none. */
 	brokenLinks: z.array(brokenLink).optional(),
@@ -72,7 +72,7 @@ export const jobCheck = z.object({
 				.object({ index: count, message: z.string() })
 				.optional()
 				.describe(
-					"Present if the message names a study's analysis: its index from 0, and the message without its name.",
+					"If the problem is in one of a study's analyses: its zero-based index, and the message without the analysis's name.",
 				),
 			nextStep: z
 				.object({
@@ -84,7 +84,7 @@ export const jobCheck = z.object({
 				})
 				.optional()
 				.describe(
-					"For a study's first problem, what to run next: a corrected `job` that passes this check, or else the `method` and `params` that show what is needed. `text` is a sentence that starts with `purpose` and ends with a line for a job file or a shell.",
+					"For a study's first problem, the suggested next step: a corrected `job` that passes this check, or else the `method` and `params` that show what is needed. `text` is a sentence that starts with `purpose` and ends with a line for a job file or a shell.",
 				),
 		}),
 	),

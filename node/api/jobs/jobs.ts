@@ -40,8 +40,8 @@ export const jobSummary = z.object({
 	tracked: z
 		.literal(true)
 		.optional()
-		.describe("Jobs of this technique are reported to MLflow, if that is configured."),
-	singleOrganization: z.literal(true).optional().describe("The job runs at this organization only."),
+		.describe("Set if jobs of this technique are reported to MLflow when it is configured."),
+	singleOrganization: z.literal(true).optional().describe("Set if the job runs at this organization only."),
 	measuresColumns: z
 		.literal(true)
 		.optional()
@@ -75,7 +75,7 @@ export const jobSummary = z.object({
 	finishesEarly: z
 		.literal(true)
 		.optional()
-		.describe("`rounds` is only an upper limit: the job ends once it has its result."),
+		.describe("Set if `rounds` is only an upper limit, and the job ends as soon as it has its result."),
 	progress: z
 		.object({
 			phase: z.string().describe("What the job is doing, in words."),
@@ -90,7 +90,10 @@ export const jobSummary = z.object({
 export const roundView = z.object({
 	round: count,
 	attempt: count,
-	/** Absent in a job without a coordinator, where the cohort is this node and its neighbors. */
+	/**
+	 * The coordinator's term number. Absent in a job without a coordinator, where the cohort is this node and
+	 * its neighbors.
+	 */
 	term: count.optional(),
 	coordinator: peerId.optional(),
 	cohort: z.array(peerId),
@@ -142,7 +145,7 @@ export const jobPlan = z.object({
 	records: count,
 	roundTripMs: z.number(),
 	megabitsPerSecond: z.number(),
-	/** Fastest first. Empty for training jobs, which have no choice of protocol. */
+	/** The cost estimate for each protocol, fastest first. Empty for training jobs, which have no choice of protocol. */
 	protocols: z.array(
 		z.union([
 			z.object({
@@ -329,16 +332,15 @@ export const jobDetail = jobSummary.extend({
 	localMetrics: z
 		.literal(true)
 		.optional()
-		.describe("The job has no global model. Its rounds show this organization's own metrics, without noise."),
+		.describe(
+			"Set if the job has no global model. Its rounds then show this organization's own metrics, without noise.",
+		),
 });
 
 export const submittedJob = jobSummary.extend({
 	disclosure: jobDetail.shape.disclosure,
 	notices: jobDetail.shape.notices,
-	notes: z
-		.array(z.string())
-		.optional()
-		.describe("Remarks that are not warnings, such as where the schema comes from."),
+	notes: z.array(z.string()).optional().describe("Informational notes, such as where the schema comes from."),
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()

@@ -48,7 +48,7 @@ export const outlineRequest = z.strictObject({
 
 export const outline = z.object({
 	schema: jsonObject.describe(
-		"For train.propose. It holds the column names and the declarations. Every other column is a placeholder, which train.propose measures with noise",
+		"The schema to pass to train.propose. It holds the column names and the declarations. Every other column is a placeholder, which train.propose measures with noise",
 	),
 	columns: z
 		.array(z.object({ name: z.string(), text: z.string() }))
@@ -58,7 +58,11 @@ export const outline = z.object({
 
 export const trainingChoices = z.strictObject({
 	label: column,
-	epsilon: z.number().min(0.1).max(100).describe("For the measurements and the training together"),
+	epsilon: z
+		.number()
+		.min(0.1)
+		.max(100)
+		.describe("The total epsilon for measuring the columns and for training"),
 	delta: z.number().positive().max(1e-2).default(1e-6),
 	model,
 	hidden: z.int().min(1).optional(),
@@ -72,7 +76,7 @@ export const proposeRequest = z.strictObject({
 	...registrationKeys,
 	...trainingChoices.shape,
 	schema: jsonObject.describe(
-		"From train.outline. Columns that are not placeholders count as declared, and are published as they are",
+		"The schema from train.outline. Columns that are not placeholders count as declared, and are published as they are",
 	),
 	name: shortName
 		.optional()
@@ -104,7 +108,7 @@ export const proposed = jointProgress.extend({
 		.enum(["same", "measured"])
 		.optional()
 		.describe(
-			"Nothing new was proposed. `same`: this request was made before. `measured`: the file was already measured for a different request, so train on `dataset` instead",
+			"Present if nothing new was proposed. `same`: this request was made before. `measured`: the file was already measured for a different request, so train on `dataset` instead",
 		),
 	notices: z.array(z.string()),
 });

@@ -22,7 +22,7 @@ export const heldOutMetrics = z.object({
 	meanErrorMargin: z.number().nonnegative().optional(),
 	/** The metrics are mostly noise and should not be shown. They are absent if the noisy record count is not positive. */
 	tooNoisy: z.boolean().optional(),
-	/** The loss is mostly noise and should not be shown. */
+	/** Set if the loss is mostly noise and should not be shown. */
 	lossTooNoisy: z.boolean().optional(),
 	/**
 	 * Each record's loss is clamped between 0 and this value. A trainer's loss is capped in jobs with noise,

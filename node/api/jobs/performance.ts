@@ -34,9 +34,9 @@ const thresholds = z.array(
 );
 
 const performance = z.object({
-	records: count.describe("The rows that were evaluated"),
-	persons: count.optional().describe("Present if the rows name their person"),
-	events: count.optional().describe("The rows of the positive class, or those with an event"),
+	records: count.describe("The number of rows that were evaluated"),
+	persons: count.optional().describe("The number of persons, if the data has a person column"),
+	events: count.optional().describe("The number of rows in the positive class, or with an event"),
 	measures,
 	calibration: calibration.optional(),
 	thresholds: thresholds.optional(),
@@ -110,12 +110,14 @@ export const performanceReport = z.object({
 	weights: z
 		.enum(["persons", "rows"])
 		.optional()
-		.describe("If the rows name their person: whether each person counts once, or every row counts equally"),
+		.describe(
+			"If the data has a person column, whether each person counts once, or every row counts equally",
+		),
 	...performance.shape,
 	groups: z
 		.array(z.object({ name: z.string(), ...performance.shape, comparison: pairedPerformance.optional() }))
 		.optional(),
-	ungrouped: count.optional().describe("The evaluated rows that are in no subgroup"),
+	ungrouped: count.optional().describe("The number of evaluated rows that are in no subgroup"),
 });
 
 export type PerformanceReport = z.infer<typeof performanceReport>;

@@ -45,7 +45,7 @@ export const scheduleView = z.object({
 	runs: z.array(
 		privacyCost.extend({
 			submittedAt: time,
-			job: z.string().optional().describe("Absent if the node stopped during the submission"),
+			job: z.string().optional().describe("The job's ID. Absent if the node stopped during the submission"),
 			state: jobSummary.shape.state.optional(),
 		}),
 	),

@@ -11,7 +11,7 @@ export const trainOpenRequest = z.strictObject({
 			path: z.string().max(4096).startsWith("/", "must be an absolute path"),
 			/** The names of all columns in the file. */
 			header: z.array(z.string().min(1)).min(1),
-			/** Absent if the label is derived. */
+			/** The label column. Absent if the label is derived. */
 			label: z.string().min(1).optional(),
 			/** The person column. The account and the measurement then protect persons. */
 			person: z.string().min(1).optional(),

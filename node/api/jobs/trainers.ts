@@ -34,7 +34,7 @@ export const trainerCredentials = z.object({
 
 export const trainerView = z.object({
 	name: shortName,
-	/** Empty if the code came with a job. */
+	/** The folder with the trainer's code. Empty if the code came with a job. */
 	folder: z.string(),
 	/** Present if the code came with a job. `code` is then the last approved version. */
 	bundle: z.literal(true).optional(),

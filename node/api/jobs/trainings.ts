@@ -38,7 +38,7 @@ const wanted = {
 		),
 	label: column.optional().describe("The column to predict; by default, the label of the dataset's schema"),
 	federation: z.boolean().optional().describe("Train together with the other members"),
-	delta: z.number().positive().optional().describe("1e-6 by default"),
+	delta: z.number().positive().optional().describe("The delta of the guarantee; 1e-6 by default"),
 	model: z.enum(MODEL_KINDS).optional(),
 	hidden: z.number().positive().optional().describe("The hidden units of a perceptron"),
 	format: z.enum(modelFormats).optional().describe("The format that the model will be exported in"),
@@ -48,7 +48,10 @@ const wanted = {
 	rounds: z.int().min(1).optional(),
 	rowsPerPerson,
 	sitesPerPerson,
-	waitFor: z.union([z.string(), texts]).optional().describe("As in a job file"),
+	waitFor: z
+		.union([z.string(), texts])
+		.optional()
+		.describe("Which members the job waits for before it starts, as in a job file"),
 };
 
 const exact = z.boolean().optional().describe("Train without noise, and so without differential privacy");

@@ -18,7 +18,9 @@ export const validationRequest = z.strictObject({
 		.max(4096)
 		.startsWith("/", "must be an absolute path")
 		.optional()
-		.describe("A file or folder with the model's columns and its label. Only an admin may name one"),
+		.describe(
+			"A file or folder with the model's columns and its label. Only an admin may use this parameter",
+		),
 	dataset: z
 		.string()
 		.max(64)
@@ -70,7 +72,7 @@ export const validationRequest = z.strictObject({
 export const validation = z.object({
 	model: z.string(),
 	...performanceReport.shape,
-	rows: count.describe("All rows of the file or dataset"),
+	rows: count.describe("The total number of rows in the file or dataset"),
 	excluded: z
 		.object({
 			outsideCohort: count,
@@ -81,8 +83,12 @@ export const validation = z.object({
 				.optional()
 				.describe("In a comparison, the rows that only the other model cannot score"),
 		})
-		.describe("The rows that were not evaluated, each under the first reason that applies"),
-	comparison: comparison.optional().describe("Present with `against` or `againstColumn`"),
+		.describe(
+			"The number of rows that were not evaluated, by reason. Each row counts under the first reason that applies",
+		),
+	comparison: comparison
+		.optional()
+		.describe("The comparison with another model. Present with `against` or `againstColumn`"),
 	overlapsTraining: z
 		.boolean()
 		.optional()

@@ -16,12 +16,12 @@ export const inboxItem = z.object({
 	kind: z
 		.enum(["job", "continuation", "charter", "opening", "code"])
 		.describe(
-			"Approve these kinds with job.approve, job.continue, federation.approve, opening.approve and trainer.approve, respectively",
+			"The kind of request. In the order listed, the kinds are approved with job.approve, job.continue, federation.approve, opening.approve and trainer.approve",
 		),
 	title: z.string(),
 	/** The requesting organization. */
 	askedBy: z.string(),
-	/** Absent for decryption requests, which have no timestamp. */
+	/** When the request was made. Absent for decryption requests, which have no timestamp. */
 	askedAt: time.optional(),
 	expiresAt: time.optional().describe("When the request lapses without a decision, if it does"),
 	/** A one-line summary of the request. */
@@ -80,10 +80,13 @@ export const inboxDetail = inboxItem.extend({
 		.describe(
 			"The findings of a local dry run of an exact study on this organization's records. Only roles that can approve jobs see them",
 		),
-	needsFile: z.literal(true).optional().describe("The job needs `job.file` before `job.approve`"),
-	/** Present for amendments. */
+	needsFile: z
+		.literal(true)
+		.optional()
+		.describe("Set if you must select a data file with `job.file` before you call `job.approve`"),
+	/** For an amendment, the changes to the rules. */
 	differences: z.array(ruleChange).optional(),
-	/** Present for jobs. */
+	/** For a job, its disclosure statement. */
 	disclosure: jobDetail.shape.disclosure,
 	...jobDetail.shape.here.unwrap().shape,
 	/** Each member's decision. Empty for decryption requests, where only the requester sees the responses. */

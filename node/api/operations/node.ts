@@ -26,7 +26,7 @@ export const nodeStatus = z.object({
 			id: z.string(),
 			name: z.string(),
 			charterVersion: count,
-			/** See `federation.show`. */
+			/** A warning that is present until the operator of a new member has confirmed the charter. See `federation.show`. */
 			unconfirmed: z.string().optional(),
 		})
 		.nullable(),

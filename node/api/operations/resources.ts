@@ -3,7 +3,9 @@ import { z } from "zod";
 
 const count = z.int().nonnegative();
 const bytes = z.number().nonnegative();
-const state = z.enum(["ok", "warning", "failed"]).describe("Based on the thresholds of `node.doctor`");
+const state = z
+	.enum(["ok", "warning", "failed"])
+	.describe("The health status, judged by the thresholds of `node.doctor`");
 
 export const nodeResources = z.object({
 	disk: z
@@ -28,7 +30,9 @@ export const nodeResources = z.object({
 					),
 			}),
 		),
-		hasJumped: z.boolean().describe("If true, no budget is renewed until the time is confirmed"),
+		hasJumped: z
+			.boolean()
+			.describe("Whether the clock has jumped. If so, no budget is renewed until the time is confirmed"),
 	}),
 	workers: z.object({ threads: count, runningTasks: count, waitingTasks: count }),
 	process: z.object({ residentBytes: bytes, cpuSeconds: z.number().nonnegative() }),
@@ -40,11 +44,13 @@ export const nodeResources = z.object({
 			neededForRounds: count
 				.optional()
 				.describe(
-					"The number of members that a round needs with default settings, plus the reachable members without records",
+					"How high `reachable` must be for a round with default settings to run. It includes the reachable members that hold no records",
 				),
 		})
 		.optional()
-		.describe("Absent outside a federation. `peer.list` shows each connection"),
+		.describe(
+			"A summary of the connections to other members. Absent outside a federation. `peer.list` shows each connection",
+		),
 });
 
 export type NodeResources = z.infer<typeof nodeResources>;

@@ -29,7 +29,9 @@ export const auditProofMethods = [
 		summary: "Get the public keys of a log and its witnesses, and the required number of cosignatures",
 		roles,
 		params: whose,
-		result: z.object({ policy: z.string().describe("c2sp.org/tlog-policy") }),
+		result: z.object({
+			policy: z.string().describe("The witness policy, in the format of c2sp.org/tlog-policy"),
+		}),
 		errors: ["audit.log_not_found", "audit.ambiguous", "audit.not_ready"],
 		service: "auditProofs",
 	}),
@@ -78,7 +80,10 @@ export const auditProofMethods = [
 		summary: "Get an inclusion proof for one entry, without revealing the others",
 		roles,
 		params: z.strictObject({ index }),
-		result: z.object({ proof: z.string().describe("c2sp.org/tlog-proof"), checkpoint: checkpointView }),
+		result: z.object({
+			proof: z.string().describe("The inclusion proof, in the format of c2sp.org/tlog-proof"),
+			checkpoint: checkpointView,
+		}),
 		errors: ["audit.not_found", "audit.unsigned"],
 		service: "auditProofs",
 	}),

@@ -171,7 +171,7 @@ export const budgetMethods = [
 		params: z.strictObject({
 			account,
 			analyst: analystName,
-			epsilon: epsilon.optional().describe("Omit it to remove the limit"),
+			epsilon: epsilon.optional().describe("The analyst's epsilon limit. Omit it to remove the limit"),
 		}),
 		result: budgetAccount,
 		errors: ["budget.not_found"],

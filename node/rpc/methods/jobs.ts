@@ -277,7 +277,8 @@ export const jobMethods = [
 	}),
 	defineMethod({
 		name: "job.continue",
-		summary: "Allow a halted job to continue, after a lost noise-free round or at the yearly key quota",
+		summary:
+			"Allow a job to continue after it halted because a round without noise was lost, or because it reached the yearly key quota",
 		roles: ["privacy_officer"],
 		params: one,
 		result: jobSummary,

@@ -43,7 +43,7 @@ export const uploadMethods = [
 		result: validation.extend({
 			...modelWarnings.shape,
 			against: modelWarnings.optional().describe("The warnings about the model that it is compared against"),
-			report: jobReportFile.optional().describe("Present with `report`"),
+			report: jobReportFile.optional().describe("The report, if the `report` parameter was given"),
 		}),
 		errors: [...errors, "data.unknown_label", "evaluation.no_records", "evaluation.bad_groups"],
 		handler: async (context, { analysis, report: format, ...asked }) => {

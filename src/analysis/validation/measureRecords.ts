@@ -58,7 +58,7 @@ export interface MeasuredRecords extends NamedPerformance {
 	/** Present if the rows name their person, and are not start-stop intervals. */
 	readonly weights?: Weights;
 	readonly groups?: (NamedPerformance & { readonly name: string; readonly comparison?: PairedPerformance })[];
-	/** The evaluated rows that are in no subgroup. */
+	/** The number of evaluated rows that are in no subgroup. */
 	readonly ungrouped?: number;
 	readonly comparison?: MeasuredComparison;
 }

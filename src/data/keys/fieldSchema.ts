@@ -77,7 +77,7 @@ const similarField = z.strictObject({
 	kind: z
 		.literal("similar")
 		.describe(
-			`A name that may contain a typo, matched with Bloom filters (Schnell et al. 2009). It needs another field, costs ${SAMPLES} keys per record and supports 500,000 records. A pair can be listed under several match numbers, and about 7% of full names that share a family name match falsely.`,
+			`A name that may contain a typo, matched with Bloom filters (Schnell et al. 2009). It needs another field, costs ${SAMPLES} keys per record and supports 500,000 records. The same pair of records can appear in the result under several match numbers, and about 7% of full names that share a family name match falsely.`,
 		),
 	...everyField,
 });

@@ -177,7 +177,7 @@ const analystSchema = z.strictObject({
 	type: z.literal("analyst"),
 	account: identifier,
 	analyst: identifier,
-	/** Omit it to remove the limit. */
+	/** The analyst's epsilon limit. Omit it to remove the limit. */
 	epsilonLimit: epsilon.optional(),
 });
 

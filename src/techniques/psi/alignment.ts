@@ -25,7 +25,7 @@ export const oneRowPerPerson = z
 export const alignedKeys = keysSchema
 	.optional()
 	.describe(
-		"How keys are normalized before they are compared. Without this section, case, accents and punctuation are significant, but 101.0 equals 101. Keys that normalization merges within one organization never match.",
+		"How keys are normalized before they are compared. Without this section, case, accents and punctuation are significant, but 101.0 equals 101. If different keys at one organization become equal after normalization, they never match.",
 	);
 
 /** The keys under `data` that decide an alignment. */

@@ -7,10 +7,12 @@ import { z } from "zod";
 const count = z.int().min(0);
 const counts = {
 	readable: count,
-	missing: count.describe("Values that are empty or a placeholder such as NA."),
-	shortened: count.describe("Numbers that lost digits, such as 1.10101E+17."),
+	missing: count.describe("The number of values that are empty or a placeholder such as NA."),
+	shortened: count.describe(
+		"The number of values that lost digits to scientific notation, such as 1.10101E+17.",
+	),
 	unreadable: count.describe(
-		"Values that do not fit the field's kind, or keys with the wrong number of fields.",
+		"The number of values that do not fit the field's kind, or of keys with the wrong number of fields.",
 	),
 };
 
@@ -37,7 +39,7 @@ export const keyReportSchema = z.object({
 		z.object({
 			name: z.string(),
 			...counts,
-			shapes: z.array(shapeSchema).describe("The most frequent patterns."),
+			shapes: z.array(shapeSchema).describe("The most frequent formats of the field's values."),
 		}),
 	),
 	warnings: z

@@ -33,7 +33,7 @@ export const labelsKey = z
 		]),
 	)
 	.describe(
-		'How tables and figures name columns or terms and their levels, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
+		'Display names for columns, terms and their levels in tables and figures, such as `{age: "Age (years)", sex: {label: Sex, levels: {f: Female}}}`.',
 	);
 
 type Given = z.infer<typeof labelsKey>[string];

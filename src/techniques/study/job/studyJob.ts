@@ -74,7 +74,7 @@ export const studyJobSchema = z.strictObject({
 		})
 		.optional()
 		.describe(
-			"Each member names a file of its own when it approves this validation. `althing model evaluate JOB --data FILE --federation` writes this key.",
+			"If set, each member selects its own data file when it approves this validation. `althing model evaluate JOB --data FILE --federation` writes this key.",
 		),
 	labels: labelsKey.optional(),
 	levels: z
@@ -111,7 +111,7 @@ export const studyJobSchema = z.strictObject({
 		})
 		.optional()
 		.describe(
-			"Marks the part of a flagged study that runs while the rest waits for a person. Only the node sets it.",
+			"Marks a job that runs some of a study's analyses while the others wait for manual review. Only the node sets it.",
 		),
 	aggregation: z
 		.strictObject({

@@ -22,7 +22,7 @@ export const takesFile = z
 	.strictObject({ ranges: proposedRangesSchema.optional() })
 	.optional()
 	.describe(
-		"Each member names a file when it approves the job, and needs no registered dataset. `althing train FILE --exact --federation` writes it.",
+		"If set, each member selects a data file when it approves the job, and needs no registered dataset. `althing train FILE --exact --federation` writes it.",
 	);
 
 /** The work and the traffic of a job grow with this number, because each organization adds a whole fit. */

@@ -75,7 +75,7 @@ export const jobSpecSchema = z.strictObject({
 	...editionField,
 	data: describedData.describe("The dataset to train on."),
 	model: modelChoiceSchema.describe(
-		"The model to train. The exception is a job that states only its `data`, its epsilon and delta, its unit of privacy and `training.rounds`: without this key, it gets the plan of `althing train`.",
+		"The model to train. You can omit it if the job sets only `data`, epsilon, delta, the unit of privacy and `training.rounds`. The node then chooses the model and settings as `althing train` does.",
 	),
 	training: trainingSchema
 		.prefault({})
@@ -98,7 +98,7 @@ export const jobSpecSchema = z.strictObject({
 	robustness: robustnessSchema
 		.optional()
 		.describe(
-			"The defense against Byzantine participants. The default is `norm_bound`, with `clientMomentum` 0.9 for `fedsgd` and 0 for local steps, buffered rounds, compression and `sgd` with a `training.momentum` above 0.5. With `distributed_gaussian` the default is `none`.",
+			"The defense against Byzantine participants. The default is `norm_bound`, with a `clientMomentum` of 0.9 for `fedsgd`. That momentum is 0 with local steps, buffered rounds, compression, or `sgd` with a `training.momentum` above 0.5. With `distributed_gaussian` the default is `none`.",
 		),
 });
 

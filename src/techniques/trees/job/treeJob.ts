@@ -158,7 +158,7 @@ const noised = {
 		),
 	samplingRate,
 	rowsPerPerson: rowsPerPerson.describe(
-		`With \`unit: person\`, the maximum number of a person's rows that are used in a round. They are resampled in each round. The limit is ${DEFAULT_ROWS_PER_PERSON} by default.`,
+		`With \`unit: person\`, the maximum number of a person's rows that are used in a round. They are resampled in each round, and the limit is ${DEFAULT_ROWS_PER_PERSON} by default.`,
 	),
 	sitesPerPerson,
 };
