@@ -10,7 +10,7 @@ export const remoteSources = z
 			.min(1)
 			.optional()
 			.describe(
-				"An optional directory with DuckDB's httpfs extension. If it is set, DuckDB streams a single remote file without making a temporary copy, and does not use the node's proxy or certificate authorities.",
+				"An optional directory with DuckDB's httpfs extension. If it is set, DuckDB streams a single remote file without making a temporary copy, and does not use the node's proxy or certificate authorities. If the S3 credentials file has no fixed access key, the node still downloads a copy itself.",
 			),
 		allowHostRole: z
 			.boolean()

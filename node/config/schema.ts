@@ -236,7 +236,7 @@ const policy = z
 			.min(0)
 			.optional()
 			.describe(
-				"The maximum number of record identifiers that other organizations can look up in one dataset, with exact answers, within 365 days. It applies to PSI, vertical learning and other jobs that join records. A job that would exceed it waits for a privacy officer, even with autoApproveJobs. Default: 20,000 times exactResultsPerYear.",
+				"The maximum number of match keys that other organizations can look up in one dataset within 365 days, with exact answers and without manual approval. One record can have several match keys. The limit applies to PSI, vertical learning and other jobs that join records. A job that would exceed it waits for a privacy officer, even with autoApproveJobs. Default: 20,000 times exactResultsPerYear.",
 			),
 		exactDisclosures: z
 			.enum(EXACT_DISCLOSURE_RULES)

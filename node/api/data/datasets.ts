@@ -72,7 +72,7 @@ export const datasetDetail = dataset.extend({
 		.array(z.object({ column: z.string(), bucket: z.string(), text: z.string() }))
 		.optional()
 		.describe(
-			"The values in this organization's data that correspond to the buckets of hashed and unlisted categories",
+			"For a dataset that the members measured together, the values in this organization's data that correspond to the buckets of hashed and unlisted categories",
 		),
 	/**
 	 * The deliveries, oldest first. Absent if no data was added after registration. Only the operator sees

@@ -6,7 +6,7 @@ import { layoutSchema } from "../../../src/data/features/columnFormat.ts";
 export const fileFormat = z.object({
 	/** The file's text encoding. It is absent for a worksheet, as is `separator`. */
 	encoding: z.enum(ENCODINGS).optional(),
-	/** The field separator. A space means any sequence of spaces. */
+	/** The field separator. A space means any sequence of spaces or tabs. */
 	separator: z.string().optional(),
 	/** The line of the column names, from 1. Absent if the file has none. */
 	headerLine: z.int().optional(),

@@ -50,7 +50,7 @@ export const amendmentPreview = amendmentReview.extend({
 	charterVersion: count,
 	/**
 	 * The number of approvals needed, including the proposer's. It is the quorum, or all members if the
-	 * amendment changes `membersWithoutRecords`.
+	 * amendment adds a current member to `membersWithoutRecords` or removes one from it.
 	 */
 	approvalsNeeded: count,
 });

@@ -61,7 +61,7 @@ export const heldOutMetrics = z.object({
 	/** The mean probability of the second class or, with more than two, of the predicted class. */
 	meanPredicted: share.optional(),
 	meanPredictedInterval: interval,
-	/** The observed proportion of records in the class that `meanPredicted` refers to. */
+	/** The observed proportion of records in the second class. With more than two classes, it is the accuracy. */
 	observedRate: share.optional(),
 	observedRateInterval: interval,
 	/** The ROC curve, as false-positive and true-positive rates. */

@@ -182,12 +182,12 @@ export const predictions = z.object({
 				learned: count
 					.optional()
 					.describe(
-						"In a column with `codes`, the number of unlisted values for which the model has learned an effect.",
+						"In a column with `codes`, how many of the `unknown` cells hold a value for which the model has learned an effect.",
 					),
 			}),
 		)
 		.optional(),
-	/** A readable summary of `inputGaps`. Absent if the model has learned an effect for all of those values. */
+	/** A readable summary of `inputGaps`. Absent if the only gaps are unlisted categories that the model has learned. */
 	inputWarning: z.string().optional(),
 	/** Present if the outputs need a caveat, such as that the model lacks one of its training's horizons. */
 	warning: z.string().optional(),

@@ -163,7 +163,9 @@ export const trainChoices = z.object({
 	grownFile: z
 		.string()
 		.optional()
-		.describe("The dataset's single file, if it has changed. Training with `again` rereads it"),
+		.describe(
+			"The changed file, if exactly one of the dataset's files has changed. Training with `again` rereads it",
+		),
 });
 
 export const trainContinueRequest = z.strictObject({

@@ -24,7 +24,7 @@ export const expiry = z.object({
 	remedy: z.string(),
 	endsAt: time
 		.optional()
-		.describe("When the item expires. Absent for a quota, which runs out through use rather than time"),
+		.describe("When the item expires. Absent for a limit that is reached through use, such as a quota"),
 });
 
 export type Expiry = z.infer<typeof expiry>;

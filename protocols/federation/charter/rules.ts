@@ -24,7 +24,7 @@ export const unitRuleKeys = {
 		.enum(["record", "person"])
 		.optional()
 		.describe(
-			"The required unit of privacy. With `person`, every differentially private job or query must set `privacy.unit: person`, so `record` and `client` are refused. Jobs without differential privacy have no unit and are not affected: `exactDisclosures` governs them. The default, `record`, allows every unit.",
+			"The required unit of privacy. With `person`, everything that uses differential privacy must have `privacy.unit: person`, so `record` and `client` are refused. Jobs without differential privacy have no unit and are not affected: `exactDisclosures` governs them. The default, `record`, allows every unit.",
 		),
 	minimumSitesPerPerson: z
 		.int()
@@ -32,7 +32,7 @@ export const unitRuleKeys = {
 		.max(MAX_SITES_PER_PERSON)
 		.optional()
 		.describe(
-			"The minimum `privacy.sitesPerPerson` of a job with differential privacy. That key is the number of organizations at which one person is assumed to have rows. A value above 1 also requires `privacy.unit: person`, and rules out differentially private PSI and vertical learning. It does not apply to local queries or single-organization jobs, which read one organization's rows only.",
+			"The minimum `privacy.sitesPerPerson` of a job with differential privacy. That key is the number of organizations at which a person may have rows and still be protected. A value above 1 also requires `privacy.unit: person`, and rules out differentially private PSI and vertical learning. It does not apply to local queries or single-organization jobs, which read one organization's rows only.",
 		),
 };
 

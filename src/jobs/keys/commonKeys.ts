@@ -51,7 +51,7 @@ export const phaseTimeoutMs = z
 	.max(600_000)
 	.default(DEFAULT_PHASE_TIMEOUT_MS)
 	.describe(
-		"How long each phase of a round waits for a participant, in milliseconds. With the default value, secure aggregation adapts the timeout: it allows one second per participant, between 5 and 60 seconds in total, excluding computation and transfer time. Any other value is a fixed timeout.",
+		"How long each phase of a round waits for a participant, in milliseconds. With the default value, secure aggregation adapts the timeout: each phase allows one second per participant, but at least 5 and at most 60 seconds, excluding computation and transfer time. The timeout is fixed with any other value, and if the participants are aggregated in cohorts.",
 	);
 
 /**

@@ -133,7 +133,7 @@ export const selectionSchema = z.discriminatedUnion("strategy", [
 			.max(1)
 			.default(0.3)
 			.describe(
-				"The fraction of the selected participants that are drawn uniformly at random, regardless of their reported utility.",
+				"The fraction of the selected participants that are drawn uniformly at random, regardless of their reported losses.",
 			),
 	}),
 ]);

@@ -27,10 +27,7 @@ import type { Tally } from "./tally.ts";
 /** A metric is absent where it is undefined, such as for another task or for the AUC of a single class. */
 export interface Measures<Figure = number> {
 	readonly accuracy?: Figure | undefined;
-	/**
-	 * The area under the ROC curve. The area under the ROC curve. With more than two classes, it is the mean
-	 * of the one-vs-rest areas.
-	 */
+	/** The area under the ROC curve. With more than two classes, it is the mean of the one-vs-rest areas. */
 	readonly auc?: Figure | undefined;
 	/**
 	 * The F1 score of class 1, or with more than two classes the mean over those that occur or are predicted.

@@ -38,7 +38,7 @@ export const followedBySchema = z
 		ranges: proposedRangesSchema.optional(),
 	})
 	.describe(
-		"The settings of one training job that follows this query and uses the measured columns. Approving the query also approves that job. `althing train FILE --federation` writes it.",
+		"The terms for one training job that follows this query and uses the measured columns. An approval of the query also covers that job if it stays within these terms. `althing train FILE --federation` writes it.",
 	);
 
 export type TrainingTerms = z.infer<typeof followedBySchema>;

@@ -63,7 +63,7 @@ const griddedColumnSchema = z.strictObject({
 	grid: z
 		.enum(["magnitudes", "years", "buckets"])
 		.describe(
-			"The histogram's bins: positive and negative powers of two for a numeric column, the years 1900 to 2099 for a date, or 4,096 hash buckets for a categorical column.",
+			"The histogram's bins: intervals between powers of two on both sides of zero for a numeric column, the years 1900 to 2099 for a date, or 4,096 hash buckets for a categorical column.",
 		),
 });
 

@@ -62,7 +62,7 @@ export const encryptedJobSchema = z.strictObject({
 			.max(1024)
 			.default(512)
 			.describe(
-				"The number of records in each step. Neither party controls which records form a batch. A batch no larger than either party's number of columns ends the job with encryption.small_batch",
+				"The number of records in each step. The records are taken in an order that neither party chooses. A batch no larger than either party's number of columns ends the job with encryption.small_batch",
 			),
 		learningRate: z
 			.number()

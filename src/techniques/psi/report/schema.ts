@@ -9,7 +9,7 @@ const counts = {
 	readable: count,
 	missing: count.describe("The number of values that are empty or a placeholder such as NA."),
 	shortened: count.describe(
-		"The number of values that lost digits to scientific notation, such as 1.10101E+17.",
+		"The number of values that may have lost digits as floating-point numbers, such as 1.10101E+17.",
 	),
 	unreadable: count.describe(
 		"The number of values that do not fit the field's kind, or of keys with the wrong number of fields.",

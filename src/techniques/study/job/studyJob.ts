@@ -95,7 +95,7 @@ export const studyJobSchema = z.strictObject({
 		.literal(REVISIONS)
 		.optional()
 		.describe(
-			"The version of the study's computations. The node fills in the newest one that all members support. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. Revision 3 is the first that supports imputation, and needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
+			"The version of the study's computations. The node fills in the newest one that all members support. Revision 5 needs the capability `edition-5`; in an exact study, it checks counts for overdispersion and does not clamp values to their bounds. Revision 4 needs `true-centres`, is only for exact studies, and hides more small counts than earlier ones. A new study that imputes needs at least revision 3, which needs `settled-imputation`. Revision 2 needs `revised-studies`. Write 4 or 5 to require at least that revision.",
 		),
 	partOf: z
 		.strictObject({

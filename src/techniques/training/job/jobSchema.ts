@@ -49,7 +49,7 @@ const aggregationSchema = z.strictObject({
 		.boolean()
 		.optional()
 		.describe(
-			"Whether secure aggregation uses the fewest bits per value that keep the rounding error negligible. This is the default for models with at least a million parameters, if the job's other settings allow it. With `false`, values keep their full width: up to 32 bits, or 64 if a trainer runs its own loop.",
+			"Whether secure aggregation uses the fewest bits per value that keep the rounding error negligible. It applies only to models with at least a million parameters, and is then the default if the job's other settings allow it. With `false`, values keep their full width: up to 32 bits, or 64 if a trainer runs its own loop.",
 		),
 	updateNormBound: z
 		.number()

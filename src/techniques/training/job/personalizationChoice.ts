@@ -27,7 +27,7 @@ const ownLayers = z
 	.max(64)
 	.default(1)
 	.describe(
-		"The number of final layers that each participant keeps private instead of sharing. Only layers with parameters count.",
+		"The number of final layers that stay with each participant and are not aggregated. Only layers with parameters count.",
 	);
 
 export const personalizationSchema = z.discriminatedUnion("method", [

@@ -31,7 +31,9 @@ export const verticalTreesSchema = verticalJobSchema.extend({
 			.min(1)
 			.max(1_000_000)
 			.default(20)
-			.describe("The minimum number of records in a leaf. A leaf whose noisy count is lower is merged."),
+			.describe(
+				"A leaf is merged if its noisy record count is below this value. Because of the noise, a leaf that is kept may hold fewer records.",
+			),
 	}),
 	training: z
 		.strictObject({
