@@ -15,21 +15,21 @@ error of the class that is named here.
     Roles: admin, privacy_officer, auditor.}
   \item{\code{node$node$resources()}}{Show measurements of this node's disk, clock, worker load, memory and connections.
     Roles: admin, privacy_officer, auditor.}
-  \item{\code{node$node$expiries()}}{List what will soon expire or run out, each with the command that mends it.
+  \item{\code{node$node$expiries()}}{List what will soon expire or run out, with the command that fixes each.
     Roles: admin, privacy_officer, auditor.}
   \item{\code{node$node$stop()}}{Stop this node gracefully.
     Roles: admin.}
 }}
 \section{advisory}{
 \describe{
-  \item{\code{node$advisory$list()}}{List the advisories, each with the stored results that it concerns.
+  \item{\code{node$advisory$list()}}{List the advisories about known defects, each with the stored results that it affects.
     Roles: admin, privacy_officer, auditor.}
 }}
 \section{peer}{
 \describe{
   \item{\code{node$peer$list()}}{List known peers and their connection state.
     Roles: admin, data_scientist, privacy_officer, auditor.}
-  \item{\code{node$peer$test(ticket = NULL)}}{Test the connections to and from each member, name each obstacle, and write the firewall request.
+  \item{\code{node$peer$test(ticket = NULL)}}{Test the connections to and from each member, report what blocks them, and draft a request for firewall changes.
     \code{ticket}: text.
     Roles: admin.
     Errors: \code{federation.bad_ticket}.}
@@ -298,7 +298,7 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, data_scientist, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$figures(job, ownNames = NULL)}}{Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
+  \item{\code{node$job$figures(job, ownNames = NULL)}}{Draw the figures of a job's result as SVG; plots of a model require a role that may export the model.
     \code{job}: text.
     \code{ownNames}: TRUE or FALSE.
     Roles: admin, data_scientist, privacy_officer, auditor.
@@ -336,16 +336,16 @@ error of the class that is named here.
     \code{job}: text.
     Roles: admin, data_scientist.
     Errors: \code{job.not_found}, \code{job.ended}.}
-  \item{\code{node$job$continue(job)}}{Allow a halted job to continue, after a lost noise-free round or at the yearly key quota.
+  \item{\code{node$job$continue(job)}}{Allow a job to continue after it halted because a round without noise was lost, or because it reached the yearly key quota.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}, \code{job.not_waiting}.}
-  \item{\code{node$job$curve(job, first = NULL)}}{Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's.
+  \item{\code{node$job$curve(job, first = NULL)}}{Show a job's federated metrics, its metrics on this organization's records and the scalars that its script logged, from round `first` (zero-based); auditors get only the federated metrics.
     \code{job}: text.
     \code{first}: whole number.
     Roles: admin, privacy_officer, auditor.
     Errors: \code{job.not_found}.}
-  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Name this organization's file for a job that asks for one; job.approve then accepts the job.
+  \item{\code{node$job$file(job, path, sheet = NULL, decimal = NULL, dateFormat = NULL, missingValues = NULL, formats = NULL, encoding = NULL, layout = NULL, stream = NULL, statement = NULL, mapping = NULL, review = NULL, acceptMapping = NULL, answers = NULL, strict = NULL)}}{Select this organization's data file for a job that asks for one; job.approve then accepts the job.
     \code{job}: text.
     \code{path}: text.
     \code{sheet}: text.
@@ -637,7 +637,7 @@ error of the class that is named here.
     \code{approval}: text.
     Roles: admin, privacy_officer.
     Errors: \code{approval.not_found}.}
-  \item{\code{node$approval$choices(job = NULL)}}{List what a standing approval can name, and draft one that covers jobs like a given one.
+  \item{\code{node$approval$choices(job = NULL)}}{List the choices for a standing approval, and draft an approval that covers jobs like a given one.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{approval.invalid}, \code{job.not_found}, \code{data.not_found}, \code{federation.not_member}.}
@@ -661,7 +661,7 @@ error of the class that is named here.
 }}
 \section{train}{
 \describe{
-  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+  \item{\code{node$train$plan(data, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, name = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Choose the default model and training settings for a registered dataset, and return the reasons, cost and hash; nothing is proposed or spent.
     \code{data}: text.
     \code{epsilon}: number.
     \code{label}: text.
@@ -686,7 +686,7 @@ error of the class that is named here.
     \code{expectedRecords}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}.}
-  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+  \item{\code{node$train$start(data = NULL, file = NULL, epsilon = NULL, label = NULL, federation = NULL, delta = NULL, model = NULL, hidden = NULL, format = NULL, where = NULL, derive = NULL, features = NULL, rounds = NULL, rowsPerPerson = NULL, sitesPerPerson = NULL, waitFor = NULL, stepwise = NULL, exact = NULL, time = NULL, event = NULL, horizons = NULL, name = NULL, again = NULL, acceptMapping = NULL, answers = NULL, strict = NULL, leaveSitesOut = NULL, expectedRecords = NULL)}}{Start training with default settings on a registered dataset, or on a file, which is measured and registered first.
     \code{data}: text.
     \code{file}: named list.
     \code{epsilon}: number.
@@ -717,11 +717,11 @@ error of the class that is named here.
     \code{expectedRecords}: whole number.
     Roles: admin, data_scientist.
     Errors: \code{data.not_found}, \code{data.bad_derivation}, \code{federation.none}, \code{job.invalid}, \code{policy.epsilon}, \code{policy.delta}, \code{budget.exceeded}, \code{train.epsilon_too_small}, \code{data.unreadable}, \code{data.no_header}, \code{train.no_column}, \code{train.bad_declaration}, \code{train.too_few_records}, \code{train.busy}.}
-  \item{\code{node$train$choices(name)}}{Show the choices with which train.start repeats an earlier training.
+  \item{\code{node$train$choices(name)}}{Show the settings with which train.start repeats an earlier training.
     \code{name}: text.
     Roles: admin.
     Errors: \code{train.not_found}.}
-  \item{\code{node$train$continue(run, answer)}}{Answer the step at which a training on a file has paused, and go on to the next.
+  \item{\code{node$train$continue(run, answer)}}{Answer the question at which stepwise training on a file has paused, and continue to the next step.
     \code{run}: text.
     \code{answer}: "yes", "no", "cancel".
     Roles: admin.
@@ -790,7 +790,7 @@ error of the class that is named here.
     \code{waitFor}: text or several: text.
     Roles: admin.
     Errors: \code{federation.not_member}, \code{data.unreadable}, \code{job.invalid}, \code{job.upgrade_needed}, \code{train.too_few_records}, \code{budget.exceeded}, \code{budget.unit}.}
-  \item{\code{node$train$progress(job)}}{Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs.
+  \item{\code{node$train$progress(job)}}{Show the local progress of a proposal from train.start or train.propose, and how this organization's file differs from the others.
     \code{job}: text.
     Roles: admin, privacy_officer.
     Errors: \code{job.not_found}.}
@@ -852,7 +852,7 @@ error of the class that is named here.
     Errors: \code{budget.not_found}, \code{budget.reports_missing}.}
   \item{\code{node$budget$missed()}}{After a restore, show who has reported the jobs since the backup, and what was charged for them.
     Roles: admin, privacy_officer, auditor.}
-  \item{\code{node$budget$attribute(missed, to = NULL, gone = NULL, token = NULL)}}{After a restore, say whose records some missed jobs read, or which access token submitted one.
+  \item{\code{node$budget$attribute(missed, to = NULL, gone = NULL, token = NULL)}}{After a restore, attribute jobs that ran since the backup to the dataset that they read, or to the access token that submitted one.
     \code{missed}: text.
     \code{to}: text.
     \code{gone}: TRUE or FALSE.

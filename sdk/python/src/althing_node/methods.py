@@ -3993,7 +3993,7 @@ class NodeMethods(Group):
         return self._call("node.resources", {})
 
     def expiries(self) -> NodeExpiriesResult:
-        """List what will soon expire or run out, each with the command that mends it.
+        """List what will soon expire or run out, with the command that fixes each.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -4009,7 +4009,7 @@ class NodeMethods(Group):
 
 class AdvisoryMethods(Group):
     def list(self) -> AdvisoryListResult:
-        """List the advisories, each with the stored results that it concerns.
+        """List the advisories about known defects, each with the stored results that it affects.
 
         Roles: admin, privacy_officer, auditor.
         """
@@ -4025,7 +4025,7 @@ class PeerMethods(Group):
         return self._call("peer.list", {})
 
     def test(self, *, ticket: str | None = None) -> PeerTestResult:
-        """Test the connections to and from each member, name each obstacle, and write the firewall request.
+        """Test the connections to and from each member, report what blocks them, and draft a request for firewall changes.
 
         Roles: admin.
         Errors: federation.bad_ticket.
@@ -4377,7 +4377,7 @@ class JobMethods(Group):
         return self._call("job.show", {"job": job})
 
     def figures(self, *, job: str, ownNames: bool | None = None) -> JobFiguresResult:
-        """Draw the figures of a job's result as SVG; a model's curves need the role that may export it.
+        """Draw the figures of a job's result as SVG; plots of a model require a role that may export the model.
 
         Roles: admin, data_scientist, privacy_officer, auditor.
         Errors: job.not_found.
@@ -4441,7 +4441,7 @@ class JobMethods(Group):
         return self._call("job.resume", {"job": job})
 
     def continue_(self, *, job: str) -> JobSummary:
-        """Allow a halted job to continue, after a lost noise-free round or at the yearly key quota.
+        """Allow a job to continue after it halted because a round without noise was lost, or because it reached the yearly key quota.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found, job.not_waiting.
@@ -4449,7 +4449,7 @@ class JobMethods(Group):
         return self._call("job.continue", {"job": job})
 
     def curve(self, *, job: str, first: int | None = None) -> JobCurveResult:
-        """Show a job's figures on this organization's own records and its script's scalars, beside the federation's, from round `first` (zero-based); an auditor gets only the federation's.
+        """Show a job's federated metrics, its metrics on this organization's records and the scalars that its script logged, from round `first` (zero-based); auditors get only the federated metrics.
 
         Roles: admin, privacy_officer, auditor.
         Errors: job.not_found.
@@ -4457,7 +4457,7 @@ class JobMethods(Group):
         return self._call("job.curve", {"job": job, "first": first})
 
     def file(self, *, job: str, path: str, sheet: str | None = None, decimal: Literal["point", "comma"] | None = None, dateFormat: str | None = None, missingValues: List[Any] | Any | None = None, formats: dict[str, DataAddFormatsValue] | None = None, encoding: str | None = None, layout: List[Literal["row-names", "trailing-separator", "literal-quotes"]] | None = None, stream: bool | None = None, statement: DataAddStatement | None = None, mapping: dict[str, Any] | None = None, review: bool | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None) -> JobFileResult:
-        """Name this organization's file for a job that asks for one; job.approve then accepts the job.
+        """Select this organization's data file for a job that asks for one; job.approve then accepts the job.
 
         Roles: admin.
         Errors: job.not_found, job.decided, job.takes_no_file, data.exists, data.unreadable, data.wrong_columns, data.unknown_label, data.mapping_needed, data.known_records, data.bad_mapping, budget.unit.
@@ -4792,7 +4792,7 @@ class ApprovalMethods(Group):
         return self._call("approval.revoke", {"approval": approval})
 
     def choices(self, *, job: str | None = None) -> ApprovalChoicesResult:
-        """List what a standing approval can name, and draft one that covers jobs like a given one.
+        """List the choices for a standing approval, and draft an approval that covers jobs like a given one.
 
         Roles: admin, privacy_officer.
         Errors: approval.invalid, job.not_found, data.not_found, federation.not_member.
@@ -4820,7 +4820,7 @@ class QueryMethods(Group):
 
 class TrainMethods(Group):
     def plan(self, *, data: str, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, name: str | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, leaveSitesOut: bool | None = None, expectedRecords: int | None = None) -> TrainPlanResult:
-        """Choose the default training of a registered dataset, with its reasons, cost and hash; nothing is proposed or spent.
+        """Choose the default model and training settings for a registered dataset, and return the reasons, cost and hash; nothing is proposed or spent.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small.
@@ -4828,7 +4828,7 @@ class TrainMethods(Group):
         return self._call("train.plan", {"data": data, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "name": name, "exact": exact, "time": time, "event": event, "horizons": horizons, "leaveSitesOut": leaveSitesOut, "expectedRecords": expectedRecords})
 
     def start(self, *, data: str | None = None, file: TrainStartFile | None = None, epsilon: float | None = None, label: str | None = None, federation: bool | None = None, delta: float | None = None, model: Literal["additive", "linear_regression", "logistic_regression", "softmax_regression", "multilayer_perceptron", "explainable_boosting", "boosted_trees"] | None = None, hidden: float | None = None, format: Literal["onnx", "tfjs", "safetensors", "xgboost"] | None = None, where: List[str] | None = None, derive: List[str] | None = None, features: List[str] | None = None, rounds: int | None = None, rowsPerPerson: int | None = None, sitesPerPerson: int | None = None, waitFor: str | List[str] | None = None, stepwise: bool | None = None, exact: bool | None = None, time: str | None = None, event: str | None = None, horizons: List[float] | None = None, name: str | None = None, again: str | None = None, acceptMapping: bool | None = None, answers: dict[str, str] | None = None, strict: bool | None = None, leaveSitesOut: bool | None = None, expectedRecords: int | None = None) -> TrainStartResult:
-        """Submit the default training of a registered dataset, or of a file, which is measured and registered first.
+        """Start training with default settings on a registered dataset, or on a file, which is measured and registered first.
 
         Roles: admin, data_scientist.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.busy.
@@ -4836,7 +4836,7 @@ class TrainMethods(Group):
         return self._call("train.start", {"data": data, "file": file, "epsilon": epsilon, "label": label, "federation": federation, "delta": delta, "model": model, "hidden": hidden, "format": format, "where": where, "derive": derive, "features": features, "rounds": rounds, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "waitFor": waitFor, "stepwise": stepwise, "exact": exact, "time": time, "event": event, "horizons": horizons, "name": name, "again": again, "acceptMapping": acceptMapping, "answers": answers, "strict": strict, "leaveSitesOut": leaveSitesOut, "expectedRecords": expectedRecords})
 
     def choices(self, *, name: str) -> TrainChoicesResult:
-        """Show the choices with which train.start repeats an earlier training.
+        """Show the settings with which train.start repeats an earlier training.
 
         Roles: admin.
         Errors: train.not_found.
@@ -4844,7 +4844,7 @@ class TrainMethods(Group):
         return self._call("train.choices", {"name": name})
 
     def continue_(self, *, run: str, answer: Literal["yes", "no", "cancel"]) -> TrainStartResult:
-        """Answer the step at which a training on a file has paused, and go on to the next.
+        """Answer the question at which stepwise training on a file has paused, and continue to the next step.
 
         Roles: admin.
         Errors: data.not_found, data.bad_derivation, federation.none, job.invalid, policy.epsilon, policy.delta, budget.exceeded, train.epsilon_too_small, data.unreadable, data.no_header, train.no_column, train.bad_declaration, train.too_few_records, train.not_found, train.cancelled.
@@ -4892,7 +4892,7 @@ class TrainMethods(Group):
         return self._call("train.propose", {"path": path, "label": label, "epsilon": epsilon, "schema": schema, "sheet": sheet, "decimal": decimal, "dateFormat": dateFormat, "missingValues": missingValues, "formats": formats, "encoding": encoding, "layout": layout, "stream": stream, "statement": statement, "delta": delta, "model": model, "hidden": hidden, "rounds": rounds, "format": format, "rowsPerPerson": rowsPerPerson, "sitesPerPerson": sitesPerPerson, "name": name, "waitFor": waitFor})
 
     def progress(self, *, job: str) -> TrainProgressResult:
-        """Show how far a proposal of train.start or train.propose has come here, and how this organization's file differs.
+        """Show the local progress of a proposal from train.start or train.propose, and how this organization's file differs from the others.
 
         Roles: admin, privacy_officer.
         Errors: job.not_found.
@@ -4980,7 +4980,7 @@ class BudgetMethods(Group):
         return self._call("budget.missed", {})
 
     def attribute(self, *, missed: str, to: str | None = None, gone: bool | None = None, token: str | None = None) -> UnfrozenAccountMissed:
-        """After a restore, say whose records some missed jobs read, or which access token submitted one.
+        """After a restore, attribute jobs that ran since the backup to the dataset that they read, or to the access token that submitted one.
 
         Roles: admin, privacy_officer.
         Errors: budget.not_found, budget.analyst_not_found.
