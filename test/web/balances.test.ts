@@ -38,13 +38,13 @@ it("tells a budget's end roughly, unless it is renewed first", () => {
 	const ends = [undefined, day(-1), day(40), day(1100), day(9000)];
 	expect(ends.map((exhaustedAt) => endText({ exhaustedAt, period }, NOW_MS))).toEqual([
 		undefined,
-		"any day",
+		"any day now",
 		"in 40 days",
 		"in 3 years",
 		"in over 10 years",
 	]);
 	expect(endText({ exhaustedAt: day(40), period: { ...period, endsAt: day(5) } }, NOW_MS)).toBe(
-		"renews first",
+		"not before it renews",
 	);
 	const shared = { exhaustedAt: day(40), exhaustedIn: "clinic", period: { ...period, endsAt: day(5) } };
 	expect(endText(shared, NOW_MS)).toBe("in 40 days");

@@ -14,6 +14,8 @@ function describeThree(reachable: number, neededForRounds: number): string | und
 it("says that rounds stop although a quorum is reachable", () => {
 	expect(describeThree(3, 3)).toBeUndefined();
 	expect(describeThree(2, 2)).toBeUndefined();
-	expect(describeThree(2, 3)).toMatch(/^Rounds stop .* needs 3 members, and this node reaches 2/);
-	expect(describeThree(1, 3)).toMatch(/^No quorum\. Decisions wait for 1 more member\. .* needs 3 members/);
+	expect(describeThree(2, 3)).toMatch(/^Rounds cannot run .* needs 3 members, and this node can reach 2/);
+	expect(describeThree(1, 3)).toMatch(
+		/^There is no quorum\. Decisions must wait until this node can reach 1 more member\. .* needs 3 members/,
+	);
 });

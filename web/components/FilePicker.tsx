@@ -37,7 +37,7 @@ export function FilePicker({ label, value, onChange, allowsTyping }: FilePickerP
 		return (
 			<Field
 				label={label}
-				hint="An absolute path on the node's machine. To choose from a list, ask the operator to set data.folders in node.yaml."
+				hint="Enter an absolute path on the node's machine. To choose from a list, ask the operator to set data.folders in node.yaml."
 			>
 				<input
 					pattern="/.+"
@@ -70,8 +70,8 @@ function NoFolders() {
 	return (
 		<>
 			<Notice tone="neutral">
-				No folder is allowed yet. Ask the node’s operator to name the folders with your data files in
-				node.yaml, as below, and to restart the node.
+				No folders are available yet. Ask the node’s operator to list the folders that contain your data files
+				in node.yaml, as shown below, and to restart the node.
 			</Notice>
 			<Code>{"data:\n  folders: [/srv/exports]"}</Code>
 		</>

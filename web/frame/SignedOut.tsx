@@ -24,7 +24,7 @@ export function SignedOut({ reason }: { readonly reason: string }) {
 						</>
 					)}
 				</Loaded>
-				<p class="muted">With a terminal, you can get a sign-in link:</p>
+				<p class="muted">You can get a sign-in link by running this command in a terminal:</p>
 				<Code>althing dashboard</Code>
 			</Page>
 		</main>
@@ -51,11 +51,7 @@ function TokenForm() {
 	}
 	return (
 		<form class="stack" method="post" onSubmit={submit}>
-			<Field
-				label="Access token"
-				hint="Your administrator gives you a personal token."
-				error={error?.message}
-			>
+			<Field label="Access token" hint="Ask your administrator for a personal token." error={error?.message}>
 				<input
 					name="token"
 					type="password"

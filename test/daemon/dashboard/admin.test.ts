@@ -129,7 +129,7 @@ describe.skipIf(CHROMIUM === undefined)(
 		async function approveWithFiles(job: string, name: string): Promise<void> {
 			for (const node of [1, 2] as const) {
 				const page = await openRequest(node, job);
-				await button(page, "Name the file").click();
+				await button(page, "Select the file").click();
 				await button(page, "2025/").click();
 				await button(page, name).waitFor();
 				if (node === 1) await auditPage(page, "name-file");

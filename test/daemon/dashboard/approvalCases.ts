@@ -76,11 +76,11 @@ export function approvalCases(stage: Stage): void {
 		await here.untilEvent("job.approval_wanted", ({ job }) => job === id);
 
 		const officer = await stage.open("privacy_officer", `#/requests/${id}`);
-		await officer.getByText("An admin must name the file").waitFor();
+		await officer.getByText("An admin must select the data file").waitFor();
 		expect(await officer.getByRole("button", { name: "Approve" }).isDisabled()).toBe(true);
 
 		const page = await stage.open("admin", `#/requests/${id}`);
-		await page.getByRole("button", { name: "Name the file" }).click();
+		await page.getByRole("button", { name: "Select the file" }).click();
 		await page.getByLabel("Data file").fill(own);
 		expect(await violations(page)).toEqual([]);
 		await page.getByRole("button", { name: "Check the file" }).click();

@@ -167,7 +167,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 	}, async () => {
 		await using page = await openForm(0);
 		await choose(page, { Dataset: "gbsg2", Technique: "Local training" });
-		await page.getByText("not offered, because only an admin may train alone").waitFor();
+		await page.getByText("not offered, because only an admin may run local training").waitFor();
 		await choose(page, { Technique: "Federated learning", Predict: "The time to an event" });
 		await page.getByText("Time: Choose a column.").waitFor();
 		await choose(page, { Time: "days", Event: "recurred", Protection: "No noise" });
@@ -202,7 +202,7 @@ describe.skipIf(CHROMIUM === undefined)("the New job form", () => {
 
 		await using request = await signIn(2, "admin");
 		await visit(request, `#/requests/${job}`);
-		await button(request, "Name the file").click();
+		await button(request, "Select the file").click();
 		await field(request, "Data file").fill(await writeExport(pathAt(member), 3, "foreign"));
 		await button(request, "Check the file").click();
 		await request

@@ -305,7 +305,7 @@ describe.skipIf(CHROMIUM === undefined)("a privacy officer without a terminal", 
 		await addDataset(node.client, { name: dataset, path, description: dataset });
 		await button("Retrain").click();
 		await fill({ "Start from": "other", "Model’s hash": await node.modelHash(baseline) });
-		expect(await refusal("Request approval")).toContain("or choose another start");
+		expect(await refusal("Request approval")).toContain("or choose another starting model");
 		await fill({ "Start from": "random" });
 		await save("Request approval");
 		await page.getByText("Needs a second person").waitFor();
@@ -314,10 +314,10 @@ describe.skipIf(CHROMIUM === undefined)("a privacy officer without a terminal", 
 		await button("Sign out").click();
 		await signIn("bob", "privacy_officer");
 		await button("Approve").click();
-		await page.getByText("The dataset is registered again.").waitFor();
+		await page.getByText("The dataset has been registered again.").waitFor();
 		await inspect("second-person");
 		await save("Approve");
-		await page.getByText("digits-baseline is proposed again.").waitFor();
+		await page.getByText("digits-baseline has been proposed again.").waitFor();
 		expect(await latest("erasure.retraining_approved")).toMatchObject({
 			actor: "bob",
 			facts: { requestedBy: "ann" },

@@ -149,7 +149,7 @@ describe.skipIf(CHROMIUM === undefined)("a model's page", { timeout: 180_000 }, 
 
 		await openTab(page, "Threshold and predictions");
 		await field(page, "Threshold").fill("0.35");
-		await chooser.getByText("There are no figures at 0.35.").waitFor();
+		await chooser.getByText("No metrics have been computed at a threshold of 0.35.").waitFor();
 		expect(await chooser.getByText("Sensitivity").count()).toBe(0);
 		await button(page, "Measure at 0.35").click();
 		await chooser.getByText("Sensitivity").waitFor();

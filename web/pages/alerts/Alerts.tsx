@@ -61,7 +61,7 @@ export function Alerts() {
 								rows={alerts.filter(({ state }) => state === "firing")}
 								columns={FIRING}
 								rowKey={({ id }) => id}
-								empty="No alert is firing."
+								empty="No alerts are firing."
 							/>
 						</Section>
 						<Routes routes={routes} />
@@ -73,7 +73,7 @@ export function Alerts() {
 								rowKey={({ id }) => id}
 								sort={{ by: "Resolved", descending: true }}
 								pageSize={10}
-								empty="None."
+								empty="No alerts were resolved recently."
 							/>
 						</Section>
 					</>

@@ -33,7 +33,7 @@ export function Routes({ routes }: { readonly routes: readonly AlertRoute[] }) {
 			<Failure error={test.error ?? retry.error} />
 			{tested.map(({ name, delivered, error }) => (
 				<Notice key={name} tone={delivered ? "good" : "bad"}>
-					The test {delivered ? "reached" : "did not reach"} {name}. {error}
+					The test notification {delivered ? "reached" : "did not reach"} {name}. {error}
 				</Notice>
 			))}
 			<Table

@@ -36,7 +36,7 @@ const APPROVALS: Column<Approval>[] = [
 	{ title: "Submitters", value: membersText, secondary: true },
 	{ title: "State", value: (one) => one.state, cell: (one) => <State approval={one} /> },
 	{ title: "Used", value: (one) => shareText(one.used), secondary: true },
-	{ title: "Left", value: (one) => (one.state === "active" ? shareText(one.left) : undefined) },
+	{ title: "Remaining", value: (one) => (one.state === "active" ? shareText(one.left) : undefined) },
 	{ title: "Last day", value: (one) => one.until, cell: ({ until }) => <time class="nowrap">{until}</time> },
 ];
 
@@ -48,7 +48,7 @@ const JOBS: Column<Detail["jobs"][number]>[] = [
 	},
 	{ title: "Submitted by", value: (one) => one.submitter, secondary: true },
 	{ title: "State", value: ({ state }) => state && formatState(state) },
-	{ title: "Share", value: (one) => shareText(one.share) },
+	{ title: "Amount used", value: (one) => shareText(one.share) },
 ];
 
 export function Approvals({ path: [id], query }: Route) {
@@ -62,7 +62,7 @@ function ApprovalList() {
 	return (
 		<Page
 			title={ALL_APPROVALS.title}
-			description="Approve a project once. Its jobs then start without a further decision."
+			description="Approve a project in advance, so that its jobs do not need to be approved one by one."
 			actions={
 				may("approval.grant") && (
 					<a class="button primary" href={href(["approvals", "new"])}>
@@ -97,7 +97,7 @@ function JobsToStartFrom() {
 	return (
 		<Section
 			title="Start from a job"
-			description="Fills in its purpose, submitter, dataset, columns and technique."
+			description="Choose a job to copy its purpose, submitter, dataset, columns and technique into a new approval."
 		>
 			<Table
 				label="Jobs to start from"
@@ -145,8 +145,9 @@ function Revoke({ approval: { id, purpose } }: { readonly approval: Approval }) 
 			onConfirm={() => call("approval.revoke", { approval: id })}
 		>
 			<p>
-				This organization withdraws from the unfinished jobs under it, and new ones wait for a decision.
-				Released results cannot be recalled. A revocation cannot be undone.
+				This organization will withdraw from all unfinished jobs that this approval covers, and new jobs will
+				wait for a decision. Results that were already released cannot be recalled. You cannot undo a
+				revocation.
 			</p>
 		</Confirm>
 	);
@@ -197,7 +198,7 @@ function Terms({ approval }: { readonly approval: Detail }) {
 				</Section>
 				<Section
 					title="Used"
-					description="A job takes its share when it is accepted, and returns it if it never starts."
+					description="A job counts against these limits as soon as it is accepted. If it never starts, the amount is returned."
 				>
 					<Facts
 						facts={{
@@ -214,7 +215,7 @@ function Terms({ approval }: { readonly approval: Detail }) {
 					rows={approval.jobs}
 					columns={JOBS}
 					rowKey={({ id }) => id}
-					empty={`No jobs yet. A job claims this approval by beginning its description with “${approval.purpose}:”.`}
+					empty={`No jobs yet. To use this approval, a job’s description must begin with “${approval.purpose}:”.`}
 				/>
 			</Section>
 		</>

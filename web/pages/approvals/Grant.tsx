@@ -17,7 +17,7 @@ export function Grant({ job }: { readonly job: string | undefined }) {
 		<Page
 			title="Approve a project"
 			parent={ALL_APPROVALS}
-			description="Jobs within these terms start at once, unless they are flagged or bring new code. The charter, your policy and your budgets still apply."
+			description="Jobs that meet these terms are approved automatically, unless the node flags them for review or they include new code. The charter, your policy and your budgets still apply."
 		>
 			<Loaded query={choices}>{(loaded) => <GrantForm {...loaded} />}</Loaded>
 		</Page>
@@ -53,14 +53,14 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 		<form class="stack" onSubmit={submit}>
 			{draft?.purpose === "" && (
 				<Notice tone="warning">
-					This job states no purpose, so no standing approval can cover it. Later jobs must state the one that
-					you enter.
+					This job does not state a purpose, so a standing approval cannot cover it. Future jobs must state
+					the purpose that you enter here.
 				</Notice>
 			)}
 			<Section title="Project">
 				<Field
 					label="Purpose"
-					hint="Tell the submitters. A job’s description must be this text, or begin with it and a colon."
+					hint="Give this text to the submitters. A job’s description must match it exactly, or begin with it followed by a colon."
 				>
 					<input name="purpose" maxLength={200} required defaultValue={draft?.purpose} />
 				</Field>
@@ -105,7 +105,7 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 				{!isAll && (
 					<Picks
 						key={dataset}
-						legend="Columns that jobs may read, also in filters and weights"
+						legend="Columns that jobs may read, including in filters and weights"
 						name="columns"
 						options={columns.map((name) => [name, name])}
 						picked={dataset === draft?.dataset && draft?.columns !== "all" ? draft?.columns : []}
@@ -114,10 +114,13 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 			</Section>
 			<Section
 				title="Limits"
-				description={`Give an epsilon, a number of exact analyses, or both.${draft ? ` One such job needs ${shareText(draft.share)}.` : ""}`}
+				description={`Enter a total epsilon, a number of exact analyses, or both.${draft ? ` One job like this needs ${shareText(draft.share)}.` : ""}`}
 			>
 				<div class="fields">
-					<Field label="Total epsilon" hint="For jobs with differential privacy. Their epsilons add up.">
+					<Field
+						label="Total epsilon"
+						hint="The limit on the sum of the epsilons of the differentially private jobs under this approval."
+					>
 						<input
 							name="epsilon"
 							type="number"
@@ -126,7 +129,10 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 							defaultValue={String(draft?.share.epsilon || "")}
 						/>
 					</Field>
-					<Field label="Exact analyses" hint="Results without noise. Each analysis of a study counts.">
+					<Field
+						label="Exact analyses"
+						hint="The maximum number of analyses that run without noise. Each analysis in a study counts as one."
+					>
 						<input
 							name="exactAnalyses"
 							type="number"
@@ -134,14 +140,14 @@ function GrantForm({ members, datasets, techniques, draft }: ResultOf<"approval.
 							defaultValue={String(draft?.share.exactAnalyses || "")}
 						/>
 					</Field>
-					<Field label="Last day" hint="No job begins after this day, in UTC.">
+					<Field label="Last day" hint="No job can start under this approval after this day (UTC).">
 						<input name="until" type="date" required />
 					</Field>
 				</div>
 			</Section>
 			<Failure error={grant.error} />
 			<div class="row end">
-				<span class="muted">Waiting jobs within these terms are accepted now.</span>
+				<span class="muted">Pending jobs that meet these terms will be accepted immediately.</span>
 				<button type="submit" class="primary" aria-disabled={grant.isBusy}>
 					Grant
 				</button>

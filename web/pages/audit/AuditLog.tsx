@@ -73,7 +73,7 @@ function Views({ route, view }: { readonly route: Route; readonly view: string }
 			{view === "left" && (
 				<Section
 					title={VIEWS.left}
-					description="Job messages appear within 30 seconds. This list omits charter and key messages, starting models, Prometheus scrapes and other admin RPC responses."
+					description="Messages sent for a job appear here within 30 seconds. The list does not include messages about the charter or keys, the initial models of jobs, Prometheus scrapes, or other admin RPC responses."
 				>
 					<Entries route={route} witnessing={witnessing.data} departures />
 				</Section>
@@ -121,7 +121,9 @@ function Standing(props: {
 					label="Witnessed"
 					value={formatCount(witnessedSize(witnessing))}
 					detail={
-						required === 0 ? "No other member cosigns" : `By at least ${counted(required, "other member")}`
+						required === 0
+							? "No other member cosigns this log"
+							: `By at least ${counted(required, "other member")}`
 					}
 				/>
 				<Stat

@@ -43,7 +43,7 @@ export function Checkpoints({ verification }: { readonly verification: Verificat
 	return (
 		<Section
 			title="Latest checkpoints"
-			description="A checkpoint is verified when this node has rehashed its entries and obtained the same root."
+			description="A checkpoint counts as verified once this node has rehashed its entries and obtained the same root hash."
 			actions={
 				<>
 					<Download file={checkpoint}>Checkpoint</Download>
@@ -87,7 +87,7 @@ export function WitnessedLogs({ logs }: Witnessing) {
 	return (
 		<Section
 			title="Other members' logs"
-			description="This node cosigns a checkpoint only if it extends the previous one. It cannot see the entries."
+			description="This node cosigns another member’s checkpoint only if it extends that member’s previous one. This node cannot see the entries in their logs."
 		>
 			<Table
 				label="Witnessed logs"

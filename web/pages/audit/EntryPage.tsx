@@ -22,7 +22,10 @@ export function EntryPage({ index }: { readonly index: number }) {
 			<Loaded query={shown}>
 				{({ entry, leafHash }) => (
 					<>
-						<Section title={entry.type} description="The entry as recorded. The log counts rounds from 0.">
+						<Section
+							title={entry.type}
+							description="This is the entry as it was recorded. The log numbers rounds from 0."
+						>
 							<Facts
 								facts={{
 									Time: formatTime(entry.time),

@@ -25,23 +25,25 @@ const SUMMARIES: { readonly [Type in EntryType]?: (facts: FactsOf<Type>, nameOf:
 	},
 	"approval.granted": ({ purpose, limits, until }) => `${purpose}: ${shareText(limits)}, until ${until}`,
 	"approval.revoked": ({ id }) => `Standing approval ${id}`,
-	"approval.raised": ({ id, share }) => `The job now takes ${shareText(share)} of standing approval ${id}`,
-	"approval.settled": ({ id, share }) => `The job took ${shareText(share)} of standing approval ${id}`,
+	"approval.raised": ({ id, share }) =>
+		`The job now counts as ${shareText(share)} against standing approval ${id}`,
+	"approval.settled": ({ id, share }) => `The job used ${shareText(share)} under standing approval ${id}`,
 	"code.approved": ({ trainer, hash }) => `Version ${hash.slice(0, 12)} of trainer ${trainer}`,
 	"trainer.granted": ({ trainer, dataset }) => `Credentials of trainer ${trainer} for dataset ${dataset}`,
 	"trainer.revoked": ({ trainer }) => `Credentials of trainer ${trainer}`,
 	"trainer.attached": ({ trainer, address }) => `Trainer ${trainer} from ${address}`,
 	"job.started": ({ participants, recipient }) =>
-		`With ${counted(participants.length, "organization")}${recipient ? ", and a recipient without records" : ""}`,
+		`Started with ${counted(participants.length, "organization")}${recipient ? ", plus a recipient that contributes no records" : ""}`,
 	"job.restarted": ({ participant, afterInputs }) =>
 		`${participant.organization} restarted ${afterInputs ? "after" : "before"} inputs were shared`,
-	"job.data_removed": ({ sizeBytes }) => `Models and round data, ${formatBytes(sizeBytes)}`,
+	"job.data_removed": ({ sizeBytes }) =>
+		`Removed the job's models and round data (${formatBytes(sizeBytes)})`,
 	"budget.charged": ({ epsilonAfter, epsilonLimit, accountUnit: unit }) =>
 		epsilonAfter === undefined
-			? "Sent again, at no further cost"
-			: `The account is at ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)} ${unitText({ unit })}`,
+			? "Covered by an earlier attempt's charge, so no more budget was spent"
+			: `The account has spent ε ${formatNumber(epsilonAfter)} of ${formatNumber(epsilonLimit)} ${unitText({ unit })}`,
 	"budget.refunded": ({ staysCharged }) =>
-		`The attempt released nothing${staysCharged ? "; the charge stays for another attempt" : ""}`,
+		`The attempt released nothing${staysCharged ? ", but the charge is not refunded, because another attempt may have released the output" : ""}`,
 	"release.made": ({ kind, round = 0, contributed, mechanism, epsilonSpent }) => {
 		// The log counts rounds from 0, and the dashboard from 1.
 		const result = `Result of ${kind === "round" ? `round ${round + 1}` : `a ${kind}`}`;

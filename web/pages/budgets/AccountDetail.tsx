@@ -53,8 +53,9 @@ export function AccountDetail({
 			{frozen && <Notice tone="warning">Frozen: {frozen}</Notice>}
 			{unattributed && (
 				<Notice tone="warning">
-					Since a restore, the jobs on {unattributed.join(", ")} count against every budget.{" "}
-					<code>althing budget missed</code> shows them, and how to attribute them.
+					This node was restored from a backup, and the jobs on {unattributed.join(", ")} that the backup
+					missed count against every budget. Run <code>althing budget missed</code> to list them and to see
+					how to assign them to a dataset.
 				</Notice>
 			)}
 			{frozenBy && (
@@ -77,7 +78,7 @@ export function AccountDetail({
 				<Stat
 					label="Exact results"
 					value={formatCount(balance.exactResults)}
-					detail="jobs not covered by epsilon"
+					detail="jobs that epsilon does not cover"
 				/>
 				<Stat
 					label="Remaining"
@@ -144,8 +145,8 @@ function Course({ budget }: OfBudget) {
 			/>
 			{isCut && (
 				<p>
-					This shows the latest {formatCount(charges.length)} of {formatCount(budget.chargeCount)} charges.{" "}
-					<code>althing budget show {account} --all</code> lists all.
+					This shows the latest {formatCount(charges.length)} of {formatCount(budget.chargeCount)} charges.
+					Run <code>althing budget show {account} --all</code> to list them all.
 				</p>
 			)}
 		</div>
@@ -155,7 +156,7 @@ function Course({ budget }: OfBudget) {
 function Rules({ budget }: OfBudget) {
 	const { parent, period, expiresAt, epsilonDelegated, analysts } = budget;
 	const limits = analysts.map(({ analyst, name = analyst, ...limit }) => [
-		`Limit of ${name}`,
+		`Limit for ${name}`,
 		<Spent key={analyst} name={name} of={limit} />,
 	]);
 	return (
@@ -217,7 +218,7 @@ export function ChangeLimit({
 		>
 			<Field
 				label="Epsilon"
-				hint={`Currently ${epsilon}. A higher limit weakens the privacy guarantee for each person in the data.`}
+				hint={`The current limit is ${epsilon}. A higher limit weakens the privacy guarantee for each person in the data.`}
 			>
 				<input name="epsilon" type="number" min="0" step="any" required />
 			</Field>

@@ -66,7 +66,7 @@ export function Budgets({ path: [name] }: Route) {
 					balance ? (
 						<AccountDetail balance={balance} below={below} withoutEnd={withoutEnd} />
 					) : (
-						<Empty>No account has this name.</Empty>
+						<Empty>There is no account with this name.</Empty>
 					)
 				}
 			</Loaded>
@@ -95,7 +95,7 @@ function Headlines({
 			/>
 			<Stat label="Running low" value={formatCount(that("low").length)} detail="20% or less remaining" />
 			<Stat
-				label="Closed to jobs"
+				label="Unavailable for jobs"
 				value={formatCount(that("used_up", "frozen", "expired").length)}
 				detail="used up, frozen or expired"
 			/>

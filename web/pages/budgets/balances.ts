@@ -120,9 +120,9 @@ export function runsOut({ exhaustedAt, exhaustedIn, period: { endsAt } }: End): 
 /** Describes when the budget runs out. Returns undefined if there is no forecast. */
 export function endText(end: End, nowMs: number): string | undefined {
 	if (end.exhaustedAt === undefined) return undefined;
-	if (!runsOut(end)) return "renews first";
+	if (!runsOut(end)) return "not before it renews";
 	const days = Math.round((Date.parse(end.exhaustedAt) - nowMs) / 86_400_000);
-	if (days < 2) return "any day";
+	if (days < 2) return "any day now";
 	if (days < 730) return `in ${days} days`;
 	return days < 3650 ? `in ${Math.round(days / 365)} years` : "in over 10 years";
 }

@@ -174,7 +174,7 @@ export function Spending({ account }: { readonly account?: string }) {
 	return (
 		<Section
 			title="Spending by job"
-			description="Each job’s epsilon on the training set and the test set, at the budget’s delta instead of the job’s. An account’s total comes from composition, not from adding these up."
+			description="The table shows the epsilon that each job spent on the training set and on the test set, computed at the budget’s delta instead of the job’s. An account’s total is computed by privacy composition, not by adding up these values."
 			actions={
 				mayHaveMore && (
 					<button type="button" onClick={() => jobs && setLatestJobs(4 * jobs)}>

@@ -16,7 +16,8 @@ type View = ResultOf<"federation.show">;
 export function UnconfirmedNotice() {
 	return (
 		<Notice tone="warning">
-			The charter is unconfirmed, so the other members could all be the founder’s inventions.{" "}
+			The charter has not been confirmed, so the federation’s founder could be impersonating all the other
+			members.{" "}
 			<a href={href(["charter"])}>{may("federation.confirm") ? "Confirm the charter" : "Read the charter"}</a>
 		</Notice>
 	);
@@ -25,7 +26,7 @@ export function UnconfirmedNotice() {
 export function Charter() {
 	const query = useQuery("federation.show", {}, { on: ["federation."] });
 	return (
-		<Page title="Charter" description="The members of the federation, and the rules that bind them.">
+		<Page title="Charter" description="The members of the federation, and the rules that they must follow.">
 			<Loaded query={query}>
 				{(view) => (
 					<>
@@ -47,21 +48,21 @@ function Confirmation({ charterVersion }: View) {
 	return (
 		<Section title="This charter is unconfirmed">
 			<Notice tone="warning">
-				The founder could have shown this node a charter with its own keys under the other members’ names.
-				Secure aggregation would then hide nothing.
+				The federation’s founder could have sent this node a charter that lists the founder’s own keys under
+				the other members’ names. In that case, secure aggregation would provide no protection.
 			</Notice>
 			<ol>
-				<li>Read the members and the rules below.</li>
+				<li>Review the members and the rules below.</li>
 				<li>
 					Ask the other members, <strong>not only the founder or your inviter</strong>, for the charter hash
 					on their own Charter page. Use a channel that you trust, such as a telephone call.
 				</li>
-				<li>Enter their hash. Never take it from this node.</li>
+				<li>Enter the hash that they give you. Never copy it from this node.</li>
 			</ol>
 			<p>
-				A confirmation ends this warning, and goes into the audit log. If this node has been holding new jobs
-				for a person’s approval, your policy applies to them from then on. The rules, your policy and your
-				budgets do not change.
+				Confirming the charter removes this warning and is recorded in the audit log. If this node has been
+				requiring manual approval of new jobs, your policy applies to them from then on. The rules, your
+				policy and your budgets do not change.
 			</p>
 			<div class="row">
 				{may("federation.confirm") ? (
@@ -73,12 +74,12 @@ function Confirmation({ charterVersion }: View) {
 						onOpen={() => setShownVersion(charterVersion)}
 						onConfirm={confirm}
 					>
-						<Field label="Charter hash" hint="All 64 digits, as another member reported them.">
+						<Field label="Charter hash" hint="Enter all 64 hexadecimal digits that another member gave you.">
 							<input name="hash" pattern="\s*([0-9a-fA-F]\s*){64}" autocomplete="off" required />
 						</Field>
 					</Confirm>
 				) : (
-					<span class="muted">Only a privacy officer or admin can confirm.</span>
+					<span class="muted">Only a privacy officer or an admin can confirm the charter.</span>
 				)}
 			</div>
 		</Section>
@@ -90,7 +91,7 @@ function Members({ name, charterVersion, charterHash, members, standing, unconfi
 	// Another newcomer may need it, but it must not be the first thing to copy.
 	const foldedHash = (
 		<details>
-			<summary>Show it for another member who asks</summary>
+			<summary>Show the hash, if another member asks for it</summary>
 			{hash}
 		</details>
 	);
@@ -124,11 +125,11 @@ function Terms({ rules }: View) {
 	return (
 		<>
 			<div class="columns">
-				{list("The rules allow", allows)}
+				{list("What the rules allow", allows)}
 				{list("What members give up", givesUp)}
 			</div>
 			<p class="muted">
-				The rules never loosen a member’s own policy or budgets. A quorum can amend{" "}
+				The rules never relax a member’s own policy or budgets. A quorum of members can amend{" "}
 				<a href={href(["rules"])}>the full rules</a>.
 			</p>
 		</>

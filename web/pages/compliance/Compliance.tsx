@@ -101,11 +101,13 @@ export function Compliance({ path: [name = "gdpr", id] }: Route) {
 		href: href(["compliance", each]),
 		isCurrent: each === name,
 	}));
-	const basis = asOf ? ` Based on ${formatCount(logSize)} audit log entries, as of ${formatTime(asOf)}.` : "";
+	const basis = asOf
+		? ` It is based on ${formatCount(logSize)} audit log entries, as of ${formatTime(asOf)}.`
+		: "";
 	return (
 		<Page
 			title="Compliance"
-			description={`This is evidence, not a legal assessment.${basis}`}
+			description={`This page provides evidence. It is not a legal assessment.${basis}`}
 			actions={law && <Reports law={law.law} />}
 		>
 			{tampered}

@@ -54,7 +54,7 @@ function Review({ lastCited }: { readonly lastCited: number | undefined }) {
 		<Confirm label="Record the review" verb="Save" title="Record a review" onConfirm={save}>
 			<Field
 				label={LABELS.through}
-				hint="This covers all alarms, crashes and bursts of failed calls up to this audit log entry."
+				hint="The review covers all alarms, crashes and bursts of failed calls up to this audit log entry."
 			>
 				<input name="through" type="number" min={0} required defaultValue={lastCited} />
 			</Field>

@@ -136,8 +136,8 @@ function Publish({ name, published, warning }: Row) {
 		>
 			<p>
 				{published
-					? "Members stop listing it, but they may have kept a copy."
-					: "Current and future members see its name, columns, descriptions, bounds and categories. Its size and location are not sent."}
+					? "Other members will no longer list the schema, but they may have kept a copy."
+					: "Current and future members will see the dataset’s name, columns, descriptions, bounds and categories. Its size and location are not sent."}
 			</p>
 			{warning && !published && <Notice tone="warning">{warning}</Notice>}
 		</Confirm>
@@ -150,15 +150,20 @@ function Offers({ members, datasets }: Listing) {
 		<>
 			{unsure.length > 0 && (
 				<Notice tone="neutral">
-					No current list from {unsure.map(({ organization }) => organization).join(", ")}. A member may be
-					offline or run an older release.
+					This node has no up-to-date list of schemas from{" "}
+					{unsure.map(({ organization }) => organization).join(", ")}. They may be offline or running an older
+					release.
 				</Notice>
 			)}
 			<Table
 				label="Published schemas"
 				rows={rowsOf(datasets).filter(({ published }) => published)}
 				rowKey={({ name, peer }) => `${name} ${peer}`}
-				empty={members.length === 0 ? "This node is not a member of a federation." : "Nothing is published."}
+				empty={
+					members.length === 0
+						? "This node is not a member of a federation."
+						: "No schemas have been published."
+				}
 				columns={[
 					NAME,
 					{ title: "Member", value: (one) => one.organization },

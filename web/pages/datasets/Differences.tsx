@@ -23,11 +23,11 @@ export function Differences({ reference, members }: DifferencesProps) {
 			label="Schema differences"
 			rows={rows}
 			rowKey={({ peer, part }) => `${peer} ${part}`}
-			empty="No known schema differs."
+			empty="There are no differences between the known schemas."
 			columns={[
 				{ title: "Member", value: (one) => one.organization },
 				{ title: "Part", value: (one) => one.part },
-				{ title: "Its schema", value: (one) => one.found ?? "absent" },
+				{ title: "Member’s schema", value: (one) => one.found ?? "absent" },
 				{ title: `Schema of ${reference}`, value: (one) => one.expected ?? "absent" },
 			]}
 		/>

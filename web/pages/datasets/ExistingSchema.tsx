@@ -41,7 +41,7 @@ export function ExistingSchema({ file, dataset, peer, member }: Props) {
 		<>
 			<Section
 				title="Comparison with your file"
-				description="Registering accepts this mapping, which stays on this node. A different unit is found only if the column’s name states it, so check the others against the schema."
+				description="By registering the file, you accept this mapping, which stays on this node. The node detects a different unit of measurement only if it appears in the column’s name, so check the units of the other columns against the schema."
 			>
 				<FileFailure error={error} />
 				{mismatches.length === 0 ? (
@@ -50,11 +50,11 @@ export function ExistingSchema({ file, dataset, peer, member }: Props) {
 					<Mismatches fit={fit} onAnswer={(id, choice) => setAnswers({ ...answers, [id]: choice })} />
 				)}
 				{unused.length > 0 && (
-					<p>The schema lacks these columns, so no job can use them: {unused.join(", ")}.</p>
+					<p>These columns are not in the schema, so jobs cannot use them: {unused.join(", ")}.</p>
 				)}
 				<p>
 					{schema.person === undefined
-						? "The unit of privacy is one row, because the schema names no person. A person with several rows is protected less."
+						? "The unit of privacy is one row, because the schema has no column that identifies a person. A person with several rows gets weaker protection."
 						: `The unit of privacy is all rows with the same “${schema.person}”.`}
 				</p>
 				<Warnings texts={warnings} />
@@ -76,7 +76,7 @@ export function ExistingSchema({ file, dataset, peer, member }: Props) {
 				suggestedName={member === undefined ? `${dataset}-2` : dataset}
 				nameHint={
 					member === undefined
-						? "Lowercase letters, digits and hyphens."
+						? "Use lowercase letters, digits and hyphens."
 						: `Keep this name to take part in jobs with ${member}.`
 				}
 				ready={match.data === undefined || isOpen ? undefined : { description: schema, ...mapped }}

@@ -16,7 +16,7 @@ type Draft = ResultOf<"data.draft">;
 
 const UNREADABLE = new Map([
 	["", "Refuse the file"],
-	["missing", "Count them as missing"],
+	["missing", "Treat them as missing"],
 ]);
 
 export function NewSchema({ file }: { readonly file: GivenFile }) {
@@ -51,7 +51,7 @@ export function NewSchema({ file }: { readonly file: GivenFile }) {
 		<>
 			<Section
 				title="Columns"
-				description="The schema is public: members can read it, and models include it. Answer from public knowledge, never from the records. Bounds may be loose, and values outside them are clamped. State units, so that other members can convert theirs."
+				description="The schema is public: members can read it, and models include it. Fill it in from public knowledge, never by looking at the records. Bounds do not need to be tight, and values outside them are clamped. Specify units so that other members can convert their data to match."
 			>
 				<FileFailure error={query.error} />
 				<Inputs fields={fields} update={update} />
@@ -84,7 +84,7 @@ export function NewSchema({ file }: { readonly file: GivenFile }) {
 			<Registration
 				file={file}
 				suggestedName={proposal.name}
-				nameHint="Lowercase letters, digits and hyphens."
+				nameHint="Use lowercase letters, digits and hyphens."
 				ready={draft?.schema && { description: draft.schema }}
 				pending="Check the schema first."
 			/>
@@ -105,10 +105,14 @@ function askAboutSchema(typed: Typed, { columns, likelyLabel, likelyPerson }: Dr
 	const defaultBounds = form.ask("text", {
 		key: "defaultBounds",
 		label: "Default bounds",
-		hint: "For numbers that you give no bounds below, such as 0,10000.",
+		hint: "These apply to numeric columns that have no bounds below. Example: 0,10000.",
 	});
 	const unreadable = form.choose(
-		{ key: "unreadable", label: "Unreadable cells", hint: "Such as a note in a column of numbers." },
+		{
+			key: "unreadable",
+			label: "Unreadable cells",
+			hint: "How to handle cells that cannot be parsed, such as text in a numeric column.",
+		},
 		UNREADABLE,
 	);
 	const choices = {
@@ -130,7 +134,7 @@ function Findings(props: {
 		<>
 			{open.length > 0 ? (
 				<Notice tone="bad">
-					Give bounds or categories for these columns, or ignore them: {open.join(", ")}.
+					Enter bounds or categories for these columns, or ignore them: {open.join(", ")}.
 				</Notice>
 			) : (
 				<Notice tone="good">The schema is complete.</Notice>

@@ -14,7 +14,7 @@ export function NoDatasets() {
 			) : (
 				"Ask an admin to register a file."
 			)}{" "}
-			A member without records can use the datasets that other members publish.
+			A member that has no data of its own can use the datasets that other members publish.
 		</>
 	);
 }

@@ -39,7 +39,10 @@ function Records({ name, path, rows, heldOutRows, rowsUnit, persons, addedAt, ma
 			actions={
 				may("data.remove") && (
 					<Confirm label="Remove" kind="danger" title={`Remove the dataset ${name}?`} onConfirm={remove}>
-						<p>Jobs can no longer use it. The file is kept, and so is the record of its spent budget.</p>
+						<p>
+							Jobs will no longer be able to use this dataset. The file and the record of its spent budget are
+							kept.
+						</p>
 					</Confirm>
 				)
 			}
@@ -51,7 +54,7 @@ function Records({ name, path, rows, heldOutRows, rowsUnit, persons, addedAt, ma
 						hasCounts &&
 						`${formatCount(rows)}, of which ${formatCount(heldOutRows)} are held out for testing`,
 					Persons: seesExactValues() && persons !== undefined && formatCount(persons),
-					Mapping: mapped && "The file’s own names, units or codes are converted",
+					Mapping: mapped && "The file’s column names, units or codes are converted to match the schema",
 					Registered: <Time at={addedAt} />,
 				}}
 			/>
@@ -76,7 +79,7 @@ function Budget({ name }: { readonly name: string }) {
 								Account: <a href={href(["budgets", budget.account])}>{budget.account}</a>,
 								Limit: `Epsilon ${formatNumber(budget.epsilon)} at delta ${formatNumber(budget.delta)}`,
 								Spent: formatNumber(budget.epsilonSpent),
-								"Also pays for": budget.sharedBy?.filter((other) => other !== name).join(", ") || undefined,
+								"Shared with": budget.sharedBy?.filter((other) => other !== name).join(", ") || undefined,
 							}}
 						/>
 					)
@@ -106,7 +109,10 @@ function Cells({ summary, formats = [] }: Detail) {
 		return traits.filter(Boolean).join("; ") || undefined;
 	}
 	return (
-		<Section title="How the file was read" description="Exact counts of cells, which only an admin sees.">
+		<Section
+			title="How the file was read"
+			description="These cell counts are exact, and only admins can see them."
+		>
 			<Table
 				label="Cells"
 				rows={summary!.columns}
@@ -133,7 +139,7 @@ function Sources({ sources = [] }: Detail) {
 				label="Sources"
 				rows={summarizeSources(sources)}
 				rowKey={({ origin }) => origin}
-				empty="The version that registered this dataset did not record its sources."
+				empty="This dataset was registered with a version of Althing that did not record the sources of a schema."
 				columns={[
 					{ title: "Source", value: (one) => one.origin },
 					{ title: "Fields", value: (one) => one.fields },

@@ -15,7 +15,7 @@ export function Register() {
 		<Page
 			title="Register a file"
 			parent={{ title: "Datasets", href: href(["datasets"]) }}
-			description="A registered file is a dataset that jobs can use. Registering sends nothing and spends no budget."
+			description="Register a file to make it a dataset that jobs can use. Registering does not send any data or spend any privacy budget."
 		>
 			{may("data.add") ? (
 				<FileChoice>{(file) => <SchemaChoice key={file.path} file={file} />}</FileChoice>

@@ -49,7 +49,7 @@ export function Registration({
 			<FileFailure error={error} />
 			{register.isBusy && (
 				<Notice tone="active">
-					The node is reading all of the file. It continues if you leave this page.
+					The node is reading the whole file. It will continue even if you leave this page.
 				</Notice>
 			)}
 			<div class="row">

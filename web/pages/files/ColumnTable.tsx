@@ -77,7 +77,7 @@ export function ColumnTable({ columns, roles, answers, onChange, invalid, isSche
 		if (answer.kind !== "category") return undefined;
 		return (
 			<div class="row">
-				{input("categories", "Categories", answer.isCopied ? "As in the file" : "Separated by commas")}
+				{input("categories", "Categories", answer.isCopied ? "Copied from the file" : "Separated by commas")}
 				{isSchema && (
 					<label class="nowrap">
 						<input

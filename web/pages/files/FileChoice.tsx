@@ -15,8 +15,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
 	"data.choose_sheet": `Change the sheet ${OPTIONS}.`,
 	"data.no_header": `Change the header line ${OPTIONS}.`,
 	"data.ambiguous_numbers": `Choose the decimal mark ${OPTIONS}.`,
-	"data.ambiguous_dates": `Choose the order of dates ${OPTIONS}.`,
-	"data.not_numeric": `If such cells stand for missing values, enter them as codes ${OPTIONS}.`,
+	"data.ambiguous_dates": `Choose the date order ${OPTIONS}.`,
+	"data.not_numeric": `If these cells represent missing values, enter them as missing-value codes ${OPTIONS}.`,
 	"data.exists": "Choose another name, or remove the existing dataset on its page under Datasets.",
 };
 
@@ -50,7 +50,7 @@ export function FileChoice({ children }: { readonly children: (file: GivenFile) 
 	const { reading, options } = useReading();
 	return (
 		<>
-			<Section title="File" description="It stays on this node.">
+			<Section title="File" description="The file stays on this node.">
 				<FilePicker label="Data file" value={path} onChange={setPath} />
 				{path !== undefined && options}
 			</Section>

@@ -18,29 +18,45 @@ const detected = (options: Record<string, string>) => new Map([["", "Detect"], .
 export function askReading(typed: Typed, hasSchema: boolean) {
 	const form = new Form(typed);
 	form.group("");
-	form.ask("text", { key: "sheet", label: "Sheet", hint: "Of a workbook (`--sheet`)." });
+	form.ask("text", { key: "sheet", label: "Sheet", hint: "The sheet to read from a workbook (`--sheet`)." });
 	if (!hasSchema)
 		form.ask("number", {
 			key: "headerLine",
 			label: "Header line",
-			hint: "Counted from 1 (`--header-line`).",
+			hint: "The number of the line with the column names, starting at 1 (`--header-line`).",
 		});
 	const codes = form.ask("text", {
 		key: "missingValues",
 		label: "Codes for missing values",
-		hint: "Such as -99, n.d. (`--missing-values`).",
+		hint: "Separate the codes with commas, as in -99, n.d. (`--missing-values`).",
 	});
 	form.choose(
-		{ key: "decimal", label: "Decimal mark", hint: "As in 1.5 or 1,5 (`--decimal`)." },
+		{
+			key: "decimal",
+			label: "Decimal mark",
+			hint: "Whether numbers are written as 1.5 or 1,5 (`--decimal`).",
+		},
 		detected({ point: "Point", comma: "Comma" }),
 	);
 	form.choose(
-		{ key: "dateFormat", label: "Order of dates", hint: "As in 31/12/1980 (`--date-format`)." },
+		{
+			key: "dateFormat",
+			label: "Date order",
+			hint: "The order of day, month and year in dates such as 31/12/1980 (`--date-format`).",
+		},
 		detected({ dmy: "Day, month, year", mdy: "Month, day, year", ymd: "Year, month, day" }),
 	);
-	form.ask("text", { key: "encoding", label: "Encoding", hint: "Such as windows-1250 (`--encoding`)." });
+	form.ask("text", {
+		key: "encoding",
+		label: "Encoding",
+		hint: "The character encoding, such as windows-1250 (`--encoding`).",
+	});
 	const layout = form.choose(
-		{ key: "layout", label: "Layout", hint: "For lines that can be read in two ways (`--layout`)." },
+		{
+			key: "layout",
+			label: "Layout",
+			hint: "How to parse the lines if their layout is ambiguous (`--layout`).",
+		},
 		detected({
 			"row-names": "Row names come first",
 			"trailing-separator": "Lines end with a separator",
@@ -64,7 +80,7 @@ export function askGrounds(form: Form): Statement | undefined {
 			key: "legalBasis",
 			partOf: "statement",
 			label: "Legal basis",
-			hint: "Optional, for compliance reports.",
+			hint: "Optional. It appears in compliance reports.",
 		},
 		new Map([
 			["", "Not stated"],
@@ -73,7 +89,8 @@ export function askGrounds(form: Form): Statement | undefined {
 			),
 		]),
 	);
-	const hint = "For your own register. It is logged permanently, so name no individual.";
+	const hint =
+		"This goes into your own record of processing. It is logged permanently, so do not name individuals.";
 	const purpose = form
 		.ask("text", { key: "purpose", partOf: "statement", label: "Purpose of processing", hint, isWide: true })
 		.trim();
@@ -87,7 +104,8 @@ export function askPerson(
 	names: readonly string[],
 	likely: string | undefined,
 ): string | undefined {
-	const hint = "If a person can have several rows, epsilon then covers them all (`--person`).";
+	const hint =
+		"If a person can have several rows, choose the column that identifies the person. Epsilon then covers all of their rows (`--person`).";
 	const options = optionsOf([likely ?? "", "", ...names], (name) => name || "None: one row per person");
 	return form.choose({ key: "person", partOf: "person", label: "Person", hint }, options) || undefined;
 }

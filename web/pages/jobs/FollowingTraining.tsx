@@ -16,9 +16,9 @@ export function FollowingTraining({ job }: { readonly job: string }) {
 		);
 	return (
 		<Notice tone="neutral">
-			This job measures the members’ columns.{" "}
+			This job collects statistics about the columns in the members’ files.{" "}
 			{training === undefined ? (
-				"The training follows it."
+				"The training job will run after it."
 			) : (
 				<a href={href(["jobs", training])}>Show the training</a>
 			)}

@@ -169,7 +169,7 @@ function About({ job }: Props) {
 						Computes: kind && formatWords(kind),
 						Parameters: parameters && formatCount(parameters),
 						Privacy: privacyText(job),
-						"Keys queried here": job.keysQueried !== undefined && formatCount(job.keysQueried),
+						"Keys tested against your records": job.keysQueried !== undefined && formatCount(job.keysQueried),
 						"Secure aggregation":
 							secureSum &&
 							`At least ${secureSum.minimumSurvivors} of ${secureSum.participants} participants; ${secureSum.assumedCorrupt} assumed corrupt`,
@@ -183,7 +183,7 @@ function About({ job }: Props) {
 			</Section>
 			<Section title="Decisions">
 				{(job.submittedBy ?? job.decidedBy) && (
-					<Facts facts={{ "Submitted by": job.submittedBy, "Decided here by": job.decidedBy }} />
+					<Facts facts={{ "Submitted by": job.submittedBy, "Decided on this node by": job.decidedBy }} />
 				)}
 				<Table
 					label="Decisions"
@@ -244,10 +244,10 @@ function Actions({ job }: Props) {
 					<p>
 						{job.proposer === self || (job.technique === "study" && job.decision === "accepted")
 							? "This permanently ends the job at every organization."
-							: "This organization leaves the job. The others may continue."}{" "}
+							: "This organization will leave the job. The other participants may continue."}{" "}
 						Budget that is already spent is not refunded.
 					</p>
-					<Field label="Reason" hint="Sent to the other organizations.">
+					<Field label="Reason" hint="The reason is sent to the other organizations.">
 						<input name="reason" maxLength={500} />
 					</Field>
 				</Confirm>

@@ -68,7 +68,7 @@ export function useJobColumns(): Column<Summary>[] {
 				<>
 					<JobState state={job.state} />
 					{job.without && <div class="muted">without {awaitedText(job.without)}</div>}
-					{!!job.awaited?.length && <div class="muted">waits for {awaitedText(job.awaited)}</div>}
+					{!!job.awaited?.length && <div class="muted">waiting for {awaitedText(job.awaited)}</div>}
 				</>
 			),
 		},

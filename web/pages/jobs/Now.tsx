@@ -19,15 +19,15 @@ export function Now({ job }: { readonly job: string }) {
 		<Section
 			title={
 				round === undefined
-					? "Now"
-					: `Now: round ${round + 1}${certifies ? `, which also certifies round ${round}` : ""}`
+					? "Current status"
+					: `Currently in round ${round + 1}${certifies ? `, which also certifies round ${round}` : ""}`
 			}
 			actions={seconds !== undefined && <span class="muted">for {formatDuration(seconds)}</span>}
 		>
 			<Loaded query={status}>
 				{({ now, reason }) =>
 					now === undefined ? (
-						<p>The job is not waiting on this node{reason && `: ${reason}`}.</p>
+						<p>The job is not active on this node{reason && `: ${reason}`}.</p>
 					) : (
 						<>
 							<p class="job-now">

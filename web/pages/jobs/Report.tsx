@@ -39,7 +39,11 @@ export function Report({ job, appendices }: { readonly job: Job; readonly append
 	return (
 		<>
 			{isCompleted && (
-				<Section title="Report" description="Tables, figures and methods in one file." actions={downloads}>
+				<Section
+					title="Report"
+					description="Download the tables, figures and methods as one file."
+					actions={downloads}
+				>
 					<Failure error={query.error} />
 					<Folded figures={general} open={job.finalEvaluation?.calibration ? 1 : OPEN_FIGURES} />
 				</Section>

@@ -145,7 +145,8 @@ export function headline(measure: Measure, rounds: readonly Round[]): string {
 export function caveat(measure: Measure, job: Job): string | undefined {
 	const { promise, neighbours, finalEvaluation } = job;
 	if (measure === TRAFFIC) return "sent and received";
-	if (measure === EPSILON && job.limit) return `this job's part of ${formatNumber(job.limit.epsilon)}`;
+	if (measure === EPSILON && job.limit)
+		return `this job's share of a total of ${formatNumber(job.limit.epsilon)}`;
 	if (measure === EPSILON) return promise && `of ${formatNumber(promise.epsilon)}`;
 	const last = evaluatedRounds(job).findLast((round) => measure.of(round) !== undefined);
 	if (last === undefined) return undefined;

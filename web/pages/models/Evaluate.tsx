@@ -51,11 +51,11 @@ export function Evaluate(props: EvaluateProps) {
 }
 
 function describeOtherRoles(): string {
-	const start = "Measures the model on records with known outcomes.";
+	const start = "Measure the model’s performance on records with known outcomes.";
 	if (!seesExactValues())
-		return `${start} An admin or a privacy officer can also use this organization’s datasets, and an admin the files on the node.`;
+		return `${start} An admin or a privacy officer can also use this organization’s datasets, and an admin can use files on the node.`;
 	if (may("upload.validate")) return start;
-	return `${start} A data scientist or an admin can also use a file, ask all members, and download predictions.`;
+	return `${start} A data scientist or an admin can also evaluate it on a file or on all members’ records, and download predictions.`;
 }
 
 function LocalForm({ source, onEvaluated, ...usable }: EvaluateProps & { readonly source: LocalSource }) {
@@ -117,7 +117,7 @@ function DatasetField({ chosen }: { readonly chosen: string | undefined }) {
 	const { datasets = [] } = useQuery("data.list", {}).data ?? {};
 	const names = datasets.map(({ name }) => name).sort((a, b) => Number(b === chosen) - Number(a === chosen));
 	return (
-		<Field label="Dataset" hint="It must have the model’s columns.">
+		<Field label="Dataset" hint="The dataset must have the columns that the model uses.">
 			<select key={names.join()} name="dataset" required>
 				{names.map((name) => (
 					<option key={name}>{name}</option>
@@ -129,7 +129,10 @@ function DatasetField({ chosen }: { readonly chosen: string | undefined }) {
 
 function WeightsField() {
 	return (
-		<Field label="Weights" hint="The intervals are clustered by person either way.">
+		<Field
+			label="Weights"
+			hint="With either choice, the confidence intervals account for clustering by person."
+		>
 			<select name="weights">
 				<option value="persons">Each person counts once</option>
 				<option value="rows">Every row counts equally</option>
@@ -144,7 +147,7 @@ function RivalFields({ model, offersOwn }: Usable & { readonly offersOwn: boolea
 	const others = models.filter((one) => getModelName(one) !== getModelName(model));
 	return (
 		<>
-			<Field label="Compare with" hint="Both are measured on the same rows.">
+			<Field label="Compare with" hint="Both models are evaluated on the same rows.">
 				<select name="rival" value={rival} onChange={({ currentTarget }) => setRival(currentTarget.value)}>
 					<option value="">Nothing</option>
 					<option value="column">A column of my scores</option>
@@ -158,7 +161,7 @@ function RivalFields({ model, offersOwn }: Usable & { readonly offersOwn: boolea
 				</select>
 			</Field>
 			{rival === "column" && (
-				<Field label="Column of scores" hint="Your current model’s predictions.">
+				<Field label="Column of scores" hint="The column that contains your current model’s predictions.">
 					<input name="againstColumn" required />
 				</Field>
 			)}

@@ -25,7 +25,10 @@ export function FederatedForm(usable: Usable) {
 	return (
 		<>
 			<form ref={form} class="fields" onSubmit={(event) => event.preventDefault()}>
-				<Field label="Dataset" hint="Leave it empty for the test sets of the model’s dataset.">
+				<Field
+					label="Dataset"
+					hint="Leave this empty to use each member’s test set of the dataset that the model was trained on."
+				>
 					<input name="dataset" />
 				</Field>
 				<QuestionFields {...usable} />
@@ -47,7 +50,7 @@ export function FederatedForm(usable: Usable) {
 					</Field>
 				)}
 				{hasNoise && (
-					<Field label="Epsilon" hint="Charged to each member’s budget.">
+					<Field label="Epsilon" hint="This is charged to each member’s privacy budget.">
 						<input
 							type="number"
 							min="0"
@@ -61,8 +64,8 @@ export function FederatedForm(usable: Usable) {
 			<div class="row">
 				<Confirm label="Propose" kind="primary" title="Propose this evaluation?" onConfirm={propose}>
 					<p>
-						The job is signed on behalf of this organization. Each member reads what it reveals, and decides
-						whether to take part.{" "}
+						The job is signed on behalf of this organization. Each member reviews what the job reveals and
+						decides whether to take part.{" "}
 						{hasNoise
 							? `It spends an epsilon of ${epsilon}, which cannot be recovered.`
 							: "It spends no privacy budget, but its exact results cannot be taken back."}

@@ -34,7 +34,10 @@ export function Predict({ model, task, isMapped, thresholdText, children }: Pred
 		const name = `${file.name.replace(/(\.\w+)?(\.gz)?$/, "")}-predictions.csv`;
 		saveFile({ name, content: csv });
 		const warnings = [found.unfinishedWarning, ...found.warnings.map(({ message }) => message)];
-		setSaved({ text: `Saved ${name}, with ${counted(rows, "row")} in the order of your file.`, warnings });
+		setSaved({
+			text: `Saved ${name}, with ${counted(rows, "row")} in the same order as your file.`,
+			warnings,
+		});
 	});
 	function submit(event: Event & { readonly currentTarget: HTMLFormElement }): void {
 		event.preventDefault();
@@ -42,12 +45,12 @@ export function Predict({ model, task, isMapped, thresholdText, children }: Pred
 	}
 	const decision =
 		threshold === undefined
-			? "Choose a threshold to add a column of decisions."
-			: `With a column that is 1 if the probability is at least ${threshold}.`;
+			? "Choose a threshold to add a column with a 0 or 1 decision for each row."
+			: `The CSV will include a column that is 1 if the probability is at least ${threshold}.`;
 	return (
 		<Section
 			title="Download predictions"
-			description="One line for each row of your file, which needs no outcomes."
+			description="You get one line of predictions for each row of your file. The file does not need to contain outcomes."
 		>
 			<form class="stack" onSubmit={submit}>
 				<UploadField label="File to predict" />

@@ -37,8 +37,8 @@ export function Result({ evaluation, name }: { readonly evaluation: Evaluation; 
 					<Printed key={table.title} table={table} label={`Result: ${table.title}`} />
 				))}
 				<p class="job-methods muted">
-					<Message text={[...explanations, ...notes].join(" ")} /> These figures are exact, so keep them
-					inside your organization.
+					<Message text={[...explanations, ...notes].join(" ")} /> These metrics have no privacy noise, so
+					keep them inside your organization.
 				</p>
 				<Folded
 					open={OPEN_FIGURES}

@@ -53,11 +53,11 @@ interface ThresholdProps {
 const MAX_THRESHOLDS = 32;
 
 const FIGURES = [
-	["sensitivity", "Sensitivity", "Flagged among the cases"],
-	["specificity", "Specificity", "Not flagged among the others"],
-	["positivePredictiveValue", "Positive predictive value", "Cases among the flagged"],
-	["negativePredictiveValue", "Negative predictive value", "Others among the not flagged"],
-	["positiveRate", "Share flagged", "Of the cases and the others"],
+	["sensitivity", "Sensitivity", "Share of cases that are flagged"],
+	["specificity", "Specificity", "Share of non-cases that are not flagged"],
+	["positivePredictiveValue", "Positive predictive value", "Share of cases among those flagged"],
+	["negativePredictiveValue", "Negative predictive value", "Share of non-cases among those not flagged"],
+	["positiveRate", "Share flagged", "Among cases and non-cases combined"],
 ] as const;
 
 /** Returns undefined unless the text is a number strictly between 0 and 1. */
@@ -70,8 +70,8 @@ export function ThresholdField({ text, onChange }: Omit<ThresholdProps, "basis">
 	return (
 		<Field
 			label="Threshold"
-			hint="A row is flagged if its probability is at least this."
-			error={isValid ? undefined : "It must be a number between 0 and 1, such as 0.2."}
+			hint="A row is flagged if its predicted probability is at least this value."
+			error={isValid ? undefined : "Enter a number between 0 and 1, such as 0.2."}
 		>
 			<input
 				inputMode="decimal"
@@ -91,7 +91,7 @@ export function Threshold({ basis, text, onChange }: ThresholdProps) {
 	const row = rows.find((one) => one.threshold === threshold);
 	const description = [
 		rows.length === 0
-			? "Evaluate the model to see what a threshold would do."
+			? "Evaluate the model to see how it performs at different thresholds."
 			: `Measured on ${basis!.source}.`,
 		positiveClass !== undefined && `A case is a row with the label “${positiveClass}”.`,
 		...(rows.length > 0 ? describeWeights(basis!.performance) : []),
@@ -105,7 +105,7 @@ export function Threshold({ basis, text, onChange }: ThresholdProps) {
 			<div class="fields">
 				<ThresholdField text={text} onChange={onChange} />
 				{classes.length > 0 && (
-					<Field label="Class" hint="Its rows are the cases.">
+					<Field label="Class" hint="Rows of this class count as cases.">
 						<select
 							value={classIndex}
 							onChange={({ currentTarget }) => setClassIndex(currentTarget.selectedIndex)}
@@ -159,7 +159,7 @@ function Figures({ row, decision }: { readonly row: Row; readonly decision: Deci
 				<Stat
 					label="Net benefit"
 					value={show(decision.netBenefit)}
-					detail={`Flagging all has ${formatNumber(decision.treatAll)}, and none has 0`}
+					detail={`Compared with ${formatNumber(decision.treatAll)} for flagging all rows and 0 for flagging none`}
 				/>
 			)}
 		</div>
@@ -177,7 +177,8 @@ function Unmeasured(props: {
 	return (
 		<div class="stack">
 			<Notice tone="neutral">
-				There are no figures at {threshold}. {!remeasure && "Evaluate the model to measure any threshold."}
+				No metrics have been computed at a threshold of {threshold}.{" "}
+				{!remeasure && "Evaluate the model to compute them at any threshold."}
 			</Notice>
 			<FormFailure error={action.error} />
 			{remeasure && (

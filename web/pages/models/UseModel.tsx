@@ -80,7 +80,7 @@ function describeTestSet(model: Model, answer: unknown): Basis | undefined {
 	const classes = test.classes?.map((one, at) => ({ ...one, name: names[at] }));
 	// The model itself was fitted to all records.
 	return {
-		source: `${source}, with a second model that was trained without it`,
+		source: `${source}, using a second model that was trained without those records`,
 		performance: { ...test, positiveClass, classes, weights },
 	};
 }

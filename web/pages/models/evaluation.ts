@@ -51,7 +51,7 @@ export async function evaluate(question: Question, records: Records, source: str
 async function evaluateTestSet(params: ParamsOf<"model.evaluate">) {
 	const { performance, comparison, notes = [], ...found } = await call("model.evaluate", params);
 	if (performance === undefined)
-		throw new Error("The test set is too large for this report. Select fewer records with a condition.");
+		throw new Error("The test set is too large for this report. Enter a condition to select fewer records.");
 	const warnings = listModelWarnings(found);
 	return { performance, comparison, warnings, notes: found.testedFit ? [...notes, TESTED_FIT_NOTE] : notes };
 }

@@ -58,7 +58,7 @@ export function Warnings({ messages }: { readonly messages: readonly (string | u
 }
 
 export function UploadField({ label }: { readonly label: string }) {
-	const hint = `CSV, Excel, Parquet, JSON, SPSS, Stata or SAS, of up to ${MAX_UPLOAD_MIB} MiB. The node reads it and does not keep it.`;
+	const hint = `Choose a CSV, Excel, Parquet, JSON, SPSS, Stata or SAS file of up to ${MAX_UPLOAD_MIB} MiB. The node reads the file but does not keep it.`;
 	return (
 		<Field label={label} hint={hint}>
 			<input type="file" name="file" required />
@@ -68,7 +68,10 @@ export function UploadField({ label }: { readonly label: string }) {
 
 export function HorizonsField() {
 	return (
-		<Field label={LABELS["--horizons"]} hint="Times such as 365,1825. Leave it empty for the model’s own.">
+		<Field
+			label={LABELS["--horizons"]}
+			hint="The times at which to predict the risk, such as 365,1825. Leave this empty to use the model’s own horizons."
+		>
 			<input name="horizons" />
 		</Field>
 	);
@@ -86,8 +89,8 @@ export function ReadingOptions({ isMapped }: { readonly isMapped: boolean }) {
 					</label>
 					<div class="muted">
 						{mayUseMapping
-							? "Otherwise its names, units and codes are converted like those of your organization’s training file."
-							: "Your organization’s training file had other column names, units or codes than the model, and was converted. Your file is not converted, so check it against the columns on the model card. An admin can use a file in the original form."}
+							? "If you leave this unchecked, the file’s column names, units and codes are converted in the same way as your organization’s training file."
+							: "Your organization’s training file was converted, because its column names, units or codes differed from the model’s. Your file will not be converted, so check it against the columns on the model card. An admin can use a file with the original names, units and codes."}
 					</div>
 				</div>
 			)}
@@ -95,27 +98,31 @@ export function ReadingOptions({ isMapped }: { readonly isMapped: boolean }) {
 				<summary>How to read the file</summary>
 				<div class="stack">
 					<p class="muted">
-						Set these only if the node asks for them. For single columns, write weight=comma; height=point.
+						Set these options only if the node asks for them. To set a format for individual columns, use the
+						form weight=comma; height=point.
 					</p>
 					<div class="fields">
-						<Field label={LABELS["--missing-values"]} hint="Codes such as -99,999.">
+						<Field
+							label={LABELS["--missing-values"]}
+							hint="Codes that mark a missing value, separated by commas, such as -99,999."
+						>
 							<input name="missingValues" />
 						</Field>
-						<Field label={LABELS["--decimal"]} hint="Either point or comma.">
+						<Field label={LABELS["--decimal"]} hint="Enter “point” or “comma”.">
 							<input name="decimal" />
 						</Field>
-						<Field label={LABELS["--date-format"]} hint="One of dmy, mdy and ymd.">
+						<Field label={LABELS["--date-format"]} hint="Enter dmy, mdy or ymd.">
 							<input name="dateFormat" />
 						</Field>
-						<Field label={LABELS["--sheet"]} hint="Its name in the workbook.">
+						<Field label={LABELS["--sheet"]} hint="The name of the sheet in the workbook.">
 							<input name="sheet" />
 						</Field>
-						<Field label={LABELS["--encoding"]} hint="Such as windows-1250.">
+						<Field label={LABELS["--encoding"]} hint="The character encoding, such as windows-1250.">
 							<input name="encoding" />
 						</Field>
 						<Field label={LABELS["--layout"]}>
 							<select name="layout">
-								<option value="">Detect it</option>
+								<option value="">Detect</option>
 								<option>row-names</option>
 								<option>trailing-separator</option>
 								<option>literal-quotes</option>

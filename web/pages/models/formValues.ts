@@ -19,10 +19,7 @@ function parseNumbers(text: string, problem: string): number[] {
 export function readHorizons(form: FormData): number[] | undefined {
 	const text = readText(form, "horizons");
 	if (text === undefined) return undefined;
-	const times = parseNumbers(
-		text,
-		"The horizons must be numbers with commas between them, such as 365,1825.",
-	);
+	const times = parseNumbers(text, "The horizons must be numbers separated by commas, such as 365,1825.");
 	return [...new Set(times)].sort((a, b) => a - b);
 }
 
@@ -32,8 +29,7 @@ export function readSubgroups(form: FormData, columns: readonly string[]): Reque
 	const [, column, mark, rest = ""] = /^([^:=]+)([:=])(.*)$/.exec(text ?? "") ?? [];
 	if (column === undefined || columns.includes(text!)) return text;
 	if (mark === "=") return { column: column.trim(), categories: rest.split(",").map((one) => one.trim()) };
-	const problem =
-		"The edges of the subgroups must be numbers with commas between them, such as age:18,65,100.";
+	const problem = "The subgroup boundaries must be numbers separated by commas, such as age:18,65,100.";
 	return { column: column.trim(), edges: parseNumbers(rest, problem) };
 }
 

@@ -9,7 +9,10 @@ export function QuestionFields({ model, task }: Usable) {
 	const columns = useId();
 	return (
 		<>
-			<Field label={LABELS["--by"]} hint="A column such as sex, or ranges such as age:18,65,100.">
+			<Field
+				label={LABELS["--by"]}
+				hint="Group the rows by a column, such as sex, or by ranges, such as age:18,65,100."
+			>
 				<input name="by" list={columns} />
 			</Field>
 			<datalist id={columns}>
@@ -17,7 +20,7 @@ export function QuestionFields({ model, task }: Usable) {
 					<option key={name} value={name} />
 				))}
 			</datalist>
-			<Field label={LABELS["--where"]} hint="Selects rows, as in age >= 65.">
+			<Field label={LABELS["--where"]} hint="Use only the rows that meet a condition, such as age >= 65.">
 				<input name="where" />
 			</Field>
 			{task === "survival" && <HorizonsField />}

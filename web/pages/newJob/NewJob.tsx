@@ -43,8 +43,8 @@ export function NewJob({ path, query }: Route) {
 		{ title: "Train on a file", href: href(["new-job", "file"]), isCurrent: isFile },
 	];
 	const description = isFile
-		? "The node finds the file’s columns and chooses the model. Each other member names a file of its own."
-		: "The job is checked as you type against the charter and this organization's policy and budget. Checking spends no budget.";
+		? "The node detects the file’s columns and chooses the model. Each of the other members selects its own file."
+		: "As you type, the job is checked against the charter and this organization's policy and budget. Checking spends no budget.";
 	return (
 		<Page title="New job" description={description}>
 			{mayNameFiles && <Tabs label="Source of the records" tabs={tabs} />}

@@ -64,18 +64,18 @@ export function TrainAgain({ dataset: again }: { readonly dataset: string }) {
 		>
 			<Choices choices={choices} />
 			<FilePicker label="New file" value={path} onChange={setPath} allowsTyping />
-			<p>Without a new file, the node adds whatever is new in the dataset’s own files.</p>
+			<p>If you do not choose a new file, the node adds any new records from the dataset’s existing files.</p>
 			<p>
 				{choices.exact
-					? "It spends no privacy budget, but its results cannot be taken back."
-					: "The privacy budget that it spends cannot be recovered."}
+					? "The training spends no privacy budget, but its results cannot be taken back."
+					: "The privacy budget that the training spends cannot be recovered."}
 			</p>
 		</Confirm>
 	);
 	return (
 		<Section
 			title="Earlier training"
-			description={`Add new records to ${again}, and repeat its latest training with the same choices.`}
+			description={`Add new records to ${again}, and repeat its latest training with the same settings.`}
 			actions={action}
 		>
 			<Warnings texts={submitted?.warnings} />

@@ -64,7 +64,9 @@ export function Verdict({
 				</Notice>
 			))}
 			{spec && !spec.description && (
-				<Notice tone="warning">The job states no purpose, which approvers need.</Notice>
+				<Notice tone="warning">
+					The job does not state a purpose. Approvers need to know what it is for.
+				</Notice>
 			)}
 			{cost && <Cost cost={cost} plan={plan} />}
 			{plan && <p>{plan.reasons.join(" ")}</p>}
@@ -84,8 +86,8 @@ export function Verdict({
 					onConfirm={submit}
 				>
 					<p>
-						The job is signed on behalf of this organization, and starts once the members that it waits for
-						have decided.{" "}
+						The job is signed on behalf of this organization, and starts once the members that it is waiting
+						for have approved or refused it.{" "}
 						{cost?.promise
 							? "The privacy budget that it spends cannot be recovered."
 							: "It spends no privacy budget, but its results cannot be taken back."}

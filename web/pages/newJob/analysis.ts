@@ -33,15 +33,27 @@ const hasManyLevels: Fits = (column) =>
 
 /** The families of `glm`, with the columns that can be their outcome. */
 const FAMILIES = {
-	binomial: { title: "Logistic regression", fits: hasTwoValues, hint: "A column with two values." },
-	gaussian: { title: "Linear regression", fits: isNumber, hint: "A number." },
-	poisson: { title: "Poisson regression", fits: isAmount, hint: "A count." },
-	quasipoisson: { title: "Quasi-Poisson regression (exact only)", fits: isAmount, hint: "A count." },
-	negative_binomial: { title: "Negative binomial regression (exact only)", fits: isAmount, hint: "A count." },
+	binomial: {
+		title: "Logistic regression",
+		fits: hasTwoValues,
+		hint: "Choose a column with two possible values.",
+	},
+	gaussian: { title: "Linear regression", fits: isNumber, hint: "Choose a numeric column." },
+	poisson: { title: "Poisson regression", fits: isAmount, hint: "Choose a column of counts." },
+	quasipoisson: {
+		title: "Quasi-Poisson regression (exact only)",
+		fits: isAmount,
+		hint: "Choose a column of counts.",
+	},
+	negative_binomial: {
+		title: "Negative binomial regression (exact only)",
+		fits: isAmount,
+		hint: "Choose a column of counts.",
+	},
 	gamma: {
 		title: "Gamma regression, log link (exact only)",
 		fits: isAmount,
-		hint: "A positive number, such as a cost.",
+		hint: "Choose a column of positive numbers, such as costs.",
 	},
 };
 type Family = keyof typeof FAMILIES;
@@ -77,7 +89,10 @@ export function askAnalysis(analysis: Analysis): void {
 	const kinds = optionsOf(Object.keys(KINDS), (kind) => KINDS[kind]!.title);
 	KINDS[form.choose({ ...at(analysis, "kind", "Kind"), isWide: true }, kinds)]!.ask(analysis);
 	askSmallLevels(analysis);
-	form.ask("text", at(analysis, "where", "Subgroup", "An SQL condition for this analysis."));
+	form.ask(
+		"text",
+		at(analysis, "where", "Subgroup", "An SQL condition that selects the rows for this analysis."),
+	);
 }
 
 function askTableOne(analysis: Analysis): void {
@@ -99,11 +114,16 @@ function askGlm(analysis: Analysis, family: Family): void {
 	]);
 	if (MIXED_FAMILIES.includes(family)) {
 		intercepts.set(`(1 | ${SITE})`, "Random intercepts");
-		if (person !== undefined) intercepts.set(`(1 | ${quotedName(person)})`, "Random, by person");
+		if (person !== undefined) intercepts.set(`(1 | ${quotedName(person)})`, "Random intercepts by person");
 	}
 	if (family === "gamma") write(analysis, "link", "log");
 	// The node refuses these terms in a private study. Hiding the field would drop the adjustment unnoticed.
-	const question = at(analysis, "intercepts", "Adjustment for site", "Only in an exact study.");
+	const question = at(
+		analysis,
+		"intercepts",
+		"Adjustment for site",
+		"This is available only in an exact study.",
+	);
 	const term = form.choose({ ...question, partOf: question.key }, intercepts);
 	askWeights(analysis);
 	askComparisons(analysis, response.columns, askFormula(analysis, response, term));
@@ -112,7 +132,7 @@ function askGlm(analysis: Analysis, family: Family): void {
 function askCategorical(analysis: Analysis, isOrdered: boolean): void {
 	const { form, columns } = analysis;
 	const outcome = form.choose(
-		inFormula(analysis, "outcome", "Outcome", "A column with three or more levels."),
+		inFormula(analysis, "outcome", "Outcome", "Choose a column with three or more levels."),
 		oneColumnOf(fitting(analysis, hasManyLevels)),
 	);
 	const column = columns.find(({ name }) => name === outcome);
@@ -136,20 +156,28 @@ function askIncidence(analysis: Analysis): void {
 	const { form, columns } = analysis;
 	const time = askTime(analysis);
 	const event = form.choose(
-		at(analysis, "event", "Event", "Its levels are censoring and the causes."),
+		at(analysis, "event", "Event", "Choose a column with one level for censoring and one for each cause."),
 		oneColumnOf(fitting(analysis, hasCauses, [time])),
 	);
 	const levels = columns.filter(({ name }) => name === event).flatMap(levelsOf);
 	form.choose(
 		at(analysis, "censored", "Level without an event"),
-		optionsOf(["", ...levels], (level) => level || "By its name"),
+		optionsOf(["", ...levels], (level) => level || "Detect from the level names"),
 	);
 	askCurves(analysis, [time, event]);
 }
 
 function askCurves(analysis: Analysis, used: readonly string[]): void {
 	askGroups(analysis, used);
-	analysis.form.ask("numbers", at(analysis, "times", "Report at", "Optional times, separated by commas."));
+	analysis.form.ask(
+		"numbers",
+		at(
+			analysis,
+			"times",
+			"Report at",
+			"Optional. The times at which to report estimates, separated by commas.",
+		),
+	);
 	askWeights(analysis);
 }
 
@@ -160,8 +188,8 @@ function askCox(analysis: Analysis): void {
 		[analysis.isExact ? "common" : "", "None"],
 	]);
 	const hint = analysis.isExact
-		? "Stratified gives each organization its own baseline hazard."
-		: "Only in an exact study.";
+		? "A stratified model gives each organization its own baseline hazard."
+		: "This is available only in an exact study.";
 	analysis.form.choose(at(analysis, "baseline", "Adjustment for site", hint), baselines);
 	askWeights(analysis);
 	askComparisons(analysis, response.columns, askFormula(analysis, response));
@@ -176,10 +204,17 @@ function askPropensity(analysis: Analysis): void {
 	const estimands = new Map([
 		["ate", "All records"],
 		["att", "The treated"],
-		["overlap", "The overlap"],
+		["overlap", "The overlap population"],
 	]);
-	form.choose(at(analysis, "estimand", "Population", "Whom the weights represent."), estimands);
-	form.ask("text", at(analysis, "name", "Name of the weights", "Later analyses can choose them."), "ipw");
+	form.choose(
+		at(analysis, "estimand", "Population", "The target population that the weighted sample represents."),
+		estimands,
+	);
+	form.ask(
+		"text",
+		at(analysis, "name", "Name of the weights", "Later analyses can select the weights by this name."),
+		"ipw",
+	);
 	askFormula(analysis, { text: treatment && quotedName(treatment), columns: [treatment] });
 }
 
@@ -221,7 +256,7 @@ function askOutcome(analysis: Analysis, family: Family): Response {
 		analysis,
 		"offset",
 		"Exposure",
-		"Such as the time at risk. Its logarithm is the offset.",
+		"A column such as the time at risk. Its logarithm is used as the offset.",
 	);
 	const exposure = form.choose(question, orNone(columnOptions(fitting(analysis, isTime, [outcome]))));
 	if (exposure) write(analysis, "offset", `log(${quotedName(exposure)})`);
@@ -235,12 +270,12 @@ function askSurvival(analysis: Analysis): Response {
 }
 
 function askTime(analysis: Analysis, place = at): string {
-	const question = place(analysis, "time", "Time", "Until the event or censoring.");
+	const question = place(analysis, "time", "Time", "The column with the time until the event or censoring.");
 	return analysis.form.choose(question, oneColumnOf(fitting(analysis, isTime)));
 }
 
 function askEvent(analysis: Analysis, time: string, place = at): string {
-	const question = place(analysis, "event", "Event", "Whether it occurred.");
+	const question = place(analysis, "event", "Event", "The column that indicates whether the event occurred.");
 	return analysis.form.choose(question, oneColumnOf(fitting(analysis, hasTwoValues, [time])));
 }
 
@@ -269,11 +304,11 @@ function askFormula(analysis: Analysis, response: Response, last = ""): readonly
 			analysis,
 			"predictors",
 			"Predictors",
-			"A category is compared with its first level. Numbers enter linearly.",
+			"A categorical column uses its first level as the reference. A numeric column enters the model as a linear term.",
 		),
 		columnOptions(fitting(analysis, isTerm, response.columns)),
 	);
-	const hint = "As in R: arm:age + log(dose)";
+	const hint = "Use R formula syntax, such as arm:age + log(dose).";
 	const more = form.ask("text", inFormula(analysis, "terms", "More terms", hint));
 
 	const terms = [...predictors.map(quotedName), more.trim(), last].filter(Boolean);

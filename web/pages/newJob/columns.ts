@@ -69,7 +69,7 @@ export function columnOptions(columns: readonly Column[]): Options {
 /** Returns the options of a place that needs a column, and where a guess would give a wrong result. */
 export function oneColumnOf(columns: readonly Column[]): Options {
 	return new Map([
-		["", columns.length > 0 ? "Choose a column" : "No column fits"],
+		["", columns.length > 0 ? "Choose a column" : "No suitable column"],
 		...columnOptions(columns),
 	]);
 }

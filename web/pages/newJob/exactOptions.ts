@@ -15,7 +15,7 @@ export function askSmallLevels(analysis: Analysis): void {
 		["", "Leave as they are"],
 		["merge", "Merge with a neighbor"],
 	]);
-	const hint = "A level with too few records can refuse the analysis.";
+	const hint = "The analysis may be refused if a level has too few records.";
 	analysis.form.choose(at(analysis, "smallLevels", "Rare levels", hint), choices);
 }
 
@@ -32,10 +32,15 @@ export function askTests(analysis: Analysis, summarized: readonly string[]): voi
 	askColumns(
 		"skewed",
 		"Skewed",
-		"They get a median, quartiles and a rank test.",
+		"The selected columns are summarized by their median and quartiles, and compared with a rank test.",
 		({ kind }) => kind === "number",
 	);
-	askColumns("fisher", "Fisher’s exact test", "The others get the chi-squared test.", isFactor);
+	askColumns(
+		"fisher",
+		"Fisher’s exact test",
+		"Categorical columns that you do not select use the chi-squared test.",
+		isFactor,
+	);
 }
 
 /**
@@ -49,19 +54,34 @@ export function askComparisons(
 ): void {
 	if (!analysis.isExact || predictors.length === 0) return;
 	const { form } = analysis;
-	const crude = at(analysis, "crude", "Crude effects", "Each term is also fitted without the others.");
+	const crude = at(
+		analysis,
+		"crude",
+		"Crude effects",
+		"Also estimate each term’s unadjusted effect, in a model without the other terms.",
+	);
 	const choices = new Map([
 		["", "No"],
 		["yes", "Yes"],
 	]);
 	if (form.choose({ ...crude, partOf: crude.key }, choices)) write(analysis, "crude", true);
 
-	const term = at(analysis, "subgroups.effect", "Forest plot of", "This effect is estimated in subgroups.");
+	const term = at(
+		analysis,
+		"subgroups.effect",
+		"Forest plot of",
+		"The effect of this predictor is estimated within each subgroup.",
+	);
 	const terms = fitting(analysis, ({ name }) => predictors.includes(name));
 	const effect = form.choose({ ...term, partOf: term.key }, orNone(columnOptions(terms)));
 	if (!effect) return;
 
-	const divisions = at(analysis, "subgroups.by", "Divided by", "Each gets a test of its interaction.");
+	const divisions = at(
+		analysis,
+		"subgroups.by",
+		"Divided by",
+		"These columns define the subgroups. Each is tested for an interaction with the chosen predictor.",
+	);
 	const factors = fitting(analysis, isFactor, [...response, effect]);
 	const by = form.pick({ ...divisions, partOf: divisions.key }, columnOptions(factors));
 	write(analysis, "subgroups", { effect: quotedName(effect), by: by.map(quotedName) });

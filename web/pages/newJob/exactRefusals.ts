@@ -12,7 +12,7 @@ const REASONS: Readonly<Record<string, string>> = {
 	"policy.technique": BY_POLICY,
 	"policy.exact_disclosure": BY_POLICY,
 	"policy.exact_results": "the dataset has reached this organization’s yearly limit of exact results",
-	"rpc.forbidden": "only an admin may train alone without noise",
+	"rpc.forbidden": "only an admin may run local training without noise",
 };
 
 export async function findExactRefusals(

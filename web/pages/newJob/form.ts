@@ -20,17 +20,21 @@ export function formOf(around: Surroundings, typed: Typed) {
 	const form = new Form({ ...typed, "data.set": dataset.name });
 	form.group("Job");
 	const suggested = dataset.name.replace(/[._]/g, "-");
-	form.ask("text", { key: "name", label: "Name", hint: "Lowercase letters, digits and hyphens." }, suggested);
+	form.ask(
+		"text",
+		{ key: "name", label: "Name", hint: "Use lowercase letters, digits and hyphens." },
+		suggested,
+	);
 	const technique = form.choose(
 		{ key: "technique", label: "Technique" },
 		optionsOf(techniquesFor(around), (name) => TECHNIQUES[name]!),
 	);
-	const hint = "Why you need the result. Approvers read this first.";
+	const hint = "Explain why you need the result. Approvers read this first.";
 	form.ask("text", { key: "description", label: "Purpose", hint, isWide: true });
 	form.choose({ key: "data.set", label: "Dataset" }, datasets);
 	// Expressions need named columns that the node can read.
 	if ("columns" in dataset.schema.features) {
-		const hint = `An SQL condition, such as "body mass" < 30. Empty for all rows.`;
+		const hint = `An SQL condition, such as "body mass" < 30. Leave this empty to use all rows.`;
 		form.ask("text", { key: "data.where", label: "Cohort", hint });
 	}
 

@@ -8,18 +8,22 @@ export function askBudget(form: Form, under: string, { schema }: Dataset): void 
 	const unit = schema.person === undefined ? "record" : "person";
 	form.ask(
 		"number",
-		{ key: `${under}.epsilon`, label: "Epsilon", hint: `Per ${unit}, for the whole job.` },
+		{ key: `${under}.epsilon`, label: "Epsilon", hint: `The privacy budget per ${unit} for the whole job.` },
 		1,
 	);
 	form.ask(
 		"number",
-		{ key: `${under}.delta`, label: "Delta", hint: `Well below 1 / number of ${unit}s.` },
+		{
+			key: `${under}.delta`,
+			label: "Delta",
+			hint: `This should be well below 1 divided by the number of ${unit}s.`,
+		},
 		"1e-6",
 	);
 	if (unit === "record") return;
 
 	form.values.set(`${under}.unit`, unit);
-	const hint = "The most that hold rows of one person.";
+	const hint = "The maximum number of organizations that hold rows about the same person.";
 	form.ask("number", { key: `${under}.sitesPerPerson`, label: "Organizations per person", hint }, 1);
 }
 

@@ -24,7 +24,12 @@ export function askQuery(form: Form, dataset: Dataset): void {
 	form.group("Privacy");
 	askBudget(form, "query.privacy", dataset);
 	if (hasPerson && !ONCE_PER_PERSON.includes(kind))
-		askRowsPerPerson(form, "query.privacy", 1, "At most this many count. The noise grows with it.");
+		askRowsPerPerson(
+			form,
+			"query.privacy",
+			1,
+			"The maximum number of rows that are used from each person. A higher limit adds more noise.",
+		);
 }
 
 /** A query of a date column requires editing the file. */

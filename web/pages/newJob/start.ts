@@ -10,16 +10,17 @@ const CHOICES = new Map([
 	["quorum", "As few as the job needs"],
 ]);
 const HINTS: Readonly<Record<string, string>> = {
-	all: "Starts when each has approved or refused.",
-	[NAMED]: "Starts only with each of them.",
-	quorum: "A quorum, or the charter’s minimum if that is more. Leaves out those who decide later.",
+	all: "The job starts once every member has approved or refused it.",
+	[NAMED]: "The job starts only if all of the selected members take part.",
+	quorum:
+		"The job starts with a quorum, or with the charter’s minimum number of members if that is higher. Members that decide later are left out.",
 };
 
 /** @param asksExpiry false for a request that takes no expiry */
 export function askStart(form: Form, members: readonly Member[], asksExpiry = true): void {
 	const outdated = tooOldFor("waiting", members);
 	if (outdated) {
-		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without those who decide late, and it does not expire.`;
+		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without the members that decide late, and it does not expire.`;
 		form.group("Start", { description });
 		return;
 	}
@@ -30,7 +31,11 @@ export function askStart(form: Form, members: readonly Member[], asksExpiry = tr
 	if (asksExpiry)
 		form.ask(
 			"text",
-			{ key: "expires", label: "Expires", hint: "If it has not started by then: a span or a date." },
+			{
+				key: "expires",
+				label: "Expires",
+				hint: "The job expires if it has not started by then. Enter a duration, such as 14d, or a date.",
+			},
 			"14d",
 		);
 	if (choice !== NAMED) return;

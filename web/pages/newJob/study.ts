@@ -13,12 +13,18 @@ const MODES = new Map([
 export function askStudy(form: Form, dataset: Dataset): void {
 	const { person } = dataset.schema;
 	form.group("Privacy");
-	const hint = "Exact results can reveal single records. Private ones usually need thousands of records.";
+	const hint =
+		"Exact results can reveal individual records. Differentially private results usually need thousands of records.";
 	const isExact =
 		form.choose({ key: "privacy.mechanism", label: "Results", hint, isWide: true }, MODES) === "none";
 	if (!isExact) askBudget(form, "privacy", dataset);
 	if (!isExact && person !== undefined)
-		askRowsPerPerson(form, "privacy", 1, "A person with more rows has them weighted down.");
+		askRowsPerPerson(
+			form,
+			"privacy",
+			1,
+			"If a person has more rows than this, their rows are down-weighted.",
+		);
 
 	const columns = columnsOf(dataset).filter(isPlain);
 	for (let index = 0; index < analysisCount(form.typed); index++)

@@ -23,7 +23,7 @@ const PRIVATE_HINT = "Noise limits what anyone can learn about a single record, 
 const EXACT_HINTS = {
 	together:
 		"There is no differential privacy. Every participant sees exact sums over all members’ records, and a sum that covers a single record reveals its label and approximate values.",
-	alone: "There is no differential privacy. The model can reveal single records to anyone who gets it.",
+	alone: "There is no differential privacy. The model can reveal individual records to anyone who gets it.",
 };
 
 export function askTraining(form: Form, { dataset, exactRefusals }: Surroundings, isAlone: boolean): void {
@@ -55,7 +55,7 @@ export function askTraining(form: Form, { dataset, exactRefusals }: Surroundings
 			form,
 			"privacy",
 			TREES.includes(kind) ? 32 : 8,
-			"At most this many are averaged in a round. More cost time, not privacy.",
+			"The maximum number of a person’s rows that are averaged in each round. A higher limit takes more time, but uses no more privacy budget.",
 		);
 }
 
@@ -77,7 +77,7 @@ export function askProtection(form: Form, isAlone: boolean): boolean {
 /** Only for a federated training without noise. */
 export function askSiteValidation(form: Form): void {
 	const hint =
-		"Leaving out each site repeats the training without each organization, and tests on its records. It takes longer, and reveals each organization’s own totals to the participants.";
+		"Validating by leaving out each site repeats the training without each organization in turn, and tests the model on that organization’s records. It takes longer and reveals each organization’s own totals to the participants.";
 	const question = {
 		key: "siteValidation",
 		partOf: "leaveSitesOut",
@@ -91,25 +91,30 @@ export function askSiteValidation(form: Form): void {
 /** Asks for the model of a private training and its settings, and returns its kind. */
 function askModel(form: Form, { schema }: Dataset, target: ReturnType<typeof askTask>): string {
 	const models = "heldBy" in schema.features ? ["trainer"] : [AUTOMATIC, ...modelsFor(target)];
-	const hint = models[0] === AUTOMATIC ? "With automatic, the node chooses the model and its settings." : "";
+	const hint =
+		models[0] === AUTOMATIC ? "If you select Automatic, the node chooses the model and its settings." : "";
 	const kind = form.choose({ key: "model.kind", label: "Model", hint }, optionsOf(models));
 	if (kind === AUTOMATIC) form.values.delete("model.kind");
 	if (kind === "trainer")
 		form.ask("text", {
 			key: "model.name",
 			label: "Trainer",
-			hint: "The name it is registered under on this node.",
+			hint: "The name under which the trainer is registered on this node.",
 		});
 	if (kind === "multilayer_perceptron")
 		form.ask(
 			"numbers",
-			{ key: "model.hidden", label: "Hidden layers", hint: "Units per layer, separated by commas." },
+			{
+				key: "model.hidden",
+				label: "Hidden layers",
+				hint: "The number of units in each layer, separated by commas.",
+			},
 			32,
 		);
 	form.ask("number", {
 		key: "training.rounds",
 		label: "Rounds",
-		hint: "Empty for the default. All rounds share the job's epsilon.",
+		hint: "Leave this empty to use the default. All rounds share the job's epsilon.",
 	});
 	return kind;
 }

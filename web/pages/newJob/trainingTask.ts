@@ -41,12 +41,21 @@ export function askTask(form: Form, dataset: Dataset): Column | typeof SURVIVAL 
 /** Returns the names of the time and the event column. */
 function askFollowUp(form: Form, columns: readonly Column[]): string[] {
 	const time = form.choose(
-		{ key: "data.time", label: "Time", hint: "Until the event, or the end of follow-up." },
+		{
+			key: "data.time",
+			label: "Time",
+			hint: "The column with the time until the event or the end of follow-up.",
+		},
 		oneColumnOf(columns.filter(({ kind }) => kind === "number")),
 	);
 	const events = columns.filter((one) => isLabel(one) && one.name !== time);
 	const name = form.choose(
-		{ key: "data.eventColumn", partOf: "data.event", label: "Event", hint: "Whether the event occurred." },
+		{
+			key: "data.eventColumn",
+			partOf: "data.event",
+			label: "Event",
+			hint: "The column that indicates whether the event occurred.",
+		},
 		oneColumnOf(events),
 	);
 	const event = events.find((one) => one.name === name);
@@ -54,7 +63,8 @@ function askFollowUp(form: Form, columns: readonly Column[]): string[] {
 	// Empty keys make the node ask for the columns. Without them, it would train on the schema's label.
 	form.values.set("data.time", time).set("data.event", name + value);
 
-	const hint = "Times at which to predict the risk, such as 365, 1825. Empty for the default.";
+	const hint =
+		"The times at which to predict the risk, such as 365, 1825. Leave this empty to use the default.";
 	form.ask("numbers", { key: "data.horizons", label: "Horizons", hint });
 	return [time, name];
 }
@@ -63,13 +73,21 @@ function askFollowUp(form: Form, columns: readonly Column[]): string[] {
 function askEventValue(form: Form, event: Column): string {
 	if (event.kind === "yes-no") return "";
 	const question = { key: "data.eventValue", partOf: "data.event", label: "Value of the event" };
-	const hint = "All other values count as censored.";
+	const hint = "If you specify a value, all other values count as censored.";
 	if (event.kind !== "category") {
-		const value = form.ask("text", { ...question, hint: `Empty for 1 and 0. ${hint}` }).trim();
+		const value = form
+			.ask("text", {
+				...question,
+				hint: `Leave this empty if 1 marks an event and 0 marks censoring. ${hint}`,
+			})
+			.trim();
 		return value && `=${value}`;
 	}
 	const levels = event.levels.map((level) => [`=${level}`, level] as const);
-	const value = form.choose({ ...question, hint }, new Map([[USUAL_CODING, "Yes, 1 or dead"], ...levels]));
+	const value = form.choose(
+		{ ...question, hint },
+		new Map([[USUAL_CODING, "Detect (yes, 1 or dead)"], ...levels]),
+	);
 	return value === USUAL_CODING ? "" : value;
 }
 
@@ -82,7 +100,7 @@ function askFeatures(
 ): void {
 	const isOffered = ({ name }: Column) => !predicted.includes(name);
 	const usual = ofSchema.filter(isOffered).map(({ name }) => name);
-	const hint = "Leave out columns that are not known at the time of a prediction.";
+	const hint = "Leave out any columns whose values will not be known at prediction time.";
 	const picked = form.pick(
 		{ key: "data.features", label: "Features", hint },
 		columnOptions(columns.filter(isOffered)),

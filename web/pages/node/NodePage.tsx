@@ -40,7 +40,7 @@ export function NodePage() {
 	return (
 		<Page title="Node" description="Resources and health of this node.">
 			<Loaded query={resources}>{(now) => <Headlines {...now} />}</Loaded>
-			<Section title="Worker load" description="Since this page was opened.">
+			<Section title="Worker load" description="The charts show the load since you opened this page.">
 				{resources.data && <LoadCharts now={resources.data} />}
 				<Loaded query={status}>{(node) => <Work {...node} />}</Loaded>
 			</Section>
@@ -64,7 +64,11 @@ function Headlines({ disk, clock, workers, process }: Resources) {
 				value={`${workers.runningTasks} of ${workers.threads}`}
 				detail={`${counted(workers.waitingTasks, "task")} waiting`}
 			/>
-			<Stat label="Memory" value={formatBytes(process.residentBytes)} detail="Resident, all threads" />
+			<Stat
+				label="Memory"
+				value={formatBytes(process.residentBytes)}
+				detail="Resident memory of all threads"
+			/>
 			<Stat
 				label="Disk free"
 				value={`${formatNumber(disk.freeBytes / GiB)} GiB`}

@@ -87,7 +87,12 @@ function Reach(view: Federation) {
 					detail={`A round with default settings needs ${counted(needed, "member")}${marked.length > 0 ? " with records" : ""}`}
 				/>
 			</div>
-			{marked.length > 0 && <p>Members without records, which jobs do not count: {marked.join(", ")}.</p>}
+			{marked.length > 0 && (
+				<p>
+					These members have no records, so they do not count toward the number that a job needs:{" "}
+					{marked.join(", ")}.
+				</p>
+			)}
 			{unconfirmed ? <UnconfirmedNotice /> : <p>{protection}</p>}
 		</>
 	);

@@ -16,9 +16,10 @@ export function describeShortfall({
 	const needs = `With default settings, a round needs ${counted(neededForRounds, "member")}`;
 	const rounds = members.some(({ withoutRecords }) => withoutRecords)
 		? `${needs} with records, and ${contributors} can be reached.`
-		: `${needs}, and this node reaches ${reachable}, including itself.`;
+		: `${needs}, and this node can reach ${reachable}, including itself.`;
 	if (reachable < quorum)
-		return `No quorum. Decisions wait for ${counted(quorum - reachable, "more member")}. ${rounds}`;
-	if (contributors < neededForRounds) return `Rounds stop while the unreachable members are down. ${rounds}`;
+		return `There is no quorum. Decisions must wait until this node can reach ${counted(quorum - reachable, "more member")}. ${rounds}`;
+	if (contributors < neededForRounds)
+		return `Rounds cannot run while the unreachable members are down. ${rounds}`;
 	return undefined;
 }

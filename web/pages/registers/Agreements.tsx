@@ -30,7 +30,7 @@ function Partners({ partners }: { readonly partners: readonly Partner[] }) {
 		<>
 			<Section
 				title="Members"
-				description="Each present or former member that takes part in a job needs an agreement."
+				description="You need an agreement with each current or former member that takes part in a job."
 			>
 				<Table
 					label="Members"
@@ -46,7 +46,7 @@ function Partners({ partners }: { readonly partners: readonly Partner[] }) {
 			</Section>
 			<Section
 				title="Recorded agreements"
-				description="A later entry replaces earlier ones from its start date."
+				description="A newer entry for a member replaces the earlier ones, beginning on its start date."
 			>
 				<Table
 					label="Recorded agreements"
@@ -101,10 +101,10 @@ function RecordAgreement({ peer, name, agreements }: Partner) {
 			title={`Agreement with ${name}`}
 			onConfirm={save}
 		>
-			{latest && <p>To end the agreement early, change its expiry.</p>}
+			{latest && <p>To end the agreement early, change its expiry date.</p>}
 			<div class="fields">
 				{(["validFrom", "expiresAt"] as const).map((key) => (
-					<Field key={key} label={LABELS[key]} hint="At the start of this day, UTC.">
+					<Field key={key} label={LABELS[key]} hint="The date refers to the start of the day (00:00 UTC).">
 						<input name={key} type="date" required defaultValue={latest && dayOf(latest[key])} />
 					</Field>
 				))}
@@ -112,7 +112,7 @@ function RecordAgreement({ peer, name, agreements }: Partner) {
 			<CountryField value={latest?.country} />
 			<Field
 				label={LABELS.transferInstrument}
-				hint="For a member outside the EEA, such as standard contractual clauses."
+				hint="The safeguard for transfers to a member outside the EEA, such as standard contractual clauses."
 			>
 				<input name="transferInstrument" defaultValue={latest?.transferInstrument} />
 			</Field>

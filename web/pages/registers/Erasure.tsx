@@ -30,7 +30,7 @@ function Choice({ datasets, query }: { readonly datasets: KnownDataset[]; readon
 	return (
 		<Section
 			title="Datasets"
-			description="Choose a dataset to see what erasing it would reach, or what remains to be retrained."
+			description="Choose a dataset to see what erasing it would affect, or which models still need to be retrained."
 		>
 			<Table
 				label="Datasets"
@@ -64,8 +64,8 @@ function DatasetErasure({
 				const reach = !isWithdrawn && (
 					<Section
 						key="reach"
-						title={`What erasing ${name}${isUnfinished ? " again" : ""} would reach`}
-						description="Erasure withdraws the whole dataset. To erase one person, your operator then registers the other records again."
+						title={`What erasing ${name}${isUnfinished ? " again" : ""} would affect`}
+						description="Erasure withdraws the whole dataset. To erase only one person, ask your operator to register the remaining records again afterward."
 						actions={
 							may("erasure.order") && (
 								<Erase name={name} request={request} view={view} report={report} onOpen={erasure.refetch} />
@@ -83,7 +83,7 @@ function DatasetErasure({
 						<Section
 							key="jobs"
 							title="Models and results"
-							description="After an erasure, retrain them in this order. Each retraining spends budget like any job."
+							description="After an erasure, retrain these jobs in the order shown. Each retraining spends privacy budget like any other job."
 						>
 							<AffectedJobs view={view} report={report} />
 						</Section>
@@ -166,15 +166,15 @@ function NextSteps({ name, isRegistered }: { readonly name: string; readonly isR
 	return (
 		<Section
 			title={`Finish the erasure of ${name}`}
-			description="The records are withdrawn, but the node deletes neither their source nor existing models."
+			description="The records have been withdrawn, but the node does not delete their source or any existing models."
 		>
 			<ol>
 				<li>
 					{isRegistered
-						? "The dataset is registered again. Check with your operator that the right records were deleted."
-						: "Have your operator delete the records at their source, and register any others under the same name."}
+						? "The dataset has been registered again. Check with your operator that the right records were deleted."
+						: "Ask your operator to delete the records at their source, and to register any remaining records under the same dataset name."}
 				</li>
-				<li>Retrain each model below, and notify those who hold the old one.</li>
+				<li>Retrain each model below, and notify everyone who has a copy of the old model.</li>
 				<li>
 					Answer and close the <a href={href(["registers", "requests"])}>subject request</a>, if there is one.
 				</li>

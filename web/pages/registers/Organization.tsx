@@ -17,7 +17,9 @@ export function Organization() {
 				return (
 					<Section
 						title="Legal profile"
-						description={latest ? `Last changed on ${recordedText(latest)}` : "Nothing is stated yet."}
+						description={
+							latest ? `Last changed on ${recordedText(latest)}` : "Nothing has been recorded yet."
+						}
 						actions={may("compliance.profile") && <Edit profile={profile} />}
 					>
 						{profile && (
@@ -60,7 +62,10 @@ function Edit({ profile }: { readonly profile: FactsOf<"compliance.profile"> | u
 					</label>
 				))}
 			</fieldset>
-			<Field label={LABELS.contact} hint="The privacy office, not an individual.">
+			<Field
+				label={LABELS.contact}
+				hint="Enter the contact details of your privacy office, not of an individual."
+			>
 				<input name="contact" required defaultValue={profile?.contact} />
 			</Field>
 		</Confirm>

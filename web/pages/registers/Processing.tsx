@@ -27,7 +27,7 @@ export function Processing() {
 		<Loaded query={useKnownDatasets()}>
 			{(datasets) =>
 				datasets.length === 0 ? (
-					<Empty>No datasets. Your operator registers them.</Empty>
+					<Empty>There are no datasets yet. Ask your operator to register one.</Empty>
 				) : (
 					datasets.map((dataset) => <Stated key={dataset.name} {...dataset} />)
 				)
@@ -47,7 +47,7 @@ function Stated({ name, standing, statement, stated }: KnownDataset) {
 	return (
 		<Section
 			title={standing === "registered" ? name : `${name} (${standing})`}
-			description={stated ? `Last changed on ${recordedText(stated)}` : "Nothing is stated yet."}
+			description={stated ? `Last changed on ${recordedText(stated)}` : "Nothing has been recorded yet."}
 			actions={may("processing.state") && <Edit dataset={name} statement={statement} />}
 		>
 			<Facts facts={Object.fromEntries(facts)} />
@@ -107,13 +107,16 @@ function StatementFields({ statement }: { readonly statement: Statement }) {
 				<textarea {...input("purpose")} />
 			</Field>
 			{ground("legalBasis")}
-			<Field label={LABELS.subjects} hint="One on each line, such as adult inpatients.">
+			<Field label={LABELS.subjects} hint="Enter one per line, such as adult inpatients.">
 				<textarea {...input("subjects")} />
 			</Field>
-			<Field label={LABELS.categories} hint="One on each line, such as diagnoses.">
+			<Field label={LABELS.categories} hint="Enter one per line, such as diagnoses.">
 				<textarea {...input("categories")} />
 			</Field>
-			<Field label="Special categories" hint="Data under GDPR Art. 9(1), such as health.">
+			<Field
+				label="Special categories"
+				hint="Whether the dataset contains data covered by GDPR Art. 9(1), such as health data."
+			>
 				<select name="special" onChange={(event) => setSpecial(event.currentTarget.value)}>
 					<Options
 						values={["none", "some"]}
@@ -125,22 +128,25 @@ function StatementFields({ statement }: { readonly statement: Statement }) {
 			</Field>
 			<Field
 				label={LABELS.retainUntil}
-				hint="The last day of retention. The node reports it, but removes nothing."
+				hint="The last day on which the data may be kept. The node reports this date, but does not delete anything."
 			>
 				<input type="date" {...input("retainUntil")} />
 			</Field>
 			{special === "some" && (
 				<>
-					<Field label={LABELS.specialCategories} hint="One on each line.">
+					<Field label={LABELS.specialCategories} hint="Enter one per line.">
 						<textarea {...input("specialCategories")} required />
 					</Field>
 					{ground("specialCondition")}
 				</>
 			)}
-			<Field label={LABELS.transfers} hint="The countries and safeguards, or “none”.">
+			<Field label={LABELS.transfers} hint="List the countries and the safeguards, or enter “none”.">
 				<textarea {...input("transfers")} />
 			</Field>
-			<Field label={LABELS.sponsor} hint="For HIPAA: the office’s name, address and telephone number.">
+			<Field
+				label={LABELS.sponsor}
+				hint="For HIPAA, enter the name, address and telephone number of the sponsor’s office."
+			>
 				<textarea {...input("sponsor")} />
 			</Field>
 			{ground("hipaaPermission")}

@@ -27,7 +27,7 @@ export function Registers(route: Route) {
 	return (
 		<Page
 			title="Registers"
-			description="Entries are permanent, and auditors see them. Never name an individual."
+			description="Entries in these registers are permanent and visible to auditors. Never name an individual."
 		>
 			<Tabs label="Registers" tabs={tabs} />
 			{current ? <current.view {...route} path={path} /> : <Empty>There is no such register.</Empty>}

@@ -45,31 +45,37 @@ function Retrain({
 }: Props & Pick<ErasureView["retrainable"][number], "requested">) {
 	const self = parseActor(session.value?.actor ?? "");
 	if (view.needsSecondPerson && self.kind === "signed_in")
-		return <span class="muted">The second-person rule requires a personal token.</span>;
+		return (
+			<span class="muted">
+				Retraining needs a second person’s approval, so you must sign in with a personal token.
+			</span>
+		);
 
 	async function retrain(start: string | undefined): Promise<void> {
 		try {
 			const retrained = await submit("erasure.retrain", { job: job.job, start });
 			const records = retrained.withOwnRecords
 				? "It uses the records that are registered now."
-				: "This organization has no such records now, so the others train without it if enough remain.";
-			report([`${job.name} is proposed again.`, records, ...(retrained.job.notices ?? [])].join(" "));
+				: "The dataset is not currently registered at this organization, so the other members will train without this organization, provided that enough of them remain.";
+			report([`${job.name} has been proposed again.`, records, ...(retrained.job.notices ?? [])].join(" "));
 		} catch (thrown) {
 			if (RpcError.from(thrown).code !== "policy.second_person") throw thrown;
-			report("Your request is recorded. Nothing is proposed until a second person approves it on this page.");
+			report(
+				"Your request has been recorded. The job will not be proposed until a second person approves the request on this page.",
+			);
 		}
 	}
 
 	const effect = (
 		<>
 			<p>
-				This proposes the job again without the withdrawn records, and spends budget like any job. Without
-				differential privacy, comparing the old and new results can reveal those records.
+				This proposes the job again without the withdrawn records, and spends privacy budget like any other
+				job. Without differential privacy, comparing the old and new results can reveal those records.
 			</p>
 			{view.removes.length === 0 && (
 				<Notice tone="warning">
-					The dataset is not registered again, so this organization will not take part. If the job cannot run
-					without it, nothing is proposed.
+					The dataset has not been registered again, so this organization will not take part. If the job
+					cannot run without this organization, it will not be proposed.
 				</Notice>
 			)}
 		</>
@@ -114,13 +120,13 @@ function StartFields() {
 					name={isOther ? "" : "start"}
 					onChange={(event) => setIsOther(event.currentTarget.value === "other")}
 				>
-					<option value="">The job’s own start, or its replacement</option>
+					<option value="">The original starting point, or its retrained replacement</option>
 					<option value="random">Random parameters</option>
 					<option value="other">Another model</option>
 				</select>
 			</Field>
 			{isOther && (
-				<Field label={LABELS.start} hint="The 64 digits on the model’s card.">
+				<Field label={LABELS.start} hint="Enter the 64-digit hash from the model card.">
 					<input name="start" required pattern="\s*[0-9a-f]{64}\s*" title="64 hexadecimal digits" />
 				</Field>
 			)}

@@ -88,7 +88,7 @@ export function SubjectRequests() {
 					{done && <Notice tone="good">{done}</Notice>}
 					<Section
 						title="Open"
-						description="The earliest deadline comes first. Deadlines ignore holidays."
+						description="Requests are sorted by deadline, earliest first. Deadlines are not adjusted for holidays."
 						actions={may("request.open") && <Open report={report} />}
 					>
 						<Table
@@ -150,7 +150,8 @@ function Open({ report }: Reporting) {
 			onConfirm={open}
 		>
 			<p>
-				The node assigns a reference and stores nothing about the person. Keep that link in your case file.
+				The node assigns a reference and stores nothing about the person. Note in your own case file which
+				person the reference belongs to.
 			</p>
 			<RequestFields />
 		</Confirm>
@@ -172,7 +173,7 @@ function RequestFields() {
 					<Options values={rightsUnder(law)} none="Choose…" />
 				</select>
 			</Field>
-			<Field label={LABELS.receivedOn} hint="The deadline counts from this day.">
+			<Field label={LABELS.receivedOn} hint="The deadline is calculated from this date.">
 				<input name="receivedOn" type="date" required defaultValue={formatDate(Date.now())} />
 			</Field>
 			<Field label="Dataset">
@@ -189,7 +190,9 @@ function Actions({ request, report }: Reporting & { readonly request: Request })
 	const { extendedTo } = deadlineOf(law, right, receivedOn);
 	async function extend(): Promise<void> {
 		const extended = await submit("request.extend", { reference });
-		report(`${reference} is now due on ${extended.dueOn}. Tell the person why by ${dueOn}.`);
+		report(
+			`${reference} is now due on ${extended.dueOn}. Tell the person the reason for the extension by ${dueOn}.`,
+		);
 	}
 	async function close({ outcome }: Fields): Promise<void> {
 		await submit("request.close", { reference, outcome: outcome as NonNullable<Request["outcome"]> });
@@ -208,8 +211,8 @@ function Actions({ request, report }: Reporting & { readonly request: Request })
 			{extendedTo && !isExtended && standing === "open" && (
 				<Confirm label="Extend" title={`Extend the deadline of ${reference}?`} onConfirm={extend}>
 					<p>
-						The deadline moves from {dueOn} to {extendedTo}. The law allows this once. You must tell the
-						person why by {dueOn}.
+						The deadline moves from {dueOn} to {extendedTo}. The law allows only one extension. You must tell
+						the person the reason for it by {dueOn}.
 					</p>
 				</Confirm>
 			)}

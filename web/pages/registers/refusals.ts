@@ -25,11 +25,11 @@ export const LABELS = {
 
 const REWORDED: Readonly<Record<string, string>> = {
 	"compliance.shared_budget":
-		"Other datasets now share this budget and hold other records. Nothing was changed. Review the list, and confirm again.",
+		"This budget is now shared with other datasets that contain different records. Nothing was changed. Review the list, and confirm again.",
 	"compliance.affected_start":
-		"The starting model contains the withdrawn records. Retrain its job first and let it finish, or choose another start.",
+		"The starting model was trained on the withdrawn records. Retrain that model first and wait for its job to finish, or choose another starting model.",
 	"compliance.same_records":
-		"The dataset is registered again with exactly the withdrawn records. Ask your operator to register it without the records to be erased.",
+		"The dataset was registered again with exactly the same records that were withdrawn. Ask your operator to register it without the records that must be erased.",
 };
 
 export function refusalText({ code, message, facts }: Refusal): string {

@@ -10,8 +10,8 @@ const PLAIN_COLUMNS = 80;
 export function CodeReview({ trainer, code, previous, files }: NonNullable<Request["code"]>) {
 	const compared =
 		previous === undefined
-			? "the first here"
-			: `compared with ${previous.slice(0, 12)}, the last approved here`;
+			? "with no previously approved version on this node"
+			: `compared with ${previous.slice(0, 12)}, the last version approved on this node`;
 	const lineCount = files.reduce(
 		(sum, { text, difference }) => sum + (text + difference).split("\n").length,
 		0,

@@ -8,7 +8,7 @@ export function Columns({ columns = [], derivedColumns = [] }: Pick<Request, "co
 	if (columns.length === 0) return null;
 	return (
 		<Section
-			title="Columns that it reads"
+			title="Columns that the job reads"
 			description="The meanings come from the schema that your organization registered."
 		>
 			<div class="brief stack">
@@ -25,7 +25,7 @@ export function Columns({ columns = [], derivedColumns = [] }: Pick<Request, "co
 							value: ({ description }) => description,
 							cell: ({ description }) => description ?? <span class="muted">Not described</span>,
 						},
-						{ title: "Holds", value: ({ holds }) => holds },
+						{ title: "Contents", value: ({ holds }) => holds },
 					]}
 				/>
 				{derivedColumns.length > 0 && (

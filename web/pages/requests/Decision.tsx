@@ -24,35 +24,37 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 		name: "Job",
 		effect:
 			"This organization will participate. You can stop the job later, but released results cannot be recalled.",
-		reasonHint: "Visible to all members.",
+		reasonHint: "All members can see the reason.",
 		approve: (job) => call("job.approve", { job }),
 		refuse: (job, reason) => call("job.reject", { job, reason }),
 	},
 	continuation: {
 		name: "Halted job",
 		effect:
-			"The job continues despite the reason it halted: a lost sum that another party may have seen, or more queried keys than the yearly quota allows.",
+			"The job will continue despite the problem that halted it. Either a round’s aggregated sum was lost and another party may have seen it, or the job queries more keys than the yearly quota allows.",
 		reasonHint: "The job ends permanently on this node, and everywhere if this organization proposed it.",
 		approve: (job) => call("job.continue", { job }),
 		refuse: (job, reason) => call("job.abort", { job, reason }),
 	},
 	charter: {
 		name: "Charter",
-		effect: "It takes effect when enough members have approved. An approval cannot be withdrawn.",
-		reasonHint: "Recorded in the audit log. Other members learn only that you refused.",
+		effect:
+			"The charter change takes effect once enough members have approved it. An approval cannot be withdrawn.",
+		reasonHint: "The reason is recorded in the audit log. Other members learn only that you refused.",
 		approve: (requestId) => call("federation.approve", { requestId }),
 		refuse: (requestId, reason) => call("federation.reject", { requestId, reason }),
 	},
 	opening: {
 		name: "Decryption",
 		effect: "This organization uses its key share to decrypt these files. This cannot be undone.",
-		reasonHint: "Visible to the requesting organization.",
+		reasonHint: "The requesting organization can see the reason.",
 		approve: (request) => call("opening.approve", { request }),
 		refuse: (request, reason) => call("opening.reject", { request, reason }),
 	},
 	code: {
 		name: "Code",
-		effect: "This version may run in isolation on the trainer's records, in this job and in later ones.",
+		effect:
+			"This version of the code will be allowed to run in an isolated environment on the trainer's records, in this job and in later ones.",
 		approve: (request) => call("trainer.approve", { request }),
 		refuse: (request) => call("trainer.reject", { request }),
 	},
@@ -65,7 +67,8 @@ export function Decision({ request }: { readonly request: Request }) {
 	const { id, title, askedBy, summary, refusal, spec } = request;
 	const kind = KINDS[request.kind];
 	const newCode = request.kind === "job" ? request.code?.request : undefined;
-	if (!may("job.approve")) return <span class="muted">Only a privacy officer or admin can decide.</span>;
+	if (!may("job.approve"))
+		return <span class="muted">Only a privacy officer or an admin can approve or refuse a request.</span>;
 	function backToList(verb: string): void {
 		lastDecision.value = `${verb}: ${title}`;
 		navigate(href(["requests"]));
@@ -126,7 +129,10 @@ function ApproveWithout({ job, without }: { readonly job: string; readonly witho
 			title={`${label}?`}
 			onConfirm={() => call("job.approve", { job, without }).then(() => navigate(href(["jobs", job])))}
 		>
-			<p>What you leave out runs at no organization. The results of the rest cannot be recalled.</p>
+			<p>
+				The analyses that you leave out will not run at any organization. The results of the other analyses
+				cannot be recalled.
+			</p>
 		</Confirm>
 	);
 }

@@ -13,7 +13,7 @@ export function KeyReport({ job }: { readonly job: string }) {
 	return (
 		<Section
 			title="How your keys are read"
-			description="Only readable keys can match. This report is not sent to other members."
+			description="Records can be matched only if their keys are readable. This report is not sent to other members."
 		>
 			<Loaded query={query}>
 				{() =>
@@ -47,7 +47,7 @@ export function KeyReport({ job }: { readonly job: string }) {
 								columns={[
 									{ title: "Field", value: ({ name }) => name },
 									{ title: "Records", value: ({ records }) => records, numeric: true },
-									{ title: "Written like", value: ({ written }) => written },
+									{ title: "Format in the file", value: ({ written }) => written },
 									{ title: "Read as", value: ({ read, outcome }) => read ?? `(${outcome})` },
 								]}
 							/>

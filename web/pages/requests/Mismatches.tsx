@@ -3,10 +3,10 @@ import type { FileFit, Mismatch } from "../../../node/api/jobs/fileFit.ts";
 import { type Column, Table } from "../../components/index.ts";
 
 const STATUSES: Readonly<Record<Mismatch["status"], string>> = {
-	suggested: "The mapping corrects it",
-	question: "It needs your answer",
-	warning: "Left as it is",
-	blocking: "The file cannot be used like this",
+	suggested: "Corrected by the mapping",
+	question: "Needs your answer",
+	warning: "Left unchanged",
+	blocking: "Prevents use of the file",
 };
 
 interface Props {
@@ -60,7 +60,7 @@ export function Mismatches({ fit: { mismatches, mapping }, onAnswer }: Props) {
 	// Nothing may be accepted unseen, so the table has one page.
 	return (
 		<Table
-			label="Differences of your file"
+			label="Differences between your file and the schema"
 			rows={mismatches}
 			columns={hasAnswers ? [...columns, answers] : columns}
 			rowKey={({ id }) => id}

@@ -52,7 +52,7 @@ export function NameFile({ job, needsFile }: Props) {
 	return (
 		<Section
 			title="Your file"
-			description="It stays on this node, which compares it with the requested columns."
+			description="The file stays on this node, which compares it with the requested columns."
 		>
 			{!needsFile && offer === undefined && <Notice tone="neutral">The file is registered.</Notice>}
 			<Warnings texts={warnings} />
@@ -72,9 +72,9 @@ export function NameFile({ job, needsFile }: Props) {
 						</button>
 					)}
 					<Confirm
-						label={needsFile && offer === undefined ? "Name the file" : "Name another file"}
+						label={needsFile && offer === undefined ? "Select the file" : "Select another file"}
 						verb="Check the file"
-						title="Name your file"
+						title="Select your file"
 						onConfirm={check}
 						{...(offer === undefined && { kind: "primary" })}
 					>
@@ -87,7 +87,9 @@ export function NameFile({ job, needsFile }: Props) {
 					</Confirm>
 				</div>
 			) : (
-				needsFile && <p class="muted">An admin must name the file before you can approve.</p>
+				needsFile && (
+					<p class="muted">An admin must select the data file before you can approve this request.</p>
+				)
 			)}
 		</Section>
 	);

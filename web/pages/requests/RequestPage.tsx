@@ -96,7 +96,7 @@ function Brief({ request }: { readonly request: Request }) {
 	return (
 		<Section
 			title="In short"
-			description="Written by your node. Text in quotation marks is the requester’s own."
+			description="Your node generated this summary. Text in quotation marks was written by the requester."
 		>
 			<div class="brief">
 				<Facts facts={Object.fromEntries(lines ?? [])} />
@@ -166,7 +166,7 @@ function Grounds({ request }: { readonly request: Request }) {
 							{stated.length > 0 ? (
 								<NamedFacts facts={stated} />
 							) : (
-								<p class="muted">No purpose or legal basis has been stated for it.</p>
+								<p class="muted">No purpose or legal basis has been recorded for this dataset.</p>
 							)}
 						</Section>
 					)}
@@ -189,7 +189,7 @@ function Cost({ epsilonBefore, epsilonAfter, epsilonLimit, delta, unit }: NonNul
 	return (
 		<Section
 			title="Privacy cost"
-			description={`Epsilon of the dataset’s account ${unitText({ unit })}, at delta ${formatNumber(delta)}. Excludes rounds that other jobs have yet to run.`}
+			description={`The epsilon of the dataset’s budget account is shown ${unitText({ unit })}, at delta ${formatNumber(delta)}. It does not include rounds that other jobs have yet to run.`}
 		>
 			<Meter
 				label="Spent after this job"
@@ -247,7 +247,10 @@ function Utility({ id }: { readonly id: string }) {
 	const isAccuracy = forecast?.measure === "accuracy";
 	const format = isAccuracy ? formatPercent : formatNumber;
 	return (
-		<Section title="Expected utility" description="Simulated without your records; nothing is charged.">
+		<Section
+			title="Expected utility"
+			description="This estimate is simulated without your records, and uses no privacy budget."
+		>
 			<Loaded query={query}>
 				{() =>
 					forecast ? (

@@ -12,9 +12,12 @@ const WHEN_AMENDED = { on: ["federation.charter"] };
 export function Rules() {
 	const query = useQuery("federation.rules", {}, WHEN_AMENDED);
 	return (
-		<Page title="Rules" description="The charter's rules bind every member and job. A quorum can amend them.">
+		<Page
+			title="Rules"
+			description="The charter's rules apply to every member and every job. A quorum of members can amend them."
+		>
 			{query.error?.code === "federation.none" ? (
-				<Empty>This node belongs to no federation.</Empty>
+				<Empty>This node is not a member of a federation.</Empty>
 			) : (
 				<Loaded query={query}>{(rules) => <Editor {...rules} />}</Loaded>
 			)}
@@ -38,7 +41,10 @@ function Editor({ file, charterVersion }: ResultOf<"federation.rules">) {
 					</>
 				}
 			>
-				<Field label="Rules file" hint="Edit it to see the difference. Nothing is sent until you propose it.">
+				<Field
+					label="Rules file"
+					hint="Edit the rules to preview your changes. Nothing is sent until you propose the amendment."
+				>
 					<textarea
 						class="job-file"
 						rows={16}
@@ -74,7 +80,7 @@ function Draft({ text, onProposed }: { readonly text: string; readonly onPropose
 			</p>
 		</Confirm>
 	) : (
-		<span class="muted">Only an admin can propose.</span>
+		<span class="muted">Only an admin can propose an amendment.</span>
 	);
 	return (
 		<Section title="Your amendment" actions={action}>
@@ -94,7 +100,7 @@ function OpenAmendments() {
 						<Section
 							key={requestId}
 							title={`Proposed by ${nameOf(subject)}`}
-							description={`${approvals.length} of ${approvalsNeeded} approvals. Members decide under Requests.`}
+							description={`${approvals.length} of ${approvalsNeeded} approvals. Members approve or refuse it on the Requests page.`}
 						>
 							<Review {...review} label={`Rules changed by request ${requestId.slice(0, 12)}`} />
 						</Section>

@@ -13,9 +13,9 @@ interface Props {
 }
 
 const MEASURED =
-	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you.";
+	"All members will see the following information about your file. The column names come from its header. Everything else was either measured with noise or declared by you.";
 const READ_EXACTLY =
-	"All members will see this about your file. It was read without noise, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members’ records.";
+	"All members will see the following information about your file. It was read without noise, but rare values are left out and the ranges are rounded. During training, the members will also see exact sums over all members’ records.";
 
 export function Step({ progress, epsilon, onAnswer }: Props) {
 	const step = progress.paused?.step;
@@ -38,12 +38,12 @@ export function Step({ progress, epsilon, onAnswer }: Props) {
 			return <Submitted {...progress} />;
 		case "header":
 			return ask(
-				`Line ${step.line} could be a record: ${step.names.join(", ")}. Column names are public. If these are not the names of the columns, cancel and add a header to the file.`,
+				`Line ${step.line} may contain data instead of column names: ${step.names.join(", ")}. Column names are public. If these are not the names of the columns, cancel and add a header to the file.`,
 				"These are the column names",
 			);
 		case "charge":
 			return ask(
-				`Measuring your file costs epsilon ${formatNumber(progress.spent.description)} of the ${formatNumber(epsilon)}. Nothing is sent until you have seen the result. If you then decline, that part stays spent, and a later proposal reuses it.`,
+				`Measuring your file spends an epsilon of ${formatNumber(progress.spent.description)}, out of the total of ${formatNumber(epsilon)}. Nothing is sent until you have seen the result. If you then cancel, this epsilon is not refunded, but a later proposal reuses the measurement.`,
 				"Measure the file",
 			);
 		case "proposal":
@@ -64,7 +64,7 @@ export function Step({ progress, epsilon, onAnswer }: Props) {
 			);
 		default:
 			return ask(
-				"The warnings above weaken the privacy guarantee or the model.",
+				"The warnings above describe problems that weaken the privacy guarantee or the model.",
 				"Train on these rows anyway",
 			);
 	}
@@ -72,11 +72,11 @@ export function Step({ progress, epsilon, onAnswer }: Props) {
 
 function Submitted({ started, proposed }: TrainingProgress) {
 	const job = started?.job ?? proposed?.training ?? proposed?.measurement ?? "";
-	let text = `The job is submitted, on the dataset ${started?.dataset}.`;
+	let text = `The job has been submitted. It uses the dataset ${started?.dataset}.`;
 	if (proposed?.earlier !== undefined)
-		text = `This was already proposed as ${proposed.name}, and is not paid for again.`;
+		text = `This training was already proposed as ${proposed.name}, so the privacy budget is not charged again.`;
 	else if (proposed !== undefined)
-		text = `The job ${proposed.name} is proposed. Each other member names its file and approves once, under Requests.`;
+		text = `The job ${proposed.name} has been proposed. Each of the other members must select its file and approve once, on the Requests page.`;
 	return (
 		<>
 			<Notice tone="good">{text}</Notice>

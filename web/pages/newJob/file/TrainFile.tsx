@@ -49,7 +49,7 @@ function Training({ file }: { readonly file: GivenFile }) {
 				<Section
 					title="Columns"
 					description={
-						<Sentence text="Ignore the columns that are not known at the time of a prediction (`--ignore`). The node measures the others, unless you declare their public bounds or categories (`--bounds`, `--categories`)." />
+						<Sentence text="Ignore any columns whose values will not be known at prediction time (`--ignore`). The node estimates the bounds or categories of the other columns from the data, unless you declare public ones (`--bounds`, `--categories`)." />
 					}
 				>
 					<ColumnTable
@@ -66,8 +66,8 @@ function Training({ file }: { readonly file: GivenFile }) {
 				<FileFailure error={error} />
 				{undeclared && (
 					<Notice tone="neutral">
-						Under Columns, choose a kind for each of these, and declare it from public knowledge or ignore it:{" "}
-						{undeclared.columns.join(", ")}.
+						Under Columns, choose a kind for each of these columns and enter its bounds or categories from
+						public knowledge, or ignore the column: {undeclared.columns.join(", ")}.
 					</Notice>
 				)}
 				{isBusy && <Notice tone="active">The node is preparing the training. Keep this page open.</Notice>}
@@ -82,11 +82,11 @@ function Training({ file }: { readonly file: GivenFile }) {
 							onConfirm={() => start(request!)}
 						>
 							<p>
-								The file becomes a dataset.{" "}
+								The file will be registered as a dataset.{" "}
 								{request?.exact
 									? "The training has no differential privacy, and its results cannot be taken back."
-									: `The training spends at most epsilon ${formatNumber(request?.epsilon)} of its budget, which cannot be recovered.`}{" "}
-								{request?.federation && "You see the proposal before it is sent."}
+									: `The training spends an epsilon of at most ${formatNumber(request?.epsilon)} from the dataset’s budget, and this cannot be recovered.`}{" "}
+								{request?.federation && "You can review the proposal before it is sent."}
 							</p>
 						</Confirm>
 						{request === undefined && <span class="muted">Choose what to predict first.</span>}

@@ -33,15 +33,20 @@ export function buildFileForm({ file, draft, members, typed, answers }: Entered)
 	const question = { key: "participants", partOf: "federation", label: "Train with" };
 	const federation = members.length > 1 && form.choose(question, PARTICIPANTS) === "federation";
 	if (federation) {
-		const hint = "Of the job and of each member’s dataset. Empty to name it after the outcome.";
+		const hint =
+			"The name of the job and of each member’s dataset. Leave this empty to derive it from the outcome.";
 		form.ask("text", { key: "name", label: "Name", hint });
 	}
 	const exact = askProtection(form, !federation);
 	if (exact && federation) askSiteValidation(form);
 	if (!exact) {
-		const hint = `Per ${person === undefined ? "record" : "person"}, for measuring the columns and training together.`;
+		const hint = `The total per ${person === undefined ? "record" : "person"}, which covers both measuring the columns and training.`;
 		form.ask("number", { key: "epsilon", label: "Epsilon", hint }, 1);
-		form.ask("number", { key: "rounds", label: "Rounds", hint: "Empty for the default (`--rounds`)." });
+		form.ask("number", {
+			key: "rounds",
+			label: "Rounds",
+			hint: "Leave this empty to use the default (`--rounds`).",
+		});
 	}
 	if (federation) askStart(form, members, false);
 	form.group("Record of processing");
@@ -63,24 +68,38 @@ function askTargets(form: Form, names: readonly string[]): Map<string, string> {
 	const options = new Map([["", "Choose a column"], ...optionsOf(names, String)]);
 	if (form.choose({ key: "outcome", partOf: "outcome", label: "Predict" }, OUTCOMES) !== SURVIVAL)
 		return new Map([
-			[form.choose({ key: "label", label: "Label", hint: "A class or a number." }, options), "label"],
+			[
+				form.choose(
+					{
+						key: "label",
+						label: "Label",
+						hint: "The column to predict, which can be categorical or numeric.",
+					},
+					options,
+				),
+				"label",
+			],
 		]);
 
 	const time = form.choose(
-		{ key: "time", label: "Time", hint: "Until the event, or the end of follow-up." },
+		{ key: "time", label: "Time", hint: "The column with the time until the event or the end of follow-up." },
 		options,
 	);
-	const event = form.choose({ key: "event", label: "Event", hint: "Whether the event occurred." }, options);
+	const event = form.choose(
+		{ key: "event", label: "Event", hint: "The column that indicates whether the event occurred." },
+		options,
+	);
 	const value = form
 		.ask("text", {
 			key: "eventValue",
 			partOf: "event",
 			label: "Value of the event",
-			hint: "Empty for yes, 1 or dead. All other values count as censored.",
+			hint: "Leave this empty if the column uses 0/1, no/yes or alive/dead. If you enter a value, all other values count as censored.",
 		})
 		.trim();
 	if (event && value) form.values.set("event", `${event}=${value}`);
-	const hint = "Times at which to predict the risk, such as 365, 1825. Empty for the default.";
+	const hint =
+		"The times at which to predict the risk, such as 365, 1825. Leave this empty to use the default.";
 	form.ask("numbers", { key: "horizons", label: "Horizons", hint });
 	return new Map([
 		[time, "time"],
