@@ -16,7 +16,7 @@ export const ADMIN_TOKEN_FILE = defineDataFile("admin.token", "discard");
 export const TOKENS_FILE = defineDataFile("rpc-tokens.json", {
 	subject: "Tokens",
 	advice:
-		"None is valid, because any may have been revoked since. Run `althing token create` with the same names, which keep their limits.",
+		"None of the tokens is valid, because any of them may have been revoked in the meantime. Run `althing token create` with the same names. The limits for those names still apply.",
 });
 
 /** @throws AlthingError `rpc.socket_path_too_long` if the path exceeds the system's limit for Unix sockets */

@@ -69,7 +69,7 @@ export async function makeEncoder(name: string, read: ModelFiles, pixels?: numbe
 		const copied = await read(RECIPE_FILE);
 		const made = copied ? await copyOf(copied, read) : await derived(read, pixels);
 		if (pixels !== undefined && (made.recipe.kind !== "image" || made.recipe.pixels !== pixels))
-			throw new Error("--pixels does not apply to it.");
+			throw new Error("--pixels does not apply to this model.");
 		return made;
 	} catch (cause) {
 		if (cause instanceof AlthingError) throw cause;

@@ -95,7 +95,7 @@ function readerOf(name: string, repository: string, download: Download): ModelFi
 			const plannedMs = PAUSES_MS[failures];
 			if (plannedMs === undefined || afterMs > MAX_PAUSE_MS) {
 				const when = afterMs > MAX_PAUSE_MS ? `in ${Math.ceil(afterMs / 60_000)} minutes` : "later";
-				throw failed(name, `${why}. Run the command again ${when}, and it continues where it stopped`);
+				throw failed(name, `${why}. Run the command again ${when} to resume the download`);
 			}
 
 			const pauseMs = Math.max(plannedMs, afterMs);

@@ -97,7 +97,7 @@ async function take(
 	const { statusCode: status = 0, headers } = answer;
 	if (status === 404) return { kind: "absent" };
 	if (isTransientStatus(status)) {
-		const why = `${url.host} is busy or out of order (status ${status})`;
+		const why = `${url.host} is busy or unavailable (status ${status})`;
 		return { kind: "transient", why, afterMs: askedPauseMs(headers) };
 	}
 	if (status !== 200 && status !== 206 && status !== 416) {
@@ -123,10 +123,10 @@ async function take(
 		countIn(status === 206 ? from : total) !== file.sizeBytes
 	) {
 		await file.discard();
-		return { kind: "transient", why: `${url.host} did not continue the same file` };
+		return { kind: "transient", why: `${url.host} did not resume the download of the same file` };
 	}
 
-	const tooLarge = { kind: "refused", why: "a file has more than 1 GiB" } as const;
+	const tooLarge = { kind: "refused", why: "a file is larger than 1 GiB" } as const;
 	if ((sizeBytes ?? 0) > MAX_FILE_BYTES) return tooLarge;
 	if (status !== 416) await file.append(upTo(MAX_FILE_BYTES + 1 - file.sizeBytes, body));
 	if (file.sizeBytes > MAX_FILE_BYTES) return tooLarge;

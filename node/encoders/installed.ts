@@ -57,7 +57,7 @@ export async function readEncoder(
 	if (!isAdded && successor === undefined)
 		throw new AlthingError(
 			"encoder.not_found",
-			`The schema needs the encoder ${name} with the hash ${sha256.slice(0, 12)}, which this node lacks. Run \`althing encoder add ${name}\`. If that gives another hash, add a copy of the folder encoders/${sha256} from the node that wrote the schema.`,
+			`The schema needs the encoder ${name} with the hash ${sha256.slice(0, 12)}, which is not installed on this node. Run \`althing encoder add ${name}\`. If that gives a different hash, add a copy of the folder encoders/${sha256} from the node that wrote the schema.`,
 			{ name, sha256 },
 		);
 

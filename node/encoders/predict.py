@@ -229,7 +229,7 @@ def dicom_picture(content: bytes) -> Any:
     colors, is_color = scan.PhotometricInterpretation, scan.SamplesPerPixel == 3
     is_known = colors in DICOM_COLORS[is_color] and scan.BitsAllocated in ((8,) if is_color else (8, 16))
     if not is_known or scan.HighBit != scan.BitsStored - 1:
-        raise UnreadImage("It is a variant of DICOM that is not read, such as 32-bit gray or 16-bit color.")
+        raise UnreadImage("It is an unsupported variant of DICOM, such as 32-bit gray or 16-bit color.")
 
     syntax = scan.file_meta.TransferSyntaxUID
     # The decoders of the JPEG families make up the rest of a stream that is cut.
@@ -248,7 +248,7 @@ def dicom_picture(content: bytes) -> Any:
     if colors == "PALETTE COLOR":
         names = [f"{color}PaletteColorLookupTable" for color in ("Red", "Green", "Blue")]
         if any(f"{name}Data" not in scan for name in names):
-            raise UnreadImage("It is DICOM with a segmented palette, which is not read.")
+            raise UnreadImage("It is DICOM with a segmented palette, which is not supported.")
         tables = [(scan.get(f"{name}Descriptor"), scan.get(f"{name}Data")) for name in names]
         planes = [looked_up(stored, ends, data, scan.PixelRepresentation == 1, order) for ends, data in tables]
         return Image.fromarray(np.dstack([bytes_within(entries, 0, top) for entries, top in planes]))
@@ -267,7 +267,7 @@ def decode_image(path: str | BinaryIO, pixels: int, version: int = 2) -> Any:
     except UnreadImage as error:
         raise UnreadImage(f"{path}: {error}") from None
     except UnidentifiedImageError:
-        raise UnreadImage(f"{path}: It is no PNG, JPEG, TIFF, WebP, BMP or DICOM file that Pillow reads.") from None
+        raise UnreadImage(f"{path}: It is not a readable PNG, JPEG, TIFF, WebP, BMP or DICOM file.") from None
     except (AttributeError, OSError, ValueError) as error:
         raise UnreadImage(f"{path}: It is damaged.") from error
     flat = Image.alpha_composite(Image.new("RGBA", image.size, "white"), image.convert("RGBA")).convert("RGB")

@@ -4,13 +4,13 @@ import { howToAmend } from "../../src/jobs/charterRule.ts";
 import type { TrainerMessage } from "../../src/techniques/training/local/trainerMessage.ts";
 
 export const HOW_TO_STATE_RECORDS =
-	"The operator states their number with `althing data rm DATASET` and `althing data add DATASET trainer://NAME --records COUNT`";
+	"The operator can declare the number of records with `althing data rm DATASET` and `althing data add DATASET trainer://NAME --records COUNT`";
 
 /** The error for a stated count of records that the node counts itself. */
 export function countedByNode(): AlthingError {
 	return new AlthingError(
 		"data.bad_description",
-		"The node counts these records itself. State their number only for a Flower app or a FLARE script.",
+		"The node counts these records itself. Declare the number of records only for a Flower app or a FLARE script.",
 	);
 }
 
@@ -42,7 +42,7 @@ export class AppRecords {
 		if (kind === "train" && !isEnough)
 			throw new AlthingError(
 				"policy.few_records",
-				`The charter requires ${this.#minimum} records, and the app reports fewer here, so its update was not sent. It may count batches or steps instead of records. ${HOW_TO_STATE_RECORDS}. ${howToAmend("dataRequirements.minimumRecords")}`,
+				`The charter requires ${this.#minimum} records, and the app reports fewer here, so its update was not sent. The app may be counting batches or steps instead of records. ${HOW_TO_STATE_RECORDS}. ${howToAmend("dataRequirements.minimumRecords")}`,
 			);
 		this.#hasEnough ||= kind === "train";
 		if (isEnough || this.#hasEnough) return reply;

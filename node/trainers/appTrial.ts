@@ -66,7 +66,8 @@ export async function runTrialRound(
 
 /** Returns the answer's weight. */
 function requireSummable({ facts: { weight }, arrays: { values } }: TrainerMessage, length: number): number {
-	if (typeof weight !== "number" || !(weight >= 0)) throw badAnswer("its weight must be a number from 0");
+	if (typeof weight !== "number" || !(weight >= 0))
+		throw badAnswer("its weight must be a non-negative number");
 	if (!(values instanceof Float32Array) || values.length !== length)
 		throw badAnswer(`it has ${values?.length ?? "no"} values, but the model has ${length} parameters`);
 
@@ -79,7 +80,7 @@ function requireSummable({ facts: { weight }, arrays: { values } }: TrainerMessa
 	if (weight * Math.max(1, largest) > MAX_TOTAL / ASSUMED_PARTICIPANTS)
 		throw new AlthingError(
 			"learning.not_finite",
-			`A change of a parameter times the app's weight could overflow the sum of ${ASSUMED_PARTICIPANTS} participants. Lower its learning rate, or scale its records.`,
+			`The change in a parameter, multiplied by the app's aggregation weight, could overflow a sum over ${ASSUMED_PARTICIPANTS} participants. Lower the app's learning rate, or scale its records.`,
 		);
 	return weight;
 }

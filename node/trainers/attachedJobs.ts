@@ -243,7 +243,7 @@ export class AttachedJobs {
 		if (spec.privacy.mechanism !== "none") return undefined;
 		const quote = (difference: string) => {
 			this.#options.log.warn({ trainer: name, job: spec.name }, `a job is refused: ${difference}`);
-			return "this node's trainer has other tensors or shapes than the job, as the node's log shows";
+			return "the tensors or shapes of this node's trainer differ from the job's; see the node's log for details";
 		};
 		try {
 			requireSame(spec, attached, { quote });

@@ -55,7 +55,7 @@ export function kindOf({ files }: Pick<Bundle, "files">): "script" | "flower" | 
 	const script = namesFlare ? readManifest({ files }).flare?.script : undefined;
 	if (script !== undefined) {
 		if (files.some(({ path }) => path === script)) return "flare";
-		throw badBundle(`its ${MANIFEST} names ${script}, which it lacks. Correct flare.script`);
+		throw badBundle(`its ${MANIFEST} names ${script}, which is not among its files. Correct flare.script`);
 	}
 	const pair = files.filter(({ path }) => FLOWER_SCRIPTS.includes(path));
 	const isPair = pair.length === FLOWER_SCRIPTS.length && pair.some(({ text }) => /\bflwr\b/.test(text));
@@ -66,7 +66,7 @@ export function kindOf({ files }: Pick<Bundle, "files">): "script" | "flower" | 
 	if (files.some(({ path, text }) => path === "pyproject.toml" && text.includes("[tool.flwr.app")))
 		return "flower";
 	throw badBundle(
-		`it has no ${SCRIPT} and is no Flower app, with a pyproject.toml or with ${FLOWER_SCRIPTS.join(" and ")}. Give the script that the nodes start this name, or name a FLARE script in ${MANIFEST}`,
+		`it has no ${SCRIPT} and is not a Flower app (which has a pyproject.toml, or ${FLOWER_SCRIPTS.join(" and ")}). Rename the script that the nodes should run to ${SCRIPT}, or specify a FLARE script in ${MANIFEST}`,
 	);
 }
 
@@ -83,7 +83,7 @@ export function decodeBundle(bytes: Uint8Array, code: string): Bundle {
 	const files = z.array(bundleFile).safeParse(decodeCanonical(bytes, MAX_ENCODED_BYTES));
 	if (!files.success) throw badBundle("it is not a list of files");
 	const bundle = bundleOf(files.data);
-	if (bundle.code !== code) throw badBundle("its hash is not the job's");
+	if (bundle.code !== code) throw badBundle("its hash does not match the hash in the job");
 	return bundle;
 }
 
@@ -141,5 +141,5 @@ export function notText(path: string): AlthingError {
 }
 
 export function badBundle(why: string): AlthingError {
-	return new AlthingError("trainer.bad_bundle", `The code cannot travel with a job: ${why}.`);
+	return new AlthingError("trainer.bad_bundle", `The code cannot be sent with a job: ${why}.`);
 }

@@ -84,11 +84,11 @@ export class Bundles {
 		const refuse = (why: string) => new AlthingError("policy.bundles", `our policy ${why}`);
 		if (config === undefined || !Object.hasOwn(config.records, name))
 			return refuse(
-				`takes no code with a job for trainer ${name}. To allow it, add the trainer to bundles.records in node.yaml and ${RESTART_THE_NODE}`,
+				`does not accept code sent with a job for trainer ${name}. To allow it, add the trainer to bundles.records in node.yaml and ${RESTART_THE_NODE}`,
 			);
 		if (added.get(name) === undefined) return undefined;
 		return refuse(
-			`keeps trainer ${name} as its operator added it. To take its code from jobs, run \`althing trainer rm ${name}\``,
+			`does not let a job replace the code of trainer ${name}, which the operator added. To accept its code from jobs, run \`althing trainer rm ${name}\``,
 		);
 	}
 
@@ -321,7 +321,7 @@ export class Bundles {
 }
 
 function unfinished({ name }: JobCode, limitMs: number): AlthingError {
-	const message = `the code of trainer ${name} did not finish within ${limitMs / 1000} s, and was stopped; the operator sees its output with \`althing trainer log ${name}\``;
+	const message = `the code of trainer ${name} did not finish within ${limitMs / 1000} s, and was stopped; the operator can see its output with \`althing trainer log ${name}\``;
 	return new AlthingError("trainer.silent", message, { trainer: name });
 }
 
@@ -359,7 +359,7 @@ export function notApproved({ name, code }: JobCode, request?: string): AlthingE
 		);
 	return new AlthingError(
 		"trainer.needs_approval",
-		`${what}. A privacy officer reviews it in \`althing inbox\`, and approves it with \`althing trainer approve ${request.slice(0, 12)}\``,
+		`${what}. A privacy officer can review it in \`althing inbox\` and approve it with \`althing trainer approve ${request.slice(0, 12)}\``,
 		{ code, request },
 	);
 }

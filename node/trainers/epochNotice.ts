@@ -12,7 +12,7 @@ export function epochNotice(spec: ResolvedJobSpec): string | undefined {
 	if (loopOf(spec) !== undefined) return undefined;
 	const { privacy, training, aggregation, personalization } = spec;
 	if (clipsExamples(privacy))
-		return `${SKIPS}, because DP-SGD clips each record's gradient. The node takes the steps with the job's optimizer.`;
+		return `${SKIPS}, because DP-SGD clips each record's gradient. The node runs the training steps itself, with the job's optimizer.`;
 
 	const isExact = privacy.mechanism === "none";
 	// As `plainSteps` and `epochsFrom` in src/techniques/training/local/localSteps.ts decide.
@@ -21,10 +21,10 @@ export function epochNotice(spec: ResolvedJobSpec): string | undefined {
 		const cause =
 			training.localMomentum > 0 ? "training.localMomentum" : `training.algorithm ${training.algorithm}`;
 		const remedy = isExact ? REMEDY : "use training.algorithm fedavg";
-		return `${SKIPS}, because the node takes the steps of ${cause} itself. To run the loop, ${remedy}.`;
+		return `${SKIPS}, because with ${cause} the node runs the training steps itself. To run the loop, ${remedy}.`;
 	}
 	if (personalization !== undefined)
-		return "With personalization, the node takes the steps that train only some layers or that pull toward the global model. The trainer's `epoch=` loop takes the others.";
+		return "With personalization, the node itself runs the steps that train only some layers or that regularize toward the global model. The trainer's `epoch=` loop runs the other steps.";
 	if (!isExact) return undefined;
 
 	const weights = weighsAlike(spec) ? " and weights the organizations equally" : "";

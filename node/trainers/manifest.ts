@@ -86,7 +86,7 @@ export function otherConfigError(
 	if (isDeepStrictEqual(signed, flower?.configs)) return undefined;
 	return new AlthingError(
 		"trainer.bad_argument",
-		`model.flower is not the configuration that the code has here with the job's arguments. Leave model.flower to the node, and choose values with model.arguments`,
+		`model.flower does not match the configuration that the code produces on this node with the job's arguments. Let the node fill in model.flower, and set values with model.arguments`,
 	);
 }
 

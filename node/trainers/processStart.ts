@@ -72,7 +72,7 @@ export class ProcessStart {
 		this.#timers.forEach(clearTimeout);
 		this.#isLoading = false;
 		const name = this.#name;
-		const message = `the code of trainer ${name} ${what}; the operator sees its output with \`althing trainer log ${name}\``;
+		const message = `the code of trainer ${name} ${what}; the operator can see its output with \`althing trainer log ${name}\``;
 		this.#outcome.resolve(
 			new CodeFailure({ code: "trainer.away", message, facts: { name, ...facts } }, words),
 		);

@@ -62,7 +62,7 @@ export function otherKindError(spec: ResolvedJobSpec, attached: Attached): Althi
 		);
 	if (loopOf(spec) === "epoch" && attached.epoch !== true)
 		return refusal(
-			"the job runs the trainer's own loop, but it has none; pass `epoch=` to `althing_node.torch.train`, with the Python package of this release",
+			"the job runs the trainer's own training loop, but the trainer has none; pass `epoch=` to `althing_node.torch.train`, with the Python package of this release",
 		);
 
 	return (
@@ -83,7 +83,7 @@ function otherBuffersError(
 		return isDeepStrictEqual(wanted, buffers)
 			? undefined
 			: refusal(
-					"the job averages other buffers than this node's trainer has; build the same model in the same mode, with the Python package of this release",
+					"the buffers that the job averages differ from those of this node's trainer; build the same model in the same mode, with the Python package of this release",
 				);
 
 	// With DP-SGD, such a model is refused for not clipping.
@@ -152,7 +152,7 @@ export function requireSame(
 		throw new AlthingError(
 			"trainer.other_base",
 			model.loop === "flare"
-				? "the model's types, or the FLARE job's fedprox_mu or server step, differ from the submitter's; start the project with the same job and arguments"
+				? "the model's data types, or the FLARE job's fedprox_mu or server step, differ from the submitter's; start the project with the same job and arguments"
 				: "the frozen parameters and buffers differ from the submitter's; load the same base model",
 		);
 	requireSameAdapter(model.adapter, attached.adapter);

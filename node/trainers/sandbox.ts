@@ -151,7 +151,7 @@ export class Sandbox extends Attachments {
 		this.#note(visibleText(text).replaceAll("\n", " ")).catch((err: unknown) =>
 			this.#options.log.warn({ err, trainer: name }, "could not write a trainer's log"),
 		);
-		return `the operator sees why with \`althing trainer log ${name}\``;
+		return `the operator can see why with \`althing trainer log ${name}\``;
 	}
 
 	/** Ends the process, which is restarted unless the sandbox is closed. */

@@ -268,13 +268,13 @@ export class StatedModels {
 		const read = this.#contents.get(name)?.get(runOf(version));
 		if (read === undefined || read.some((one) => one === content)) return undefined;
 
-		const differs = `version ${code.slice(0, 12)} of trainer ${name} reads other records or features than dataset ${set} has`;
+		const differs = `version ${code.slice(0, 12)} of trainer ${name} reads records or features that differ from those of dataset ${set}`;
 		const register = `\`althing data rm ${set}\` and \`althing data add ${set} trainer://${name}\` with its earlier options, which keeps the budget. Then try again`;
 		return new AlthingError(
 			"data.changed",
 			version.arguments === undefined
-				? `${differs}. The operator runs ${register}`
-				: `${differs}. A dataset is registered without model.arguments, so they must not change its records. If the code has changed them, the operator runs ${register}`,
+				? `${differs}. The operator must run ${register}`
+				: `${differs}. A dataset is registered without model.arguments, so the arguments must not change its records. If the code has changed the records, the operator must run ${register}`,
 		);
 	}
 

@@ -224,7 +224,7 @@ export class Trainers implements TrainerService {
 		if (!model.success)
 			throw new AlthingError(
 				"job.invalid",
-				"model: a job that brings its code needs `{ kind: trainer, name: NAME }`. Of the other keys of `model`, it can have start, arguments, loop and errorReports",
+				"model: a job that includes its own code needs `{ kind: trainer, name: NAME }`. The only other keys allowed in `model` are start, arguments, loop and errorReports",
 			);
 		const { name } = model.data;
 		const refusal = this.#bundles.refusal(name);

@@ -42,13 +42,13 @@ export async function findMistake(
 		const { output, exitCode } = error.lastWords;
 		const [, usage] = (exitCode === USAGE_EXIT_CODE && USAGE_MISTAKE.exec(output)) || [];
 		if (usage !== undefined)
-			return `Started without any records, it refuses its arguments: ${usage.slice(0, MAX_SUMMARY_LENGTH)}`;
+			return `When started without any records, the code rejects its arguments: ${usage.slice(0, MAX_SUMMARY_LENGTH)}`;
 
 		const found = lastTraceback(output, [CODE_INSIDE]);
 		if (found === undefined || !MISTAKE.test(found.type)) return undefined;
 		const [frame] = found.frames;
 		const place = frame === undefined ? "" : ` at ${frame.path}:${frame.line}`;
-		return `Started without any records, it fails${place} with ${found.summary.slice(0, MAX_SUMMARY_LENGTH)}`;
+		return `When started without any records, the code fails${place} with ${found.summary.slice(0, MAX_SUMMARY_LENGTH)}`;
 	} finally {
 		await rm(parent, { recursive: true, force: true });
 	}

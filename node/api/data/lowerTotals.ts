@@ -10,7 +10,7 @@ export function lowerTotalNotes(accounts: readonly BudgetAccount[]): string[] {
 			parent,
 		);
 		if (most === parent) return [];
-		return `${parent.account} shows less spent than ${most.account} below it, because ${reasonText(parent, most)}.`;
+		return `${parent.account} shows less spending than its child account ${most.account}, because ${reasonText(parent, most)}.`;
 	});
 }
 
@@ -21,8 +21,8 @@ function spentBy({ epsilonSpent = Number.POSITIVE_INFINITY }: BudgetAccount): nu
 function reasonText(parent: BudgetAccount, child: BudgetAccount): string {
 	if (child.delegated) return "a delegated account spends from its own reservation";
 	if (parent.period.number > 0 && parent.period.startedAt > child.period.startedAt)
-		return "it was renewed later, and counts only the charges since";
+		return "the parent was renewed more recently, and counts only the charges since its renewal";
 	if (parent.delta > child.delta)
-		return `it states epsilon at a larger delta (${parent.delta}, not ${child.delta}). Each account's accounting is also tuned to its own limit`;
+		return `the parent reports epsilon at a larger delta (${parent.delta}, not ${child.delta}). Each account's accounting is also tuned to its own limit`;
 	return "each account bounds the same charges with its own accounting, which is tuned to its own limit";
 }

@@ -21,7 +21,7 @@ export function fittingFormat<Format extends string>(format: string, fitting: re
 	const choice = fitting.length === 1 ? `Use ${fitting[0]}` : `Choose one of: ${fitting.join(", ")}`;
 	throw new AlthingError(
 		"model.wrong_format",
-		`The format ${format} is for ${holds}, and cannot hold this model. ${choice}.`,
+		`The format ${format} is for ${holds}, and cannot represent this model. ${choice}.`,
 		{ format },
 	);
 }

@@ -43,18 +43,18 @@ export const RULES = {
 	},
 	"deliveries.many": {
 		severity: "info",
-		summary: "A dataset has 80% of the deliveries that it can have.",
+		summary: "A dataset has reached 80% of its maximum number of deliveries.",
 		remedy: "Register further records as a new dataset, with `althing data add`.",
 	},
 	"approval.expiring": {
 		severity: "warning",
 		summary: "A standing approval ends within 30 days, or has just ended.",
-		remedy: "If the project goes on, run `althing approval renew ID --until DATE`.",
+		remedy: "If the project is continuing, run `althing approval renew ID --until DATE`.",
 	},
 	"approval.low": {
 		severity: "info",
 		summary: "A standing approval has used 80% of a limit.",
-		remedy: "If the project goes on, run `althing approval renew ID --until DATE`.",
+		remedy: "If the project is continuing, run `althing approval renew ID --until DATE`.",
 	},
 	"token.expiring": {
 		severity: "warning",
@@ -73,8 +73,8 @@ export const RULES = {
 	},
 	"proposals.many": {
 		severity: "warning",
-		summary: "A member has nearly as many unstarted jobs as a node takes.",
-		remedy: "Decide on those in `althing inbox`, or have the submitter abort them.",
+		summary: "A member is close to the node's limit on jobs that have not started.",
+		remedy: "Approve or reject the jobs in `althing inbox`, or have the submitter abort them.",
 	},
 	"schedule.blocked": {
 		severity: "warning",

@@ -87,7 +87,7 @@ export class DashboardOnDemand implements DashboardService {
 		if (!settings.enabled || settings.oidc === undefined) return [];
 		const remedy = missingListener(new URL(settings.oidc.origin), settings.port, http);
 		if (remedy !== undefined) {
-			const detail = `nothing listens for browsers at ${settings.oidc.origin}`;
+			const detail = `the node is not listening for browser connections at ${settings.oidc.origin}`;
 			return [{ name: "sign-in", state: "failed", detail, remedy }];
 		}
 		const { oidc } = await this.load();

@@ -39,7 +39,7 @@ const UNAUTHENTICATED = {
 	expired: "The access token has expired. Ask an administrator to renew it with `althing token rotate`.",
 	revoked: "The access token was revoked. Ask an administrator for a new one.",
 	shared:
-		"This is the data directory's token, which names nobody. Ask an administrator for a personal token.",
+		"This is the data directory's token, which does not identify a person. Ask an administrator for a personal token.",
 	link: "This link has already been used or has expired.",
 	session: "The session has ended.",
 	listener: "This port serves only the dashboard. Use access tokens on the socket or on rpc.http.",

@@ -111,7 +111,7 @@ export const evaluationMethods = [
 			if (format !== undefined && asked.personal)
 				throw new AlthingError(
 					"rpc.invalid_params",
-					"A report describes the global model, so it cannot hold the validation of a personalized one. Leave out --personal or --out.",
+					"A report describes the global model, so it cannot include the validation of a personalized model. Leave out --personal or --out.",
 				);
 			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services, asked.personal);
 			const other = asked.against === undefined ? undefined : await pinModel(asked.against, services);

@@ -62,12 +62,12 @@ export function pythonAdvice(output: string): Advice | undefined {
 		return {
 			what: "Python is missing inside the sandbox",
 			remedy:
-				"set bundles.python to the program in its environment's bin folder, not to a script that starts it, such as pyenv's shim",
+				"set bundles.python to the Python executable in the environment's bin folder, not to a script that starts it, such as pyenv's shim",
 		};
 	if (/^Traceback|^Fatal Python error|error while loading shared libraries/m.test(output))
 		return {
 			what: "Python fails inside the sandbox",
-			remedy: "add what it reads outside /usr and its environment to bundles.readOnly",
+			remedy: "if Python reads paths outside /usr and its own environment, add them to bundles.readOnly",
 		};
 	return undefined;
 }

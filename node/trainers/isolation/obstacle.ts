@@ -21,7 +21,7 @@ export class Obstacle extends AlthingError {
 	constructor(advice: Advice, evidence: Evidence = {}) {
 		super(
 			"trainer.no_isolation",
-			`this node cannot isolate the job's code: ${advice.what}. Its operator sees the remedy with \`althing doctor\``,
+			`this node cannot isolate the job's code: ${advice.what}. Its operator can run \`althing doctor\` to see how to fix this`,
 		);
 		this.#advice = advice;
 		this.#evidence = evidence;

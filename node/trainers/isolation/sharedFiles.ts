@@ -103,7 +103,7 @@ export async function requireApart(
 			throw refuse("does not exist", "correct node.yaml. The systemd unit hides /home, /root and /tmp");
 		if (line.includes(directoryId!) || secrets.includes(id))
 			throw refuse(
-				"lies in the data directory, or contains it, a secret of the node or its home folder",
+				"is inside the data directory, or contains the data directory, one of the node's secrets or the node's home folder",
 				"move them apart",
 			);
 		// Two trainers may read the same records.

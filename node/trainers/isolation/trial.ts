@@ -70,8 +70,8 @@ function parseFindings(output: string): Findings {
 	try {
 		return findingsSchema.parse(JSON.parse(output));
 	} catch {
-		const remedy = `install ${locateShipped("sdk/python")}, and remove whatever prints when Python starts`;
-		throw new Obstacle({ what: "the trial's answer cannot be read", remedy }, { output });
+		const remedy = `install ${locateShipped("sdk/python")}, and remove anything that prints output when Python starts`;
+		throw new Obstacle({ what: "the output of the sandbox test cannot be parsed", remedy }, { output });
 	}
 }
 

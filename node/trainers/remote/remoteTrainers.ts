@@ -207,7 +207,7 @@ export class RemoteTrainers {
 			await this.lastModels.save(name, model).catch(async (err: unknown) => {
 				this.#options.log.warn(
 					{ err, trainer: name },
-					"could not keep a trainer's model, so submitting a job needs its process",
+					"could not save a trainer's model, so its process must be attached when a job is submitted",
 				);
 				await this.lastModels.remove(name);
 			});
@@ -252,7 +252,7 @@ export class RemoteTrainers {
 function formatUrl({ host, port }: RemoteListener["address"]): string {
 	if (host === "0.0.0.0" || host === "::")
 		throw cannotGrant(
-			`The node listens on all its addresses. Name the one that the trainer reaches, as in --url https://HOST:${port}.`,
+			`The node listens on all its addresses. Specify the address that the trainer can reach, as in --url https://HOST:${port}.`,
 		);
 	return `https://${isIPv6(host) ? `[${host}]` : host}:${port}`;
 }

@@ -175,7 +175,7 @@ about <- function(place) {
 measured <- function(place) {
   bounds <- about(place)$bounds
   if (is.numeric(bounds)) return(list(column = place$column, bounds = I(as.numeric(bounds))))
-  stop("Column ", place$column, " has no numbers.")
+  stop("Column ", place$column, " is not numeric.")
 }
 
 categories <- function(place) {
@@ -220,8 +220,8 @@ compute <- function(place, program, epsilon) {
   isExact <- !is.finite(checked_epsilon(epsilon))
   privacy <- if (isExact) list(mechanism = "none") else c(list(mechanism = "distributed_gaussian"), promise_of(place, epsilon))
   answer <- answer_to_job(place, list(technique = "secure_mpc", program = program, privacy = privacy))
-  if (!is.null(answer$fewerRecordsThan)) stop("There are fewer than ", answer$fewerRecordsThan, " records: no answer.")
-  if (is.null(answer[["coefficients"]] %||% answer[["correlations"]])) stop("There is no answer: see the warnings.")
+  if (!is.null(answer$fewerRecordsThan)) stop("There are fewer than ", answer$fewerRecordsThan, " records, so the query has no result.")
+  if (is.null(answer[["coefficients"]] %||% answer[["correlations"]])) stop("The query has no result. See the warnings.")
   answer
 }
 

@@ -87,7 +87,7 @@ register <- function(node, name, model, records) {
 glm_result <- function(node, job, model) {
   about <- node$job$show(job = job)
   version <- version_in(about, model)
-  if (is.na(version)) stop("Job ", job, " trained another model, or was run with a later version of this package.")
+  if (is.na(version)) stop("Job ", job, " trained a different model, or was run with a later version of this package.")
   tensors <- tensors_of(model, start_of(model, version))
   exported <- lapply(exported_tensors(node, job)$arrays, `[[`, "values")
   tensors[names(exported)] <- exported
@@ -134,7 +134,7 @@ cautions_of <- function(fit) {
   c(
     if (isFALSE(fit$converged)) paste(c("The fit has not converged.", fit$problems), collapse = " "),
     if (is.na(fit$converged)) {
-      "The fit may not have converged, and may estimate levels that no record has: only jobs from glm_job() check that."
+      "The fit may not have converged, and may include estimates for levels that occur in no record. Only jobs from glm_job() check for these problems."
     },
     if (isTRUE(fit$holds_out)) "The fit leaves out the test set, a fifth of the records: `training$records` is not \"all\".",
     if (isTRUE(fit$organizations < fit$participants)) {

@@ -114,8 +114,8 @@ print_notes <- function(fit) {
   aliased <- names(which(is.na(fit$coefficients)))
   singular <- if (length(aliased) > 0) {
     paste0(
-      "Not defined because of singularities: ", toString(aliased), ". No record has such a level, or the column follows ",
-      "from earlier ones. If no record has a factor's first level, the level with NA is the reference."
+      "Not defined because of singularities: ", toString(aliased), ". No record has such a level, or the column is a linear ",
+      "combination of earlier ones. If no record has a factor's first level, the level with NA is the reference."
     )
   }
   coverage <- fit[["coverage"]]

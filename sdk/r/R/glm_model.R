@@ -96,7 +96,7 @@ checked_family <- function(family) {
 }
 
 response_of <- function(formula) {
-  if (length(formula) != 3) stop("The formula has no response: y ~ x.")
+  if (length(formula) != 3) stop("The formula has no response. Write it as in y ~ x.")
   if ("." %in% all.vars(formula)) stop("Name the variables instead of using a dot, whose meaning can differ between files.")
   response <- all.vars(formula[[2]])
   if (length(response) == 1) return(response)
@@ -144,7 +144,7 @@ public_points <- function(model) {
 contrasts_of <- function(frame, given) {
   factors <- names(Filter(is.factor, frame))
   many <- factors[vapply(frame[factors], nlevels, 0L) > 1000]
-  if (length(many) > 0) stop(toString(many), " has a category for each number: give its variable levels, not bounds.")
+  if (length(many) > 0) stop(toString(many), " has a separate category for each numeric value. Specify levels instead of bounds for its variable.")
   unknown <- setdiff(names(given), factors)
   if (length(unknown) > 0) stop("Contrasts require levels, but none are given for ", toString(unknown), ".")
   chosen <- stats::setNames(as.list(rep("contr.treatment", length(factors))), factors)
@@ -195,15 +195,15 @@ require_separate <- function(model, public, design) {
 require_usable <- function(design) {
   finite <- apply(is.finite(design$x), 2, all)
   if (!all(finite)) {
-    stop("Within the bounds, ", toString(colnames(design$x)[!finite]), " is not always a number: log(x) at 0, for example.")
+    stop("Within the bounds, ", toString(colnames(design$x)[!finite]), " is not always finite, as with log(x) at 0.")
   }
   if (!all(is.finite(c(design$response, design$offset, design$weights)), design$weights >= 0)) {
-    stop("Within the bounds, the response, offset or weights are not always numbers, or a weight is below 0.")
+    stop("Within the bounds, the response, offset or weights are not always finite, or a weight is negative.")
   }
   decomposed <- qr(design$x, tol = RANK_TOLERANCE)
   if (decomposed$rank < ncol(design$x)) {
     aliased <- colnames(design$x)[decomposed$pivot[-seq_len(decomposed$rank)]]
-    stop("Leave out ", toString(aliased), ", which follows from the other terms.")
+    stop("Leave out ", toString(aliased), ", which is a linear combination of the other terms.")
   }
 }
 
@@ -216,7 +216,7 @@ described <- function(model, data) {
     column <- data[[name]]
     ends <- model$bounds[[name]]
     if (is.null(ends)) return(factor(text_of_level(column, model$levels[[name]]), model$levels[[name]]))
-    if (!is.numeric(column) && !is.logical(column)) stop("Column ", name, " has bounds, but no numbers.")
+    if (!is.numeric(column) && !is.logical(column)) stop("Column ", name, " has bounds, but is not numeric.")
     pmin(pmax(as.numeric(column), ends[1]), ends[2])
   })
   if (model$family$family == "binomial") {

@@ -26,7 +26,7 @@ private_result <- function(model, state) {
     },
     if (is_cut_too_much(state, rounds)) {
       paste(
-        "Clipping cut many large residuals, which biases the coefficients. Transform the response, or use a family",
+        "Many large residuals were clipped, which biases the coefficients. Transform the response, or use a family",
         "for skewed outcomes."
       )
     }

@@ -34,7 +34,7 @@ read_code <- function(folder, include = character()) {
   left_out <- names(is_sent)[!is_sent]
 
   for (path in setdiff(named, paths)) {
-    stop("`include` names ", path, ", which is no file that can be sent. Give the path from the code's folder to a file that is not hidden.")
+    stop("`include` names ", path, ", which is not a file that can be sent. Give the path of a file that is not hidden, relative to the code's folder.")
   }
   if ("train.py" %in% left_out) stop("Git ignores train.py. Change that rule, or pass include = \"train.py\".")
   # Before the size, which records often exceed.

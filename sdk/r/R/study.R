@@ -271,6 +271,6 @@ promise_text <- function(promise, isApproximate = FALSE) {
   if (is.null(promise)) return("The results are exact, without differential privacy.")
   paste0(
     "The results are differentially private, with epsilon ", format(promise$epsilon), " and delta ", format(promise$delta),
-    " per ", promise[["unit"]] %||% "record", " for the whole study. All values include noise, also the counts."
+    " per ", promise[["unit"]] %||% "record", " for the whole study. All values include noise, even the counts."
   )
 }

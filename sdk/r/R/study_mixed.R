@@ -100,7 +100,7 @@ tabulate_effects <- function(effects) {
 explain_missing_effects <- function(component, effects) {
   request <- "ask for them with update(fit, cluster_effects = TRUE), which submits a new study, or with `clusterEffects: true` in a job file."
   reason <- effects[["withheld"]] %||% switch(component$cluster,
-    person = "They describe single persons, so they stay at their organizations.",
+    person = "They describe individual people, so they stay at their organizations.",
     site = paste("They name the organizations, so you must", request),
     paste(
       "Its clusters' labels stay at their organizations unless the schema also lists the column as a category under",

@@ -106,7 +106,7 @@ printed_site_effects <- function(result, rows) {
 #' @export
 plot.althing_validation <- function(x, ...) {
   groups <- (x$answer[["crossValidated"]] %||% x$answer$apparent)$calibration
-  if (length(groups) == 0) stop("The records are too few for a calibration plot.", call. = FALSE)
+  if (length(groups) == 0) stop("There are too few records for a calibration plot.", call. = FALSE)
   observed <- frame_of(lapply(groups, `[[`, "observed"), numbers = ESTIMATE_FIELDS)
   rows <- cbind(frame_of(groups, numbers = c(predicted = "predicted")), observed)
   open_plot(unlist(rows), unlist(rows), list(...), xlab = "Predicted", ylab = "Observed")

@@ -49,7 +49,7 @@ predict.althing_fit <- function(object, newdata, type = c("link", "response", "l
 # As model_rows(). Without `hasOffset`, the offset is 0 and its columns are not needed.
 predictor_rows <- function(fit, data, hasOffset = TRUE) {
   predictor <- fit$answer[["predictor"]]
-  if (is.null(predictor)) stop(unsupported_by_fit("predictions, because it has strata(site()) or"))
+  if (is.null(predictor)) stop(unsupported_by_fit("predictions, because it has strata(site()) or because it"))
   if (!hasOffset) predictor$offset <- NULL
   model_rows(predictor, with_fit_levels(data, fit))
 }
@@ -104,7 +104,7 @@ with_named_sites <- function(data, sites) {
 }
 
 unsupported_by_fit <- function(lack) {
-  refusal(paste("This fit has no", lack, "ran with a build without the capability `revised-studies`."), "study.unsupported")
+  refusal(paste("This fit has no", lack, "ran on an Althing version that lacks the capability `revised-studies`."), "study.unsupported")
 }
 
 # A matrix of the offset, and then a column for each coefficient.
@@ -155,5 +155,5 @@ column_values <- function(data, name, levels) {
   positions <- match(as.character(values), levels) - 1
   if (isYesNo) positions[values %in% 0:1] <- (values %in% 1)[values %in% 0:1]
   if (!anyNA(positions[!is.na(values)])) return(positions)
-  stop("\"", printable(name), "\" has a level that the fit lacks. It has ", printable(toString(levels)), ".", call. = FALSE)
+  stop("\"", printable(name), "\" has a level that is not in the fit. The fit's levels are ", printable(toString(levels)), ".", call. = FALSE)
 }

@@ -7,7 +7,7 @@ job_expression <- function(value, advice) {
   paste0("I(", expression_text(without_packages(value[[2]])), ")")
 }
 
-WHERE_ADVICE <- "`where` must be a one-sided formula, such as ~ age >= 18 & arm != \"none\", or one text in SQL."
+WHERE_ADVICE <- "`where` must be a one-sided formula, such as ~ age >= 18 & arm != \"none\", or a single SQL string."
 
 # An analysis can have several conditions, which each get a step in its cohort flow.
 analysis_conditions <- function(where) {

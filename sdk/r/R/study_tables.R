@@ -94,7 +94,7 @@ glance.althing_kaplan_meier <- function(x, ...) {
 #' @rdname study_tables
 #' @export
 summary.althing_kaplan_meier <- function(object, ...) {
-  if (...length() > 0) stop("summary() of these curves takes no options. Give the analysis `times`, or select rows of as.data.frame().", call. = FALSE)
+  if (...length() > 0) stop("summary() of these curves takes no options. Pass `times` to the analysis, or select rows of as.data.frame().", call. = FALSE)
   structure(object, class = unique(c("summary.althing_kaplan_meier", class(object))))
 }
 

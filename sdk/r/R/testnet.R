@@ -99,7 +99,7 @@ spelled_column <- function(column, name) {
     return(ifelse(is.finite(seconds), sprintf("%sPT%.6fS", ifelse(seconds < 0, "-", ""), abs(seconds)), NA))
   }
   if ((is.character(column) || is.factor(column)) && any(trimws(column) == "", na.rm = TRUE)) {
-    message("In column \"", printable(name), "\", empty texts count as missing.")
+    message("In column \"", printable(name), "\", empty strings are treated as missing.")
   }
   isLong <- is.double(column) && !is.object(column) && is.null(dim(column)) &&
     any(abs(column) >= 1e15, na.rm = TRUE) && all(column == round(column), na.rm = TRUE)

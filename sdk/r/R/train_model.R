@@ -84,7 +84,7 @@ start_training <- function(node, data, file, asked, described, confirm) {
       stop(refusal("Pass a dataset's name, a `file`, or a data frame and the `file` to save it as.", "usage.invalid"))
     }
     if (length(described) > 0) {
-      stop(refusal(paste0("Only a file or a data frame takes ", toString(names(described)), ". A dataset has its schema."), "usage.invalid"))
+      stop(refusal(paste0("You can pass ", toString(names(described)), " only with a file or a data frame. A dataset already has a schema."), "usage.invalid"))
     }
     return(start(data = data))
   }
@@ -101,8 +101,8 @@ follow_proposal <- function(node, progress, wait) {
   spent <- progress$spent
   proposal <- proposed[["measurement"]]
   warn_about_training(proposed$notices)
-  verb <- if (is.null(proposed[["earlier"]])) "Proposed" else "This was already proposed, and is not paid for again,"
-  show_lines(sprintf("%s as job %s (%s). Each other member approves it with its file.", verb, proposed$name, substr(proposal, 1, 12)))
+  verb <- if (is.null(proposed[["earlier"]])) "Proposed" else "No budget is spent again, because this was already proposed"
+  show_lines(sprintf("%s as job %s (%s). Each of the other members approves it with its own data file.", verb, proposed$name, substr(proposal, 1, 12)))
 
   # Without noise, the members approve the training itself.
   if (wait && !identical(proposed[["training"]], proposal)) {
@@ -151,7 +151,7 @@ save_frame <- function(frame, path) {
   if (!file.exists(path)) {
     if (!file.copy(written, path)) stop(refusal(paste0(path, " cannot be written. Choose another `file`."), "usage.invalid"))
   } else if (dir.exists(path) || !identical(bytes_of(path), bytes_of(written))) {
-    stop(refusal(paste0(path, " exists, and holds other records than the data frame. Choose another `file`."), "usage.invalid"))
+    stop(refusal(paste0(path, " already exists, and its contents differ from the data frame. Choose another `file`."), "usage.invalid"))
   }
 }
 

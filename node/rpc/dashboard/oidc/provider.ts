@@ -118,7 +118,7 @@ export function requireUsable(issuer: URL, metadata: client.ServerMetadata): voi
 	// administrators choose the roles in them.
 	if (URL.parse(metadata.issuer)?.href !== issuer.href) {
 		throw unusable(
-			"The provider announces another issuer. Set dashboard.oidc.issuer to the `iss` claim of your own tenant's ID tokens.",
+			"The provider reports a different issuer. Set dashboard.oidc.issuer to the `iss` claim of your own tenant's ID tokens.",
 		);
 	}
 	for (const name of ENDPOINTS) requireProtected(issuer, metadata, name);

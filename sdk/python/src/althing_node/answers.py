@@ -24,9 +24,10 @@ Arrays = dict[str, numpy.ndarray]
 _log = logging.getLogger("althing_node")
 
 _REPLACED = (
-    "The script sets a seed while it reads or computes a record. Private steps and evaluations replace it with a secret "
-    "one, also if it is constant. If values must follow a seed, as a fixed projection does, compute them before `train`. "
-    "Derive a record's seed from its own values or ID, never from its position."
+    "The script sets a seed while it reads or computes a record. DP-SGD steps and private evaluations replace it "
+    "with a secret seed, even if it is a constant. If some values must be reproducible from a seed, such as a fixed "
+    "projection, compute them before `train`. Derive a record's seed from its own values or ID, never from its "
+    "position."
 )
 _ONE_BY_ONE = " A seed was set twice, so records are now processed one by one, which is slow."
 

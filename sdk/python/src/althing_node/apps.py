@@ -87,12 +87,14 @@ class MetricFilter:
         said = {}
         for name, value in metrics.items():
             if name not in bounds:
-                self._warn_once(f"The metric {name} stays here, because the job's training.metrics does not name it.")
+                self._warn_once(
+                    f"The metric {name} is not shared, because the job's training.metrics does not list it."
+                )
             elif isinstance(value, float) and not math.isfinite(value) and bounds[name][1] > METRIC_BOUND:
                 # JSON has no NaN. In a job that clamps nothing, the node reads the bound as "not finite".
                 said[f"metric:{name}"] = bounds[name][1]
             elif not isinstance(value, (int, float)) or not math.isfinite(value):
-                self._warn_once(f"The metric {name} is left out whenever it is not one finite number.")
+                self._warn_once(f"The metric {name} is left out whenever it is not a single finite number.")
             else:
                 said[f"metric:{name}"] = float(value)
                 if not bounds[name][0] <= value <= bounds[name][1]:

@@ -126,7 +126,7 @@ class Node(Methods, StudyCalls):
         try:
             return response.read()
         except (OSError, http.client.HTTPException) as error:
-            message = f"The answer of the node at {self._where} broke off. Check whether the call took effect."
+            message = f"The response from the node at {self._where} was cut off. Check whether the call took effect."
             raise AlthingError(message, code="node.unreachable") from error
 
     def _open(

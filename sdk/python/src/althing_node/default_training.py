@@ -159,7 +159,9 @@ def _start(
         if not (isinstance(data, str) or (data is None and "again" in asked)):
             raise misuse("Pass a dataset's name, a `file`, or a data frame and the `file` to save it as.")
         if described:
-            raise misuse(f"Only a file or a data frame takes {', '.join(described)}. A dataset has its schema.")
+            raise misuse(
+                f"You can pass {', '.join(described)} only with a file or a data frame. A dataset already has a schema."
+            )
         return node.call("train.start", **drop_absent(data=data), **asked)
 
     path = place_file(data, file)
@@ -182,9 +184,9 @@ def _follow_proposal(node: Node, progress: Mapping[str, Any], wait: bool) -> dic
     proposal = proposed["measurement"]
     for notice in proposed["notices"]:
         warn(notice, "train.warning")
-    verb = "This was already proposed, and is not paid for again," if "earlier" in proposed else "Proposed"
+    verb = "No budget is spent again, because this was already proposed" if "earlier" in proposed else "Proposed"
     named = printable(f"{proposed['name']} ({proposal[:12]})")
-    print(f"{verb} as job {named}. Each other member approves it with its file.", flush=True)
+    print(f"{verb} as job {named}. Each of the other members approves it with its own data file.", flush=True)
 
     # Without noise, the members approve the training itself.
     if wait and proposed.get("training") != proposal:

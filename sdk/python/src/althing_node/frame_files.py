@@ -20,7 +20,7 @@ def write_frame(frame: Any, to: Path | IO[bytes]) -> None:
         if holds_durations(column):
             spelled.isetitem(at, [_duration_text(seconds) for seconds in seconds_of(column)])
         elif column.dtype.kind not in "biufM" and any(isinstance(one, str) and not one.strip() for one in column):
-            print(printable(f'In column "{name}", empty texts count as missing.'), file=sys.stderr)
+            print(printable(f'In column "{name}", empty strings are treated as missing.'), file=sys.stderr)
     spelled.to_csv(to, index=False)
 
 

@@ -65,8 +65,8 @@ def read_code(
     for path in named:
         if path not in sent:
             raise ValueError(
-                f"`include` names {path}, which is no file that can be sent. "
-                "Give the path from the code's folder to a file that is not hidden."
+                f"`include` names {path}, which is not a file that can be sent. Give the path of a file that is not "
+                "hidden, relative to the code's folder."
             )
     if "train.py" in left_out:
         raise ValueError("Git ignores train.py. Change that rule, or pass include=['train.py'].")

@@ -62,7 +62,8 @@ class _VerifiedConnection(http.client.HTTPConnection):
             message = (
                 f"The server at {self._credentials.url} could not be verified as the node ({error.verify_message}), "
                 "so nothing was sent. If the node's certificate has changed, get new credentials from "
-                "`althing trainer grant`. A private authority needs its option --certificate-authority."
+                "`althing trainer grant`. For a private certificate authority, run that command with "
+                "--certificate-authority."
             )
             raise AlthingError(message, code="trainer.bad_certificate") from error
         self.sock.settimeout(self.timeout)

@@ -88,9 +88,9 @@ def log_scalar(tag: str, value: SupportsFloat, step: SupportsIndex | None = None
 
     number, whole = _number(value), None if step is None else _step(step)
     if not _is_tag(tag):
-        return _drop(f"its tag is not a text of 1 to {MAX_TAG_BYTES} bytes")
+        return _drop(f"its tag is not a string of 1 to {MAX_TAG_BYTES} bytes")
     if number is None:
-        return _drop("its value is not one number that can be read here")
+        return _drop("its value cannot be read as a single number")
     if step is not None and whole is None:
         return _drop("its step is not a whole number")
 

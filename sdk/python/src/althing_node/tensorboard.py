@@ -71,7 +71,7 @@ def _follow(writer: _JobWriter) -> None:
             if error.code not in ("node.unreachable", "rpc.stopping"):
                 raise
             if not is_away:
-                _say("The node is away. Waiting for it.")
+                _say("The node is unavailable. Waiting for it to return.")
             is_away = True
             continue
 
@@ -147,7 +147,7 @@ class _JobWriter:
         except AlthingError as error:
             if error.code not in _REFUSALS:
                 raise
-        _say("This token's role may not read this organization's own figures and scalars, so they are left out.")
+        _say("This token's role may not read this organization's own metrics and scalars, so they are left out.")
         self._reads_own = False
         return []
 
@@ -215,7 +215,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     )
     parser.add_argument("job", help="the job's name, its ID, or the start of its ID")
     parser.add_argument("--logdir", default="runs", help="the folder that TensorBoard reads (default: runs)")
-    parser.add_argument("--follow", action="store_true", help="go on until the job ends")
+    parser.add_argument("--follow", action="store_true", help="keep writing until the job ends")
     parser.add_argument("--script-steps", action="store_true", help="also write scalars at the script's own steps")
     parser.add_argument("--data-dir", help="the node's data directory, whose admin token is then used")
     given = parser.parse_args(arguments)

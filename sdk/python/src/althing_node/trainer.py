@@ -200,7 +200,7 @@ def serve(
         except AlthingError as error:
             if error.code not in _INTERRUPTIONS:
                 raise
-            _log.warning("Lost the node, and will reattach when it is back: %s", error)
+            _log.warning("Lost the connection to the node. The trainer will reattach when the node is back: %s", error)
             node, question = _until_back(attach)
 
 
@@ -367,7 +367,10 @@ class _RemoteNode(_Node):
             stated = {"code": process.code, "startedAtMs": process.started_at_ms, "returns": process.has_attached}
             facts = {**facts, "process": stated}
         elif time.monotonic() - self._unneeded_since_seconds >= process.idle_limit_seconds:
-            message = f"No job has needed this trainer for the time in {remote.IDLE_VARIABLE}, so it frees the machine."
+            message = (
+                f"No job has needed this trainer for the time set in {remote.IDLE_VARIABLE}, so it is stopping to "
+                "free the machine."
+            )
             raise AlthingError(message, code="trainer.unneeded")
         try:
             return super().say(what, facts, arrays)

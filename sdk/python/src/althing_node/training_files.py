@@ -104,7 +104,9 @@ def place_file(frame: Any, file: str | os.PathLike[str]) -> str:
             saved.write(written.getvalue())
     except FileExistsError:
         if not path.is_file() or path.read_bytes() != written.getvalue():
-            raise misuse(f"{path} holds other records than the data frame. Choose another `file`.") from None
+            raise misuse(
+                f"{path} already exists, and its contents differ from the data frame. Choose another `file`."
+            ) from None
     return str(path)
 
 

@@ -22,7 +22,7 @@ def init(rank: str | int | None = None, config_file: str | None = None) -> Scrip
     """As in FLARE, only rank 0 receives and sends. The launcher's environment says which process that is."""
     if rank is not None and _run is not None and (str(rank) == "0") != _run.is_leader:
         raise unsupported(
-            f"flare.init(rank={rank}) in a process with another rank",
+            f"flare.init(rank={rank}) in a process with a different rank",
             "Start the ranks with torchrun, and pass each its global rank.",
         )
     return _run

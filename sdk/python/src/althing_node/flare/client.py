@@ -108,17 +108,22 @@ class FlareClient(Answers):
         if not named:
             return self._skip_evaluation()
         if not self._validates:
-            return self._skip_evaluation("the script does not call flare.is_evaluate(), and would train it instead")
+            return self._skip_evaluation(
+                "the script does not call flare.is_evaluate(), and would train the model instead"
+            )
 
         result = self._ask(task)
         if result is NOT_EVALUATED:
             return self._skip_evaluation("the script has ended")
         if result.change is not None and result.change.any():
-            return self._skip_evaluation("the script has changed it in the validate task. Send only metrics there")
+            return self._skip_evaluation(
+                "the script changed the model in the validate task. Send only metrics in that task"
+            )
         weight = result.steps or self._weights.get(task.job)
         if weight is None:
             return self._skip_evaluation(
-                "this process has trained in no round, and its result has no NUM_STEPS_CURRENT_ROUND to weight it by"
+                "this process has not trained in any round, and its result has no NUM_STEPS_CURRENT_ROUND to weight "
+                "it by"
             )
         return self._describe(result, weight, named)
 

@@ -50,14 +50,14 @@ def _call_reference(reference: str) -> Any:
             raise
         raise cannot_start(f"--model names the module {module}, which is not in the script's folder.") from error
     if not callable(build):
-        raise cannot_start(f"--model names {name}, which is no class or function of {module}.")
+        raise cannot_start(f"--model names {name}, which is not a class or function in {module}.")
     try:
         inspect.signature(build).bind()
     except ValueError:
         # A compiled function, such as `numpy.array`, may have no signature.
         pass
     except TypeError as error:
-        message = f"{reference} needs arguments. Let --model name a function that passes them and returns the model."
+        message = f"{reference} needs arguments. Set --model to a function that passes them and returns the model."
         raise cannot_start(message) from error
     return build()
 

@@ -46,13 +46,15 @@ def patch(
     """
     if (earlier := _patched.get(api.get_run())) is not None:
         if earlier.trainer is not trainer:
-            raise unsupported("Patching a second Trainer", "Create one, before the loop.")
+            raise unsupported("Patching a second Trainer", "Create a single Trainer, before the loop.")
         return trainer
     if params_scope not in ("auto", "model", "adapter") or None not in (local_epochs, local_steps):
-        raise ValueError("params_scope must be auto, model or adapter, and local_epochs excludes local_steps.")
+        raise ValueError(
+            "params_scope must be auto, model or adapter, and local_epochs and local_steps cannot both be set."
+        )
     for option in ("deepspeed", "fsdp", "load_best_model_at_end", *(["save_only_model"] if restore_state else [])):
         if getattr(trainer.args, option, None):
-            raise unsupported(f"A patched Trainer with {option}", "FLARE refuses it too.")
+            raise unsupported(f"A patched Trainer with {option}", "FLARE does not support it either.")
     if restore_state and trainer.args.save_total_limit is None:
         trainer.args.save_total_limit = _KEPT_CHECKPOINTS
 

@@ -106,7 +106,7 @@ class _Rounds(Callback):  # type: ignore[misc]
             return False
         self._fedprox_mu = received.meta.get(AlgorithmConstants.FEDPROX_MU, 0.0)
         if received.params.keys().isdisjoint(module.state_dict()):
-            raise unsupported("A first model with none of the module's tensors", "Let --model name the module.")
+            raise unsupported("A first model with none of the module's tensors", "Set --model to the module.")
         module.load_state_dict(received.params, strict=self._is_strict)
         return True
 

@@ -53,7 +53,7 @@ class LocalTensors:
         path = self._locate(task.job)
         if not path.is_file():
             if task.round > 0:
-                _log.warning("The excluded tensors start from their first values, because there is no %s.", path)
+                _log.warning("The excluded tensors start from their initial values, because %s does not exist.", path)
             return
         with numpy.load(path) as saved:
             self._round = int(saved["round"])

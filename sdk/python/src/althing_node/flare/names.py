@@ -100,7 +100,7 @@ _PACKAGES = {name.rsplit(".", depth)[0] for name in MODULES for depth in range(n
 # The first that has a part of the name applies.
 _REASONS = [
     (("scaffold",), "The node exchanges nothing but the model and metrics."),
-    (("app_opt.he",), "The node's secure aggregation takes the place of homomorphic encryption. Remove it."),
+    (("app_opt.he",), "The node's secure aggregation replaces homomorphic encryption. Remove it."),
     (("xgboost", "statistics", "psi"), "Use the node's own technique for it, which needs no script."),
     (("client.train", "client.evaluate", "decorator"), "FLARE has deprecated it. Call receive() and send() instead."),
     (("executor", "learner", "shareable", "dxo", "fl_context"), "Convert the code to FLARE's Client API."),
@@ -152,7 +152,7 @@ def _find_target(module: str, name: str) -> str | None:
 
 def _refusal(dotted: str) -> AlthingError:
     reasons = (reason for parts, reason in _REASONS if any(part in dotted.lower() for part in parts))
-    return unsupported(dotted, next(reasons, "The adapter has no stand-in for this part of nvflare."))
+    return unsupported(dotted, next(reasons, "The adapter does not implement this part of nvflare."))
 
 
 def _load(target: str) -> Any:

@@ -61,7 +61,10 @@ def find_torchrun_options(review: Review, launcher: Sequence[str]) -> list[str] 
         if word in _TORCHRUN_MODULES:
             return list(launcher[at + 1 :])
     if not Path(launcher[0]).name.startswith("python") or "-m" in launcher:
-        reason = f"The script would start without `{' '.join(launcher)}`. Start the adapter with that or with torchrun."
+        reason = (
+            f"The script would start without `{' '.join(launcher)}`. Start the adapter with that command or with "
+            "torchrun."
+        )
         review.refuse("command", "the job's runner", reason)
     return None
 

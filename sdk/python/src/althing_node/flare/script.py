@@ -102,7 +102,11 @@ def _lead(name: str, script: Script, directory: str | None, team: Team | None) -
     source = Source(launch.path, roots, _name_model_module(script, plan))
     metrics, order = metric_names(source), MetricOrder(source.trees)
     if late := sorted(filter(order.is_late, metrics)):
-        _log.info("No global model gets %s from a train task, where the script trains first.", ", ".join(late))
+        _log.info(
+            "In train tasks, %s is not reported for the global model, because the script computes it during or after "
+            "training.",
+            ", ".join(late),
+        )
 
     examples = read_record_count()
     model = build_first_model(plan, script.model, launch, script.site)
@@ -115,7 +119,7 @@ def _lead(name: str, script: Script, directory: str | None, team: Team | None) -
         text = "\n".join([AlgorithmConstants.FEDPROX_MU, *map(ast.unparse, source.trees)])
         server = Server(plan, params, model)
         steps = ServerSteps(Trial(server, plan.rounds, sorted(metrics), text), checks_start=script.model is None)
-        _log.info("Every participant takes the steps of %s on the secure mean.", server.name)
+        _log.info("Every participant runs the server steps of %s on the securely aggregated mean.", server.name)
     source.require_known_meta(
         [*(steps.meta_keys if steps else ()), *([AlgorithmConstants.FEDPROX_MU] if plan.fedprox_mu else ())]
     )
@@ -220,7 +224,11 @@ def _locate_script(script: Script, plan: Plan) -> Launch:
 def _choose_arguments(script: Script, plan: Plan) -> list[str]:
     name = script.path.name
     if plan.script is not None and Path(plan.script).name != name:
-        _log.warning(printable(f"The job is for {plan.script}. It applies to {name} too, but not its arguments."))
+        _log.warning(
+            printable(
+                f"The job is for {plan.script}. Its settings also apply to {name}, but its script arguments do not."
+            )
+        )
     elif script.model is None:
         return list(script.arguments or plan.arguments)
     elif plan.arguments and not script.arguments:

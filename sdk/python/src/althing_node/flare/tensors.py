@@ -77,12 +77,14 @@ class ParamsLayout:
         sent = convert_to_arrays(params)
         if extra := sent.keys() - self.shapes.keys():
             name = min(map(str, extra))
-            raise unsupported(f"Sending {name}, which the first model lacks,", "Let --model return every tensor.")
+            raise unsupported(
+                f"Sending {name}, which the first model lacks,", "The model from --model must include every tensor."
+            )
         # FLARE would drop an omitted tensor from the global model. Here, its first value would overwrite the script's.
         if start is not None and (omitted := self.shapes.keys() - sent.keys()):
             name = min(omitted)
             raise unsupported(
-                f"Sending FULL params without {name}", "To keep it here, name it in the job's exclude_vars."
+                f"Sending FULL params without {name}", "To keep it local, list it in the job's exclude_vars."
             )
 
         change = numpy.zeros(len(self.initial), numpy.float32)
@@ -90,7 +92,9 @@ class ParamsLayout:
         starts: dict[str, Vector] = {} if start is None else self.split(start)
         for name, array in sent.items():
             if array.shape != self.shapes[name]:
-                raise unsupported(f"Sending {name} in another shape", f"The first model's is {self.shapes[name]}.")
+                raise unsupported(
+                    f"Sending {name} with a different shape", f"Its shape in the first model is {self.shapes[name]}."
+                )
             parts[name][...] = array - starts.get(name, 0)
         return change
 
@@ -118,7 +122,7 @@ def convert_to_arrays(params: Any) -> Arrays:
         AlthingError: `trainer.flare_unsupported` unless the params are a dictionary of real numbers.
     """
     if not isinstance(params, Mapping) or not params:
-        raise unsupported("A result of training without a dictionary of params", "Send the trained model.")
+        raise unsupported("A training result without a dictionary of params", "Send the trained model.")
     return {name: _array_of(name, value) for name, value in _flattened(params).items()}
 
 
@@ -136,7 +140,7 @@ def _params_of(first: Any) -> Mapping[str, Any]:
     if not isinstance(params, Mapping) or not params or not all(isinstance(name, str) for name in params):
         raise unsupported(
             f"This first model of type {type(first).__name__}",
-            "Let --model name a function that returns a PyTorch module, a Keras model or a dictionary of named arrays.",
+            "Set --model to a function that returns a PyTorch module, a Keras model or a dictionary of named arrays.",
         )
     return params
 
@@ -179,5 +183,6 @@ def _require_exchangeable(name: str, array: NDArray[Any]) -> None:
     if array.size == 0 or not -largest <= float(array.min()) <= float(array.max()) <= largest:
         raise unsupported(
             f"The tensor {name}",
-            f"The model is held in float32, so each must hold finite numbers, and integers only up to {MAX_INTEGER}.",
+            "The model is stored in float32, so each tensor must contain finite numbers, and integers only up to "
+            f"{MAX_INTEGER}.",
         )

@@ -22,19 +22,21 @@ def main() -> None:
         "--node-config", action="append", help='as for a SuperNode, such as "partition-id=0 num-partitions=3"'
     )
     parser.add_argument(
-        "--run-config", action="append", help="as for `flwr run`; every organization gets the submitter's"
+        "--run-config", action="append", help="as for `flwr run`; every organization uses the submitter's values"
     )
     parser.add_argument("--data-dir", help="the node's data directory (default: ALTHING_DATA_DIR or ~/.althing)")
     parser.add_argument(
         "--server-step",
         action="store_true",
-        help="have the strategy take each step itself, even if its trial shows that the node could",
+        help="run each server step in the strategy itself, even if a trial run shows that the node could compute it",
     )
     pair = parser.add_argument_group("for a pair of scripts")
     pair.add_argument("--client", help="the script in the folder that calls start_client (default: client.py)")
     pair.add_argument("--server", help="the script in the folder that calls start_server (default: server.py)")
-    pair.add_argument("--client-args", help='this organization\'s own, as in --client-args="--partition-id 0"')
-    pair.add_argument("--server-args", help="likewise; every organization gets the submitter's")
+    pair.add_argument(
+        "--client-args", help='this organization\'s client arguments, as in --client-args="--partition-id 0"'
+    )
+    pair.add_argument("--server-args", help="the server script's arguments; every organization uses the submitter's")
     args = parser.parse_args()
 
     log = logging.getLogger("althing_node")

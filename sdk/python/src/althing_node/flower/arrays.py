@@ -29,7 +29,7 @@ class ArrayLayout:
                 raise unsupported(f"The array {name}", "Every array must hold one or more finite real numbers.")
             if one.dtype.kind != "f" and numpy.abs(one.astype(float)).max() > MAX_INTEGER:
                 raise unsupported(
-                    f"The array {name}", f"The model is held in float32, so integers may be at most {MAX_INTEGER}."
+                    f"The array {name}", f"The model is stored in float32, so integers may be at most {MAX_INTEGER}."
                 )
         self.shapes = {name: one.shape for name, one in arrays.items()}
         self.types = {name: one.dtype for name, one in arrays.items()}
@@ -39,7 +39,8 @@ class ArrayLayout:
         for name in {*arrays, *self.shapes}:
             if name not in arrays or arrays[name].shape != self.shapes.get(name):
                 raise unsupported(
-                    f"{subject} that adds, omits or reshapes the array {name}", "Return the initial arrays."
+                    f"{subject} that adds, omits or reshapes the array {name}",
+                    "Return arrays with the same names and shapes as the initial ones.",
                 )
 
     def flatten(self, arrays: Named) -> numpy.ndarray:

@@ -138,7 +138,7 @@ class Sealed:
 
     def _refuse(self, *_: object) -> NoReturn:
         raise AlthingError(
-            "The strategy reads the replies themselves, and no trial has shown that their mean is enough for it.",
+            "The strategy reads the individual replies, and no trial run has shown that it needs only their mean.",
             code="trainer.flower_unsupported",
         )
 
@@ -289,7 +289,8 @@ def require_equal(messages: list[T], describe: Callable[[T], object]) -> T:
     if any(describe(other) != first for other in messages[1:]):
         raise unsupported(
             "A strategy that sends different models or configurations to its clients",
-            "Every organization gets the same message. Put what differs in its --node-config.",
+            "Every organization gets the same message. Put organization-specific values in each organization's "
+            "--node-config.",
         )
     return messages[0]
 

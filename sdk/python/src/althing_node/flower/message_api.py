@@ -180,7 +180,7 @@ class MessageServer(Server):
         for flag in flags if exchange.kind == TRAIN else ():
             if not any(one.get(flag) is True for one in reply.config_records.values()):
                 raise unsupported(
-                    f"A reply whose ConfigRecord has another value than True for {flag}",
+                    f"A reply whose ConfigRecord does not set {flag} to True",
                     "The strategy reads it, and secure aggregation cannot tell the strategy which reply it is from.",
                 )
         metrics = dict(_only(reply.metric_records, "MetricRecord"))
@@ -256,7 +256,7 @@ class _Grid:
         message_type, content = first.metadata.message_type, first.content
         kind = message_type.partition(".")[0]
         if kind not in (TRAIN, EVALUATE):
-            raise unsupported(f"A {message_type} message", "No organization's own reply is ever visible.")
+            raise unsupported(f"A {message_type} message", "An individual organization's reply is never visible.")
         if len(content.array_records) != 1 or len(content.config_records) > 1 or content.metric_records:
             raise unsupported(
                 f"A message with the records {', '.join(content.keys())}", "It may have one model and one ConfigRecord."
@@ -360,6 +360,6 @@ def _record(arrays: Named) -> Any:
 def _only(records: Mapping[str, Any], kind: str) -> Any:
     if len(records) != 1:
         raise unsupported(
-            f"A reply with {len(records)} of {kind}", "As in Flower's strategies, it must have exactly one."
+            f"A reply with {len(records)} {kind}s", "As in Flower's strategies, it must have exactly one."
         )
     return next(iter(records.values()))

@@ -113,7 +113,7 @@ class JobMetrics:
         try:
             found = try_apart(lambda: _means_in(aggregate, self.keys[kind], self.possible[kind]))
         except DryRunError as error:
-            _log.warning("%s is not called, because it fails on invented replies with %s. %s", option, error, advice)
+            _log.warning("%s is not called, because it fails on synthetic replies with %s. %s", option, error, advice)
             self.inexact[kind] = []
             self.failing.add(kind)
             return {}
@@ -224,8 +224,8 @@ class GuardedResults(dict[str, Any]):
         if self._lacking is None or key in self._lacking:
             raise unsupported(
                 f"A strategy that uses {'the results' if key is None else key} from {self._option}",
-                "Secure aggregation reveals only the mean of each metric. Let the clients report single numbers, and "
-                "the function return their means, weighted by the number of examples.",
+                "Secure aggregation reveals only the mean of each metric. The clients must report single numbers, "
+                "and the function must return their means, weighted by the number of examples.",
             )
 
     def __getitem__(self, key: str) -> Any:

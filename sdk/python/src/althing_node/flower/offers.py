@@ -84,7 +84,7 @@ class Offer:
         """Starts a job with its first request to this process."""
         if request["runConfig"].keys() != self._run_config.keys():
             raise unsupported(
-                "A run configuration with other keys than this project's", "Submit the job from this project."
+                "A run configuration whose keys differ from this project's", "Submit the job from this project."
             )
         is_first = len(request["log"]) < 2 if "serverStep" in request else _is_first_request(request)
         run_config = typed_like(request["runConfig"], self._run_config)
@@ -147,8 +147,10 @@ class Offer:
             verdict = judge(server, setting.initial, setting, self.metrics, step is not None)
         if (verdict.memory and verdict.memory.size) != (step and step["memory"]):
             raise unsupported(
-                f"The strategy {type(server.strategy).__name__}, which takes another step here than the job expects,",
-                "Use the submitter's version of flwr and its --server-step. Set the number of rounds in the project.",
+                f"The strategy {type(server.strategy).__name__}, whose server step here differs from the one that the "
+                "job expects,",
+                "Use the submitter's version of flwr and the same --server-step setting. Set the number of rounds in "
+                "the project.",
             )
         return verdict
 
@@ -213,13 +215,17 @@ def _explain(server: Server, verdict: Verdict) -> None:
     name = type(server.strategy).__name__
     if verdict.memory is not None:
         kept = ", ".join(verdict.memory.outlines) or "nothing"
-        _log.info("%s takes its step at each organization, in a second round of the job. It shares: %s.", name, kept)
+        _log.info(
+            "%s runs its server step at each organization, in a second round of the job. Shared state: %s.", name, kept
+        )
     if verdict.is_sealed:
-        _log.warning("%s could not be tried to its end, so only Flower's own aggregation may read the replies.", name)
+        _log.warning(
+            "%s could not complete its trial run, so only Flower's own aggregation may read the replies.", name
+        )
     if server.overrides(*server.AGGREGATIONS.values()):
         _log.info(
-            "%s gets %d reply(s) with the means. In its own logs, only means weighted by the examples are as in "
-            "Flower: counts, sums and spreads over clients are not.",
+            "%s gets %d reply(s) with the means. In its own logs, only means weighted by the number of examples "
+            "match Flower's. Counts, sums and spreads over clients do not.",
             name,
             verdict.copies,
         )

@@ -239,7 +239,9 @@ class _Proxy:
         self.node_id, self.cid, self.properties = node_id, str(node_id), dict[str, Any]()
 
     def _refuse(self, *_: Any, **__: Any) -> NoReturn:
-        raise unsupported("A strategy that asks a client itself", "No organization's own reply is ever visible.")
+        raise unsupported(
+            "A strategy that calls a client directly", "An individual organization's reply is never visible."
+        )
 
     get_properties = get_parameters = fit = evaluate = _refuse
 
@@ -287,7 +289,7 @@ def _examples(result: Any) -> int:
             f"The client answered with {result.status.code.name}: {result.status.message}", code="trainer.failed"
         )
     if not result.num_examples >= 0:
-        raise unsupported("A reply with a negative num_examples", "It is the weight in the mean.")
+        raise unsupported("A reply with a negative num_examples", "num_examples is the reply's weight in the mean.")
     return int(result.num_examples)
 
 
@@ -296,7 +298,8 @@ def _named(parameters: Any) -> Named:
         return {str(place): one for place, one in enumerate(parameters_to_ndarrays(parameters))}
     except (ValueError, EOFError) as error:
         raise unsupported(
-            "Parameters that are not NumPy arrays", "The node adds up numbers. Use ndarrays_to_parameters."
+            "Parameters that are not NumPy arrays",
+            "The node can only aggregate numeric arrays. Use ndarrays_to_parameters.",
         ) from error
 
 

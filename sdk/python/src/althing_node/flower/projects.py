@@ -111,8 +111,9 @@ class _Pair:
     def run_server(self, run_config: Config) -> None:
         if run_config[CLIENT_ARGS] != self.run_config[CLIENT_ARGS]:
             raise unsupported(
-                "A job with other client arguments than this process",
-                f"Start it with the submitter's --run-config, which gives {shlex.join(run_config[CLIENT_ARGS])!r}.",
+                "A job whose client arguments differ from those of this process",
+                "Start this process with the submitter's --run-config, which gives "
+                f"{shlex.join(run_config[CLIENT_ARGS])!r}.",
             )
         with _running(self._server, run_config[SERVER_ARGS], getattr(flwr.server, "ServerApp", ())) as app:
             if app is not None:

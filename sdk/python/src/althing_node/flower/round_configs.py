@@ -50,8 +50,8 @@ def require_same_configs(
         if state(own).get(HASH_KEY) == asked.get(HASH_KEY):
             return
     raise unsupported(
-        f"A configuration of {kind} messages, which has other values here than at the submitter,",
-        "Let it depend only on the round, and on the run configuration or the server's arguments.",
+        f"A configuration of {kind} messages, whose values here differ from the submitter's,",
+        "It must depend only on the round, and on the run configuration or the server's arguments.",
     )
 
 

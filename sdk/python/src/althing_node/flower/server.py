@@ -171,7 +171,9 @@ class _Runner:
                 "Each organization runs one client. Call it once, in the client's script.",
             )
         if (client is None) == (client_fn is None):
-            raise unsupported("start_client without exactly one of client and client_fn", "Flower needs one too.")
+            raise unsupported(
+                "start_client without exactly one of client and client_fn", "Flower has the same requirement."
+            )
         use(client_fn if client is None else client)
 
     def _serve_job(self, server: Server) -> Any:
@@ -215,10 +217,10 @@ class _Runner:
         """Runs the server's code again up to the entry point, so that its functions follow a job's configuration."""
         if self.started > 1:
             raise unsupported(
-                "Building a server's later strategy again",
+                "Rebuilding a strategy other than the server's first",
                 "Restart this process, with the submitter's --run-config or --server-args.",
             )
-        _log.warning("The server's code starts again, to build a new strategy with the job's configuration.")
+        _log.warning("Running the server's code again to build a new strategy with the job's configuration.")
         self._is_rerun = True
         try:
             self._project.run_server(run_config)

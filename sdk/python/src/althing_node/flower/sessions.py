@@ -132,7 +132,9 @@ class Session(Script, ABC):
         assert isinstance(self._state, Ending)
         own = self._state.model
         if own is not None and self._knows_model and not self._is_near(own, parameters):
-            _log.warning("The strategy has returned another model than its last. The result has the job's model.")
+            _log.warning(
+                "The strategy returned a model that differs from its last one. The result contains the job's model."
+            )
         return self._state, self._answered
 
     def answer(self, exchange: Exchange) -> list[Reply]:
@@ -178,7 +180,9 @@ class Session(Script, ABC):
                 raise
             # It may need a file that only the server had.
             self._has_evaluation_failed = True
-            _log.exception("The server's evaluate_fn has failed here. The job goes on, and does not call it again.")
+            _log.exception(
+                "The server's evaluate_fn failed at this organization. The job continues and will not call it again."
+            )
             return None
 
     def _trusts_metrics(self, kind: str) -> bool:
@@ -222,7 +226,7 @@ class Session(Script, ABC):
         except DryRunError as error:
             # It has passed the trial. A copy of this process cannot use a GPU that the client has started.
             self._is_recheck_possible = False
-            _log.warning("The strategy is not tried again in each round, because its dry run fails with %s.", error)
+            _log.warning("The strategy will not be rechecked in each round, because its dry run fails with %s.", error)
             return None
 
     def _build_reply(self, kind: str, weight: float, means: Mapping[str, float], model: Named | None = None) -> Reply:
@@ -306,7 +310,7 @@ class WatchingSession(Session):
         while (exchange := self._wait()) is not None and (exchange.number, exchange.kind != TRAIN) <= (last, False):
             kind, number = exchange.kind, exchange.number
             if repr(exchange.instruction) != repr(self._plan.get((kind, number))):
-                raise self._refuse_surprise(f"has sent another configuration in round {number}")
+                raise self._refuse_surprise(f"sent a different configuration in round {number}")
 
             entry = logged.get(number - (kind == TRAIN))
             if kind == EVALUATE:
@@ -330,14 +334,14 @@ class WatchingSession(Session):
         wanted = self._turn.model
         assert wanted is not None and self._exchange is not None
         if model is None or not equal_but_for_rounding(model, wanted, self._exchange.read_arrays()):
-            raise self._refuse_surprise(f"has returned another model in round {self._exchange.number}")
+            raise self._refuse_surprise(f"returned a different model in round {self._exchange.number}")
         if server_step(self._server.strategy) != self._step:
-            raise self._refuse_surprise("has changed the settings of its step")
+            raise self._refuse_surprise("changed the settings of its server step")
         return wanted
 
     def _refuse_surprise(self, what: str) -> AlthingError:
         return unsupported(
-            f"The strategy {type(self._server.strategy).__name__}, which {what} unlike in its trial,",
+            f"The strategy {type(self._server.strategy).__name__}, which {what} compared with its trial run,",
             "Start the submitter's process with --server-step, so that the job follows the strategy in every round.",
         )
 
@@ -408,8 +412,8 @@ class SteppingSession(Session):
     def _prepare_step(self, exchange: Exchange, entry: Logged, arrays: Mapping[str, numpy.ndarray]) -> _Turn:
         if not self._is_near(self._model, arrays["parameters"]):
             raise AlthingError(
-                f"Before round {exchange.number}, the strategy has another model here than the job. It must depend "
-                "only on the means and the job. Restart this process to continue from the job's model.",
+                f"Before round {exchange.number}, the strategy's model here differs from the job's. The model must "
+                "depend only on the means and the job. Restart this process to continue from the job's model.",
                 code="trainer.failed",
             )
         self._before = self._model
@@ -431,6 +435,6 @@ class SteppingSession(Session):
         if not self._has_warned:
             self._has_warned = True
             _log.warning(
-                "This process has missed rounds. The strategy gets their means and the job's memory, but it neither "
-                "aggregates their models nor evaluates them itself."
+                "This process has missed rounds. The strategy gets their means and the strategy state stored in the "
+                "job, but it neither aggregates their models nor evaluates them itself."
             )

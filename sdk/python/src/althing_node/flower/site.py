@@ -53,7 +53,7 @@ class Site:
             require_names(self.client, ("_call",), "ClientApp")
         if not self.is_app and (mods := _find_app_mods(self.sources)):
             raise unsupported(
-                f"start_client beside a ClientApp with the mods {mods}",
+                f"start_client together with a ClientApp with the mods {mods}",
                 "They would not run. Remove the call of start_client, so that the ClientApp runs, or remove the mods.",
             )
         handlers = [getattr(self.client, "_call", None), *self.handlers.values()] if self.is_app else []

@@ -50,7 +50,8 @@ def job_sections(strategy: Any, rounds: int, timeout_seconds: float | None, memo
         sections["aggregation"] = {"contributionTimeoutMs": round(1000 * min(timeout_seconds, MAX_TIMEOUT_SECONDS))}
     if 0 < fraction < 1:
         _log.warning(
-            "%s=%s: each organization is selected with this probability, if enough remain for a sum.",
+            "%s=%s: each organization is selected with this probability, provided that enough remain for secure "
+            "aggregation.",
             fraction_name,
             fraction,
         )
@@ -69,8 +70,8 @@ def refuse_privacy_wrapper(strategy: object) -> None:
     if flower_class(strategy).__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
         raise unsupported(
             f"The strategy {type(strategy).__name__}",
-            "Its privacy rests on a server that adds secret noise, and here every member sees the exact mean. "
-            "For differential privacy, use althing_node.torch.train, or LocalDpMod in the client.",
+            "Its privacy guarantee relies on a server that adds secret noise, and here every member sees the exact "
+            "mean. For differential privacy, use althing_node.torch.train, or LocalDpMod in the client.",
         )
     for option in ("fraction_fit", "fraction_train"):
         if getattr(strategy, option, 1) <= 0:

@@ -69,7 +69,7 @@ def plan_rounds(server: Server, own_initial: Named, setting: Setting, metrics: J
     if trace.error is not None:
         raise unsupported(
             f"The strategy {_name(server)}, which fails with {trace.error} in rounds without replies,",
-            "That is how it sees the rounds that its organization misses.",
+            "The strategy gets no replies in the rounds that its organization misses.",
         )
     return dict(trace.instructions)
 
@@ -86,7 +86,9 @@ def judge(server: Server, own_initial: Named, setting: Setting, metrics: JobMetr
 
     plan = verdict.plan = plan_rounds(server, own_initial, setting, metrics)
     if TRAIN not in {kind for kind, _ in plan}:
-        raise unsupported(f"The strategy {_name(server)}, which has no client train,", "A job trains in every round.")
+        raise unsupported(
+            f"The strategy {_name(server)}, which never asks a client to train,", "A job trains in every round."
+        )
     if not _are_close(traces[0].instructions[0][1].config, next(iter(plan.values())).config):
         raise _refuse_unsteady(server)
     if not must_step and _can_watch(trial, traces, plan):
@@ -216,8 +218,9 @@ def _find_memory(trial: Trial, scenarios: int) -> Memory:
         where = f"in {', '.join(sorted(varying))}, whose size changes, or " if varying else ""
         raise unsupported(
             f"The strategy {_name(trial.server)}, which keeps state {where}outside its own attributes,",
-            "An organization that restarts or misses a round could not continue. Keep what its step needs in "
-            "attributes that hold numbers, arrays, modules or optimizers, and have their final size after round 1.",
+            "An organization that restarts or misses a round could not continue. Store the state that the server "
+            "step needs in attributes that contain numbers, arrays, modules or optimizers, and that reach their "
+            "final size after round 1.",
         )
     for name in sorted(names):
         names = names - {name} if suffices(names - {name}) else names
@@ -285,8 +288,8 @@ def _name(server: Server) -> str:
 def refuse_individual(server: Server, when: str) -> AlthingError:
     return unsupported(
         f"The strategy {_name(server)}, which needs individual updates,",
-        f"Secure aggregation reveals only their weighted mean, and {when} that gave another result than the replies "
-        "themselves. Use a strategy that starts from that mean, such as FedAvg or FedAdam.",
+        f"Secure aggregation reveals only their weighted mean, and {when} the mean gave a different result from the "
+        "individual replies. Use a strategy that starts from that mean, such as FedAvg or FedAdam.",
     )
 
 
@@ -300,7 +303,7 @@ def _refuse_unsteady(server: Server) -> AlthingError:
 
 def _refuse_failure(server: Server, error: str | None) -> AlthingError:
     return unsupported(
-        f"The strategy {_name(server)}, which fails on invented replies with {error},",
+        f"The strategy {_name(server)}, which fails on synthetic replies with {error},",
         "A trial must show that it needs only the replies' weighted mean. The trial has no network, and its replies "
         "hold only a model, a weight and metrics that are numbers.",
     )

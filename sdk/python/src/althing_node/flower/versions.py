@@ -45,7 +45,10 @@ def check_installation() -> None:
     require_names(flwr, _NEEDED_NAMES, "flwr")
     if not TESTED_VERSIONS[0] <= tuple(map(int, re.findall(r"\d+", version)[:2])) <= TESTED_VERSIONS[1]:
         logging.getLogger("althing_node").warning(
-            "flwr %s is untested. Althing is tested with %s to %s, and tries this version.", version, oldest, newest
+            "flwr %s is untested. Althing is tested with %s to %s, but will try to use this version.",
+            version,
+            oldest,
+            newest,
         )
 
 

@@ -104,7 +104,7 @@ class Fit(Analysis):
             raise ValueError(f"type must be 'response' or 'link', not {type!r}.")
         if "split" in self.answer:
             raise AlthingError("With `split_at`, risk scores differ between the periods, so the fit cannot predict.", code="study.unsupported")
-        self._field("predictor", "predictions, because it has strata(site()) or")
+        self._field("predictor", "predictions, because it has strata(site()) or because it")
         require("notebook", "pandas")
         from .predictions import predictions
 
@@ -211,7 +211,7 @@ class Fit(Analysis):
     def _field(self, key: str, lack: str) -> Any:
         if key in self.answer:
             return self.answer[key]
-        message = f"This fit has no {lack} ran with a build without the capability `revised-studies`."
+        message = f"This fit has no {lack} ran on an Althing version that lacks the capability `revised-studies`."
         raise AlthingError(message, code="study.unsupported")
 
     def _quantile(self, probability: float) -> Any:

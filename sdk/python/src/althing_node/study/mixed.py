@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 _REQUEST = "fit the model again with `cluster_effects=True`, or with `clusterEffects: true` in a job file."
 _REASONS = {
-    "person": "They describe single persons, so they stay at their organizations.",
+    "person": "They describe individual people, so they stay at their organizations.",
     "site": f"They name the organizations, so you must ask for them: {_REQUEST}",
     "column": (
         "Its clusters' labels stay at their organizations unless the schema also lists the column as a category under "

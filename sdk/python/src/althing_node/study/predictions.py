@@ -159,7 +159,9 @@ def _column(data: pandas.DataFrame, name: str, levels: Sequence[str] | None) -> 
     positions.update({number: at for at, number in numbers.items()})
     found = values.astype(object).map(positions).astype(float)
     if (found.isna() & values.notna()).any():
-        raise ValueError(printable(f"{name!r} has a level that the fit lacks. It has {', '.join(levels)}."))
+        raise ValueError(
+            printable(f"{name!r} has a level that is not in the fit. The fit's levels are {', '.join(levels)}.")
+        )
     return found.to_numpy()
 
 

@@ -53,7 +53,7 @@ class LearnedBuffers:
         if names and not self.are_needed:
             warnings.warn(
                 f"{', '.join(names)}: training changes these buffers, and only a job without noise averages them. "
-                "In a job with noise, its metrics and its exported model have their initial values.",
+                "In a job with noise, the metrics and the exported model use the buffers' initial values.",
                 stacklevel=4,
             )
 
@@ -129,8 +129,8 @@ class LocalState:
         if names and not self._has_warned:
             self._has_warned = True
             warnings.warn(
-                f"{', '.join(names)}: training has changed these here, but the job does not exchange them. "
-                "Its metrics and its exported model have their initial values.",
+                f"{', '.join(names)}: training has changed these tensors locally, but the job does not exchange them. "
+                "The job's metrics and exported model use the tensors' initial values.",
                 stacklevel=2,
             )
 

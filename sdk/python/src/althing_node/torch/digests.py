@@ -81,7 +81,7 @@ def _warn_unless_repeatable(records: Any, digests: PackedDigests, held: HeldGene
             warnings.warn(
                 f"The record at index {index} differs each time that it is read, even with fixed random generators. "
                 "The node will refuse this script after a restart, and cannot tell whether another dataset has the "
-                "same records. Pass `ids=` to `train`, with a lasting name for each record, such as its file name.",
+                "same records. Pass `ids=` to `train`, with a stable name for each record, such as its file name.",
                 stacklevel=4,
             )
             return
@@ -161,8 +161,8 @@ def _warn_of_shared_digests(incomplete: Iterable[bytes]) -> None:
     sharing = sum(count for count in collections.Counter(incomplete).values() if count > 1)
     if sharing > 0:
         warnings.warn(
-            f"{sharing} records hold objects that print like those of another record. The node knows such objects only by "
-            "their `repr`, so these records fall on the same side of the train/test split, which biases held-out metrics. "
-            "Return tensors, arrays, numbers and strings, in tuples, lists or dicts.",
+            f"{sharing} records contain objects with the same `repr` as those of another record. The node identifies "
+            "such objects only by their `repr`, so these records fall on the same side of the train/test split, "
+            "which biases held-out metrics. Return tensors, arrays, numbers and strings, in tuples, lists or dicts.",
             stacklevel=4,
         )

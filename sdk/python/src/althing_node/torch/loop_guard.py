@@ -26,7 +26,7 @@ from .dataset_reads import reporting_reads
 from .fingerprints import RowFingerprints, fingerprint_rows
 
 _REMEDY = (
-    "The node holds out a part of `records` as its test set, and training on it makes the test metrics false. Read all "
+    "The node holds out a part of `records` as its test set, and training on it invalidates the test metrics. Read all "
     "batches from the `loader` that `epoch(model, loader)` gets, or build a loader over `loader.dataset`. To keep a "
     "sampler such as WeightedRandomSampler, pass it as `train(..., sampler=...)`. Evaluate under `torch.no_grad()`."
 )

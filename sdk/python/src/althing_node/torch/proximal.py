@@ -25,7 +25,9 @@ def pulled_toward_start(parameters: Sequence[torch.Tensor], weight: float) -> It
     try:
         from torch.optim.optimizer import register_optimizer_step_pre_hook
     except ImportError as error:
-        raise RuntimeError("fedprox needs PyTorch 2 to reach your loop's optimizer. Upgrade, or use fedavg.") from error
+        raise RuntimeError(
+            "fedprox needs PyTorch 2 to hook into your loop's optimizer. Upgrade, or use fedavg."
+        ) from error
 
     term = _Term(parameters, weight)
     hook = register_optimizer_step_pre_hook(term.before_step)
@@ -48,7 +50,7 @@ class _Term:
         """Adds the term now, or after the step's closure has computed the gradients. `args` begin with `optimizer`."""
         if isinstance(optimizer, torch.optim.LBFGS) or getattr(optimizer, "grad_scale", None) is not None:
             raise RuntimeError(
-                "fedprox cannot reach the gradients of LBFGS, or of a fused optimizer under loss scaling. "
+                "fedprox cannot access the gradients of LBFGS, or of a fused optimizer under loss scaling. "
                 "Use another optimizer, or fedavg."
             )
 

@@ -62,7 +62,7 @@ def rendezvous(name: str, directory: str | os.PathLike[str] | None, is_distribut
     if meeting is not None:
         yield meeting
         return
-    _log.warning("Rank %d of %d trains alone, because no other has called `train` for %s.", own, count, name)
+    _log.warning("Rank %d of %d trains alone, because no other rank has called `train` for %s.", own, count, name)
     with roster.closed():
         yield None
 
@@ -110,7 +110,10 @@ class _Roster:
             nonces, others = self._read()
             waited_seconds = time.monotonic() - started
             if any(entry["alone"] for entry in others.values()):
-                message = f"Rank {self._own} called `train` after another had begun alone. Pass distributed=True, so that ranks wait for each other."
+                message = (
+                    f"Rank {self._own} called `train` after another rank had started training alone. Pass "
+                    "distributed=True, so that ranks wait for each other."
+                )
                 raise AlthingError(message, code="trainer.rank_late")
             self._expects_all |= len(others) > 0
             if not self._expects_all and waited_seconds > ALONE_SECONDS:

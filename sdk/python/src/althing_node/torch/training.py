@@ -256,8 +256,8 @@ class TorchModel:
             _warn_of_subset(records)
         if self.unclipped is None and self._spectral_norms:
             warnings.warn(
-                "A job with noise exports no vectors of spectral normalization, because they follow from the weights. "
-                "Load its file with `althing_node.torch.load_weights`, which computes them.",
+                "A job with noise does not export the spectral normalization vectors, because they are derived from "
+                "the weights. Load the exported file with `althing_node.torch.load_weights`, which computes them.",
                 stacklevel=3,
             )
 
@@ -416,9 +416,10 @@ def _warn_of_subset(records: Any) -> None:
             _warn_of_subset(part)
     elif isinstance(records, Subset) and len(records) < len(records.dataset):  # type: ignore[arg-type]
         warnings.warn(
-            "The dataset is a `Subset`. If it was chosen by position, as by `random_split` or a slice, one row can change "
-            "many of its records, and epsilon does not hold for the rows. Pass all records, because the node holds out a "
-            "test set, or choose each one by a hash of the record or person.",
+            "The dataset is a `Subset`. If it was selected by position, as with `random_split` or a slice, one row "
+            "of the original data can change many of its records, so the privacy guarantee (epsilon) does not hold "
+            "for those rows. Pass all records (the node holds out a test set itself), or select each record by a "
+            "hash of the record or person.",
             stacklevel=4,
         )
     elif isinstance(records, Subset):

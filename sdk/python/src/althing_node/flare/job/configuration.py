@@ -50,8 +50,11 @@ def choose_client_app(review: Review, meta: Path, files: Sequence[Path], site: s
             return by_app[app]
     if len({file.read_bytes() for file in by_app.values()}) > 1:
         raise cannot_start(
-            printable(f"The job's apps {', '.join(sorted(by_app))} differ, and {site} has none in {meta.name}. ")
-            + "Choose one of its sites with --site-name or ALTHING_SITE_NAME, or name the script in your site's app."
+            printable(
+                f"The job's apps {', '.join(sorted(by_app))} differ, and {meta.name} assigns none of them to {site}. "
+            )
+            + "Choose one of the job's sites with --site-name or ALTHING_SITE_NAME, or name the script in your "
+            "site's app."
         )
     return files[0]
 

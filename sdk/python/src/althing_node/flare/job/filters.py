@@ -55,7 +55,7 @@ class ResultFilters:
         kind = ParamsType.DIFF if is_converted else model.params_type
         if task.is_training and self.required_type not in (None, kind) and kind is not None:
             raise unsupported(
-                f"Sending {kind.value} params to server code that was tried with the other type",
+                f"Sending {kind.value} params to server code that was tested with the other params type",
                 f"Set params_transfer_type={kind.value!r} in the job.",
             )
         if not self.chain:

@@ -27,7 +27,9 @@ class TorchOptimizer:
         """Returns the next model, and updates `state`, which starts empty."""
         torch = importlib.import_module("torch")
         if not isinstance(model, torch.nn.Module):
-            raise unsupported("FedOpt without a PyTorch module", "It must tell the parameters from the buffers.")
+            raise unsupported(
+                "FedOpt without a PyTorch module", "FedOpt needs the module to distinguish parameters from buffers."
+            )
         # Single precision would round differently on processors with and without fused multiply-add.
         names = [name for name, _ in model.named_parameters() if name in current]
         parameters = {name: torch.tensor(current[name], dtype=torch.float64) for name in names}

@@ -20,16 +20,16 @@ _AUXILIARY = re.compile(
 CROSS_SITE = re.compile(r"cross_?site|global_?(model_?)?eval", re.IGNORECASE)
 
 FILTER = (
-    "It does not run, so what it would withhold or noise is shared. "
+    "This filter does not run, so the values that it would withhold or add noise to are shared unfiltered. "
     "Apply it in the script, or in a DXOFilter of your own on the clients' results."
 )
-AGGREGATION = "The node computes the mean weighted by NUM_STEPS_CURRENT_ROUND, and nobody sees a single update."
+AGGREGATION = "The node computes the mean weighted by NUM_STEPS_CURRENT_ROUND, and nobody sees an individual update."
 WORKFLOW = "The node runs rounds of FedAvg, FedProx or FedOpt, in which every participant gets the same model."
 COMPONENT = "The adapter does not run such a component."
 SCOPE = "It selects the filters in each site's privacy.json, which do not run."
 # The first whose pattern is in a class's full name applies.
 _REASONS = [
-    (r"\.he\.|_he\.|WithHE", "Secure aggregation takes the place of homomorphic encryption. Use FedAvgRecipe."),
+    (r"\.he\.|_he\.|WithHE", "Secure aggregation replaces homomorphic encryption. Use FedAvgRecipe."),
     (r"filter|privacy|crypt|blocker", FILTER),
     (r"aggregat|assembler|shareable_?generator", AGGREGATION),
     (r"workflow|controller|recipe|job|ccwf|fed[a-z]|cyclic|scatter|scaffold", WORKFLOW),

@@ -152,7 +152,7 @@ def _choose_site(entries: list[Entry], site: str, needs_arguments: bool) -> str:
     if any(traits != by_site[first] for traits in by_site.values()):
         raise cannot_start(
             printable(f"The job's sites {', '.join(by_site)} differ in their script, arguments or filters, and {site} ")
-            + "is none of them. Choose one with --site-name or ALTHING_SITE_NAME, or give the job more sites."
+            + "is not one of them. Choose one with --site-name or ALTHING_SITE_NAME, or give the job more sites."
         )
     return first
 
@@ -171,7 +171,7 @@ class _Reader:
             self._read_part(entry.part)
             return
         if parts.is_compression(entry.part):
-            self._warn(type(entry.part).__name__, "Models and updates travel without quantization.")
+            self._warn(type(entry.part).__name__, "Models and updates are sent without quantization.")
             return
         # The server's own filters would get single updates. Excluding a tensor is the same anywhere.
         runs_here = type(entry.part) is ExcludeVars or (entry.target != SERVER and isinstance(entry.part, Filter))
@@ -197,7 +197,9 @@ class _Reader:
             # An aggregator or generator counts if the workflow names it.
             self._accepts(part)
         elif isinstance(part, parts.Part) and parts.CROSS_SITE.search(type(part).__name__):
-            self._warn(type(part).__name__, "Only the global model is evaluated, because no local one leaves its site.")
+            self._warn(
+                type(part).__name__, "Only the global model is evaluated, because no local model leaves its site."
+            )
         elif isinstance(part, parts.Part) and any(kind.__name__.endswith("Receiver") for kind in type(part).__mro__):
             _log.info("%s does not run. The script's curves are in `althing job curve`.", type(part).__name__)
         elif not isinstance(part, str) and not parts.is_auxiliary(part):
@@ -251,9 +253,14 @@ class _Reader:
 
     def _read_persistor(self, persistor: Persistor) -> None:
         if parts.list_own_methods(persistor) and not self._needs_model:
-            self._warn(type(persistor).__name__, "The first model is that of --model, and the node keeps the others.")
+            self._warn(
+                type(persistor).__name__, "The first model comes from --model, and the node stores the later models."
+            )
         elif parts.list_own_methods(persistor):
-            self._refuse(persistor, "The node keeps the models. Its first model is used, but none of its methods.")
+            self._refuse(
+                persistor,
+                "The node stores the models. The persistor's first model is used, but its methods are not called.",
+            )
         self._read_options({"exclude_vars": persistor.exclude_vars, "filter_id": persistor.filter_id})
         if isinstance(persistor, JoblibModelParamPersistor):
             self.plan.first_settings = persistor.initial_params
@@ -271,7 +278,10 @@ class _Reader:
         if isinstance(persistor, JoblibModelParamPersistor):
             self._review.refuse("model_path", self._place, "To continue a job, set model.start.")
         elif found is None:
-            reason = f"There is no {persistor.checkpoint}. Only the organization that submits the job needs it."
+            reason = (
+                f"The checkpoint {persistor.checkpoint} was not found. Only the organization that submits the job "
+                "needs it."
+            )
             self._review.refuse("initial_ckpt", self._place, reason)
         else:
             self.plan.checkpoint = found

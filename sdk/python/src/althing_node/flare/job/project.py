@@ -236,10 +236,10 @@ def _report_failure(review: Review, file: Path, error: BaseException) -> None:
                     "On a real node, approve that folder."
                 )
     traceback.print_exception(error)
-    reason = f"It has failed before it started its job, with the {type(error).__name__} above."
+    reason = f"It failed before it started its job, with the {type(error).__name__} above."
     # That is how argparse ends.
     if isinstance(error, SystemExit):
-        reason += " To give it arguments after `--`, name it or its folder in place of the script."
+        reason += " To give it arguments after `--`, pass this file or its folder instead of the script."
     review.refuse(file.name, file.name, reason)
 
 

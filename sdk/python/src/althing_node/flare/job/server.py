@@ -167,7 +167,9 @@ class Server:
         if task_name != AppConstants.TASK_TRAIN:
             raise unsupported(f"The task {task_name} of {self.name}", "A controller can only ask the sites to train.")
         if targets is not None and {*targets} != {*self.sites}:
-            raise unsupported(f"{self.name}, which sends a model to only some sites,", "Use selection in the job.")
+            raise unsupported(
+                f"{self.name}, which sends a model to only some sites,", "Use `selection` in the job file."
+            )
         results = self._results
         self._outcomes.put(model)
         if (received := results.get()) is None:

@@ -88,9 +88,10 @@ class ServerSteps:
             return try_apart(work)
         except DryRunError as error:
             advice = (
-                "It must work with one result, which holds the mean of the params and metrics, and the total steps."
+                "It must work with a single result that contains the mean params, the mean metrics and the total "
+                "number of steps."
             )
-            raise unsupported(f"{self._server.name}, which fails on invented results with {error},", advice) from error
+            raise unsupported(f"{self._server.name}, which fails on synthetic results with {error},", advice) from error
 
 
 def _read_memory(arrays: Arrays) -> Vector | None:

@@ -96,8 +96,8 @@ class Trial:
         if not (is_same and is_usual_same):
             raise unsupported(
                 f"{self.server.name}, which needs individual updates in round {round},",
-                "It gives another model from several results than from their mean, weighted by their steps. "
-                "Only that mean is known here.",
+                "The model that it computes from several results differs from the one that it computes from their "
+                "mean, weighted by their steps. Only that mean is available here.",
             )
         return model
 
