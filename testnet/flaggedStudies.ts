@@ -27,7 +27,7 @@ async function approveStudy({ name, client }: Daemon, job: string, say: (notice:
 	const { trial } = await client.call("inbox.show", { request: job });
 	if (trial === undefined) return;
 
-	const flagged = `${name} flags study ${job.slice(0, 12)}. The testnet approves it, but a real node waits for a person:`;
+	const flagged = `${name} flags study ${job.slice(0, 12)}. The testnet approves it, but a real node waits for manual approval:`;
 	if (trial.state === "flagged") say(printable([flagged, ...trial.findings].join(" ")));
 	await client.call("job.approve", { job });
 }

@@ -372,7 +372,7 @@ class Testnet {
 		);
 		if (!isTreeJob(spec) && spec.training.serverStep !== undefined) {
 			const notice =
-				"Each round of the project takes two here: its training, and then its step and evaluation.";
+				"Each round of the project takes two Althing rounds: one for training, and one for the server step and evaluation.";
 			reporter.say("notice", notice, { notice }, "faint");
 		}
 		let latest: ReturnType<typeof coordinatorOf>;

@@ -242,9 +242,9 @@ function ownData(flags: Flags, more: readonly string[], nodes: number | undefine
 	if (files.length > MAX_NODES) throw invalid(`--data takes at most ${MAX_NODES} files`);
 	if (new Set(files).size < files.length) throw invalid("--data names a file twice");
 	if (files.length > 1 && (flags["site-column"] !== undefined || (nodes ?? files.length) !== files.length))
-		throw invalid("With several files, each is one site. Omit --site-column and --nodes");
+		throw invalid("With several files, each file is one site. Omit --site-column and --nodes");
 	if (mapping !== undefined && mapping.length !== 1 && mapping.length !== files.length)
-		throw invalid("Pass --mapping once for all files, or once for each in their order");
+		throw invalid("Pass --mapping once for all files, or once for each file, in the same order");
 	if ((flags.drop ?? flags.attack) !== undefined) throw invalid("--drop and --attack need a bundled dataset");
 	if (flags["no-job"] && (!flags.keep || (job ?? out ?? flags.rounds ?? flags.epsilon) !== undefined))
 		throw invalid("--no-job needs --keep, and cannot be combined with --job, --out, --rounds or --epsilon");

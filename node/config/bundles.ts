@@ -78,7 +78,7 @@ export const bundlesConfig = settings.superRefine(({ gpus, container, memoryMiB 
 	}
 
 	if (container.some((part) => part.includes("{gpu}")) !== gpus.length > 0)
-		refuse("container", "must contain {gpu} if bundles.gpus is set, and only then");
+		refuse("container", "must contain {gpu} if and only if bundles.gpus is set");
 	if (memoryMiB !== undefined)
 		refuse("memoryMiB", "does not apply to a container. Set the limit in its command");
 });

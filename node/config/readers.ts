@@ -27,5 +27,5 @@ export function readersOf(
 export function poolWarning(readers: number, environment = process.env): string | undefined {
 	const threads = Number(environment.UV_THREADPOOL_SIZE || LIBUV_DEFAULT_THREADS);
 	if (threads > readers) return undefined;
-	return `the readers of a folder (${readers}) and the node's own file calls share ${threads} threads. Set UV_THREADPOOL_SIZE to ${readers + 8} before Node.js starts`;
+	return `the folder readers (${readers}) and the node's own file operations share ${threads} threads. Set UV_THREADPOOL_SIZE to ${readers + 8} before Node.js starts`;
 }

@@ -30,7 +30,7 @@ import { openRecovery } from "./recovery.ts";
 export const KEYS_FOLDER = defineDataFile("keys", {
 	subject: "Key share",
 	advice:
-		"The node gets a new share of the federation's key when the members reshare it. If the others hold too few shares, as in a federation of two, they make a new key, and files sealed to the old one cannot be opened.",
+		"The node gets a new share of the federation's key when the members reshare it. If the others hold too few shares, as in a federation of two, they generate a new key, and files encrypted to the old key cannot be decrypted.",
 });
 
 export interface Membership extends Part {

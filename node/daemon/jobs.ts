@@ -144,7 +144,10 @@ export function roundDrainer(
 			log.info({ drainSeconds }, "draining");
 			const unfinished = await jobs.drain(drainSeconds * 1000);
 			if (unfinished.length > 0)
-				log.warn({ jobs: unfinished }, "rounds did not end within jobs.drainSeconds: leaving them");
+				log.warn(
+					{ jobs: unfinished },
+					"rounds did not end within jobs.drainSeconds; stopping without waiting for them",
+				);
 		},
 		async stop() {},
 	};

@@ -67,7 +67,7 @@ export async function startHealthServer(
 		ready: () => ({
 			// The store opens before this server and closes after it.
 			store: true,
-			federation: federation.isMember || "no member of a federation yet",
+			federation: federation.isMember || "not a member of a federation yet",
 			...(isDraining() ? { running: "stopping: the rounds in flight are ending" } : {}),
 		}),
 	});

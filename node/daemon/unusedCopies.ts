@@ -54,7 +54,7 @@ export class ServiceCopies {
 		if (others.length === 0) return;
 		throw new AlthingError(
 			"compliance.copy_remains",
-			`Nothing was erased, because the service's copy of the data file would stay for ${others.join(", ")}. Have your operator remove those datasets, and repeat the erasure. They can then be added from a file without the erased records.`,
+			`Nothing was erased, because the service's copy of the data file is still used by ${others.join(", ")}. Have your operator remove those datasets, and repeat the erasure. They can then be added from a file without the erased records.`,
 			{ datasets: others },
 		);
 	}

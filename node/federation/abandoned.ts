@@ -24,7 +24,7 @@ export function requireNotAbandoned(
 		if (charter.version === 1 && charterHashText(charter) === federationId)
 			throw new AlthingError(
 				"federation.abandoned",
-				`This node has abandoned "${charter.federation}", and its identity cannot return there. For a new identity with the same ledger, back the node up and restore it.`,
+				`This node has abandoned "${charter.federation}", and cannot rejoin it with the same identity. To get a new identity and keep the budget ledger, back the node up and restore it.`,
 			);
 	}
 }

@@ -114,7 +114,7 @@ export class Candidacy {
 			const remedy = failure === undefined ? RETRIED : `${failure.advice} ${RETRIED}`;
 			return {
 				state: "undelivered",
-				detail: `no member has this node's request to join: ${why}`,
+				detail: `no member has received this node's request to join: ${why}`,
 				remedy,
 				failure,
 			};

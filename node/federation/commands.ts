@@ -104,7 +104,7 @@ export class FederationCommands implements FederationService {
 			if (request.change.rules.membersWithoutRecords?.includes(organization)) return requestId;
 			throw new AlthingError(
 				"federation.rules_changed",
-				`Nothing was issued, because amendment ${requestId.slice(0, 12)} is still pending, and marking ${organization} would replace it. Invite it again once that amendment is in force.`,
+				`No invitation was issued, because amendment ${requestId.slice(0, 12)} is still pending, and marking ${organization} as holding no data would replace that amendment. Invite the organization again once the amendment is in force.`,
 			);
 		}
 		const marked = amendedRules(rules, draftMarks(rules, [organization]));
@@ -333,12 +333,12 @@ export class FederationCommands implements FederationService {
 		if (isBound)
 			throw new AlthingError(
 				"federation.undecided_version",
-				"This node has already consented to a member's return. That completes once the other members are connected.",
+				"This node has already approved the return of a restored member. The return completes once the other members are connected.",
 			);
 		if (hasFinalized && quorum(electorate) === electorate.members.length)
 			throw new AlthingError(
 				"federation.undecided_version",
-				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether it was decided. Another version in its place could fork the charter. If this lasts, run \`althing federation abandon\` and found a new federation.`,
+				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether it was decided. Signing a different version instead could fork the charter. If this persists, run \`althing federation abandon\` and create a new federation.`,
 			);
 	}
 

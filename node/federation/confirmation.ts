@@ -25,7 +25,7 @@ export const HOW_TO_CONFIRM =
 	"Ask the other members, not only your inviter, for the charter hash that their `althing federation show` prints. Use a channel that you trust, then run `althing federation confirm HASH`. The dashboard's Charter page can do both.";
 
 export const UNCONFIRMED =
-	"This node's charter is unconfirmed: the other members could all be the founder's inventions, and secure aggregation would then hide nothing.";
+	"This node's charter is unconfirmed: the other members could all be fake identities created by the founder, and secure aggregation would then hide nothing.";
 
 /** Whether the operator has confirmed the charter, and whether jobs wait for that. */
 export class Confirmation {

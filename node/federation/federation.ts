@@ -501,6 +501,6 @@ export class Federation {
 
 function departureText({ expelledFor, successor }: Extract<FederationOutput, { kind: "left" }>): string {
 	if (successor !== undefined)
-		return `${successor}, which was restored from this node's backup, has taken its seat`;
+		return `${successor}, which was restored from this node's backup, has replaced it in the federation`;
 	return expelledFor === undefined ? "this node left the federation" : "this node was expelled";
 }

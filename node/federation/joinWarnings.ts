@@ -18,7 +18,7 @@ export function listJoinWarnings(request: PendingRequest, { members, rules }: Ro
 
 	const isRunning = members.some(({ peer, connected }) => connected && peer === replaces);
 	const warnings = [
-		`Anyone with this member's backup and passphrase can ask for its seat. Confirm with the organization that its new peer ID is ${subject}.`,
+		`Anyone with this member's backup and passphrase can ask to replace it in the federation. Confirm with the organization that its new peer ID is ${subject}.`,
 	];
 	if (isRunning) warnings.push("The node that it would replace is running, so its disk is not lost.");
 	if (rejections.includes(replaces))

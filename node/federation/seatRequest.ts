@@ -19,12 +19,12 @@ export function seatReport(
 	}: { requestId: string; isDelivered: boolean; refusal: string | undefined },
 	peers: readonly PeerState[],
 ): CandidacyReport {
-	const subject = "this restored node's request for its former seat";
+	const subject = "this restored node's request to rejoin";
 	if (refusal !== undefined)
 		return {
 			state: "refused",
 			detail: `a member refused ${subject}, and answered ${JSON.stringify(refusal)}`,
-			remedy: `The node keeps asking, in case that can be mended. ${JOIN}`,
+			remedy: `The node keeps asking, in case the cause can be fixed. ${JOIN}`,
 		};
 
 	const isLinked = peers.some(({ connected }) => connected);
@@ -32,14 +32,14 @@ export function seatReport(
 	if (failure?.reason === TURNED_AWAY.reason)
 		return {
 			state: "refused",
-			detail: `a member turns away ${subject}`,
+			detail: `a member is refusing ${subject}`,
 			remedy: `If that member runs an earlier release, it must upgrade. If a node was restored from this backup before, restore a later backup. ${JOIN}`,
 		};
 
 	if (!isDelivered)
 		return {
 			state: "undelivered",
-			detail: `no member has ${subject}: ${failure === undefined ? "none has answered yet" : failureText(failure)}`,
+			detail: `no member has received ${subject}: ${failure === undefined ? "none has answered yet" : failureText(failure)}`,
 			remedy: `${failure === undefined ? "" : `${failure.advice} `}The node keeps asking. ${MOVED}`,
 			failure,
 		};
@@ -47,8 +47,8 @@ export function seatReport(
 	const lost = failure === undefined ? "" : `, but has lost its connection to them: ${failureText(failure)}`;
 	return {
 		state: "delivered",
-		detail: `this restored node has asked for its former seat and is waiting for the members' approval${lost}`,
-		remedy: `Each other member runs \`althing federation approve ${requestId}\`.`,
+		detail: `this restored node has asked to rejoin and is waiting for the members' approval${lost}`,
+		remedy: `Each of the other members must run \`althing federation approve ${requestId}\`.`,
 		failure,
 	};
 }

@@ -12,7 +12,7 @@ import { charterChanged } from "./auditEntries.ts";
 
 export const LINKS = defineRecordKind("charter-link", {
 	subject: "Membership",
-	advice: "The node is no member until the other members have approved its return.",
+	advice: "The node is not a member until the other members have approved its return.",
 });
 
 /**

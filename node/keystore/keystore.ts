@@ -38,7 +38,7 @@ export interface Keystore {
 export const KEYSTORE_FILE = defineDataFile("keystore", {
 	subject: "Identity",
 	advice:
-		"The node has a new peer id. With its seat, it takes over every `althing budget limit` on the former one, and what that has spent. Other members' standing approvals do not pass on.",
+		"The node has a new peer id. When it rejoins, every `althing budget limit` on its former peer id applies to the new one, including what was already spent. Other members' standing approvals do not carry over.",
 });
 const CHANGE_LOCK = defineDataFile("keystore.lock", "discard");
 
@@ -161,7 +161,7 @@ async function sealAgain(options: PassphraseChange): Promise<void> {
 	if (options.newPassphrase === options.passphrase)
 		throw new AlthingError(
 			"keystore.same_passphrase",
-			"The new passphrase is the current one. Nothing was changed.",
+			"The new passphrase is the same as the current one. Nothing was changed.",
 		);
 
 	const content = encodeCanonical({ version: 1, identitySeed, storeKey });
@@ -191,7 +191,7 @@ async function writeWhole(directory: string, sealed: Uint8Array): Promise<void> 
 	} catch (cause) {
 		const isInPlace = (await readFile(path).catch(() => undefined))?.equals(sealed);
 		const outcome = isInPlace
-			? "The new keystore is in place, but a power cut may undo that. If you were changing the passphrase, keep both."
+			? "The new keystore is in place, but a power cut may undo that. If you were changing the passphrase, keep both the old and the new passphrase."
 			: "The existing files are unchanged.";
 		throw new AlthingError(
 			"keystore.write_failed",

@@ -59,7 +59,7 @@ export async function claimDataDirectory(path: string): Promise<string> {
 	if (await exists(join(directory, BACKUP_FILE))) {
 		throw new AlthingError(
 			"lifecycle.data_directory",
-			`${directory} is a backup. A node cannot run on it, because it lacks the votes and privacy charges made since. Restore it into a new directory: althing --data-dir NEW restore ${quotePath(directory)}`,
+			`${directory} is a backup. A node cannot run on it, because it lacks the votes and privacy charges made since it was taken. Restore it into a new directory: althing --data-dir NEW restore ${quotePath(directory)}`,
 			{ directory },
 		);
 	}

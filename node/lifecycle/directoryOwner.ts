@@ -98,7 +98,7 @@ export function becomeOwnerOf(directory: string): number | undefined {
 	const closed = [directory, import.meta.filename].find((path) => statOf(statSync, path) === undefined);
 	giveBack();
 	if (closed !== undefined) {
-		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot reach ${closed}. Open the folders above it to that user, or give the data directory to root.`;
+		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot reach ${closed}. Give that user access to its parent folders, or make root the owner of the data directory.`;
 		throw new AlthingError("lifecycle.data_directory", message, { directory, path: closed });
 	}
 
@@ -177,7 +177,7 @@ export function refusePlantedLink(path: string): void {
 	if (!link?.isSymbolicLink() || link.uid === 0 || statOf(statSync, path)?.uid === link.uid) return;
 	throw new AlthingError(
 		"lifecycle.data_directory",
-		`${path} is a link of user ${link.uid} to something that this user does not own, so root does not follow it. Remove the link, or run the command as that user.`,
+		`${path} is a symbolic link owned by user ${link.uid}, who does not own its target, so root does not follow it. Remove the link, or run the command as that user.`,
 		{ path },
 	);
 }

@@ -42,6 +42,6 @@ export function upgradeNotes(
 		.map(({ upgrade: { who, to }, names }) =>
 			who === "self"
 				? `This node must upgrade to ${to} or later: until then it cannot work with ${names.join(", ")}.`
-				: `Must upgrade to ${to} or later: ${names.join(", ")}. Until then this node cannot work with them.`,
+				: `These peers must upgrade to ${to} or later: ${names.join(", ")}. Until then this node cannot work with them.`,
 		);
 }

@@ -168,6 +168,6 @@ export function comparisonText({ metric, testRecords, alone, federated, pooled }
 		].flat(),
 		privacy === undefined
 			? "None of these models has differential privacy."
-			: "Only the federated model has differential privacy. Its noise differs in each run, which the intervals omit.",
+			: "Only the federated model has differential privacy. Its noise differs in each run, and the intervals do not include that variation.",
 	].join("\n");
 }

@@ -34,6 +34,6 @@ export function requireOnlyDurations(
 	);
 	if (plain >= 0)
 		throw unusable(
-			`Column "${column}" holds durations, but not in ${paths[plain]}, whose unit is therefore unknown. Give it one type at every site, or pass a schema that states its unit.`,
+			`Column "${column}" contains durations, but has another type in ${paths[plain]}, so its unit there is unknown. Give it the same type at every site, or pass a schema that states its unit.`,
 		);
 }

@@ -73,7 +73,7 @@ export function lookAt(name: string, files: readonly (readonly string[])[], noti
 	if (look.likelyCode !== undefined) notify(codeNotice(name, look.likelyCode));
 	if (look.hasShortYears)
 		notify(
-			`Column "${name}" has two-digit years. Their century is chosen so that they lie from ${lastCentury().join(" to ")}. For another, pass a --schema with the column's bounds.`,
+			`Column "${name}" has two-digit years. They are read as years from ${lastCentury().join(" to ")}. For another range, pass a --schema with the column's bounds.`,
 		);
 
 	const isUnlistable =
@@ -176,7 +176,7 @@ export function inferredSchema(
 	const columns = others.flatMap((look) => featureOf(look, table.get(look.name)!, notify) ?? []);
 	const unused = others.filter(({ name }) => !columns.some((column) => column.name === name));
 	const leaveOut = (why: string, left: readonly ColumnLook[]) =>
-		left.length > 0 && notify(`Left out as ${why}: ${left.map(({ name }) => name).join(", ")}.`);
+		left.length > 0 && notify(`Columns left out as ${why}: ${left.map(({ name }) => name).join(", ")}.`);
 	leaveOut(
 		"ids or free text",
 		unused.filter(({ kind }) => kind === "names"),
@@ -230,7 +230,7 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 	const listed = values.slice(0, MAX_CATEGORIES);
 	if (listed.length < values.length && !codes)
 		notify(
-			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} commonest count as one.`,
+			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} most common are merged into one category.`,
 		);
 	const missingValues = missingCodesBeside(listed);
 	return {

@@ -50,14 +50,16 @@ export async function ownDataRehearsal(
 		(own.label ?? own.person ?? own.clusters ?? own.key ?? own.categoriesFile ?? own.ignore[0]) !== undefined
 	)
 		throw unusable(
-			"--label, --person, --cluster, --key, --categories-file and --ignore shape an inferred schema. Omit them, because a schema is given.",
+			"--label, --person, --cluster, --key, --categories-file and --ignore apply only to an inferred schema. Omit them, because a schema is given.",
 		);
 
 	const all = await readSites(own, given && registeredSchemaOf(given), notify);
 	const [{ schema }] = all as [Site];
 	const trains = own.runsJob && (job === undefined || job.technique === "federated_learning");
 	if (trains && schema.label.kind === "none" && label === undefined)
-		throw unusable("Name the column to predict with --label, or pass a job that needs none with --job.");
+		throw unusable(
+			"Name the column to predict with --label, or use --job to pass a job that needs no label.",
+		);
 	if (given === undefined) {
 		for (const one of new Set(all.map((site) => site.schema)))
 			reporter.say("schema.inferred", printable(schemaText(one)), { schema: one });

@@ -94,7 +94,7 @@ export async function readSites(
 
 	const clusters = coarsestClusters(table, schema);
 	const dealt = clusters ? "clusters" : "records";
-	notify(`The ${dealt} are dealt to ${nodes} sites at random. For the real split, pass --site-column.`);
+	notify(`The ${dealt} are assigned to ${nodes} sites at random. For the real split, pass --site-column.`);
 	const units = shuffledUnits(table, clusters ?? personsOf(table, schema));
 	if (units.length < nodes) throw unusable(`${files[0]} has too few ${dealt} for ${nodes} sites.`);
 	return Array.from({ length: nodes }, (_, site) => ({
@@ -138,7 +138,7 @@ async function readFiles(
 	if (given !== undefined) requireNamedColumns(given);
 	else if (options.mappings !== undefined)
 		throw unusable(
-			"--mapping relates a file to a schema, so pass --schema too. `althing data describe` drafts one.",
+			"--mapping maps a file to a schema, so pass --schema too. `althing data describe` drafts one.",
 		);
 	const flags = await statedByFlags(options);
 	const categories = await readCategories(options.categoriesFile);
@@ -174,7 +174,7 @@ async function readFiles(
 	const common = [...all].filter((name) => read.every((table) => table.has(name)));
 	if (given === undefined && common.length < all.size)
 		notify(
-			`Left out, because some files lack them: ${[...all.difference(new Set(common))].join(", ")}. If only their names differ, pass --schema with a --mapping.`,
+			`Columns left out because some files lack them: ${[...all.difference(new Set(common))].join(", ")}. If only their names differ, pass --schema with a --mapping.`,
 		);
 
 	if (given !== undefined) {
@@ -184,7 +184,7 @@ async function readFiles(
 		];
 		const known = [...roles, ...usedColumns(given), ...ignored];
 		const extra = [...all].filter((name) => !sameName(known, name));
-		if (extra.length > 0) notify(`Left out, because the schema lacks them: ${extra.join(", ")}.`);
+		if (extra.length > 0) notify(`Columns left out because the schema lacks them: ${extra.join(", ")}.`);
 	}
 
 	const candidates = common.filter((name) => name === label || ![...roles, ...ignore].includes(name));

@@ -38,7 +38,7 @@ export class OwnApp {
 	async prepare(folders: readonly string[], reporter: Reporter): Promise<void> {
 		const { folder: project, nodes, statedNodes = nodes } = this.project;
 		if (statedNodes !== nodes) {
-			const notice = `The project states ${statedNodes} clients, and runs here on ${nodes}. --nodes changes that.`;
+			const notice = `The project specifies ${statedNodes} clients, but the testnet runs it with ${nodes}. Use --nodes to change the number.`;
 			reporter.say("notice", notice, { notice }, "notable");
 		}
 		const files = await planMirror(project, this.#skipped);
@@ -106,11 +106,12 @@ export class OwnApp {
 			"privacy: { mechanism: none }",
 		];
 		const warnings = await this.#listObstacles(parameters);
-		const written = this.#written.length === 0 ? "" : `, and what it wrote: ${listSome(this.#written)}`;
+		const written =
+			this.#written.length === 0 ? "" : `, and the files that it wrote: ${listSome(this.#written)}`;
 		const lines = [
 			"",
 			`The model and its card are in ${this.#out}`,
-			`Its folder ${first!.name} has that node's output${written}.`,
+			`The subfolder ${first!.name} has that node's output${written}.`,
 			"",
 			"On real nodes, each organization runs this from the folder with its data, with its own options and",
 			"its number of training records:",

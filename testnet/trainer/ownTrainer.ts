@@ -112,7 +112,7 @@ export class OwnTrainer {
 			"trainer.starting",
 			app === undefined
 				? `Starting ${command.join(" ")} at each organization, as trainer ${name}`
-				: `Starting ${path} with ${command[0]} at each node. The output of ${daemons[0]!.name} follows a |`,
+				: `Starting ${path} with ${command[0]} at each node. Output from ${daemons[0]!.name} is prefixed with |`,
 			{
 				name,
 				command,
@@ -236,7 +236,7 @@ export class OwnTrainer {
 			if (records <= organization.rows) continue;
 			throw new AlthingError(
 				"testnet.not_own_records",
-				`The script at ${name} has ${records} records, but its share is ${organization.rows}. It must read "${this.#place}" from the folder where it is started, not by a full path or from beside the script.`,
+				`The script at ${name} has ${records} records, but its share is ${organization.rows}. It must read "${this.#place}" from the folder where it is started, not from an absolute path or the script's own folder.`,
 				{ organization: name },
 			);
 		}
@@ -278,7 +278,7 @@ function sameModel(
 ): TrainerView["model"] {
 	const [first] = views;
 	const otherBase = isApp
-		? "other types of arrays or another strategy. Neither may depend on the node"
+		? "different array types or a different strategy. Neither may depend on the node"
 		: "different frozen parameters or buffers. They must be the same everywhere, so load them from a file or use a fixed seed";
 	for (const [index, { model }] of views.entries())
 		for (const key of ["layout", "base"] as const) {

@@ -38,7 +38,7 @@ type Hint = readonly [said: RegExp, hint: string];
 
 const MISSING_SDK: Hint = [
 	/No module named '?althing_node/,
-	`This Python has no althing_node. Install it: pip install "${locateShipped("sdk/python")}[torch]".`,
+	`althing_node is not installed in this Python environment. Install it: pip install "${locateShipped("sdk/python")}[torch]".`,
 ];
 
 const APP_HINTS: readonly Hint[] = [
@@ -49,7 +49,7 @@ const APP_HINTS: readonly Hint[] = [
 	],
 	[
 		MISSING_MODULE,
-		"This Python has no $<module>. Install the project's dependencies, and start the testnet with that environment active or with --python PROGRAM.",
+		"$<module> is not installed in this Python environment. Install the project's dependencies, and start the testnet with that environment active or with --python PROGRAM.",
 	],
 	[
 		/the following arguments are required: (?<flag>--[\w-]+)/,
@@ -57,7 +57,7 @@ const APP_HINTS: readonly Hint[] = [
 	],
 	[
 		/FileNotFoundError.*site-\d+/,
-		"If the project has data for fewer sites, pass their number with --nodes. Relative paths start in a copy of the project's folder.",
+		"If the project has data for fewer sites, pass their number with --nodes. Relative paths are resolved in a copy of the project's folder.",
 	],
 ];
 
@@ -65,11 +65,11 @@ const HINTS: readonly Hint[] = [
 	MISSING_SDK,
 	[
 		MISSING_MODULE,
-		"This Python has no $<module>. Start the testnet with your environment active, or name its Python after --: -- venv/bin/python train.py",
+		"$<module> is not installed in this Python environment. Start the testnet with your environment active, or name its Python after --: -- venv/bin/python train.py",
 	],
 	[
 		/FileNotFoundError.*?'(?<file>[^']+)'/,
-		'The script runs in its organization\'s own folder, which has its share of the records. Read other files from beside the script: Path(__file__).parent / "$<file>"',
+		'The script runs in its organization\'s own folder, which has its share of the records. Read other files relative to the script: Path(__file__).parent / "$<file>"',
 	],
 	[
 		/There is no trainer (?<name>\S+) at the node/,
@@ -263,7 +263,7 @@ export class Script {
 		const [said, hint] =
 			(this.#setting.isApp ? APP_HINTS : HINTS).find(([pattern]) => pattern.test(end)) ?? [];
 		const help = said === undefined ? "" : `\n${said.exec(end)![0].replace(said, hint!)}`;
-		const message = `${this.#what} ${this.#hasTrained ? "failed after the last round" : "ended before its job"} (${how}). The end of what it printed, ${this.logFile}:\n\n${end}\n${help}`;
+		const message = `${this.#what} ${this.#hasTrained ? "failed after the last round" : "exited before its job had finished"} (${how}). These are the last lines of its output, from ${this.logFile}:\n\n${end}\n${help}`;
 		return new AlthingError("testnet.script_ended", message, {
 			organization: this.#setting.organization.name,
 			how,

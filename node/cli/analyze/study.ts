@@ -136,7 +136,7 @@ function participationOf(job: SimulatedJob, { sites, corrupt }: StudyOptions): P
 	const minimumSurvivors = Math.max(minSafeSurvivors(corruption), asked);
 	if (minimumSurvivors <= sites) return { participants: sites, corruption, minimumSurvivors };
 	throw misuse(
-		`With ${corruption} corrupt, ${job.name} needs ${minimumSurvivors} organizations in each aggregate. Increase --sites.`,
+		`With ${corruption} assumed to be corrupt, ${job.name} needs ${minimumSurvivors} organizations in each aggregate. Increase --sites.`,
 	);
 }
 

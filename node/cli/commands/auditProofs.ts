@@ -160,13 +160,13 @@ function witnessesText({ size, signedSize, required, logs }: WitnessingView, out
 		table(
 			["LOG OF", "NODE", "ENTRIES", "COSIGNED BY", "ALARM"],
 			alone ? rows.slice(1) : rows,
-			"There is no other member to witness it.",
+			"There is no other member to cosign this node's log.",
 			out.colors.bold,
 		),
 		...logs.flatMap(({ alarm }) =>
 			alarm
 				? [
-						`${timeText(alarm.at)} ${out.colors.red(printable(alarm.message))} --json gives both checkpoints.\n${alarm.remedy}`,
+						`${timeText(alarm.at)} ${out.colors.red(printable(alarm.message))} Add --json to see both checkpoints.\n${alarm.remedy}`,
 					]
 				: [],
 		),

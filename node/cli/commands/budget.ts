@@ -22,7 +22,7 @@ const LATEST_JOBS = 20;
 const DELTA_HELP = "delta of the privacy budget, e.g. 1e-6";
 const LEGEND = [
 	"",
-	"SPENT is enforced. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
+	"SPENT is the value that counts against the limit. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
 	"PLANNED is what the charges so far would cost if they had been fixed in advance. It is tightest for a named account.",
 ];
 
@@ -85,7 +85,7 @@ export function registerBudget(program: Command, bind: Bind): void {
 			out.result(limits, (value) => budgetTable([value], out));
 			for (const job of limits.unaffordableJobs ?? [])
 				out.note(
-					`Job ${job} no longer fits, and will wait when the budget is spent. Raise the limit, or abort the job.`,
+					`Job ${job} no longer fits in the budget, and will wait when the budget runs out. Raise the limit, or abort the job.`,
 				);
 		},
 	);
@@ -102,7 +102,7 @@ async function listUnattributed(node: RpcClient, accounts: readonly BudgetAccoun
 
 	const text = await node.call("budget.missed", {}).then(unattributedText, (error: unknown) => {
 		if (!hasCode(error, "rpc.forbidden")) throw error;
-		return `Since a restore, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them.`;
+		return `Because this node was restored from a backup, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them.`;
 	});
 	return ["", text];
 }
@@ -352,7 +352,7 @@ function budgetTable(budgets: readonly Budget[], out: Output): string {
 
 function describeSharing(accounts: readonly BudgetAccount[]): string[] {
 	return accounts.flatMap(({ account, sharedBy }) =>
-		sharedBy ? `Budget ${account} is also that of these datasets: ${shortList(sharedBy)}.` : [],
+		sharedBy ? `Budget ${account} is shared with these datasets: ${shortList(sharedBy)}.` : [],
 	);
 }
 
@@ -384,7 +384,7 @@ function about(budget: Budget): string {
 		...(analysts.length === 0
 			? []
 			: [
-					"The accounting is tuned to each limit, so the same charges differ between an analyst and the account.",
+					"Privacy accounting is tuned to each limit, so the same charges can add up to different totals for an analyst and for the account.",
 				]),
 		...changes.map(({ at, by, change }) => `${timeText(at)} ${by}: ${changeText(change)}`),
 	];
@@ -495,7 +495,7 @@ function jobsText(budget: Budget, out: Output): string {
 
 function omissionText(shown: number, { chargeCount }: Budget): string {
 	if (shown >= chargeCount) return "";
-	return `\nThis covers ${shown} of ${chargeCount} charges. \`--all\` lists all, and \`althing budget report\` sums them up.`;
+	return `\nThis covers ${shown} of ${chargeCount} charges. \`--all\` lists all of them, and \`althing budget report\` summarizes them.`;
 }
 
 function chargedUnit({ unit, sitesPerPerson }: Budget["charges"][number]): string | undefined {

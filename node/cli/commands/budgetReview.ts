@@ -20,7 +20,7 @@ interface ReportOptions {
 }
 
 const AT_BUDGET_DELTA =
-	"EPSILON is at the budget's delta, so it differs from that of a job with another delta.";
+	"EPSILON is computed at the budget's delta, so it differs from the epsilon of a job that uses another delta.";
 
 export function registerBudgetReview(budget: Command, bind: Bind): void {
 	bind<ReportOptions>(
@@ -108,7 +108,7 @@ function reportText({ rows, totals }: BudgetReport, out: Output): string {
 	);
 	const sums = totals.map(
 		({ dataset, unit, epsilonSpent, method, epsilonPlanned, delta }) =>
-			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge was fixed in advance, at delta ${delta}, ${unitText({ unit })}`,
+			`${dataset}: epsilon ${figure(epsilonSpent) ?? "unbounded"} by ${method} in this period, ${figure(epsilonPlanned) ?? "unbounded"} if every charge had been fixed in advance, at delta ${delta}, ${unitText({ unit })}`,
 	);
 	if (rows.length === 0) return charges;
 	return [spenders, `${charges}\n${AT_BUDGET_DELTA}`, ...sums.map(printable)].join("\n\n");
@@ -143,7 +143,7 @@ function csvOf({ rows }: BudgetReport): string {
 /** @param surplus how many more charges than executions there are */
 function explainSurplus(surplus: number): string {
 	if (surplus <= 0) return "";
-	return ` Charges without an execution: ${surplus}. This is expected if a charge is open, refunded or wasted, or if it stands for work that a restored node has no record of.`;
+	return ` Charges without an execution: ${surplus}. This is expected if a charge is open, refunded or wasted, or if it covers work that a restored node has no record of.`;
 }
 
 function auditText({
@@ -167,7 +167,7 @@ function auditText({
 	]);
 	const verdict =
 		differences.length === 0
-			? `Every execution and release has its charge.${explainSurplus(charges.total - executions)}`
+			? `Every execution and release has a matching charge.${explainSurplus(charges.total - executions)}`
 			: differences.map(({ code, message }) => printable(`${code}: ${message}`)).join("\n");
 	const overdraft = overdrawn.length === 0 ? [] : [printable(`Over their limits: ${overdrawn.join(", ")}.`)];
 	return [counts, verdict, ...overdraft, ...notices.map((notice) => printable(notice))].join("\n\n");

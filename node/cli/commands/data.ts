@@ -314,7 +314,7 @@ function rowFields(set: DatasetDetail): [string, string | number | undefined][] 
 		return [["training rows", `${set.statedRecords}, as stated with --records`]];
 	// A Flower app or a FLARE script tells the node nothing of its records.
 	if (set.rows === 0 && set.path?.startsWith("trainer://"))
-		return [["rows", "unknown: the app loads and splits its own"]];
+		return [["rows", "unknown: the app loads and splits its own data"]];
 	if (!hasRowCounts(set)) return [];
 	return [
 		["rows", set.rows],

@@ -152,15 +152,15 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 				requireNone(
 					given,
 					["out"],
-					"does not apply to --federation, whose result `althing job report` writes",
+					"cannot be used with --federation. To write a report of that result, run `althing job report`",
 				);
-			if (named === undefined) requireNone(given, ["out"], "needs a model that a job has made");
+			if (named === undefined) requireNone(given, ["out"], "requires a model that was trained by a job");
 			if (named === undefined)
 				return await (await import("../models/externalEvaluation.ts")).evaluateExternal(session, given);
 			requireNone(
 				given,
 				["coefficients", "scoreColumn", "outcome", "scoreType"],
-				"is for a model that no job has made",
+				"applies only to a model that was not trained by a job",
 			);
 
 			const job =
@@ -190,7 +190,7 @@ export function registerEvaluate(model: Command, bind: Bind): void {
 function parseThresholds(text: string): number[] {
 	const thresholds = text.split(",").map(Number);
 	if (thresholds.every(Number.isFinite) && !/(^|,)\s*(,|$)/.test(text)) return thresholds;
-	throw new InvalidArgumentError("It must be numbers with commas between them, such as 0.05,0.1.");
+	throw new InvalidArgumentError("It must be a comma-separated list of numbers, such as 0.05,0.1.");
 }
 
 async function onAllRows(
@@ -238,7 +238,11 @@ async function onAllRows(
 	for (const { message } of found.warnings) out.note(`warning: ${printable(message)}`);
 	out.result({ ...found, report: written }, () => formatValidation(found, out));
 	if (written)
-		out.note(printable(`Wrote ${written.file}. It holds exact figures of this organization's records.`));
+		out.note(
+			printable(
+				`Wrote ${written.file}. It contains exact metrics computed from this organization's records.`,
+			),
+		);
 	return exitCodes.ok;
 }
 
@@ -278,7 +282,7 @@ async function here(session: Session, job: string, options: EvaluateOptions): Pr
 		session.out.result(found, ({ model, records }) =>
 			[
 				resultText(evaluationResult(found, counted), session.out),
-				`These are the metrics that the job released for model ${model}, on about ${records} test ${counted} of all its participants. Only an admin or a privacy officer gets exact metrics of this organization's records.`,
+				`These are the metrics that the job released for model ${model}, on about ${records} test ${counted} of all its participants. Only an admin or a privacy officer can see exact metrics for this organization's records.`,
 			].join("\n\n"),
 		);
 		return exitCodes.ok;

@@ -111,7 +111,7 @@ export function registerFederation(program: Command, bind: Bind): void {
 			});
 			out.result(invitation, ({ ticket }) => ticket);
 			out.note(
-				`Send this ticket to ${organization} over a private channel. It works once, until ${timeText(invitation.expiresAt)}. With --output, the invitation would also state the rules.`,
+				`Send this ticket to ${organization} over a private channel. It works once, until ${timeText(invitation.expiresAt)}. To create an invitation file that also states the rules, use --output.`,
 			);
 			if (invitation.amendment === undefined) return;
 			const { describeMarkRequest } = await import("../federation/founding.ts");

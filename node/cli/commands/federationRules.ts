@@ -67,7 +67,7 @@ export function registerFederationRules(federation: Command, bind: Bind): void {
 			out.result(proposed, ({ requestId, approvalsNeeded }) =>
 				approvalsNeeded === 1
 					? "Approved. The rules take effect with the next charter version."
-					: `Proposed. The other members review it with: althing inbox ${shortId(requestId)}`,
+					: `Proposed. The other members can review it with: althing inbox ${shortId(requestId)}`,
 			);
 		},
 	);
@@ -92,7 +92,7 @@ async function draftIn(
 		if (unmarked !== undefined)
 			throw new AlthingError(
 				"usage.invalid",
-				`The charter does not mark ${unmarked}. \`althing federation rules\` lists the marked names.`,
+				`The charter does not mark ${unmarked} as holding no data. \`althing federation rules\` lists the marked names.`,
 			);
 		return { basedOnVersion: view.charterVersion, ...draftMarks(inForce, withoutRecords, withRecords) };
 	}

@@ -172,7 +172,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	if (options.epsilon !== undefined && found.notices?.length && !options.force)
 		throw new AlthingError(
 			"job.not_submitted",
-			"The check warns about this fit, so nothing was proposed or spent. To spend the budget anyway, add --force.",
+			"The check found warnings for this fit, so nothing was proposed or spent. To spend the budget anyway, add --force.",
 			{ notices: found.notices },
 		);
 	const { id } = await client.call("job.submit", { spec });

@@ -32,7 +32,8 @@ const COMMANDS: Readonly<Record<InboxItem["kind"], readonly [string, string]>> =
 const JOB_CHECK_SECONDS = 30;
 const UNCHECKED: LocalTrial = {
 	state: "running",
-	summary: "The node is still checking this study, so nothing is known of its trial on your records.",
+	summary:
+		"The node is still checking this study, so the result of the trial run on your records is not available yet.",
 	findings: [],
 };
 

@@ -63,7 +63,10 @@ export function registerJob(program: Command, bind: Bind): void {
 			.option(...ACCEPT_KEYS),
 		async (session, [file = ""], { acceptKeys, code, include, wait }) => {
 			if (include !== undefined && code === undefined)
-				throw new AlthingError("usage.invalid", "--include names a file of the code. Add --code FOLDER.");
+				throw new AlthingError(
+					"usage.invalid",
+					"--include requires --code FOLDER, because it selects a file in that folder.",
+				);
 			const { client, out } = session;
 			const { jobFileWarning, readOpenJobFile } = await import("../jobs/jobFile.ts");
 			const spec = await readOpenJobFile(file, client);
@@ -306,7 +309,7 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(await (await client()).call("job.approve", { job: id, without }), jobLine);
 			if (without !== undefined) {
 				out.note(
-					"You approved the other analyses. Those that no member has held run as a job of their own, and this one then ends as rejected.",
+					"You approved the other analyses. The analyses that no member has held back will run as a separate job, and this job will then end as rejected.",
 				);
 				const { held } = await (await client()).call("job.status", { job: id });
 				if (held !== undefined) out.note(held.message);
@@ -360,7 +363,10 @@ export function registerJob(program: Command, bind: Bind): void {
 /** People count analyses from 1, and the RPC from 0. */
 function analysisIndices(numbers: string): number[] {
 	if (/^[1-9]\d?(, ?[1-9]\d?)*$/.test(numbers)) return numbers.split(",").map((number) => Number(number) - 1);
-	throw new AlthingError("usage.invalid", "--without takes the numbers of analyses, from 1, such as 2,5.");
+	throw new AlthingError(
+		"usage.invalid",
+		"--without takes a list of analysis numbers, such as 2,5. The first analysis is number 1.",
+	);
 }
 
 /** Returns a study's status if this node has not accepted it by the end of its trial, or after a short wait. */

@@ -128,13 +128,13 @@ function keysText(
 	}
 	if (repairs.length > 0)
 		parts.push(
-			`Repairs that wait for \`althing keys approve\`:\n${repairs.map(({ organization, peer, since }) => `${printable(organization)} (${peer}) since ${timeText(since)}`).join("\n")}`,
+			`Key share repairs that are waiting for \`althing keys approve\`:\n${repairs.map(({ organization, peer, since }) => `${printable(organization)} (${peer}) since ${timeText(since)}`).join("\n")}`,
 		);
 	if (conflict !== null)
 		parts.push(`This node refuses epoch ${conflict.epoch}, which a quorum signed: ${conflict.reason}.`);
 	if (convicted.length > 0)
 		parts.push(
-			`Proven to have broken the key's protocol:\n${convicted.map(({ organization, what }) => `${printable(organization)} ${what}`).join("\n")}`,
+			`Members proven to have violated the threshold key protocol:\n${convicted.map(({ organization, what }) => `${printable(organization)} ${what}`).join("\n")}`,
 		);
 	return parts.join("\n\n");
 }

@@ -210,7 +210,7 @@ async function plan({ client, out }: Session, _: string[], options: PlanOptions)
 				out.colors.bold,
 			),
 			fields([
-				["together", `epsilon ${figure(allocation.epsilon)} at delta ${allocation.delta}`],
+				["total", `epsilon ${figure(allocation.epsilon)} at delta ${allocation.delta}`],
 				["expected loss", figure(allocation.loss)],
 			]),
 		].join("\n\n"),
@@ -296,7 +296,7 @@ function given<T extends Record<string, unknown>>(options: T): { [K in keyof T]?
 function parseList(text: string): number[] {
 	const values = text.split(",").map(Number);
 	if (values.some((value) => !(value > 0))) {
-		throw new InvalidArgumentError("It must be positive numbers, separated by commas.");
+		throw new InvalidArgumentError("It must be a comma-separated list of positive numbers.");
 	}
 	return values;
 }

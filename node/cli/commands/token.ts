@@ -14,8 +14,8 @@ export function parseDays(text: string): number {
 
 function signInText({ url }: { readonly url?: string | undefined }): string {
 	return url === undefined
-		? "The dashboard has no fixed address: its port changes at each restart. For one that can be bookmarked, set dashboard.port in node.yaml and restart the node. The token then signs in at http://127.0.0.1:PORT/dashboard/."
-		: `It signs in to the dashboard at ${url}`;
+		? "The dashboard has no fixed address: its port changes at each restart. To get an address that you can bookmark, set dashboard.port in node.yaml and restart the node. You can then sign in with the token at http://127.0.0.1:PORT/dashboard/."
+		: `Use it to sign in to the dashboard at ${url}`;
 }
 
 export function registerToken(program: Command, bind: Bind): void {

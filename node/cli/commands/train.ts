@@ -74,7 +74,7 @@ function requireNoChoices(command: Command): void {
 	);
 	if (given !== undefined)
 		throw misuse(
-			`--again repeats the choices of the earlier training, so it cannot be used with ${given.long}. To change one, run \`althing train --data DATASET\` with all of your choices, or train on the file anew if it concerns the schema.`,
+			`--again repeats the choices of the earlier training, so it cannot be used with ${given.long}. To change a choice, run \`althing train --data DATASET\` with all of your choices, or start a new training on the file if the change affects the schema.`,
 		);
 }
 
@@ -105,7 +105,7 @@ async function runTraining(
 			fittingFormat(options.format, isTreeKind(options.model) ? treeFormats : networkFormats);
 		await requireOutputFolder(options);
 		if (options.format === "tfjs" && (options.text?.length || options.image?.length))
-			throw misuse("A model of text or images has no TensorFlow.js format. Omit --format.");
+			throw misuse("A text or image model cannot be exported in TensorFlow.js format. Omit --format.");
 		const embedded = isAloneOnFile ? await chooseEncoders(session, options) : undefined;
 
 		const trainAt = (client: RpcClient) => train(session, client, file, { ...options, embedded });

@@ -176,14 +176,14 @@ function registerCredentials(trainer: Command, bind: Bind): void {
 			if (!bundle && resolve(output).startsWith(join(folder, sep)))
 				throw unwritable(
 					output,
-					"it is in the trainer's folder, which other members get. Choose another --output",
+					"it is in the trainer's folder, which is sent to other members. Choose another --output",
 				);
 			// The file is opened first, so that a wrong path does not revoke the credentials in use.
 			const write = async ([file]: readonly FileHandle[]) => {
 				const { credentials } = await node.call("trainer.grant", { name, dataset, url, expiresInDays });
 				if (authority && credentials.certificates !== undefined)
 					out.note(
-						"The node uses a generated certificate, so the credentials pin that in place of the authority.",
+						"The node uses a generated certificate, so the credentials pin that certificate instead of the certificate authority.",
 					);
 				await file!.writeFile(`${JSON.stringify({ ...authority, ...credentials }, null, "\t")}\n`);
 			};
@@ -193,7 +193,7 @@ function registerCredentials(trainer: Command, bind: Bind): void {
 			out.result(
 				await node.call("trainer.show", { name }),
 				() =>
-					`Wrote ${output}. Move it to the trainer's machine, keep its mode 600, and name it in ALTHING_TRAINER_CREDENTIALS.`,
+					`Wrote ${output}. Move it to the trainer's machine, keep its mode 600, and set ALTHING_TRAINER_CREDENTIALS to its path.`,
 			);
 		},
 	);

@@ -16,7 +16,7 @@ const POLL_MS = 1000;
 const SCORE_NAMES = { auc: "AUC", accuracy: "correct predictions", loss: "summed loss over -8" } as const;
 const RARE_LABEL_NOTE: [string, string] = [
 	"note",
-	"Accuracy cannot rank trials on a rare label. For one, put `score: auc` in the tuning file.",
+	"Accuracy cannot rank trials if the label is rare. In that case, put `score: auc` in the tuning file.",
 ];
 
 export function registerTune(program: Command, bind: Bind): void {
@@ -96,7 +96,7 @@ function text({
 						"score",
 						score === undefined
 							? "-"
-							: `${measure ? `${SCORE_NAMES[measure]} ` : ""}${estimateText(score, scoreInterval)}, noisy and the best of several`,
+							: `${measure ? `${SCORE_NAMES[measure]} ` : ""}${estimateText(score, scoreInterval)}, the best of several noisy scores`,
 					],
 				] as [string, string][])
 			: []),

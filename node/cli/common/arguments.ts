@@ -20,7 +20,9 @@ export function parsePositive(text: string): number {
 export function parseHorizons(text: string): number[] {
 	const times = text.split(",").map(Number);
 	if (!times.every((time) => Number.isFinite(time) && time > 0))
-		throw new InvalidArgumentError("It must be positive numbers with commas between them, such as 365,1825.");
+		throw new InvalidArgumentError(
+			"It must be a comma-separated list of positive numbers, such as 365,1825.",
+		);
 	return [...new Set(times)].sort((a, b) => a - b);
 }
 

@@ -18,7 +18,7 @@ export function withLoadingNotes(client: RpcClient, out: Pick<Output, "note">): 
 			if (loadingSince === undefined || noted.has(name) || signal.aborted) continue;
 			noted.add(name);
 			out.note(
-				printable(`The code of trainer ${name} is loading. It goes on if you interrupt this command.`),
+				printable(`The code of trainer ${name} is loading. Loading continues if you interrupt this command.`),
 			);
 		}
 	}

@@ -82,7 +82,7 @@ function idChosen(
 	if (named.length < 2) return named[0]?.id;
 
 	const [chosen, another] = use === "read" ? [newestOf(named)] : named.filter(APPLIES[use]);
-	if (chosen === undefined) throw ambiguous(`No job named "${text}" is open here.`, named, shortId);
+	if (chosen === undefined) throw ambiguous(`No job named "${text}" is open on this node.`, named, shortId);
 	if (another !== undefined) return idNamed(candidates, text);
 	// A submitter could swap a job for a namesake after its review.
 	if (use === "decide" && named.some((one) => hasEnded(one) && one.job?.decision === "pending"))

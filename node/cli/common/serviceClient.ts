@@ -114,11 +114,11 @@ export class ServiceAccess {
 			const [state, original] = [await checkOriginal(copy), locateOriginal(copy)];
 			if (state === "changed")
 				this.#note(
-					`warning: ${original} has changed. The service keeps a copy of the earlier records until you name the file again, train again, or remove its dataset.`,
+					`warning: ${original} has changed. The service keeps a copy of the earlier records until you pass the file to a command again, train again, or remove its dataset.`,
 				);
 			if (state === "missing" && !copy.endsWith(".part"))
 				this.#note(
-					`warning: ${original} is gone, but the service has a copy, ${copy}. Removing its dataset deletes the copy.`,
+					`warning: ${original} no longer exists, but the service has a copy, ${copy}. Removing its dataset deletes the copy.`,
 				);
 		}
 	}

@@ -68,7 +68,7 @@ function requireCopyable(path: string): void {
 		);
 	const found = statSync(named, { throwIfNoEntry: false });
 	if (!found?.isFile() || found.size > MAX_COPY_BYTES)
-		throw refuse("only a single file of up to 1 GiB is copied for it");
+		throw refuse("only a single file of up to 1 GiB can be copied for the service");
 	if (canRedirect(statSync(locateService().dataDirectory).uid, path))
 		throw refuse("root does not copy a file through a folder or link that belongs to the service");
 }

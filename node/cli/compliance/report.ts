@@ -31,7 +31,10 @@ interface ReportOptions extends Scope {
 	readonly force?: true;
 }
 
-const BY_DIGEST = ["by digest only", "all that the file shows: it is the file that the node logged"] as const;
+const BY_DIGEST = [
+	"by digest only",
+	"the file's contents, which match the file that the node logged",
+] as const;
 
 /** What `verify` recomputed, and what it only compared with a digest in the signed log. */
 const CHECKED: Readonly<Record<VerifiedReport["recomputed"], (readonly [string, string])[]>> = {

@@ -63,7 +63,10 @@ export async function addEncoder(
 			`${source} is neither a folder nor a name such as ${SUGGESTED_FOR_TEXT}.`,
 		);
 	if (!encoderNameSchema.safeParse(name).success)
-		throw new AlthingError("usage.invalid", `"${name}" cannot name an encoder. Choose a name with --name.`);
+		throw new AlthingError(
+			"usage.invalid",
+			`"${name}" is not a valid encoder name. Choose a name with --name.`,
+		);
 
 	const make = (read: ModelFiles) => makeEncoder(source, read, options.pixels);
 	// Only root may be able to read the folder.

@@ -11,7 +11,7 @@ const MAX_SHOWN_COLUMNS = 30;
 const DECLINED: Partial<Record<Mismatch["code"], string>> = {
 	absent_column: "If your file does not have it",
 	missing_column: "If your file does not have it",
-	other_unit: "If the unit is right as it is",
+	other_unit: "If the unit is already correct",
 };
 
 /**
@@ -35,7 +35,7 @@ export function formatFit({ mismatches, mapping }: FileFit, showsFlags = false):
 		...(mismatches.every(({ status }) => status === "warning")
 			? []
 			: ["Your file differs from what the job expects."]),
-		...(rows.length === 0 ? [] : [table(["COLUMN", "IN YOUR FILE", "SUGGESTED READING"], rows, "")]),
+		...(rows.length === 0 ? [] : [table(["COLUMN", "IN YOUR FILE", "SUGGESTED MAPPING"], rows, "")]),
 		...describeUnusedColumns({ mismatches, mapping }),
 		...(open.length === 0 ? [] : [open.join("\n")]),
 	].join("\n\n");
@@ -48,14 +48,14 @@ function describeUnusedColumns({ mismatches, mapping }: FileFit): string[] {
 	const example = formatOption("--answer", `${lacked.id}=NAME`);
 	return [
 		printable(
-			`These columns of your file are not used: ${shortList(unused, MAX_SHOWN_COLUMNS)}. If one of them is a column that the job asks for, name it as in ${example}`,
+			`These columns of your file are not used: ${shortList(unused, MAX_SHOWN_COLUMNS)}. If one of them is a column that the job asks for, match it with an option such as ${example}`,
 		),
 	];
 }
 
 function formatAnswers({ id, code, choices }: Mismatch): string[] {
 	const format = (choice: string) => printable(formatOption("--answer", `${id}=${choice}`));
-	if (code === "other_range") return [`  If the unit is right, say so with ${format("")}`];
+	if (code === "other_range") return [`  If the unit is correct, confirm it with ${format("")}`];
 	if (choices === undefined) return [];
 	const shown = choices.slice(0, MAX_SHOWN_CHOICES).map(format).join(" or ");
 	const more = choices.length > MAX_SHOWN_CHOICES ? " and so on" : "";
@@ -80,7 +80,9 @@ export function formatMappingFile({ mismatches, mapping }: FileFit): string {
 		.flatMap((one) => [`${one.status}: ${one.message}`, ...suggestLine(one)]);
 	const comments = [
 		"The keys are the job's names for the columns. Pass this file with --mapping.",
-		...(open.length > 0 ? ["If a column of an example already has an entry below, edit that entry."] : []),
+		...(open.length > 0
+			? ["If the column in an example already has an entry below, edit that entry instead of adding another."]
+			: []),
 		...open,
 	];
 	// Unlike a line feed, these separators pass for printable, and would end a comment in some editors.

@@ -16,7 +16,7 @@ const PERSON_COLUMN = "PatientID";
 
 const PART_NAME =
 	/^(?:(?:seg|images?|data)[ _-])?(?:train(?:ing)?|test(?:ing)?|val(?:id(?:ation)?)?|dev|eval|holdout)(?:[ _-]?(?:set|data|images))?$/i;
-const OWN_TABLE = "give a table that has the images' names and labels";
+const OWN_TABLE = "pass a table that lists the images' names and labels";
 
 export interface ImageTable {
 	readonly path: string;
@@ -50,7 +50,7 @@ export async function writeImageTable(
 	const text = lineOf([IMAGE_COLUMN, CLASS_COLUMN, PERSON_COLUMN]) + lines.join("");
 	if ((await readFile(path, "utf8").catch(() => undefined)) !== text)
 		await writeInPlace(path, text).catch((cause: NodeJS.ErrnoException) => {
-			const problem = `cannot take the list of its images, ${IMAGE_TABLE} (${cause.code}). Allow writing it, or put a table with their names and labels in a folder above.`;
+			const problem = `needs a list of its images, but ${IMAGE_TABLE} cannot be written there (${cause.code}). Grant write access, or put a table with the images' names and labels in a parent folder.`;
 			throw badFolder(folder, problem, cause);
 		});
 
@@ -83,7 +83,7 @@ function labeled(folder: string, images: readonly ListedImage[]): Labeled {
 	const notices = isSplit ? splitNotices(paths) : [];
 	if (nested > 0)
 		notices.push(
-			`warning: Images in deeper subfolders take the first subfolder ${isSplit ? "of their part " : ""}as their class: ${nested}. If that is wrong, ${OWN_TABLE}.`,
+			`warning: Images in nested subfolders (${nested}) use the name of the top subfolder ${isSplit ? "within their split " : ""}as their class. If that is wrong, ${OWN_TABLE}.`,
 		);
 	return { rows, notices };
 }
@@ -100,7 +100,7 @@ function requireClassesOrParts(folder: string, paths: readonly string[][]): bool
 	if (isAll === holdClasses) return isAll;
 	throw badFolder(
 		folder,
-		`has subfolders that look like parts of a split, not like classes: ${shortList(distinctAt(parts, 0))}. ${isAll ? "Give each a subfolder for each class" : "Move the other subfolders away"}, or ${OWN_TABLE}.`,
+		`has subfolders that look like train/test splits instead of classes: ${shortList(distinctAt(parts, 0))}. ${isAll ? "Give each a subfolder for each class" : "Move the other subfolders away"}, or ${OWN_TABLE}.`,
 	);
 }
 
@@ -111,10 +111,10 @@ function splitNotices(paths: readonly string[][]): string[] {
 	const partial = distinctAt(inClasses, 1).filter((name) => !classes.every((some) => some.has(name)));
 	const unlabeled = paths.length - inClasses.length;
 	return [
-		`Joined the parts ${shortList(byPart.map(([part, { length }]) => `${part} (${length})`))}. The node draws its own test set from all of them.`,
-		unlabeled > 0 && `warning: Images left out, because they are in no subfolder of a class: ${unlabeled}.`,
+		`Merged the splits ${shortList(byPart.map(([part, { length }]) => `${part} (${length})`))}. The node draws its own test set from all of them.`,
+		unlabeled > 0 && `warning: Images skipped because they are not in a class subfolder: ${unlabeled}.`,
 		partial.length > 0 &&
-			`warning: Classes that only some parts have: ${shortList(partial)}. If they are spelled differently, rename their folders.`,
+			`warning: Classes that appear in only some splits: ${shortList(partial)}. If they are spelled differently, rename their folders.`,
 	].filter((notice) => notice !== false);
 }
 
@@ -142,15 +142,16 @@ function requirePatients(folder: string, rows: readonly ListedImage[], hasPerson
 	if (hasPersons && rows.some(isUnknown))
 		throw badFolder(
 			folder,
-			`has images with a PatientID and images without (${placesOf(isUnknown)}), so privacy cannot be per patient. Remove the latter, or fill in a copy of that table and give it with --image ${IMAGE_COLUMN} --person ${PERSON_COLUMN}.`,
+			`has images with a PatientID and images without (${placesOf(isUnknown)}), so privacy cannot be per patient. Remove the latter, or fill in a copy of that table and pass it with --image ${IMAGE_COLUMN} --person ${PERSON_COLUMN}.`,
 		);
 }
 
 function patientsNotice(rows: readonly ListedImage[]): string {
 	const patients = new Set(rows.flatMap(({ dicom }) => dicom?.patient ?? [])).size;
-	const remedy = "Give a table that names each image's patient, with --person.";
-	if (patients === 0) return `warning: No DICOM file has a PatientID, so epsilon covers one image. ${remedy}`;
+	const remedy = "Pass a table that lists each image's patient, and select that column with --person.";
+	if (patients === 0)
+		return `warning: No DICOM file has a PatientID, so the privacy guarantee is per image, not per patient. ${remedy}`;
 	if (patients === 1 && rows.length > 1)
 		return `warning: All DICOM files have the same PatientID, so they count as one person. Was it overwritten? ${remedy}`;
-	return `The column ${PERSON_COLUMN} names their patients: ${patients}. With \`person: ${PERSON_COLUMN}\` in the schema, privacy is per patient.`;
+	return `The column ${PERSON_COLUMN} identifies each image's patient (${patients} in total). With \`person: ${PERSON_COLUMN}\` in the schema, privacy is per patient.`;
 }

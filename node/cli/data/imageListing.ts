@@ -73,10 +73,11 @@ export async function imagesIn(folder: string): Promise<Listing | undefined> {
 			`has symbolic links to folders, which are not followed: ${shortList(linkedFolders)}. Replace each by the folder itself.`,
 		);
 	if (unread.size >= readable.size)
-		throw badFolder(folder, `holds images in a format that is not read. ${unreadText(folder, [...unread])}`);
+		throw badFolder(folder, `contains images in an unsupported format. ${unreadText(folder, [...unread])}`);
 
 	const images = await withDicomFacts(folder, [...readable]);
-	if (images.length === 0) throw badFolder(folder, "holds only DICOM files without pixels, such as reports.");
+	if (images.length === 0)
+		throw badFolder(folder, "contains only DICOM files without pixel data, such as reports.");
 	const listed = new Set(images.map(({ name }) => name));
 	const skipped = files.filter((name) => !listed.has(name) && !unread.has(name));
 	return { images, notices: noticesOf(folder, [...listed], skipped, [...unread]) };
@@ -154,10 +155,10 @@ function noticesOf(folder: string, images: string[], skipped: string[], unread: 
 	const counts = [...Map.groupBy(skipped, endingOf)].map(([ending, { length }]) => `${length} ${ending}`);
 	const twins = images.length - new Set(images.map(stemOf)).size;
 	return [
-		skipped.length > 0 && `Skipped sidecars and other files that are no images: ${shortList(counts)}.`,
+		skipped.length > 0 && `Skipped sidecar files and other files that are not images: ${shortList(counts)}.`,
 		unread.length > 0 &&
-			`warning: Images were left out, because their format is not read. ${unreadText(folder, unread)}`,
+			`warning: Some images were skipped, because their format is not supported. ${unreadText(folder, unread)}`,
 		twins > 0 &&
-			`warning: Images with the name of another, in a second format: ${twins}. If they show the same, keep only one of each.`,
+			`warning: Images that have the same name as an image in another format: ${twins}. If they are duplicates, keep only one of each.`,
 	].filter((notice) => notice !== false);
 }

@@ -16,7 +16,7 @@ export const ACCEPT_KEYS = [
 export const UNUSABLE_KEYS = {
 	code: "psi.unusable_keys",
 	message:
-		"Nearly all local keys cannot be read in the format that the job specifies, so almost no records would match. Correct the file or the job's `keys`, or continue with --accept-keys.",
+		"Almost none of the local keys can be read in the format that the job specifies, so almost no records would match. Correct the file or the job's `keys`, or continue with --accept-keys.",
 } as const;
 
 /** @returns undefined if the job compares no keys here, the caller's role gets no report, or the report fails */

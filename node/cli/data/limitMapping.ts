@@ -7,7 +7,7 @@ import { normalText } from "../../../src/data/features/text.ts";
 import type { FileLook } from "../../data/describing/fileLook.ts";
 import { FILL, type SchemaChoice } from "../../data/describing/proposal.ts";
 
-const ABOUT = `# Replace each ${FILL} with the number that the text counts as. This file stays with you.\n`;
+const ABOUT = `# Replace each ${FILL} with the number to use for that text. This file is not shared.\n`;
 
 /**
  * Returns the mapping's path, beside the schema, or undefined if none is needed. It has no `text` if that file exists,

@@ -16,7 +16,7 @@ export function borrowNodeRights({
 		if (isLocal) return asOwnerOf(dataDirectory, read);
 		throw new AlthingError(
 			"usage.invalid",
-			"Root does not open a file that a node behind --url or --socket names. Name the file or folder in the command.",
+			"When run as root, this command does not open a path supplied by a node that is reached through --url or --socket. Pass the file or folder as an argument.",
 		);
 	};
 }

@@ -56,7 +56,7 @@ export function schemaProblems(schemas: SchemaFit | undefined): { code: string; 
 	if (schemas?.enough !== "no" || !schemas.members.some(({ self, fit }) => !self && fit === "differs"))
 		return [];
 	const message =
-		"By their published schemas, members that the job needs would refuse it. Change the job, or agree on one schema. You can still submit it.";
+		"According to their published schemas, some members that the job needs would refuse it. Change the job, or agree on one schema. You can still submit it.";
 	return [{ code: "job.schemas_differ", message }];
 }
 

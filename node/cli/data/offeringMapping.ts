@@ -63,7 +63,7 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
 	if (hasSuggestions && !choices.acceptMapping)
 		out.alwaysNote(
-			"warning: The file is read as it is. Only --accept-mapping applies the suggested readings.",
+			"warning: The file is read as it is. To apply the suggested mapping, pass --accept-mapping.",
 		);
 	if (!choices.strict && !choices.acceptMapping && hasOnlyDoubts(fit))
 		out.alwaysNote(
@@ -162,7 +162,7 @@ async function addRemedies(
 		: "write a mapping, and repeat your command with --mapping FILE";
 	const lines = [
 		"The file was not used, and no budget was spent.",
-		...(facts.isProposerNotified ? ["The proposer learns only that it did not fit."] : []),
+		...(facts.isProposerNotified ? ["The proposer learns only that the file did not match the job."] : []),
 		...describeNextCommand(fit, process.argv.slice(2), answers),
 		`To read the file in another way, ${edit}.`,
 	];
@@ -193,8 +193,8 @@ export function describeNextCommand(
 	);
 	const flags = Object.entries(answers).flatMap(([id, choice]) => ["--answer", `${id}=${choice}`]);
 
-	let lead = "To accept the suggested readings, run:";
-	if (likely.size > 0) lead = "If these answers and the suggested readings are right, run:";
+	let lead = "To accept the suggested mapping, run:";
+	if (likely.size > 0) lead = "If these answers and the suggested mapping are correct, run:";
 	if (likely.size < open.length)
 		lead = `Replace each ${PLACEHOLDER} with your answer, or with nothing to decline all choices. Check the rest, and run:`;
 	return [lead, "", `  ${formatCorrectedCommand(kept, ["--accept-mapping", ...flags])}`, ""];

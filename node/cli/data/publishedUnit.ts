@@ -12,8 +12,8 @@ export function unitText(schema: JsonObject, member: string): string {
 	const { person } = registeredSchemaShape.parse(schema);
 	return printable(
 		person === undefined
-			? `Unit of privacy: one row, because the schema of ${member} names no person. A person with several rows is protected less.`
-			: `Unit of privacy: all rows with the same "${person}", as the schema of ${member} says. A person with several values of "${person}" is protected less.`,
+			? `Unit of privacy: one row, because the schema of ${member} has no person column. A person with several rows gets weaker protection.`
+			: `Unit of privacy: all rows with the same "${person}", as specified in the schema of ${member}. A person with several values of "${person}" gets weaker protection.`,
 	);
 }
 

@@ -98,7 +98,10 @@ export async function dictionaryDraft(
 	const absent = [label, person, ...(wanted ?? [])].find((one) => one !== undefined && !names.includes(one));
 	if (absent !== undefined) throw noColumn(absent, names);
 	if (options.copyCategories !== undefined)
-		throw new AlthingError("usage.invalid", "A dictionary lists its categories. Omit --copy-categories.");
+		throw new AlthingError(
+			"usage.invalid",
+			"A REDCap dictionary already lists the categories. Omit --copy-categories.",
+		);
 
 	const declared = declarationsOf({ ...options, label, person }, names);
 	const loose = defaultBoundsOf(options);

@@ -36,7 +36,7 @@ function changesText(columns: readonly Column[]): string {
 		]),
 		"No columns.",
 	);
-	return `\n\nCells that are not read as written:\n${cells}`;
+	return `\n\nCells whose values are changed when they are read:\n${cells}`;
 }
 
 export function summaryText(
@@ -64,7 +64,7 @@ export function summaryText(
 	const uncounted =
 		open.length === 0
 			? ""
-			: `\n\nThese columns accept categories that they do not list, which are not counted: ${printable(shortList(open))}.`;
+			: `\n\nThese columns also accept unlisted categories, which are not counted: ${printable(shortList(open))}.`;
 	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
 	const places = columns.flatMap((column) =>
 		findingsOf(column).flatMap(([key, finding]) => {

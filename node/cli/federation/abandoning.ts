@@ -44,8 +44,8 @@ function questionText({ federation, members, unfinished }: Abandoned): string {
 	const rest = members.length > MAX_NAMES ? ` and ${members.length - MAX_NAMES} more` : "";
 	const others =
 		members.length === 0 ? "" : ` with ${printable(members.slice(0, MAX_NAMES).join(", "))}${rest}`;
-	const jobs = unfinished.length === 0 ? "" : `, and its unfinished jobs (${unfinished.length}) fail`;
-	return `Abandon "${federation}"${others} for good? This node's key share is erased${jobs}.`;
+	const jobs = unfinished.length === 0 ? "" : `, and its unfinished jobs (${unfinished.length}) will fail`;
+	return `Abandon "${federation}"${others} permanently? This node's key share will be erased${jobs}.`;
 }
 
 function abandonedText({ federation, unfinished }: Abandoned): string {

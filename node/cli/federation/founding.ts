@@ -68,7 +68,7 @@ export function invitationsText(invitations: readonly WrittenInvitation[]): stri
 
 /** Says what the members must do about the amendment that an invitation has proposed. */
 export function describeMarkRequest(requestId: string): string {
-	return `The mark of holding no records is an amendment. Any other members review it with: althing inbox ${shortId(requestId)}`;
+	return `Marking an organization as holding no records is an amendment to the charter. Any other members can review it with: althing inbox ${shortId(requestId)}`;
 }
 
 /** Returns a rules file. The rules in `--rules` override those of the presets. */
@@ -80,7 +80,7 @@ async function chosenRules({
 	if (preset.includes("private-training") && preset.includes("clinical-studies"))
 		throw new AlthingError(
 			"usage.invalid",
-			"private-training refuses the exact results that clinical-studies allows. Choose one: clinical-studies allows private training too.",
+			"The presets conflict: private-training refuses exact results, and clinical-studies allows them. Choose one; clinical-studies allows private training too.",
 		);
 	const read = rules === undefined ? {} : await readObjectFile(rules);
 	const { jobDefaults, ...ofTwo } = PRESETS["two-partners"].rules;

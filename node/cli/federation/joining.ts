@@ -145,5 +145,5 @@ function joinText({ requestId, standing }: JoinOutcome): string {
 	if (standing === "member") return `Joined. The members approved request ${requestId}.`;
 	if (standing === "candidate")
 		return `Asked to join. Request ${requestId} is waiting for the members' approval.`;
-	return `The node is sending request ${requestId}. Run \`althing federation show\` to see whether a member has it.`;
+	return `The node is sending request ${requestId}. Run \`althing federation show\` to see whether a member has received it.`;
 }

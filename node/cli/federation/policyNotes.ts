@@ -31,7 +31,7 @@ export function policyNotes(
 			"This node's policy refuses exact results (policy.exactDisclosures), whatever the rules allow.",
 		autoApproveJobs &&
 			asksNobody &&
-			"This node has policy.autoApproveJobs, so it will release exact results without asking a person. To prevent that, set policy.exactDisclosures: require_approval.",
+			"This node has policy.autoApproveJobs, so it will release exact results without manual approval. To prevent that, set policy.exactDisclosures: require_approval.",
 	].filter((note) => note !== false);
 }
 

@@ -64,7 +64,9 @@ function requireOneMeaning({ members }: FederationView, text: string): void {
 	// A restored node asks to join under the name of a member, but that member is then not connected.
 	const isMember = members.some(({ organization, connected }) => connected && organization === text);
 	if (isMember && !RESERVED_NAME.test(text))
-		throw notPending(`${text} is already a member. For a request of a namesake, give its ID.`);
+		throw notPending(
+			`${text} is already a member. To select a request from another organization with the same name, pass the request's ID.`,
+		);
 }
 
 function notPending(message: string): AlthingError {

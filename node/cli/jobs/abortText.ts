@@ -5,6 +5,7 @@ import type { JsonObject } from "../../api/common.ts";
 /** Returns undefined for a job without a trainer. */
 export function describeAbortedTrainers({ model }: JsonObject): string | undefined {
 	if (!isMapping(model) || model.kind !== "trainer") return undefined;
-	if (model.bundle === true) return "Each node at which the job has ended stops the code that came with it.";
+	if (model.bundle === true)
+		return "Each node where the job has ended stops running the code that was sent with the job.";
 	return "At each node where the job has ended, the trainer interrupts its training within seconds and waits for another job. A trainer that uses the Python or R package of release 0.4.0 or earlier finishes its round first, unless its operator stops it.";
 }

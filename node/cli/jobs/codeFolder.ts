@@ -72,7 +72,7 @@ function requireListed({ sent, leftOut }: Listing, named: readonly string[]): vo
 	const absent = named.find((one) => !sent.some(({ path }) => path === one));
 	if (absent !== undefined)
 		throw badBundle(
-			`--include ${printable(absent)} names no file that can be sent. Give the path from the code's folder to a file that is not hidden`,
+			`--include ${printable(absent)} does not match a file that can be sent. Pass the path of a file that is not hidden, relative to the code folder`,
 		);
 	if (leftOut.includes(SCRIPT))
 		throw badBundle(`Git ignores ${SCRIPT}. Change that rule, or add --include ${SCRIPT}`);
@@ -106,6 +106,6 @@ function refuseRecords(paths: readonly string[]): void {
 		paths.map((path) => formatOption("--include", path)).join(" "),
 	].map(printable);
 	throw badBundle(
-		`every member could read what looks like records in ${list}. Move records out of the folder, or list them in .gitignore. To send public data, add ${flags}`,
+		`there seem to be data records in ${list}, and every member would be able to read them. Move records out of the folder, or list them in .gitignore. To send public data, add ${flags}`,
 	);
 }

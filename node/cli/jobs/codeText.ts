@@ -18,7 +18,7 @@ export function codeText(
 	const compared =
 		previous === undefined
 			? "the first here"
-			: `compared with ${previous.slice(0, 12)}, the last approved here`;
+			: `compared with ${previous.slice(0, 12)}, the last version approved on this node`;
 	const paints = { added: colors.green, removed: colors.red };
 	const painted = (line: CodeLine) =>
 		rowsOf(line, columns).map((row) => (line.change === undefined ? row : paints[line.change](row)));

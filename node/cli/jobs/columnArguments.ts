@@ -47,6 +47,6 @@ export function withCategories(
 	if (column.values.length > 0) return { column: column.name, categories: column.values };
 	throw new AlthingError(
 		"query.invalid",
-		`Column "${column.name}" holds codes and lists no value, so a query cannot count by it. List its values in the schema.`,
+		`Column "${column.name}" contains codes, but the schema lists none of them, so a query cannot group by it. List its values in the schema.`,
 	);
 }

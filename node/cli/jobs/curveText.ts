@@ -20,9 +20,9 @@ export function curveText({ rounds, notes }: JobCurve, { colors }: Pick<Output, 
 	const evaluated = rounds.filter(({ federation, site }) => federation ?? site);
 	const logged = rounds.filter(({ scalars }) => scalars);
 	const legend = [
-		evaluated.length > 0 && "A round evaluates the model that it starts from.",
+		evaluated.length > 0 && "Each round's metrics are for the model at the start of that round.",
 		evaluated.some(({ site }) => site) &&
-			"HERE is exact and from this organization's records alone. No other organization gets it.",
+			"The values under HERE are exact and come only from this organization's records. They are not sent to other organizations.",
 		logged.length > 0 &&
 			"A scalar is the mean of the values logged in its round. --json also lists them by step.",
 		...notes,
@@ -38,7 +38,7 @@ export function curveText({ rounds, notes }: JobCurve, { colors }: Pick<Output, 
 export function curvePointer({ id, spec, history }: JobDetail): string[] {
 	if (Object(spec.model).kind !== "trainer" || history.length === 0) return [];
 	return [
-		`An admin or a privacy officer sees this organization's own figures with: althing job curve ${shortId(id)}`,
+		`An admin or a privacy officer can see this organization's own metrics with: althing job curve ${shortId(id)}`,
 	];
 }
 

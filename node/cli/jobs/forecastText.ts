@@ -3,9 +3,9 @@ import type { CheckedForecast, ForecastView } from "../../api/jobs/forecast.ts";
 import { fields, figure, percentage, shortId } from "../common/text.ts";
 
 const VERDICTS = {
-	held: "the band held",
-	undecided: "outside the band, but too uncertain to call it a miss",
-	missed: "the band missed",
+	held: "within the forecast band",
+	undecided: "outside the forecast band, but too uncertain to call it a miss",
+	missed: "outside the forecast band",
 } as const;
 
 /** Trials with less than this share of the job's records had notably more noise per record. */

@@ -75,11 +75,13 @@ export async function rehearse(
 	const spec = resolved(job, registered, members.length);
 	const isChecked = client !== undefined && (await checkedBy(client, job, out.note));
 	if (!isChecked)
-		out.note("warning: No federation's node checked the job, so its charter may still refuse it.");
+		out.note(
+			"warning: The job was not checked by a node in a federation, so the federation's charter may still refuse it.",
+		);
 	const { length } = listContributors(federation);
 	if (federation !== undefined && length !== members.length)
 		out.note(
-			`The federation has ${length} members${length < federation.members.length ? " with records" : ""}, and this rehearsal ${members.length}.`,
+			`The federation has ${length} members${length < federation.members.length ? " with records" : ""}, but this rehearsal has ${members.length}.`,
 		);
 
 	const { set, maximumRecordsPerSite: cap } = spec.data as Specification["data"] & {
@@ -188,7 +190,7 @@ function resolved(written: OpenJob, schema: DatasetSchema, members: number): Spe
 		throw cannotRehearse("it needs a trained model, which mock nodes lack");
 	if (alignment !== undefined)
 		throw cannotRehearse(
-			"each organization has other columns. Use `althing testnet --key` with a file for each",
+			"each organization has different columns. Use `althing testnet --key` with a file for each",
 		);
 	requirePlainColumns("A rehearsal", schema.features);
 	return spec;

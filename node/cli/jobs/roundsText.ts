@@ -143,12 +143,13 @@ function curveNotes(job: JobDetail): string[] {
 	const stopsItself = Object(job.spec?.training).serverStep !== undefined;
 	const best = ` \`althing model show ${shortId(id)} --round best\` shows the best one.`;
 	return [
-		stopsItself && "Each round of the app takes two here: its training, and then its step and evaluation.",
+		stopsItself &&
+			"Each round of the app takes two Althing rounds: one for training, and one for the server step and evaluation.",
 		stop !== undefined &&
 			`The job stopped early, with the model that round ${peoplesRound(stop)} started from.${stopsItself ? "" : best}`,
 		fast > 0 && `${fast} of ${history.length} rounds were fast rounds. --json marks them.`,
 		missed > 0 &&
-			`This node was away for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,
+			`This node was absent for ${missed} ${missed === 1 ? "round" : "rounds"}, which the table leaves out.`,
 		promise !== undefined &&
 			history.length > 0 &&
 			(job.limit === undefined

@@ -14,7 +14,7 @@ export function formatTrialRound({ seconds, weight, metrics, timeoutSeconds, res
 		isLate &&
 			`warning: The project's rounds wait only ${timeoutSeconds} s. Set aggregation.contributionTimeoutMs in the job.`,
 		weight === 0 && "warning: With a weight of 0, this organization would not change the model.",
-		restarts ? "The process starts again with fresh state." : "Start the process again before a job.",
+		restarts ? "The process is restarted with fresh state." : "Restart the process before you run a job.",
 		"Any files that the app has written remain, such as checkpoints or its own privacy accountant.",
 	];
 	return lines.filter((line) => line !== false).join("\n");

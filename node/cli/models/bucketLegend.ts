@@ -48,7 +48,7 @@ export async function bucketLegend(node: RpcClient, { job, records, card }: Mode
 	return lines.length === 0
 		? []
 		: [
-				"This organization's names for the hashes. They were read without noise, so an export has them only with --own-names:",
+				"These are this organization's category names for the hashes. They were read without noise, so an export includes them only with --own-names:",
 				...lines,
 			];
 }

@@ -53,11 +53,11 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 		warnings.push(`The model was trained on rows where ${where}. The export predicts for other rows too.`);
 	if (format === "tfjs" && hasRichColumns(schema.features))
 		warnings.push(
-			`TensorFlow.js cannot encode timestamps, codes or logarithms, so the model takes encoded inputs. Its metadata has their rules. Export as onnx, or compute them in Python with ${APPLIED_BY.tfjs}`,
+			`TensorFlow.js cannot encode timestamps, codes or logarithms, so the model takes encoded inputs. The encoding rules are in its metadata. Export as onnx, or compute them in Python with ${APPLIED_BY.tfjs}`,
 		);
 	if (format !== "onnx" && needsDerivation(schema))
 		warnings.push(
-			`The ${format} format carries the job's derived columns, but cannot compute them. Export as onnx, or compute them first: in Python with ${APPLIED_BY[format]}, or with althing model inputs ${job.slice(0, 12)} FILE --derived`,
+			`The ${format} format includes the definitions of the job's derived columns, but cannot compute them. Export as onnx, or compute them first: in Python with ${APPLIED_BY[format]}, or with althing model inputs ${job.slice(0, 12)} FILE --derived`,
 		);
 	return warnings;
 }
@@ -85,7 +85,7 @@ async function localFormatWarnings(node: RpcClient, job: string): Promise<string
 		return lacking;
 	return [
 		...lacking,
-		`The export does not know the decimal commas or missing-value codes of this organization's file. ${advice}`,
+		`The export does not handle the decimal commas or missing-value codes of this organization's file. ${advice}`,
 	];
 }
 
@@ -104,6 +104,6 @@ function signatureWarnings({ path, sha256 }: WrittenFile, statement: string): st
 	const signed = statement.split("\n").find((line) => line.endsWith(`  ${name}`));
 	if (signed === undefined || signed.startsWith(sha256)) return [];
 	return [
-		`The federation signed ${name} as an earlier release wrote it, so its checksum in signed.txt differs. The signed hash of the parameters still applies.`,
+		`The federation signed ${name} in the form that an earlier release wrote, so its checksum in signed.txt differs. The signed hash of the parameters still applies.`,
 	];
 }

@@ -30,7 +30,7 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 	requireNone(
 		options,
 		["analysis", "against", "againstColumn", "personal", "mapping"],
-		"needs the model of a job",
+		"requires a model that was trained by a job",
 	);
 	const isFile = await namesFile(session, data);
 	if (options.federation) return await inStudy(session, undefined, options, isFile);

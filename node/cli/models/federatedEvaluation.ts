@@ -188,9 +188,9 @@ function refuseFederatedFile(file: string): AlthingError {
 		"usage.invalid",
 		[
 			"To validate coefficients or a column of scores across the federation, --data must name a dataset instead of a file. Each member must first register its records under that name.",
-			`Here, run: althing data add NAME ${quotePath(file)} --schema SCHEMA`,
+			`On this node, run: althing data add NAME ${quotePath(file)} --schema SCHEMA`,
 			"Each other member does the same with its own file.",
-			"If one lacks the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",
+			"If a member does not have the schema, publish it to all members, with any bounds and categories that were measured from records: althing data publish NAME --accept",
 			"That member then runs: althing data add NAME FILE --schema-from YOUR_ORGANIZATION",
 			"Then repeat this command with --data NAME.",
 		].join("\n"),
@@ -207,7 +207,7 @@ async function onTestSets(session: Session, job: string, options: EvaluateOption
 	if (options.against === OWN_MODEL) {
 		throw new AlthingError(
 			"usage.invalid",
-			"Your own model has no privacy and stays on this node, so --against own cannot be used with --federation.",
+			"Your own model is trained without differential privacy and stays on this node, so --against own cannot be used with --federation.",
 		);
 	}
 	if (epsilon === undefined || delta === undefined) {

@@ -30,7 +30,7 @@ export async function rowsOfImages(
 	if (listing === undefined && unreadFormatOf(path))
 		throw new AlthingError(
 			"usage.invalid_file",
-			`${path} has a format that is not read. ${unreadText(path, [path])}`,
+			`${path} has an unsupported format. ${unreadText(path, [path])}`,
 			{ path },
 		);
 	for (const notice of listing?.notices ?? []) out.note(notice);

@@ -13,8 +13,9 @@ import { resultText } from "../jobs/resultText.ts";
 const NO_REPORT =
 	"The test set is too large for calibration and decision curves. To get them, select fewer records with --where.";
 const CLAMPED =
-	"Some labels lie outside the schema's bounds. Only the table of gaps clamps them to the bounds.";
-const SHARED_PERSONS = "A person with rows in several groups counts in each by the share of their rows.";
+	"Some labels lie outside the schema's bounds. They are clamped to the bounds only in the table of gaps between subgroups.";
+const SHARED_PERSONS =
+	"A person with rows in several groups is weighted in each group by the fraction of their rows that are in it.";
 
 /** @param isOtherDataset whether the user chose the dataset */
 export function formatTestSet(
@@ -32,7 +33,7 @@ export function formatTestSet(
 		...(isOtherDataset && notes === undefined
 			? ["If the model has seen none of the dataset's records, use them all with --all-records."]
 			: []),
-		"These metrics are exact and not charged, so do not share them.",
+		"These metrics are exact and not charged to a privacy budget, so do not share them.",
 	];
 
 	// A study has no test set, and the ID of its fit ends with the number of its analysis.

@@ -16,7 +16,7 @@ const FAULTS = {
 } as const;
 const CAUSES: Record<ConcernedResult["cause"], string> = {
 	version: "made by an affected version",
-	mixed: "made partly, or perhaps, by an affected version",
+	mixed: "made partly or possibly by an affected version",
 	peer: "another member ran an affected or unknown version",
 	dataset: "an affected version registered its dataset",
 	model: "it starts from a model in this list",
@@ -27,7 +27,7 @@ const SEVERITIES: readonly Severity[] = ["high", "medium", "low"];
 const UNKNOWNS: Record<Unknown, string> = {
 	contents: "only if a text file had unusual cells, separators or encoding",
 	source: "only if another member, or a removed dataset, had such a file or column",
-	language: "only if a trainer was written in another language than its job suggests",
+	language: "only if a trainer was written in a different language than its job suggests",
 	tuning: "only if a tuning run had extreme settings",
 };
 const EARLIER_DAEMON = "not checked: the node still runs an earlier version";
@@ -55,7 +55,7 @@ export async function checkAdvisories(
 	if (!report.complete)
 		return {
 			check: warn(
-				"not checked yet: the node has more of its history to read",
+				"not checked yet: the node has not finished reading its history",
 				"Run althing doctor again. It continues where it stopped.",
 			),
 		};
@@ -69,7 +69,7 @@ export async function checkAdvisories(
 	const serious = found.filter(({ severity }) => severity === "high").length;
 	const undecided = advisories.length - found.length;
 	const detail = [
-		`${report.advisories.length} known faults of earlier versions were checked`,
+		`${report.advisories.length} known defects of earlier versions were checked`,
 		found.length === 0
 			? "no affected result was found on this node"
 			: `${found.length} may affect results on this node`,

@@ -36,7 +36,7 @@ export async function backUpNode(session: Session, to: string, options: BackupOp
 	out.result(made, describeBackup);
 	if (made.isVerified) return warnOfLostModels(session, made.lostModels);
 	out.alwaysNote(
-		`warning: This backup is not verified, because neither a running node nor a passphrase gave the key. It may be damaged, and the audit log does not count it. Keep your earlier backups until this command succeeds:\n  althing backup ${printable(quotePath(made.directory))} --verify-only`,
+		`warning: This backup is not verified, because its key was not available from a running node or a passphrase. It may be damaged, and the audit log does not count it. Keep your earlier backups until this command succeeds:\n  althing backup ${printable(quotePath(made.directory))} --verify-only`,
 	);
 }
 

@@ -139,7 +139,8 @@ async function startable(dataDirectory: string): Promise<Check[]> {
 		checks.push({
 			name: "sent code",
 			state: "warning",
-			detail: "not tried: only the running node has the restrictions of its unit or container",
+			detail:
+				"not tested, because the restrictions of the systemd unit or container apply only to the running node",
 			remedy: "Start the node, and run althing doctor again.",
 		});
 

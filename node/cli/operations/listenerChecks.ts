@@ -39,8 +39,8 @@ export async function checkServicePorts(dataDirectory: string): Promise<Check[]>
 		.map(({ key, port }) => ({
 			name: "service's ports",
 			state: "warning",
-			detail: `This node has port ${port}, which the system service uses by default. Only one of them can listen on it.`,
-			remedy: `Unless the service has another port, change ${key} in this node's node.yaml, and restart the node.`,
+			detail: `This node is configured with port ${port}, which the system service uses by default. Only one of them can listen on it.`,
+			remedy: `Unless the service uses another port, change ${key} in this node's node.yaml, and restart the node.`,
 		}));
 }
 

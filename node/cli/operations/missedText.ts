@@ -7,9 +7,11 @@ import { describeJob, explainUnattributed } from "../../recovery/unattributedTex
 import type { Output } from "../common/output.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
-const NO_SUCCESSOR = "This node has not taken a former seat after a restore, so no member reports to it.";
+const NO_SUCCESSOR =
+	"This node has not rejoined a federation after a restore, so no member reports missed jobs to it.";
 
-export const NEW_BACKUP = "Make a new backup now: an earlier one cannot give the seat back a second time.";
+export const NEW_BACKUP =
+	"Make a new backup now, because an earlier backup cannot be used to rejoin the federation a second time.";
 
 /** Returns who has reported, and what was charged. */
 export function missedText(view: RecoveryView, { colors }: Pick<Output, "colors">): string {
@@ -50,14 +52,14 @@ export function beforeUnfreezingText(view: RecoveryView): string {
 	const { schemas } = view;
 	const incomplete = listIncompleteReports(view);
 	return [
-		"Only you know the rest. Before you unfreeze:",
-		"  - Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
-		"  - Lower the limits by what your own jobs, trainings and queries have spent since (althing budget set).",
+		"The node cannot find out what else happened after the backup. Before you unfreeze the budgets:",
+		"  - Redo every data delivery, erasure, dataset removal, budget freeze, limit reduction and change to node.yaml that you made after the backup.",
+		"  - Lower the limits by what your own jobs, trainings and queries have spent since the backup (althing budget set).",
 		"  - Compare the list with your own records, because a member can withhold a job.",
 		...(incomplete.length === 0
 			? []
 			: [
-					`  - Lower the limits by the jobs that ${printable(incomplete.join(", "))} cannot report. Their cost is unknown here, and is not charged.`,
+					`  - Lower the limits by the cost of the jobs that ${printable(incomplete.join(", "))} cannot report. This node does not know that cost, and does not charge it.`,
 				]),
 		...(schemas.length === 0
 			? []

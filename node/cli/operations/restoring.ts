@@ -39,7 +39,7 @@ export async function restoreNode(session: Session, backup: string, options: Res
 	if (!out.json) await out.write(`${restoredText(restored)}\n\n`);
 	const status = await startInBackground(dataDirectory, { passphrase, file }).catch((cause: unknown) => {
 		if (!(cause instanceof AlthingError)) throw cause;
-		const message = `${cause.message} The backup is restored. Mend this, and run \`althing start\`.`;
+		const message = `${cause.message} The backup is restored. Fix this problem, then run \`althing start\`.`;
 		throw new AlthingError(cause.code, message, {}, { cause });
 	});
 	out.note(backgroundText(status));
@@ -59,7 +59,7 @@ async function untilCollected(client: RpcClient, out: Output, timeoutSeconds: nu
 				"",
 				"Send each other member this command, over a channel that they trust:",
 				`  althing federation approve ${request.id}`,
-				"If you stop waiting with Ctrl-C, the node goes on. `althing budget missed` shows how far it is.",
+				"If you stop waiting with Ctrl-C, the node continues. `althing budget missed` shows its progress.",
 			].join("\n"),
 		);
 
@@ -93,7 +93,7 @@ async function confirm(client: RpcClient, out: Output, missed: RecoveryView): Pr
 		);
 
 	for (const account of missed.frozen) await client.call("budget.unfreeze", { account, force });
-	await out.write(`The budgets are open, and this node takes part in jobs again.\n${NEW_BACKUP}\n`);
+	await out.write(`The budgets are unfrozen, and this node takes part in jobs again.\n${NEW_BACKUP}\n`);
 }
 
 function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses }: Restored): string {
@@ -102,14 +102,14 @@ function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses
 			["data directory", dataDirectory],
 			["backup time", timeText(takenAt)],
 			["peer id", peer],
-			["formerly", formerPeer],
+			["former peer id", formerPeer],
 			[
 				"frozen budgets",
-				frozen.length === 0 ? "there are no budgets" : `${frozen.join(", ")}, and all below`,
+				frozen.length === 0 ? "there are no budgets" : `${frozen.join(", ")}, and all of their descendants`,
 			],
 		]),
 		"",
-		"Datasets, models, budgets, the audit log and the results of finished jobs are back. These differ:",
+		"Datasets, models, budgets, the audit log and the results of finished jobs were restored. The following are different after a restore:",
 		fields(losses.map(({ subject, advice }) => [`  ${subject}`, advice])),
 		"",
 		"This node starts with the backup's passphrase. If you changed it since, run althing passphrase change again.",
@@ -124,11 +124,11 @@ function stepsText({ federation, frozen }: Restored, isStarted: boolean): string
 		...(isStarted ? [] : ["Start the node."]),
 		...(isMember
 			? [
-					`Run althing budget missed. It gives the command by which the other members of ${printable(federation)} let the node back in.\n     It then shows the jobs that they report, which the node charges.`,
+					`Run althing budget missed. It prints the command that the other members of ${printable(federation)} run to readmit the node.\n     It then shows the jobs that they report, which the node charges to its budgets.`,
 				]
 			: []),
-		"Repeat every later delivery, erasure, removal of a dataset, freeze, lowered limit and change to node.yaml.",
-		"Lower the limits by what your own jobs, trainings and queries have spent since (althing budget set).",
+		"Redo every data delivery, erasure, dataset removal, budget freeze, limit reduction and change to node.yaml that you made after the backup.",
+		"Lower the limits by what your own jobs, trainings and queries have spent since the backup (althing budget set).",
 		`Run ${unfreezeCommands(accounts)}. Until then, no job reads your records.`,
 	];
 	return [

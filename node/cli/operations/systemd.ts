@@ -9,7 +9,7 @@ import type { Session } from "../common/session.ts";
 
 const START_TIMEOUT_MS = 300_000;
 const LOOK_MS = 250;
-const READ_LOG = "Read why with `journalctl -u althing -n 20`.";
+const READ_LOG = "To see why, run `journalctl -u althing -n 20`.";
 
 export interface UnitState {
 	readonly isEnabled: boolean;
@@ -79,5 +79,8 @@ export async function awaitService({ client }: Session): Promise<NodeStatus> {
 		}
 		await sleep(LOOK_MS);
 	}
-	throw new AlthingError("node.start_timeout", `The service does not answer after five minutes. ${READ_LOG}`);
+	throw new AlthingError(
+		"node.start_timeout",
+		`The service did not respond within five minutes. ${READ_LOG}`,
+	);
 }

@@ -50,7 +50,7 @@ async function checkReturns(node: RpcClient): Promise<Check[]> {
 	return pending.flatMap(({ replaces, approvals, rejections }): Check[] => {
 		const replaced = members.find(({ peer }) => peer === replaces);
 		if (replaced === undefined || approvals.includes(self) || rejections.includes(self)) return [];
-		const detail = `A node that was restored from a backup asks to return as ${replaced.organization}.`;
+		const detail = `A node that was restored from a backup is asking to rejoin as ${replaced.organization}.`;
 		const remedy = "Review its request with `althing federation pending`.";
 		return [{ name: "restored member", state: "warning", detail, remedy }];
 	});

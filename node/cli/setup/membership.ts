@@ -98,7 +98,7 @@ async function requireSameRequest(node: RpcClient, invitation: Invitation): Prom
 		if (now.view !== undefined) return requireSameFederation(now, invitation);
 		throw createConflictError(
 			"federation",
-			"The node has already asked to join with another ticket, and the members hold that request. Run the command without this ticket.",
+			"The node has already asked to join with another ticket, and the members have received that request. Run the command without this ticket.",
 		);
 	}
 }

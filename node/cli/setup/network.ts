@@ -79,7 +79,7 @@ export function buildNetworkSection(
 		throw createInvalidError("--certificate and --key must be given together.");
 	if (listen === false) {
 		if ((publicAddress ?? certificate) === undefined) return { listen: [] };
-		throw createInvalidError("A node with --no-listen has no --public-address or --certificate.");
+		throw createInvalidError("--no-listen cannot be combined with --public-address or --certificate.");
 	}
 
 	const [defaultPort, suffix] =
@@ -144,7 +144,7 @@ export function requireSameSettings(
 		if (wanted === undefined || isDeepStrictEqual(found, wanted)) continue;
 		throw createConflictError(
 			key,
-			`The existing node has ${key} ${JSON.stringify(found)}, but the answers give ${JSON.stringify(wanted)}. Nothing was changed. To change it, edit ${configFile}, and run this command again.`,
+			`The existing node has ${key} ${JSON.stringify(found)}, but you specified ${JSON.stringify(wanted)}. Nothing was changed. To change it, edit ${configFile}, and run this command again.`,
 		);
 	}
 }

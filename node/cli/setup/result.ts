@@ -53,14 +53,14 @@ export function listNextSteps(
 	if (standing === "refused" || standing === "expired")
 		return [step("To try again with a new invitation", "setup --ticket-file FILE")];
 	if (standing === "undelivered" || !isConnected)
-		return [step("To test again once the obstacle is removed", "setup")];
+		return [step("To test again once the problem is fixed", "setup")];
 	if (standing === "candidate")
 		return [
 			step("To wait for admission, and see how to confirm the charter", "setup --wait-for-admission 3600"),
 		];
 	if (standing === "former") return [step("To be able to join again", "federation abandon")];
 	if (view === undefined)
-		return [step("To found a federation", "federation create NAME --invite PARTNER"), trainAlone];
+		return [step("To create a federation", "federation create NAME --invite PARTNER"), trainAlone];
 
 	const newKey = step(
 		"To replace the key that the first members could still reconstruct, once all members have joined",
@@ -82,7 +82,7 @@ function describeFailure({ standing, reach }: SetupResult, message: string): str
 	const isExplained =
 		standing === "undelivered" && outageChecks(reach).some(({ detail }) => message.includes(detail));
 	return isExplained
-		? "no member has this node's request to join, for the reason above. The node keeps trying."
+		? "no member has received this node's request to join, for the reason above. The node keeps trying."
 		: message;
 }
 
@@ -96,7 +96,7 @@ export function formatSetup(result: SetupResult, unconfirmed: string | undefined
 		["log", mode === "service" ? "journalctl -u althing" : join(dataDirectory, LOG_FILE)],
 		["federation", [STANDING_TEXTS[standing], federation ?? []].flat().join(" ")],
 	]);
-	const restart = `The node does not start with the machine. After a reboot, run: ${formatCommand(["start", "--detach"])}`;
+	const restart = `The node does not start automatically at boot. After a reboot, run: ${formatCommand(["start", "--detach"])}`;
 	return [
 		`${printable(result.organization)} is running ${where}.${result.changed ? "" : " Nothing was changed."}\n${about}`,
 		reachText(result.reach, out.colors),

@@ -71,7 +71,7 @@ function chooseNode(session: Session, options: GlobalOptions): Session {
 	if (controlsService(service)) {
 		if (dataDirectory !== service && existsSync(dataDirectory))
 			out.alwaysNote(
-				`warning: Root has a node of its own in ${dataDirectory}. The service is another node, and does not know what that one has spent of its privacy budgets. Root's other commands keep using ${dataDirectory} unless you add --data-dir ${service}.`,
+				`warning: Root has a node of its own in ${dataDirectory}. The service is a separate node, and does not know how much privacy budget root's node has spent. Root's other commands keep using ${dataDirectory} unless you add --data-dir ${service}.`,
 			);
 		return createSession({ ...options, dataDir: service }, out);
 	}

@@ -71,7 +71,7 @@ export async function trainAgain(
 			if (delivery !== undefined) out.note(describeDelivery(choices.data, delivery));
 			if (federation)
 				out.note(
-					`Each other member approves it, and adds its new records: althing job approve ${choices.name} [--file FILE]`,
+					`Each of the other members approves the job and adds its new records with: althing job approve ${choices.name} [--file FILE]`,
 				);
 			// A node that trains alone may be a temporary one, which ends with this command.
 			const started = await followInterruptibly(follower, progress, options, federation === true);
@@ -95,7 +95,7 @@ async function startAgain(
 	const stated = await statedByFlags(flags);
 	if (file === undefined) {
 		if ((flags.mapping ?? flags.answer ?? sheet ?? stream) !== undefined || Object.keys(stated).length > 0)
-			throw misuse("With --again, the flags that describe a file need that file.");
+			throw misuse("With --again, options that describe a file can be used only if you also pass the file.");
 		const progress = await client.call("train.start", { again, ...waiting }, READING);
 		for (const warning of progress.delivered?.warnings ?? []) out.note(`warning: ${printable(warning)}`);
 		return progress;

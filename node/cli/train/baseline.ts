@@ -64,7 +64,7 @@ export async function constantWarning(
 	const finding = `predicts "${classes[0]}" for each of ${probes} random inputs`;
 	const doubts = outputs.map((all) => 1 - Math.max(...all));
 	return Math.max(...doubts) > MIN_RISK_RATIO * Math.min(...doubts)
-		? `The model ${finding}, but its probabilities vary, so it may still rank records well. An organization that has records gets its AUC from \`althing model evaluate\`.`
+		? `The model ${finding}, but its probabilities vary, so it may still rank records well. An organization that has records can get its AUC from \`althing model evaluate\`.`
 		: `The model is no better than predicting the majority class: it ${finding}.`;
 }
 

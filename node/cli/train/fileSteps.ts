@@ -13,9 +13,9 @@ import type { Follower } from "./result/following.ts";
 const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
 const MEASURED =
-	"All members will see this about your file. The names are its header. The rest was measured with noise, or declared by you.";
+	"All members will see this about your file. The column names come from its header. The rest was measured with noise, or declared by you.";
 const READ_EXACTLY =
-	"All members will see this about your file. It was read WITHOUT NOISE, but names no rare value, and its ranges are rounded. In the training, they will also see exact sums over all members' records.";
+	"All members will see this about your file. It was computed WITHOUT NOISE, but it omits rare values, and its ranges are rounded. In the training, they will also see exact sums over all members' records.";
 const MOSTLY = '"Mostly" means about 80% of the values or more. The others may lie far outside that range.';
 
 /** Keeps `spent` an upper bound throughout: the node announces each charge before it makes it. */
@@ -64,7 +64,7 @@ export async function answerTo(
 			return (
 				isInteractive(out) &&
 				confirms(
-					`Line ${step.line} could be a record: ${listed(step.names)}.\nColumn names are public. Are these the names of the columns?`,
+					`Line ${step.line} could be a record instead of a header: ${listed(step.names)}.\nColumn names are public. Are these the names of the columns?`,
 				)
 			);
 		case "rows":
@@ -105,9 +105,9 @@ async function announceMeasurement(
 	if (options.federation && !options.yes)
 		await confirmOnTerminal(
 			out,
-			`Measure your file for ${cost} of the ${options.epsilon}? Nothing is sent until you have seen the result. If you then decline, that part stays spent, and a later proposal reuses it.`,
+			`Spend ${cost} of the total ${options.epsilon} to measure your file's columns? Nothing is sent until you have seen the result. If you then decline, that epsilon stays spent, and a later proposal reuses the measurement.`,
 		);
-	out.note(`Measuring ${columns} of the columns, for ${cost} ...`);
+	out.note(`Measuring ${columns} of the columns, at a cost of ${cost} ...`);
 }
 
 async function confirms(question: string): Promise<boolean> {

@@ -44,7 +44,7 @@ function describeProposal({ earlier, name, dataset, measurement, isMeasured, tra
 	const lines = [
 		earlier === undefined
 			? `Proposed as job ${name} (${id}).`
-			: `This was already proposed as job ${name} (${id}), and is not paid for again. To train once more, use --data ${dataset}.`,
+			: `This was already proposed as job ${name} (${id}), so the privacy budget is not charged a second time. To train again, use --data ${dataset}.`,
 		...(isMeasured && training !== measurement
 			? []
 			: [`Each other member approves it once: althing job approve ${name} --file FILE`]),
@@ -78,7 +78,9 @@ async function followMeasurement(
 			spent.description = Number((spent.description + measurementEpsilon).toPrecision(12));
 			if (progress.problem !== undefined) throw new AlthingError("train.failed", progress.problem, { job });
 
-			out.note(`Measured the columns together. \`althing data show ${dataset}\` shows the schema.`);
+			out.note(
+				`The members have measured the columns jointly. \`althing data show ${dataset}\` shows the schema.`,
+			);
 			for (const warning of progress.warnings) out.note(`warning: ${printable(warning)}`);
 			return progress;
 		} catch (error) {

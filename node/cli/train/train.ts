@@ -103,7 +103,7 @@ function describeInterruption(
 	if (proposed !== undefined)
 		return new AlthingError(
 			"train.interrupted",
-			`The node continues without this command. Repeat the command to pick it up, which costs nothing more. To stop it, run \`althing job abort ${proposed.name}\`.`,
+			`The node continues without this command. To follow the training again, repeat the command, which spends no additional budget. To stop the training, run \`althing job abort ${proposed.name}\`.`,
 			{ job: proposed.measurement },
 		);
 
@@ -112,7 +112,7 @@ function describeInterruption(
 	return new AlthingError(
 		"train.interrupted",
 		[
-			`Job ${id} continues without this command, and repeating the command would pay for a second job. To pick it up, run:`,
+			`Job ${id} continues without this command, and repeating the command would spend privacy budget on a second job. To follow the job and export its model, run:`,
 			"",
 			`  althing job watch ${id} && althing model export ${id} ${flags}`,
 			"",

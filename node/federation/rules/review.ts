@@ -75,7 +75,9 @@ function shownValue(key: string, charter: Charter): { value: RuleValue; text: st
 function pinningRisk(key: string, before: Charter, after: Charter): string | undefined {
 	const stated = ({ rules }: Charter) => rules.thresholdKey?.threshold ?? Number.POSITIVE_INFINITY;
 	const isPinned = stated(after) < stated(before) && thresholdOf(after) <= thresholdOf(before);
-	return key === THRESHOLD && isPinned ? "The threshold can stay lower as members join." : undefined;
+	return key === THRESHOLD && isPinned
+		? "As members join, the threshold can stay lower than it otherwise would."
+		: undefined;
 }
 
 /** Returns, by rule, why no job could run. */
@@ -102,7 +104,7 @@ function keyRefusal(before: Charter, after: Charter): string | undefined {
 	if (isLarge(after.rules) && !isDeepStrictEqual(before.rules.thresholdKey, after.rules.thresholdKey))
 		return "thresholdKey has no effect with maximumMembers above 256. Leave it unchanged.";
 	if (generationOf(after) < generationOf(before))
-		return `thresholdKey.generation cannot go below ${generationOf(before)}, because a replaced key cannot return.`;
+		return `thresholdKey.generation cannot go below ${generationOf(before)}, because a replaced key cannot be restored.`;
 	const threshold = after.rules.thresholdKey?.threshold;
 	if (threshold === undefined || threshold === before.rules.thresholdKey?.threshold) return undefined;
 	const flaw = thresholdFlaw(after, threshold);
@@ -116,7 +118,7 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 	const { requireDifferentialPrivacy, techniques } = after.rules.privacyFloor;
 	return [
 		corruption !== oldCorruption &&
-			`The federation will tolerate ${corruption} corrupt of ${members} members instead of ${oldCorruption}. Later decisions need ${newQuorum} approvals${newQuorum === oldQuorum ? "" : ` instead of ${oldQuorum}`}.`,
+			`The federation will tolerate corruption of ${corruption} of its ${members} members instead of ${oldCorruption}. Later decisions need ${newQuorum} approvals${newQuorum === oldQuorum ? "" : ` instead of ${oldQuorum}`}.`,
 		corruption > oldCorruption &&
 			members - corruption < newQuorum &&
 			"The members that may be corrupt could block every later decision, including the reversal of this one.",
@@ -132,7 +134,7 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 		generationOf(after) > generationOf(before) &&
 			"The federation gets a new key. Files encrypted to the old key can never be decrypted.",
 		requireDifferentialPrivacy === techniques.includes("none") &&
-			"Jobs without differential privacy are refused, because only one of their two rules allows them. privacyFloor.allowExactResults sets both.",
+			"Jobs without differential privacy are refused, because two rules must allow them and only one does. privacyFloor.allowExactResults sets both.",
 	];
 }
 
@@ -168,10 +170,10 @@ function describeMarks(before: Charter, after: Charter): (string | false)[] {
 		`Jobs will ask ${fresh} of the ${after.members.length} members for records, instead of ${old}. Every member must approve this amendment.`,
 		corruption > 0 &&
 			fresh < least &&
-			`Training, queries and studies cannot run: the federation assumes ${corruption} corrupt of all its members, so a sum needs ${least} with records.`,
+			`Training, queries and studies cannot run: the federation assumes that ${corruption} of its members may be corrupt, so a sum needs ${least} members with records.`,
 		fresh === PAIR &&
 			after.rules.sumsOfTwo === true &&
-			"With sumsOfTwo, each of the two members with records learns the other's totals, and their policies can accept such jobs without a person.",
+			"With sumsOfTwo, each of the two members with records learns the other's totals, and their policies can accept such jobs without manual approval.",
 	];
 }
 
@@ -195,7 +197,7 @@ function describeSums(before: Charter, after: Charter): string[] {
 	const shrinksToThree = members === PAIR + 1 && membersBefore > members;
 	if (allowsTwo(after) && (!allowsTwo(before) || shrinksToThree))
 		sentences.push(
-			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the whole noise, but results are less accurate.",
+			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the full amount of noise, but results are less accurate.",
 		);
 	return sentences;
 }

@@ -36,7 +36,7 @@ function describeMarkRisk(before: readonly string[], after: readonly string[]): 
 		added.length > 0 &&
 			`Jobs will start and run without ${added.join(", ")}, and need a quorum of the other members only.`,
 		removed.length > 0 && `Jobs will ask for the records of ${removed.join(", ")}.`,
-		"If such a member contributes to a result on one side of this change, subtracting a result from the other side reveals its totals.",
+		"Subtracting a result computed without such a member from one computed with it, before and after this change, reveals that member's totals.",
 	]
 		.filter(Boolean)
 		.join(" ");
@@ -46,13 +46,19 @@ function describeMarkRisk(before: readonly string[], after: readonly string[]): 
 export const RULES: ReadonlyMap<string, Rule> = new Map(
 	Object.entries<Rule>({
 		assumedCorruptFraction: { risk: ifLower("Fewer members may be enough to break the protocols.") },
-		minimumCohort: { risk: ifLower("Jobs can start with fewer participants, who hide each other less.") },
+		minimumCohort: {
+			risk: ifLower(
+				"Jobs can start with fewer participants, so each participant's contribution is less well hidden.",
+			),
+		},
 		minimumSurvivorFraction: { risk: ifLower("A revealed sum can have fewer contributions.") },
 		"privacyFloor.maximumEpsilon": { risk: ifHigher("One job can reveal more about each record.") },
-		"privacyFloor.maximumDelta": { risk: ifHigher("A job's epsilon can fail with a higher probability.") },
+		"privacyFloor.maximumDelta": {
+			risk: ifHigher("A job's epsilon guarantee can fail with a higher probability."),
+		},
 		"privacyFloor.techniques": { risk: addedMechanisms },
 		"privacyFloor.requireDifferentialPrivacy": {
-			risk: ifLooser([false, true], "Jobs can release exact results, which can reveal single records."),
+			risk: ifLooser([false, true], "Jobs can release exact results, which can reveal individual records."),
 		},
 		"privacyFloor.exactDisclosures": {
 			unstated: "allow",
@@ -64,7 +70,10 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		},
 		"privacyFloor.privacyUnit": {
 			unstated: "record",
-			risk: ifLooser(["record", "person"], "Jobs can protect single records instead of persons."),
+			risk: ifLooser(
+				["record", "person"],
+				"Jobs can use record-level privacy instead of person-level privacy.",
+			),
 		},
 		"privacyFloor.minimumSitesPerPerson": {
 			unstated: 1,
@@ -88,7 +97,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
 		"thresholdKey.refreshDays": {
 			unstated: DEFAULT_REFRESH_DAYS,
-			risk: ifHigher("A stolen key share stays useful for longer."),
+			risk: ifHigher("A stolen key share stays usable for longer."),
 		},
 		"thresholdKey.generation": { unstated: 1, risk: () => undefined },
 	}),

@@ -22,7 +22,7 @@ export function termsOf(rules: Rules): Terms {
 	return {
 		allows: sentences(
 			isPrivate &&
-				`Training, queries and studies with differential privacy${privacyUnit === "person" ? " per person" : ""}, up to epsilon ${maximumEpsilon} and delta ${maximumDelta} a job.`,
+				`Training, queries and studies with differential privacy${privacyUnit === "person" ? " per person" : ""}, up to epsilon ${maximumEpsilon} and delta ${maximumDelta} per job.`,
 			isExact &&
 				`Exact results: tables, regressions, survival curves, MPC, PSI and training without noise${exactDisclosures === "require_approval" ? ", each approved by a person at every participant" : ""}.`,
 			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records` : ""}.`,
@@ -31,9 +31,9 @@ export function termsOf(rules: Rules): Terms {
 		),
 		givesUp: sentences(
 			isExact
-				? "Exact results have no differential privacy. They can reveal single records, and no budget limits that."
+				? "Exact results have no differential privacy. They can reveal individual records, and no budget limits that."
 				: "Exact results are refused. Noise costs accuracy, and private regressions usually need thousands of records.",
-			isPrivate && "Each private job spends part of its dataset's privacy budget for good.",
+			isPrivate && "Each private job permanently spends part of its dataset's privacy budget.",
 			isForTwo &&
 				`With two members, each learns the other's totals: with noise${isExact ? ", or exactly in an exact job" : ""}.`,
 			!isForTwo &&
@@ -44,7 +44,7 @@ export function termsOf(rules: Rules): Terms {
 			rules.jobDefaults !== undefined &&
 				"Older builds, which lack the capability `waiting`, cannot join. This build has it.",
 			rules.maximumMembers !== undefined &&
-				"There is no threshold key, so the federation signs and decrypts nothing.",
+				"There is no threshold key, so the federation cannot sign or decrypt anything.",
 		),
 	};
 }

@@ -216,7 +216,7 @@ export class LinkPool {
 				versions.heard(peer, error.theirs);
 			}
 			if (error instanceof AlthingError) throw error;
-			throw unreachable(peer, "it did not complete the hello", error);
+			throw unreachable(peer, "it did not complete the Althing handshake", error);
 		}
 		if (!link.open || !this.#isRunning) throw unreachable(peer, "the link closed immediately");
 

@@ -8,7 +8,7 @@ import { GROUNDS, type Grounds, specialCategoriesOf } from "./flags.ts";
 type Key = keyof Grounds;
 
 const PREFACE =
-	"For the record of processing. Answers are logged permanently, so name no individual. Press Enter to skip a question.\n";
+	"These questions are for the record of processing. Answers are logged permanently, so do not name individuals. Press Enter to skip a question.\n";
 
 /** A condition under Article 9(2) is needed only for special categories. */
 export function missingGrounds(statement: Statement): Key[] {

@@ -64,9 +64,9 @@ export function describeDelivery(
 	const { change, rows, newAccount, sharesEarlierBudget = !newAccount } = delivery;
 	const which = `${deliveriesText(delivery)} of dataset ${dataset}`;
 	if (change !== "added")
-		return `The file's ${rows} records replace ${which}, and are charged to the budget that the earlier ones have left.`;
+		return `The file's ${rows} records replace ${which}, and use the remaining privacy budget of the earlier records.`;
 	const added = `Added ${rows} records as ${which}.`;
-	if (sharesEarlierBudget) return `${added} They have the budget that the earlier ones have left.`;
+	if (sharesEarlierBudget) return `${added} They share the remaining privacy budget of the earlier records.`;
 	if (newAccount) return `${added} They have a privacy budget of their own.`;
-	return `${added} They have a privacy budget of their own, and keep what they have spent of it in another dataset.`;
+	return `${added} They have a privacy budget of their own, and what was spent on them in another dataset still counts against it.`;
 }

@@ -50,7 +50,7 @@ function formatCostLines(trained: PrivatelyTrained): string[] {
 	// The training's part is the whole `--epsilon` if nothing precedes it.
 	const exceedsCommand = (cost.epsilon ?? 0) > Math.max(totalEpsilon, epsilon.training);
 	return [
-		`Privacy: ${describeTotal(cost)}${unit === "person" ? ", per person" : ""}. The model card lists the parts.`,
+		`Privacy: ${describeTotal(cost)}${unit === "person" ? ", per person" : ""}. The model card has the breakdown.`,
 		...(exceedsCommand
 			? ["That is more than --epsilon, because the model also contains earlier releases."]
 			: []),

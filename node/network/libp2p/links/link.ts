@@ -277,7 +277,7 @@ export class Link {
 			// Where dozens of connections share a slow link, TCP backs off for several of their long round trips.
 			const backOffMs = Math.min(silenceMs, BACK_OFF_ROUND_TRIPS * (this.rttMs ?? 0));
 			if (!isLongAgo(Math.max(seenMs, this.#pingSent.atMs) + backOffMs)) return;
-			const error = new Error(`no byte came for ${Math.round(now - seenMs)} ms`);
+			const error = new Error(`no data was received for ${Math.round(now - seenMs)} ms`);
 			this.close(error);
 			this.connection.abort(error);
 			return;

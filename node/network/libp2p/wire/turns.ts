@@ -72,7 +72,7 @@ export function inTurn(stream: Stream, write: () => unknown, signal?: AbortSigna
 	};
 	const writer = { ticket: nextTicket++, attempt };
 	const onDrain = (): void => wake(writer);
-	const stall = setTimeout(() => fail(new Error(`the peer took no data for ${STALL_MS} ms`)), STALL_MS);
+	const stall = setTimeout(() => fail(new Error(`the peer accepted no data for ${STALL_MS} ms`)), STALL_MS);
 	stream.addEventListener("drain", onDrain);
 	stream.addEventListener("close", attempt);
 	signal?.addEventListener("abort", attempt);
