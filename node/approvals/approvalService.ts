@@ -53,7 +53,8 @@ export class Approvals implements ApprovalService {
 		const { purpose, epsilon, delta, exactAnalyses, until } = request;
 		if (epsilon === 0 && exactAnalyses === 0)
 			throw invalid("Give a total epsilon, a number of exact analyses, or both.");
-		if (endOf(until) <= approvals.nowMs) throw invalid(`The last day, ${until}, is over. Give a later one.`);
+		if (endOf(until) <= approvals.nowMs)
+			throw invalid(`The end date ${until} has already passed. Give a later date.`);
 
 		const dataset = datasets.require(request.dataset);
 		const terms: Terms = {
@@ -160,7 +161,7 @@ export class Approvals implements ApprovalService {
 		const detail = await jobs.show({ job });
 		if (detail.singleOrganization)
 			throw invalid(
-				`Job ${job} is of this organization alone, and needs no approval. Name a job of the federation.`,
+				`Job ${job} involves only this organization, so it needs no approval. Name a federated job.`,
 			);
 
 		const waiting = detail.decision === "pending" ? jobs.claimOf({ job }) : undefined;
@@ -242,7 +243,9 @@ function columnsNamed(given: Columns, dataset: RegisteredDataset): Columns {
 	if (given === "all") return given;
 	const known = namedColumnsOf(dataset);
 	if (known.length === 0 && given.length > 0)
-		throw invalid(`The node cannot tell which columns of ${dataset.name} a job reads. Approve all columns.`);
+		throw invalid(
+			`The node cannot determine which columns of ${dataset.name} a job reads, so the approval must cover all columns.`,
+		);
 
 	const chosen = given.map((text) => {
 		const [only, another] = known.includes(text)

@@ -116,7 +116,7 @@ export class StandingApprovals implements Standing {
 			const misses = this.#missesOf(approval, claim);
 			return misses.length > 0
 				? `The job is outside standing approval ${id} (${purpose}): ${misses.join("; ")}.`
-				: `The job is within the terms of standing approval ${id} (${purpose}), but needs a person. ${NEEDS_PERSON}`;
+				: `The job is within the terms of standing approval ${id} (${purpose}), but still needs manual approval. ${NEEDS_PERSON}`;
 		});
 	}
 

@@ -300,7 +300,7 @@ export class Budgets {
 		if (!this.#options.isRolledBack?.()) return undefined;
 		return new AlthingError(
 			"budget.rolled_back",
-			"This node's data directory was rolled back, so it does not know what it has spent or promised. Run `althing doctor` to recover.",
+			"This node's data directory was rolled back, so the node does not know how much budget it has spent or what it has committed to. Run `althing doctor` to recover.",
 		);
 	}
 
@@ -407,7 +407,7 @@ export class Budgets {
 			if (!hasJumped || !isDue || !hasCode(error, "budget.exceeded")) throw error;
 			throw new AlthingError(
 				"budget.clock_jumped",
-				`The system clock says ${wall}, which would start a new period of this privacy budget, but the last time this node trusts is ${isoTime(trustedMs)}. If the clock is correct, run \`althing budget clock --confirm\`. Nothing was released.`,
+				`The system clock says ${wall}, which would start a new period of this privacy budget, but the latest time that this node trusts is ${isoTime(trustedMs)}. If the clock is correct, run \`althing budget clock --confirm\`. Nothing was released.`,
 				{ clock: wall, seen: isoTime(trustedMs) },
 				{ cause: error },
 			);

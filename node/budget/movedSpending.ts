@@ -55,7 +55,7 @@ export async function requireMovable(
 		if (!(error instanceof AlthingError) || !error.code.startsWith("budget.")) throw error;
 		throw new AlthingError(
 			error.code,
-			`The records were not added, because what their validations have spent of budget ${sources.join(", ")} must move with them. ${error.message}`,
+			`The records were not added, because the amount that their validations spent from budget ${sources.join(", ")} must be transferred with them. ${error.message}`,
 			error.facts,
 			{ cause: error },
 		);

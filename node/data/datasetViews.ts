@@ -179,17 +179,19 @@ function uncomparedWarning(dataset: RegisteredDataset): string[] {
 	const others = dataset.uncompared.join(", ");
 	const why =
 		trainerOf(dataset) === undefined
-			? `It could not be compared with ${others} conclusively, and may have grown from those records: it has the same source, all of their rows or many of them with other ids, or they can no longer be read`
-			: `The node cannot recognize a trainer's records after their preprocessing has changed, so it may have those of ${others}`;
+			? `This dataset could not be compared conclusively with ${others}, and may be an extended version of that data. Either it has the same source, it contains all of the earlier rows, it contains many of them under different ids, or the earlier records can no longer be read`
+			: `The node cannot recognize a trainer's records after their preprocessing has changed, so this dataset may contain the records of ${others}`;
 	return [
-		`${why}. It has a new privacy budget. If it has the same records, remove it and add it under a new name with \`--budget-of DATASET --reason TEXT\`.`,
+		`${why}. The dataset was given a new privacy budget. If it contains the same records, remove it and add it under a new name with \`--budget-of DATASET --reason TEXT\`.`,
 	];
 }
 
 function budgetWarning(dataset: RegisteredDataset): string[] {
 	const { name, account, overlaps, isAlike, budgetChosen, description } = dataset;
 	if (account === unclaimedAccountOf(name))
-		return [`Its budget ${account} counts the jobs that read it between this node's backup and its restore.`];
+		return [
+			`Its budget ${account} includes the cost of the jobs that read the dataset between this node's backup and its restore.`,
+		];
 	if (budgetChosen)
 		return [
 			`Because of --budget-of, jobs on this dataset are charged to privacy budget ${account ?? name}. A budget is named after the first dataset that used it. If the same records are also in a dataset with another budget, the two budgets do not count each other's spending.`,

@@ -112,7 +112,7 @@ export function splitWarnings(
 		);
 	if (kind === "raw" && dataset.revision !== earlier?.revision)
 		warnings.push(
-			`The file differs from the one registered before, and ${cause}, which depends on how cells are written. A row that was edited or saved with another spelling may have changed sides, so earlier models may have been trained on rows of the test set.`,
+			`The file differs from the one registered before, and ${cause}, which depends on how cells are written. A row that was edited or saved with another spelling may have moved between the training and test sets, so earlier models may have been trained on rows of the test set.`,
 		);
 	return warnings;
 }

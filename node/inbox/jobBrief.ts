@@ -220,9 +220,11 @@ function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
 	const { bringsRecords, budget, origin, limit } = setting;
 	if (!bringsRecords) return "No privacy budget is spent.";
 	const { promise } = traitsOf(spec);
-	if (promise === undefined) return "No privacy budget is spent, and none limits exact results.";
+	if (promise === undefined)
+		return "No privacy budget is spent. Exact results are not limited by any budget.";
 	const { epsilon } = isMeasuring(spec) ? spec.followedBy : (limit ?? promise);
-	const uncovered = exactItems(disclosureOf(spec)).length > 0 ? " No budget limits exact results." : "";
+	const uncovered =
+		exactItems(disclosureOf(spec)).length > 0 ? " Exact results are not limited by any budget." : "";
 	if (budget === undefined) return `Privacy budget, for a job with epsilon ${epsilon}.${uncovered}`;
 
 	// Rounded so that the cost is never understated.
@@ -235,5 +237,5 @@ function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
 	const whose = `These percentages apply to the records that have spent the most, ${percentOf(epsilonBefore)}% so far. The combined privacy cost is less than the sum of the separate costs, so a repeated training adds less than the first.`;
 	if (limit !== undefined)
 		return `${share}, ${rest} ${whose} The model's epsilon is ${epsilon}. It includes the measurement of the columns, which is already paid.`;
-	return `${share}, ${rest} ${whose} This training's part of the model's epsilon is ${epsilon}. The whole also includes the measurement of the columns, which is already paid.`;
+	return `${share}, ${rest} ${whose} This training's part of the model's epsilon is ${epsilon}. The total also includes the measurement of the columns, which is already paid.`;
 }

@@ -287,10 +287,10 @@ function warningsOf(
 		// Why the job has halted, or that it started without this organization.
 		detail.reason,
 		promise === undefined &&
-			"No noise is added: the result may reveal individual records, and no budget bounds it.",
+			"No noise is added: the result may reveal individual records, and it is not limited by any privacy budget.",
 		promise !== undefined &&
 			exactStated(disclosure).length > 0 &&
-			`Some results of this job are exact. Epsilon ${promise.epsilon} does not cover them, and no budget bounds them.`,
+			`Some results of this job are exact. Epsilon ${promise.epsilon} does not cover them, and they are not limited by any privacy budget.`,
 		detail.here?.budget?.unit === "mixed" &&
 			"The dataset's budget mixes units of privacy, so its total is not a guarantee per person.",
 		showsContributions &&

@@ -39,7 +39,7 @@ interface Parts extends Pick<SharedParts, "known" | "closed" | "states" | "notes
 	readonly launcher: JobLauncher;
 }
 
-const NOT_WAITING = "its study no longer waits here";
+const NOT_WAITING = "its study is no longer waiting for approval on this node";
 
 export class HeldStudies {
 	readonly #options: JobsOptions;
@@ -149,7 +149,7 @@ export class HeldStudies {
 	/** Ends a study that can have no further part, unless it may still run whole. */
 	#giveUp(whole: Study): void {
 		if (this.#declined(whole).length > 0)
-			whole.abort("a member declined some analyses, and no others can run alone");
+			whole.abort("a member declined some analyses, and none of the others can run without them");
 	}
 
 	#declined(whole: Study): number[] {

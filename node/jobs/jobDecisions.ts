@@ -232,7 +232,7 @@ export class JobDecisions {
 		else if (earlier !== undefined && isApproved)
 			await this.#accept(part, verdict, "approved with its study", earlier);
 		else if (!(await this.#acceptIfAllowed(part, this.#withStanding(part, verdict))))
-			await this.refuse(part, "its whole study now waits for a person", {
+			await this.refuse(part, "its whole study now needs manual approval", {
 				by: "policy",
 				code: "study.bad_part",
 			});
@@ -309,7 +309,7 @@ export class JobDecisions {
 		if (isStoreFailure(error)) throw error;
 
 		this.#options.log.error({ job: jobId, err: error }, "could not judge the job");
-		const reason = "the node could not check the job; its operator finds the details in its log";
+		const reason = "the node could not check the job; the operator can find the details in the node's log";
 		return { decision: "refuse", code: jobErrorOf(error).code, reason };
 	}
 
@@ -437,7 +437,7 @@ export class JobDecisions {
 		if (given.length > 0)
 			throw new AlthingError(
 				"job.decided",
-				`Job ${part?.job} already has ${analysesText(given)}. Abort it if it still runs.`,
+				`Job ${part?.job} already includes ${analysesText(given)}. Abort that job if it is still running.`,
 				{ job: job.jobId },
 			);
 

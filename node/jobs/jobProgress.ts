@@ -262,7 +262,7 @@ export class JobProgress {
 		if (isDiskFull(error) && this.#parts.diskPauses.pause(job)) {
 			this.#options.log.warn(
 				{ job: job.jobId, err: error },
-				"a write did not fit on the disk: the job is paused",
+				"the job is paused, because there was not enough disk space for a write",
 			);
 			return;
 		}

@@ -153,7 +153,10 @@ export class Jobs implements Omit<JobService, "check"> {
 		const { spec: resolved } = draft;
 		// A trainer may have loaded for an hour. A caller who has left would submit the job a second time.
 		if (context?.signal.aborted && (resolved as Partial<ResolvedJobSpec>).model?.kind === "trainer")
-			throw new AlthingError("rpc.cancelled", "The job was not submitted, because its caller has left.");
+			throw new AlthingError(
+				"rpc.cancelled",
+				"The job was not submitted, because the client canceled the request or disconnected.",
+			);
 		const refusal = await ownRefusal(draft, decisions);
 		const notices = [...draft.notices, ...(refusal.notices ?? [])];
 		const unconfirmed = this.#options.unconfirmed?.();

@@ -32,7 +32,7 @@ export type Wishes = Pick<
 >;
 
 const UNKNOWN_SIZE =
-	"The number of records is not known here, so the settings do not follow from it. For a better model, state it with `althing train --expected-records` (`expected_records` in R and Python).";
+	"The number of records is not known here, so it could not be used to choose the training settings. For a better model, specify it with `althing train --expected-records` (`expected_records` in R and Python).";
 
 interface Drafting {
 	readonly options: Pick<JobsOptions, "self" | "datasets" | "budgets" | "network">;

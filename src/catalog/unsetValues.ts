@@ -24,14 +24,14 @@ const UNSET_VALUES = [
 		value: DEFAULT_PHASE_TIMEOUT_MS,
 		matters: mayWaitPatiently,
 		meaning:
-			"Since version 0.4.0, a phase of secure aggregation then waits a second for each participant, from 5 to 60 seconds, and does not count the time in which participants compute or transfer. For a fixed deadline, write another value, such as 5001.",
+			"Since version 0.4.0, a phase of secure aggregation then waits one second per participant (at least 5 and at most 60 seconds), and does not count the time in which participants compute or transfer. For a fixed deadline, write another value, such as 5001.",
 	},
 	{
 		key: "updateNormBound",
 		value: USUAL_NORM_BOUND,
 		matters: ({ model, privacy }: Written) => model.kind === "trainer" && privacy.mechanism === "none",
 		meaning:
-			"If the trainer's own loop runs as plain FedAvg, its updates are not clipped. To clip those of an `epoch=` loop, write another value, such as 9.99, and no `model.loop`.",
+			"If the trainer's own loop runs as plain FedAvg, its updates are not clipped. To clip the updates of an `epoch=` loop, set another value, such as 9.99, and omit `model.loop`.",
 	},
 ] as const;
 

@@ -49,10 +49,13 @@ export const JOB_CAPABILITIES = {
 		avoid: "use GroupNorm or LayerNorm",
 	},
 	"flower-apps": { what: "a Flower app" },
-	bundles: { what: "code that travels with it", avoid: "have each organization run `althing trainer add`" },
+	bundles: {
+		what: "code that is sent with the job",
+		avoid: "have each organization run `althing trainer add`",
+	},
 	"own-loops": {
 		what: "the trainer's own loop, as plain FedAvg",
-		avoid: "set training.algorithm to fedavg, if the trainer is no FLARE script",
+		avoid: "set training.algorithm to fedavg, if the trainer is not a FLARE script",
 	},
 	checkpoints: {
 		what: "checkpoints or early stopping",
@@ -62,7 +65,7 @@ export const JOB_CAPABILITIES = {
 	"error-reports": { what: "model.errorReports", avoid: "set model.errorReports to false" },
 	// It also covers the charter's `jobDefaults`.
 	waiting: { what: "the keys waitFor and expires", avoid: "leave out waitFor and expires" },
-	"settled-imputation": { what: "imputation that sweeps until it settles", avoid: "leave out `impute`" },
+	"settled-imputation": { what: "imputation that iterates until convergence", avoid: "leave out `impute`" },
 	"measured-columns": { what: "columns that the members measure together" },
 	"pipelined-sums": { what: "aggregation.pipelined", avoid: "set aggregation.pipelined to false" },
 	"true-centres": { what: "revision 4 of studies, or a schema with clusters" },

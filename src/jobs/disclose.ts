@@ -8,9 +8,9 @@ import type { Disclosure, NodeRole, OwnItem } from "./disclosure.ts";
 
 const REFUSALS: Record<OwnItem, string> = {
 	personal_model:
-		"this job's personal model or choice of cluster, because it can reveal single records and the job's epsilon does not cover it. Ask an administrator, or train local layers with personalization.method fedper or fedbn under privacy.mechanism site_gaussian (docs/explanation/non-iid-data.md has an example)",
+		"this job's personal model or choice of cluster, because it can reveal individual records and the job's epsilon does not cover it. Ask an administrator, or train local layers with personalization.method fedper or fedbn under privacy.mechanism site_gaussian (docs/explanation/non-iid-data.md has an example)",
 	local_metrics:
-		"exact metrics of this organization's records, because they can reveal single records. Ask a privacy officer",
+		"exact metrics of this organization's records, because they can reveal individual records. Ask a privacy officer",
 };
 
 /** Whether {@link disclose} lets an item pass. Use it for a field that is omitted instead of refused. */
@@ -30,6 +30,6 @@ export function disclose<Value>(
 	value: Value,
 ): Value {
 	if (mayDisclose(statement, item, audience)) return value;
-	const message = `The role ${audience} may not have ${REFUSALS[item]}.`;
+	const message = `The role ${audience} may not access ${REFUSALS[item]}.`;
 	throw new AlthingError("job.not_disclosed", message, { item, role: audience });
 }

@@ -53,7 +53,7 @@ export function unfitPersons(
 	if (promise !== undefined || alignment?.oneRowPerPerson) return undefined;
 	return {
 		code: "policy.unit",
-		reason: `dataset ${set} may have several rows per person here, and this job joins only one. Add \`data.oneRowPerPerson: true\` to draw it at random`,
+		reason: `dataset ${set} may have several rows per person here, and this job joins only one. Add \`data.oneRowPerPerson: true\` to choose that row at random`,
 	};
 }
 

@@ -119,7 +119,7 @@ class TreeCheck {
 			node,
 			this.#anchors.has(name)
 				? "This alias refers to a value that contains it."
-				: "This alias has no anchor before it. Put a text that starts with * in quotes.",
+				: "This alias has no anchor before it. Put a string that starts with * in quotes.",
 		);
 	}
 }
@@ -128,7 +128,7 @@ class TreeCheck {
 function requireTextKeys(keys: readonly unknown[], anchored: ReadonlyMap<string, unknown>): void {
 	const seen = new Set<unknown>();
 	for (const key of keys) {
-		if (isCollection(key)) throw errorAt(key, "A key must be a text, not a list or a mapping.");
+		if (isCollection(key)) throw errorAt(key, "A key must be a string, not a list or a mapping.");
 		if (!(isScalar(key) || isAlias(key)) || isMergeKey(key)) continue;
 		if (isScalar(key)) key.value = key.source ?? key.value;
 		const text = isAlias(key) ? anchored.get(key.source) : key.value;

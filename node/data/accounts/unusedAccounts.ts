@@ -88,7 +88,7 @@ export class UnusedAccounts {
 				if (column !== undefined && normalText(column) !== person)
 					throw new AlthingError(
 						"budget.unit",
-						`These records were validated under budget ${account}, which protects the persons in column "${column}". The new files are not read with that person column, so the charges cannot move with them. Nothing was added. Add them to a dataset that takes its persons from "${column}", or register them alone.`,
+						`These records were validated under budget ${account}, which protects the persons in column "${column}". The new files are not read with that person column, so the charges cannot move with them. Nothing was added. Add them to a dataset whose person column is "${column}", or register them as a separate dataset.`,
 						{ account, column },
 					);
 		await requireMovable(budgets, sources, destination, opens);
@@ -109,7 +109,7 @@ export class UnusedAccounts {
 
 			const outcome = isValidated
 				? `which was used only for validations. They now count toward budget ${destination.account}.`
-				: "which released nothing. The node has forgotten it.";
+				: "which released nothing. The node has deleted its information about that dataset.";
 			for (const { name } of this.#listDatasets(account)) {
 				await deleteRemoved(name);
 				notices.push(`The new files have records of the removed dataset ${name}, ${outcome}`);

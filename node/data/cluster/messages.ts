@@ -29,17 +29,17 @@ export function faultError(fault: Fault, host: string): AlthingError {
 		case "no_key":
 			return new AlthingError(
 				"cluster.bad_key_file",
-				`Ray worker ${host} has no usable key file. Before \`ray start\`, set ALTHING_CLUSTER_KEY_FILE to a copy of the node's, with mode 0600.`,
+				`Ray worker ${host} has no usable key file. Before \`ray start\`, set ALTHING_CLUSTER_KEY_FILE to a copy of the node's key file, with mode 0600.`,
 			);
 		case "other_key":
 			return new AlthingError(
 				"cluster.other_key",
-				`Ray worker ${host} cannot open the node's tasks. Give it a copy of \`data.ray.keyFile\`.`,
+				`Ray worker ${host} cannot decrypt the node's tasks. Give it a copy of \`data.ray.keyFile\`.`,
 			);
 		case "lost":
 			return new AlthingError(
 				"cluster.task_lost",
-				"Ray gave up on a task, because its workers kept ending. Check their memory and Ray's logs, and try again.",
+				"Ray gave up on a task, because its workers kept exiting. Check their memory and Ray's logs, and try again.",
 			);
 	}
 }

@@ -297,7 +297,7 @@ function capacityOf(deliveries: readonly Delivery[]): number | undefined {
 function filesChanged({ name }: RegisteredDataset, changed: readonly Delivery[]): AlthingError {
 	return new AlthingError(
 		"data.changed",
-		`Files of dataset ${name} have changed or are gone, in ${changed.map(deliveriesText).join(", ")}. Nothing was added. Restore them, or name their successors with \`althing data extend ${name} [LOCATION] --replace NUMBER\` or \`--replace FIRST-LAST\`. They keep their budget.`,
+		`Files of dataset ${name} have changed or are gone, in ${changed.map(deliveriesText).join(", ")}. Nothing was added. Restore them, or register replacement files with \`althing data extend ${name} [LOCATION] --replace NUMBER\` or \`--replace FIRST-LAST\`. Replaced deliveries keep their budget.`,
 		{ name },
 	);
 }

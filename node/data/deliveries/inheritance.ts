@@ -49,7 +49,7 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	const isChanged = !isDeepStrictEqual(mapping, mappingOf(dataset));
 	const inherited =
 		given === undefined && (mapping !== undefined || isChanged)
-			? `The files are read as ${deliveriesText(latest)} is, ${mapping ? "through its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`
+			? `The files are read in the same way as ${deliveriesText(latest)}, ${mapping ? "with its" : "without a"} mapping. To change that, pass --mapping or --no-mapping.`
 			: undefined;
 	const notes = inherited && isChanged ? [inherited] : [];
 
@@ -130,7 +130,7 @@ function requireOneFormat(
 			if (isStated || !isNeeded || new Set(formats.flatMap((one) => one[key] ?? [])).size < 2) continue;
 			throw new AlthingError(
 				"data.cannot_extend",
-				`The replaced deliveries write column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, and state it with --${key === "decimal" ? key : "date-format"}.`,
+				`The replaced deliveries store column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, and state it with --${key === "decimal" ? key : "date-format"}.`,
 				{ name },
 			);
 		}

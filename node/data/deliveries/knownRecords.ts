@@ -46,7 +46,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 		const has = foreign.every((one) => isAlike(one) && one.persons !== "many") ? "may have" : "has";
 		throw new AlthingError(
 			"data.several_budgets",
-			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. If nothing but validations has used that dataset, remove it with \`althing data rm\`, abort its jobs that have failed or not ended, and deliver the records again. Their spending then moves with them. Otherwise, use them under that name.${isExact ? "" : ` ${VOUCH}`}`,
+			`The delivery ${has} records or persons of dataset ${namesOf(foreign)}, which has another privacy budget. Nothing was added. If that dataset was used only for validations, remove it with \`althing data rm\`, abort its jobs that have failed or not ended, and deliver the records again. The budget spent on them is then transferred with them. Otherwise, use the records under that dataset's name.${isExact ? "" : ` ${VOUCH}`}`,
 			{ datasets: foreign.map((one) => one.dataset) },
 		);
 	}
@@ -59,7 +59,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.persons !== "none");
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const doubts = related.filter((one) => one.rows === "contains");
-	const doubt = `It has all rows of earlier data of ${namesOf(doubts)}, which may be chance, because they are few or common. If they are the same records, they now count twice and against two budgets.`;
+	const doubt = `The delivery contains all rows of earlier data of ${namesOf(doubts)}. This may be a coincidence, because those rows are few or have common values. If they are the same records, they now count twice and against two budgets.`;
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
@@ -104,7 +104,7 @@ export function correctionWarnings(replaced: readonly Delivery[], related: reado
 			? "The node cannot find them in the new files"
 			: `About ${kept} of them are in the new files unchanged`;
 	return [
-		`The replaced files had ${rows} records. ${found}. If the new files lack any by mistake, replace them again.`,
+		`The replaced files had ${rows} records. ${found}. If records were left out of the new files by mistake, replace the files again.`,
 	];
 }
 
@@ -139,7 +139,7 @@ export function requireExactSuccession(
 	if (lacked === undefined) return;
 	throw new AlthingError(
 		"data.lacks_records",
-		`The file does not hold most records of ${deliveriesText(lacked)} unchanged. Nothing was added. To replace them anyway, run \`${command} --replace NUMBER\`.`,
+		`Too few records of ${deliveriesText(lacked)} appear unchanged in the file. Nothing was added. To replace them anyway, run \`${command} --replace NUMBER\`.`,
 	);
 }
 
@@ -165,7 +165,7 @@ export function warnOfRecoding(
 	const recoding = describeRecoding(dataset, added, kept);
 	if (recoding === undefined) return [];
 	return [
-		`The delivery has no budget of its own: it has ${recoding}. For records that are all new, pass --reason TEXT. For a full export, use --replace, or its earlier records count twice.`,
+		`The delivery has no budget of its own: it has ${recoding}. For records that are all new, pass --reason TEXT. For a full export, use --replace; otherwise the earlier records in it are counted twice.`,
 	];
 }
 
@@ -190,7 +190,7 @@ function describeRecoding(
 		const codings = listCodings(earlier);
 		const recoded = columns.filter((_, i) => !isSameValue(own[i], codings[i]));
 		if (recoded.length === 0 || recoded.length < MAX_RECODED_SHARE * columns.length) continue;
-		return `different units or spellings from ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot tell whether it repeats earlier records`;
+		return `different units or spellings from ${deliveriesText(earlier)} in ${shortList(recoded)}, so the node cannot determine whether it repeats earlier records`;
 	}
 	return undefined;
 }
@@ -200,7 +200,7 @@ function repetitionWarning(compared: Compared): string[] {
 	const repeated = listRepetitions(compared);
 	if (repeated.length === 0) return [];
 	return [
-		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export them without these, and use --replace.`,
+		`The new files repeat earlier records: ${shortList(repeated)}. ${COUNTED_TWICE} Export the files without the repeated records, and use --replace.`,
 	];
 }
 
@@ -227,7 +227,7 @@ function sharedIdOf({ content }: Pick<Delivery, "content">, related: readonly Re
 }
 
 function personSteps(column: string): string {
-	return `${personAdvice(column)} For that, remove the dataset and add all its files again. It keeps its budget.`;
+	return `${personAdvice(column)} To do that, remove the dataset and add all its files again. It keeps its budget.`;
 }
 
 /** If the accounts of all deliveries with a person are nested, the innermost are charged for every release about them. */
@@ -311,7 +311,7 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 		const steps = dataset.description.person === undefined ? personSteps(column) : "";
 		throw new AlthingError(
 			"data.known_records",
-			`Ids in column "${column}" of the new files also occur in ${deliveriesText(repeated)} of dataset ${dataset.name}, in rows that are partly equal. Nothing was added. If the rows correct earlier ones, use --replace with all records. If they are further records of the same persons, repeat the command with \`--reason TEXT\`. ${steps}`.trim(),
+			`Ids in column "${column}" of the new files also occur in ${deliveriesText(repeated)} of dataset ${dataset.name}, in rows that are partly equal. Nothing was added. If the rows correct earlier ones, use --replace with all records. If they are additional records of the same persons, repeat the command with \`--reason TEXT\`. ${steps}`.trim(),
 			{ first: repeated.first, last: repeated.last },
 		);
 	}

@@ -13,7 +13,7 @@ import type { FolderFile, StreamSettings, UnreadFile } from "../sources/location
 import { deliveriesIn, filesOf } from "./joined.ts";
 
 const KNOWN_FILE =
-	"It has this file already. Pass --replace to read it again, or --sheet for another sheet of a workbook.";
+	"The dataset already contains this file. Pass --replace to read it again, or --sheet for another sheet of a workbook.";
 
 export interface NewFiles {
 	readonly location: UnreadFile;

@@ -60,7 +60,7 @@ const FEWEST_NAMED = 20;
 /** Its bounds span 100 years, so that a two-digit year is a value too. */
 const DATE_OF_ANY_CENTURY: FeatureColumn = { name: "", kind: "date", bounds: ["2000-01-01", "2099-12-31"] };
 export const LIMIT_ADVICE =
-	'To keep results beyond a limit, such as "> 89", replace them with numbers, or pass --schema with a --mapping that lists them under `values`.';
+	'To keep censored values, such as "> 89", replace them with numbers, or pass --schema with a --mapping that lists them under `values`.';
 
 /** Durations are a quantity, however few different ones there are. */
 export function durationLook(name: string, hasGaps: boolean): ColumnLook {

@@ -100,7 +100,7 @@ export function readingNotices(
 		alike.length > 0 &&
 			`${groupsText(alike)} are different categories, although they are spelled almost alike`,
 		areDurations &&
-			"its times or durations are texts, so each is a category. For a quantity, write them as numbers in one unit",
+			"its times or durations are stored as text, so each value is a separate category. To use them as a quantity, write them as numbers in one unit",
 	];
 	return [
 		...findings.flatMap((finding) => (finding ? `In column "${name}", ${finding}.` : [])),

@@ -129,13 +129,13 @@ function withoutCodes(
 }
 
 function centuryWarning({ name }: ColumnLook): string {
-	return `Column "${name}" has two-digit years. Its bounds choose their century, so they must span less than 100 years.`;
+	return `Column "${name}" has two-digit years. The column's bounds determine the century, so the bounds must span less than 100 years.`;
 }
 
 function strayWarning({ name, kind, hasLimits }: ColumnLook): string {
 	if (hasLimits)
-		return `Column "${name}" holds numbers, and results beyond a limit, written with < or >. Give each a number in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
-	return `Column "${name}" holds ${kind}s, but also a few texts, such as notes or the titles of totals. \`althing data add\` names their lines. Remove those that are no records, and add \`unreadable: missing\` to the column for the others.`;
+		return `Column "${name}" contains numbers and censored values that are written with < or >. Assign a number to each censored value in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
+	return `Column "${name}" contains ${kind}s, but also a few text values, such as notes or the headings of totals. \`althing data add\` reports their line numbers. Remove the lines that are not records, and add \`unreadable: missing\` to the column for the others.`;
 }
 
 /** Counts each distinct text of some columns in all records, until one has too many. */

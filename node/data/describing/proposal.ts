@@ -121,7 +121,9 @@ export function proposalText({
 		ABOUT,
 		...(hasCodes ? [ABOUT_CODES] : []),
 		...(isTooLong
-			? [` The file's ${ignored.length} other columns are ignored. That many need not be listed.`]
+			? [
+					` The file's ${ignored.length} other columns are ignored. With this many, they do not have to be listed.`,
+				]
 			: []),
 		...(copied.length > 0 ? [` ${copiedNote(copied)}`] : []),
 	];
@@ -161,7 +163,7 @@ export function copiedNote(columns: readonly string[]): string {
 
 const OPEN_PLACE = /^(?:features\.columns\.(?<column>.+)|label)\.(?<key>bounds|values|classes|missing)$/s;
 const OPEN_HINTS: Readonly<Record<string, string>> = {
-	bounds: "loose ones will do; see --bounds and --default-bounds",
+	bounds: "loose bounds are sufficient; see --bounds and --default-bounds",
 	values: "see --categories and --copy-categories",
 	classes: "see --categories and --copy-categories",
 	missing: `a value, or ${MIDDLE}`,

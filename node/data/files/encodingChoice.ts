@@ -103,7 +103,7 @@ export async function encodingOfWhole(
 	if (!signs.hasLetters || stated !== undefined || isByChance) return page;
 	throw refusal(
 		text,
-		`is not all in UTF-8, although some of its letters look so. If two files were joined, save all of it in UTF-8. If all of it is in ${encodingTitle(page.encoding)}, pass --encoding ${page.encoding}`,
+		`is not entirely in UTF-8, although some of its characters appear to be. If two files were concatenated, save the whole file in UTF-8. If the whole file is in ${encodingTitle(page.encoding)}, pass --encoding ${page.encoding}`,
 	);
 }
 

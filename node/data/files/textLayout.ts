@@ -148,7 +148,7 @@ function givenHeader(path: string, rows: SeparatedSample["rows"], line: number):
 	const names = new Set(row.map((cell) => caseless(columnName(cell))).filter((name) => name !== ""));
 	if (namedHeader(rows, names, false) === line - 1) return line - 1;
 	throw refusal(
-		`has lines above --header-line ${line} that would be taken for its header or records. Remove them`,
+		`has lines above --header-line ${line} that would be mistaken for its header or records. Remove them`,
 	);
 }
 

@@ -16,20 +16,20 @@ export function textWarnings(format: TextFormat): string[] {
 			`The workbook has several sheets with data. Only "${sheet.name}" has the schema's columns, so it is the one read. Choose another with --sheet NAME.`,
 		sheet?.totalRows !== undefined && totalsWarning(sheet.totalRows),
 		sheet?.strayCells !== undefined &&
-			`Cells far beside the table are left out: ${shortList(sheet.strayCells, MAX_NAMED)}. If they belong to it, delete the empty columns in between.`,
+			`Cells far to the side of the table are left out: ${shortList(sheet.strayCells, MAX_NAMED)}. If they belong to it, delete the empty columns in between.`,
 		header === "none" && headerlessWarning(format),
 		recordsAbove !== undefined &&
-			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Records they may hold: ${recordsAbove}. Move the header above them to read them.`,
+			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Possible records in the skipped lines: ${recordsAbove}. To read them, move the header above them.`,
 		trailingSeparator &&
 			"The records end with a separator that the header lacks. If their first cell is a row name instead, the columns are shifted: pass --layout row-names.",
 		literalQuotes && "The file's quotes are read as ordinary characters, and every line as one record.",
 		doubtfulLines !== undefined &&
-			`Quoted cells span several lines that each have a record's number of cells (first in line ${doubtfulLines.join(", ")}). Each is read as one cell. If the quotes are stray ones, records are missing: remove them.`,
+			`Quoted cells span several lines that each have a record's number of cells (first in line ${doubtfulLines.join(", ")}). Each is read as one cell. If these are stray quotes, records are being lost, so remove the quotes.`,
 	].filter((warning) => typeof warning === "string");
 }
 
 function assumedEncodingWarning({ encoding }: TextFormat): string {
-	return `The file is not in UTF-8, and its encoding is assumed to be ${encodingTitle(encoding)}. Another one would spell its words differently. State it with --encoding, such as windows-1252 (Western European), windows-1250 (Central European), windows-1251 (Cyrillic), shift_jis or gbk.`;
+	return `The file is not in UTF-8, and its encoding is assumed to be ${encodingTitle(encoding)}. If that is wrong, some characters are read incorrectly. Specify the encoding with --encoding, such as windows-1252 (Western European), windows-1250 (Central European), windows-1251 (Cyrillic), shift_jis or gbk.`;
 }
 
 function totalsWarning(rows: readonly number[]): string {

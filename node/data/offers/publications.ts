@@ -20,7 +20,7 @@ type Consent = z.infer<typeof consentSchema>;
 const PUBLICATIONS = defineCollection("publications", consentSchema, {
 	subject: "Published schemas",
 	advice:
-		"They return when the node has its seat back and you unfreeze its budgets. If it joins as a new member, run `althing data publish`.",
+		"They are published again once the node has regained its membership and you unfreeze its budgets. If the node joins as a new member, run `althing data publish`.",
 	keepAs: (consent) => ({ ...consent, isSuspended: true as const }),
 });
 

@@ -106,7 +106,7 @@ export function exportMapping(
 	const unknown = ignore.filter((name) => !known.has(comparable(name)));
 	const warnings = [
 		withGaps.length > 0 &&
-			`Choices that are named as missing-value codes are missing in these fields: ${shortList(withGaps)}.`,
+			`Choices that are listed as missing-value codes are treated as missing in these fields: ${shortList(withGaps)}.`,
 		unknown.length > 0 &&
 			`The dictionary lacks these columns, so no job can use them: ${shortList(unknown)}.`,
 		header.some((name) => SEVERAL_ROWS.test(name)) &&
@@ -191,7 +191,7 @@ function numbersOf({ name, choices = [] }: DictionaryColumn, hasLabelledCells: b
 	if (pairs.some(renumbers))
 		throw new AlthingError(
 			"data.bad_mapping",
-			`Field "${name}" has labels that are other numbers than their codes. Export the records ${hasLabelledCells ? "as raw data" : "with labels"}, or make it a category in the schema.`,
+			`Field "${name}" has numeric labels that differ from their codes. Export the records ${hasLabelledCells ? "as raw data" : "with labels"}, or make it a category in the schema.`,
 			{ column: name },
 		);
 	if (!hasLabelledCells) return {};

@@ -19,7 +19,7 @@ export const MAX_DAYS = 1e6;
 /** Arrow's units, the most common first, and Parquet's own type. */
 const STORED_FORMS = ["nanoseconds", "microseconds", "seconds", "milliseconds", "interval"] as const;
 const AS_STORED =
-	"An earlier release registered the dataset with the numbers that its files store, which may differ from other organizations'. To convert them, give the column a `unit` and bounds in it, register the dataset again, and train its models again.";
+	"An earlier release registered the dataset with the numbers that its files store, which may differ from other organizations'. To convert them, give the column a `unit` and bounds in that unit, register the dataset again, and train its models again.";
 
 type Declared = FeatureColumn | DatasetSchema["label"];
 
@@ -165,7 +165,8 @@ function chooseUnit(
 	const isLabel = as === label?.as;
 	const unit = wantedUnit(as, isLabel);
 	if (unit === undefined) {
-		if (before !== undefined) return { unit: before, why: "So are those of the dataset's earlier files." };
+		if (before !== undefined)
+			return { unit: before, why: "The dataset's earlier files are read in the same unit." };
 		if (isRegistered) return { unit: storedUnit, why: "The dataset was registered in that unit." };
 		throw unitRefusal(source, name, isLabel);
 	}

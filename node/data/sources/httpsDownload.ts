@@ -87,6 +87,6 @@ async function save(url: URL, answer: IncomingMessage, copy: CopyWriter, access:
 function adviseOnStatus(status: number): string {
 	if (isTransientStatus(status)) return "Try again later.";
 	if (status >= 300 && status < 400)
-		return "The node follows no redirect. Register the URL that the server redirects to. If that URL contains a question mark or is temporary, download the file yourself and register the local copy.";
+		return "The node does not follow redirects. Register the URL that the server redirects to. If that URL contains a question mark or is temporary, download the file yourself and register the local copy.";
 	return "Check the address. The file must be public, unless it is on S3 and you pass --credentials.";
 }

@@ -225,7 +225,7 @@ export async function recognized(
 	if (format.header === "none" && shared && mapping && leavesOrderOpen(shared, mapping))
 		throw new AlthingError(
 			"data.no_header",
-			`Data file ${path} has no header, and the mapping places only some of its columns. Add a header line, or map every column to its position: V1, V2 and so on.`,
+			`Data file ${path} has no header, and the mapping gives the positions of only some of its columns. Add a header line, or map every column to its position: V1, V2 and so on.`,
 			{ path },
 		);
 	return { kind: "csv", ...file, format };

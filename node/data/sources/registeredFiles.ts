@@ -111,7 +111,7 @@ export class RegisteredFiles {
 		throw new LostFiles(
 			name,
 			lost,
-			`register their successors with \`althing data extend ${name} --replace NUMBER\``,
+			`register replacement files with \`althing data extend ${name} --replace NUMBER\``,
 		);
 	}
 

@@ -18,6 +18,6 @@ export function digestOfNames(names: readonly string[] = []): string {
 export function otherSplit(): AlthingError {
 	return new AlthingError(
 		"evaluation.other_split",
-		"This dataset shares records with the one that the model was trained on, but the node cannot tell which of them were held out. Compare on the job's own file, with at most one column added, and keep the job's dataset registered.",
+		"This dataset shares records with the one that the model was trained on, but the node cannot tell which of them were held out. Run the comparison on the file that the job used, with at most one column added, and keep the job's dataset registered.",
 	);
 }

@@ -81,7 +81,7 @@ export async function checkImages(table: Table): Promise<void> {
 function foldersIn({ encodersFolder, embeddingsFolder }: StreamSettings) {
 	if (encodersFolder !== undefined && embeddingsFolder !== undefined)
 		return { encodersFolder, embeddingsFolder };
-	throw new AlthingError("encoder.not_found", "Text and images need a node with a data directory.");
+	throw new AlthingError("encoder.not_found", "Text and image columns require a node with a data directory.");
 }
 
 async function readCells(

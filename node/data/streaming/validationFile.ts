@@ -83,7 +83,7 @@ async function examineFile(
 		signal,
 	});
 
-	const uncheckedCohort = `The model was trained on rows where ${needed.cohort?.text}. The file lacks the columns to check that, so no row is left out for it.`;
+	const uncheckedCohort = `The model was trained on rows where ${needed.cohort?.text}. The file lacks the columns needed to check this condition, so it is not used to filter the rows.`;
 	return {
 		location,
 		description,

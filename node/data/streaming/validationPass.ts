@@ -75,7 +75,7 @@ async function validateWith(
 	const { thresholds, against, againstColumn: scoreColumn } = task;
 	const { predicts } = scorer;
 	if (thresholds !== undefined && predicts.task !== "classification")
-		throw new AlthingError("rpc.invalid_params", "Only a classifier has thresholds. Leave them out.");
+		throw new AlthingError("rpc.invalid_params", "Thresholds apply only to classifiers. Omit them.");
 	if (!scorer.ranksOnly && thresholds?.some((threshold) => threshold <= 0 || threshold >= 1))
 		throw new AlthingError(
 			"rpc.invalid_params",

@@ -162,7 +162,7 @@ function refusalByData({
 		if (seemsWithoutRecords && organization !== undefined)
 			return refuse(
 				"policy.no_data",
-				`we have no dataset named ${data.set}. If we are not meant to hold any records, run ${formatMarkCommand(organization)}, so that jobs no longer count us`,
+				`we have no dataset named ${data.set}. If we are not meant to hold any records, run ${formatMarkCommand(organization)}, so that jobs no longer count us as a participant`,
 			);
 		const { validates } = traitsOf(spec);
 		const advice = validates
@@ -185,7 +185,7 @@ function refusalByData({
 	if (rows < minimumRecords)
 		return refuse(
 			"policy.few_records",
-			`the charter requires ${minimumRecords} records, and we have fewer. The other members can run the job without us, if they are enough. ${howToAmend("dataRequirements.minimumRecords")}`,
+			`the charter requires ${minimumRecords} records, and we have fewer. The other members can run the job without us if there are enough of them. ${howToAmend("dataRequirements.minimumRecords")}`,
 		);
 	return undefined;
 }

@@ -47,7 +47,7 @@ export function plannedJob(
 }
 
 const ABOVE_STATED =
-	". It costs a record more than its epsilon, which is per organization or per recipient. Lower privacy.epsilon, or raise the limit";
+	". The job's cost per record is higher than its stated epsilon, which is per organization or per recipient. Lower privacy.epsilon, or raise the limit";
 
 interface BudgetRefusal {
 	readonly code: string;

@@ -33,6 +33,6 @@ export function foreseen(
 			: `the declared sizes of ${declared.length} of ${participants} participants, and ${assumed} for the rest`;
 	return [
 		...warnings,
-		`This forecast assumes ${total}: ${basis}. Public sizes are upper bounds, and a cohort or missing values leave fewer.`,
+		`This forecast assumes ${total}: ${basis}. Public sizes are upper bounds, and a cohort filter or missing values reduce the number of records used.`,
 	];
 }

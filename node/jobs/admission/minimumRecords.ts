@@ -92,6 +92,6 @@ export function minimumRecordsNotices(spec: ResolvedSpecification, { rules }: Ch
 	const selecting = spec.analyses.flatMap((one, index) => ("where" in one && one.where ? index : []));
 	if (selecting.length === 0) return [];
 	return [
-		`The charter's minimumRecords (${minimumRecords}) counts your records after \`data.where\`, but not after an analysis's \`where\`. So ${analysesText(selecting)} may cover fewer of yours.`,
+		`The charter's minimumRecords (${minimumRecords}) counts your records after \`data.where\`, but not after an analysis's \`where\`. So ${analysesText(selecting)} may use fewer of your records than that minimum.`,
 	];
 }

@@ -77,7 +77,8 @@ export function misfitOf(part: Job, whole: Job, notes: Pick<StudyNotes, "of">): 
 
 	const note = notes.of(whole.jobId);
 	const held = (note.declined ?? whole.agreement.holds.get(whole.self))?.analyses ?? [];
-	if (claim.analyses.some((index) => held.includes(index))) return "it has an analysis that we hold";
+	if (claim.analyses.some((index) => held.includes(index)))
+		return "it includes an analysis that we are holding for review";
 	if (!members.includes(part.self)) return "it does not name this organization";
 
 	const { part: first, lastPart, declined } = note;
@@ -151,7 +152,7 @@ export function requireSameRecords(
 	if (notes.of(job.jobId).lastPart !== undefined)
 		throw new AlthingError(
 			"study.other_records",
-			"The study's last part runs instead of it. See that job's results.",
+			"This study was replaced by its last part, which runs as a separate job. See that job's results.",
 		);
 
 	const hasSameMembers = isSameSet(job.participants, part.members);

@@ -129,7 +129,7 @@ export function requireEnoughWithRecords(spec: ResolvedSpecification, charter: C
 	if (members < safe && corruption > 0) ways.push(howToAmend("assumedCorruptFraction"));
 	else if (members === PAIR && hasSums)
 		ways.push(
-			`Two can run it if the charter has minimumCohort: 2 and sumsOfTwo: true${isClaimed ? ", and a person at each approves the job" : ""}. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+			`Two organizations can run it if the charter has minimumCohort: 2 and sumsOfTwo: true${isClaimed ? ", and a person at each organization approves the job" : ""}. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
 		);
 	else if (members >= PAIR) ways.push(howToAmend("minimumCohort"));
 	throw new AlthingError("job.too_few_parties", [counts, ...ways].join(" "), { members, key: "data.set" });
@@ -144,15 +144,17 @@ function requirePairCanRun(spec: ResolvedSpecification, charter: Charter, member
 	};
 	if (!isPair(spec, charter))
 		refuse(
-			`Two can run it if their charter has minimumCohort: 2 and sumsOfTwo: true, which \`althing federation create --two-members\` sets. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+			`Two organizations can run it if their charter has minimumCohort: 2 and sumsOfTwo: true, which \`althing federation create --two-members\` sets. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
 		);
 
 	const { sums, selection, alignment } = traitsOf(spec);
 	if (alignment !== undefined)
-		refuse("For columns at two organizations, use technique homomorphic_encryption.");
+		refuse(
+			"For vertical federated learning between two organizations, use technique homomorphic_encryption.",
+		);
 	if (selection !== undefined || sums === "buffered")
 		refuse(
-			"With two, both contribute to every round: remove selection, and use training.schedule synchronous.",
+			"With two organizations, both must contribute to every round. Remove selection, and use training.schedule synchronous.",
 		);
 }
 

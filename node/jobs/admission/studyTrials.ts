@@ -44,7 +44,7 @@ const MAX_SHOWN_FINDINGS = 12;
 
 const RUNNING: LocalTrial = {
 	state: "running",
-	summary: "The trial on your records has not finished. Look again before you approve.",
+	summary: "The trial on your records has not finished. Check again before you approve.",
 	findings: [],
 };
 
@@ -172,7 +172,7 @@ export class StudyTrials {
 		if (outcome === undefined) return RUNNING;
 		holdOf(job).shown = outcome;
 
-		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody decided on them. Their submitters may be testing what gets flagged. This study has no finding of its own.`;
+		const held = `${MAX_FLAGGED_STUDIES} earlier studies or analyses of this dataset were flagged, and nobody approved or rejected them. Their submitters may be testing what gets flagged. Nothing was flagged in this study itself.`;
 		const findings = outcome.findings.length === 0 && holdOf(job).isHeldAnyway ? [held] : outcome.findings;
 		const report = reportOf({ ...outcome, findings }, holdOf(job).wasHeld === true);
 		if (!isDivisible(job.spec)) return report;
@@ -183,10 +183,11 @@ export class StudyTrials {
 		const withheld = flagged?.every((index) => waiting.includes(index)) ? flagged : undefined;
 		const summary = [
 			report.summary,
-			part && `You decide on ${analysesText(waiting)} only: the rest is in job ${part.job.slice(0, 12)}.`,
-			part && waiting.length > 1 && "If you reject the study, none of those runs.",
+			part &&
+				`Your decision applies only to ${analysesText(waiting)}. The rest of the study is in job ${part.job.slice(0, 12)}.`,
+			part && waiting.length > 1 && "If you reject the study, none of the waiting analyses will run.",
 			withheld &&
-				`You can also approve it without ${analysesText(withheld)}, which leaves no finding. All members then see which analyses you declined.`,
+				`You can also approve it without ${analysesText(withheld)}, in which case nothing is flagged. All members then see which analyses you declined.`,
 		];
 		return { ...report, ...(withheld && { withheld }), summary: summary.filter(Boolean).join(" ") };
 	}
@@ -367,7 +368,9 @@ function reportOf(
 		findings.length === 0
 			? "Not flagged: your node tried the study on its own records, and found no warning sign."
 			: "Flagged when your node tried the study on its own records. Only this organization's approvers see why.",
-		findings.length === 0 && wasHeld && "It waits because an earlier trial flagged it.",
+		findings.length === 0 &&
+			wasHeld &&
+			"The study is still waiting for approval because an earlier trial flagged it.",
 		acceptanceNote,
 		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,

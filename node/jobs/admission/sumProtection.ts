@@ -65,7 +65,7 @@ export function requireSumProtection(spec: ResolvedSpecification, charter: Chart
 	if (needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === minimumSurvivors) return;
 	const why =
 		needed.assumedCorrupt === assumedCorrupt && needed.minimumSurvivors === PAIR
-			? "does not state that its sums can hold two contributions"
+			? "does not declare that its sums may contain only two contributions"
 			: "would not withstand one member that cheats";
 	throw new AlthingError(
 		"job.weak_sums",

@@ -110,7 +110,7 @@ function avoidance({ recipient, ...unnamed }: Specification, outdated: readonly 
 	const lacked = [...new Set(outdated.flatMap(({ lacks }) => lacks))];
 	if (recipient !== undefined && !capabilitiesOf(unnamed).some((name) => lacked.includes(name)))
 		return [
-			`This organization has no dataset named ${unnamed.data.set}, and they cannot send it the result. To run the job for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
+			`This organization has no dataset named ${unnamed.data.set}, and the members that need an upgrade cannot send it the result. To run the job for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
 		];
 
 	const features = lacked.map((name) => JOB_CAPABILITIES[name]);

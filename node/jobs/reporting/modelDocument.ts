@@ -14,10 +14,10 @@ import { namesIn } from "./jobDocument.ts";
 import { learningFigures } from "./learning.ts";
 
 export const EXACT_NOTICE =
-	"This report holds exact figures of this organization's own records. They have no noise and small counts are not hidden, so they can reveal single records. Have them checked for disclosure before the report leaves the organization.";
+	"This report contains exact metrics computed from this organization's own records. They have no noise and small counts are not hidden, so they can reveal individual records. Have them checked for disclosure before the report leaves the organization.";
 
 const OVERLAP_WARNING =
-	"At this organization, the validation's dataset has rows or persons that the model was trained on, so the figures may be optimistic. This was found from the organization's own records. The other members are not told, and the model card does not say it.";
+	"At this organization, the validation's dataset has rows or persons that the model was trained on, so the metrics may be optimistic. This was found from the organization's own records. It is not reported to the other members or in the model card.";
 
 /** Marks the federated validations whose records at this organization overlap the training data. */
 export async function markOverlaps(
@@ -83,7 +83,7 @@ function presentValidation(validation: ReportedValidation, source: string): Card
 			title: `Validation on ${source}`,
 			summary: [
 				describeValidatedRows(validation),
-				"The records are this organization's, and the figures are exact.",
+				"The metrics are exact, and were computed from this organization's records.",
 			],
 			warnings: [
 				...warnings.map(({ message }) => message),

@@ -17,7 +17,7 @@ export function jobErrorOf(error: unknown): AlthingError {
 
 	const systemCode = error instanceof Error ? SYSTEM_ERROR.exec(error.message)?.[1] : undefined;
 	const what = systemCode === undefined ? "an internal error" : `the system error ${systemCode}`;
-	const message = `The job met ${what}. The node's operator finds the details in its log.`;
+	const message = `The job encountered ${what}. The operator can find the details in the node's log.`;
 	return new AlthingError(INTERNAL_ERROR, message, {}, { cause: error });
 }
 

@@ -94,8 +94,8 @@ export class Departures {
 
 		const errors = stopped.flatMap((peer) => this.#errors.lastNotice(job, peer) ?? []);
 		if (errors.length === stopped.length)
-			return `${errors.join(". ")}. A node asks its trainer again, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`;
-		return "The other participants cannot continue alone. If the job waits there for a trainer or for budget, it continues automatically once the trainer attaches or the limit is raised. Ask for the reason, which `althing job show` gives there. If the job has stopped there, have it resumed, or abort it.";
+			return `${errors.join(". ")}. A node retries its trainer, and stops the job after three failures in a row. If the code is at fault, abort the job, correct it and submit it again.`;
+		return "The other participants cannot continue alone. If the job is waiting for a trainer or for budget at an affected node, it continues automatically once the trainer attaches or the limit is raised. Ask that node's operator for the reason, which `althing job show` displays there. If the job has stopped there, ask the operator to resume it, or abort it.";
 	}
 
 	/** Explains a job that needs participants at which it waits for a slot. */

@@ -70,7 +70,7 @@ export class TrainerErrors {
 				const job = jobOf(jobId);
 				const areParticipants = [from, job?.self].every((peer) => peer && job?.participants?.includes(peer));
 				if (job === undefined || !areParticipants || !reportsErrors(job.spec))
-					throw new AlthingError("job.not_found", "no job here takes this member's error reports");
+					throw new AlthingError("job.not_found", "no job on this node accepts this member's error reports");
 				this.#keep(job, from, await datasets.attachedJobs.errors.confine(job.spec, error));
 				return { body: encodeCanonical(null) };
 			}),
@@ -124,7 +124,7 @@ export class TrainerErrors {
 			}
 		} catch (err) {
 			if (attemptsLeft > 0) untold.set(peer, attemptsLeft);
-			log.debug({ job: job.jobId, peer, err }, "a participant did not take the trainer's error report");
+			log.debug({ job: job.jobId, peer, err }, "a participant did not accept the trainer's error report");
 		}
 	}
 

@@ -11,7 +11,7 @@ import type { JobSummary } from "../../api/jobs/jobs.ts";
 import type { JobStates } from "./jobStates.ts";
 
 const REASON =
-	"The job could not be restored from the journal. Its charges stand. The node's log has the details; upgrade the node, or submit the job again.";
+	"The job could not be restored from the journal. Its budget charges still apply. The node's log has the details; upgrade the node, or submit the job again.";
 
 type Summary = JobSummary & { readonly dataset: string };
 

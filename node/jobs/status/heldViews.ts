@@ -64,7 +64,7 @@ function shownPart({ part, lastPart }: StudyNote, state: JobState, states: JobSt
 
 function fateText(analyses: readonly number[], state: JobState): string {
 	const [subject, isOne] = [capitalized(analysesText(analyses)), analyses.length === 1];
-	if (isEnd(state)) return `${subject} got no result, because the study ended as ${state}.`;
+	if (isEnd(state)) return `${subject} produced no result, because the study ended in state "${state}".`;
 	if (state === "proposed") return `${subject} ${isOne ? "waits" : "wait"} for a privacy officer.`;
 	return `${subject} ${isOne ? "is" : "are"} approved and under way.`;
 }
@@ -86,13 +86,15 @@ function undeclinedText(
 
 	const [id, lastState] = [lastPart.job.slice(0, 12), states.of(lastPart.job)];
 	return isEnd(lastState)
-		? ` ${subject} got no result, because job ${id} ended as ${lastState}.`
+		? ` ${subject} produced no result, because job ${id} ended in state "${lastState}".`
 		: ` ${subject} will come from job ${id}.`;
 }
 
 function partText(id: string, state: JobState): string {
-	if (state === "completed") return `The results of the rest are ready, from job ${id}.`;
-	return isEnd(state) ? `Job ${id}, which has the rest, ended as ${state}.` : `The rest runs as job ${id}.`;
+	if (state === "completed") return `The results of the other analyses are ready in job ${id}.`;
+	return isEnd(state)
+		? `Job ${id}, which contains the rest of the study, ended in state "${state}".`
+		: `The rest of the study runs as job ${id}.`;
 }
 
 /** Adds the results of a completed part to the details of its study. */
@@ -104,7 +106,7 @@ export function withPartResults(detail: JobDetail, spec: ResolvedStudyJob, part:
 	// A study that a member approves in part ends as rejected, although its other analyses have their results.
 	const fate =
 		state === "rejected"
-			? `${capitalized(analysesText(held.analyses))} got no result, because a member did not approve the whole study.`
+			? `${capitalized(analysesText(held.analyses))} produced no result, because a member did not approve the whole study.`
 			: fateText(held.analyses, state);
 	const answer = partialAnswer(spec, otherAnalyses(spec, held.analyses), ofPart, fate, detail.id);
 	const { result } = presentJob(spec, {

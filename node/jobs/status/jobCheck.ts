@@ -119,7 +119,7 @@ export async function ownRefusal(
 	if (draft.spec.recipient !== undefined)
 		throw new AlthingError(
 			"job.refused_by_policy",
-			`The job was not submitted, because this organization would not take its result: ${reason.replace(/\.$/, "")}.`,
+			`The job was not submitted, because this organization would not accept its result: ${reason.replace(/\.$/, "")}.`,
 			{ because: code },
 		);
 	const notices = [`This organization will refuse the job: ${reason.replace(/\.$/, "")}.`];

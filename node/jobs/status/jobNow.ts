@@ -44,7 +44,7 @@ interface Finding extends Pick<JobNow, "step" | "message">, Pick<Wait, "awaited"
 
 /** Every role reads this, so it does not say why. */
 const HELD_HERE =
-	"Its privacy officer or admin finds the job under Requests in the dashboard, or with `althing inbox`.";
+	"Its privacy officer or admin can find the job under Requests in the dashboard, or with `althing inbox`.";
 
 const START_NOW =
 	"To start with those that have approved, abort the job and submit it with `--wait-for quorum`, or with `waitFor: quorum` in its job file.";
@@ -61,7 +61,7 @@ const OWED: Readonly<Record<Step, string>> = {
 	beacon: "draw the round's beacon from the federation's key",
 	result: "compute the round's result",
 	catch_up: "catch up with the others",
-	consent: "get consent to continuing after a lost sum, which `althing job continue` gives",
+	consent: "get consent to continue after a lost sum (given with `althing job continue`)",
 	training: "train on its own records",
 	exchange: "send a model",
 	computation: "perform the next step of the computation",
@@ -127,7 +127,7 @@ function findingOf(job: JobRuntime, known: Known): Finding {
 
 /** This node cannot tell a member that still applies its policy from one that waits for a person. */
 function describeApproval(jobId: string): string {
-	return `Where no policy accepts the study, a person there must approve it with \`althing job approve ${jobId.slice(0, 12)}\`.`;
+	return `At each organization whose policy does not accept the study automatically, a person must approve it with \`althing job approve ${jobId.slice(0, 12)}\`.`;
 }
 
 /** Names the awaited members that cannot store a decision. They are the cause if the job waits for no other. */
@@ -216,7 +216,8 @@ function beforeStart(job: JobRuntime, known: Known): Finding {
 /** Only the other members know whether the job started in time. */
 function afterExpiry(job: JobRuntime, known: Known): Finding {
 	const away = job.askedMembers.filter((peer) => !known.connected.has(peer) && !job.departed.includes(peer));
-	const reason = "the time to start the job is over, and this node has yet to learn whether it started";
+	const reason =
+		"the deadline for starting the job has passed, and this node does not know yet whether it started";
 	if (away.length > 0) return describeUnreachable({ away, reason }, job, known);
 	return { step: "start", awaited: [], message: `${capitalized(reason)}.` };
 }

@@ -27,5 +27,5 @@ function causeOf({ spec, charter }: Job, needed: number): string {
 	if (charter.rules.minimumCohort === needed) return `the charter's minimumCohort is ${needed}`;
 	if (spec.aggregation.minimumSurvivors === needed)
 		return `the job's aggregation.minimumSurvivors is ${needed}`;
-	return "a sum of fewer would reveal their contributions";
+	return "a sum over fewer members would reveal their contributions";
 }

@@ -104,9 +104,9 @@ function outlookOf(
 	const open = members.filter(({ fit }) => fit === "unpublished" || fit === "unknown");
 	const isParty = ({ peer }: { readonly peer: string }) => parties.includes(peer);
 	const need = `The job needs at least ${needed} of ${members.length} members`;
-	const count = `${need}, and is known to fit ${fitting.length}.`;
+	const count = `${need}, and is known to fit the schemas of ${fitting.length}.`;
 	if (members.some((member) => member.fit === "differs" && isParty(member)))
-		return { enough: "no", summary: "The job does not fit a member that data.from requires." };
+		return { enough: "no", summary: "The job does not fit the schema of a member that data.from requires." };
 	if (fitting.length + open.length < needed)
 		return { enough: "no", summary: `${count} Too few remain for it to start.` };
 	if (fitting.length < needed || open.some(isParty)) {

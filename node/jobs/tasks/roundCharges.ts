@@ -86,7 +86,8 @@ interface RoundChargesOptions {
 	readonly siteStates: LocalStates;
 }
 
-const PAY_TWICE = "If the job waits for it, either abort the job, or resume it to compute the round again.";
+const PAY_TWICE =
+	"If the job is waiting for this node's contribution, either abort the job, or resume it to compute the round again.";
 
 export class RoundCharges {
 	readonly #options: RoundChargesOptions;
@@ -176,7 +177,7 @@ export class RoundCharges {
 		if (!hasHardLimit(job.spec) || this.#fitsPlan(job, requests)) return;
 		throw new AlthingError(
 			"budget.repeated_round",
-			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job waits for this node, resume it. The node then takes part without its records.`,
+			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job is waiting for this node, resume it. The node then takes part without its records.`,
 		);
 	}
 
@@ -336,7 +337,7 @@ export class RoundCharges {
 		if (round < latest)
 			throw new AlthingError(
 				"budget.repeated_round",
-				`Nothing was released for round ${round + 1}, because this node has already contributed to round ${latest + 1}. If the job does not catch up by itself, another participant is cheating: abort it.`,
+				`Nothing was released for round ${round + 1}, because this node has already contributed to round ${latest + 1}. If the job does not catch up automatically, another participant is cheating, and you should abort the job.`,
 			);
 
 		if (sent?.round === round && sent.contribution !== contribution && isPrivateWithoutMasks(spec, traits))
@@ -473,5 +474,5 @@ function requireCountedInFull(
 
 	const mayDiffer = promise?.coversOrganization || draws.some(({ kind }) => kind === "protocol");
 	if (!mayDiffer && requests.some(({ stated }) => stated !== undefined))
-		throw misuse("a charge states another cost than it pays");
+		throw misuse("a charge's stated cost differs from the amount charged");
 }

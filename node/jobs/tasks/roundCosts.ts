@@ -54,7 +54,7 @@ export function requireAccounted({ spec, plan }: Pick<ChargedJob, "spec" | "plan
 	if ((isExact ? exactItems(disclosureOf(spec)) : plan.total).length === 0)
 		throw new AlthingError(
 			"privacy.unpaid",
-			"The job got no records, because it neither has a charge nor states an exact disclosure. This is a bug in the technique; please report it.",
+			"The job was not given access to any records, because it has no budget charge and declares no exact disclosure. This is a bug in the technique; please report it.",
 		);
 	accounted.add(plan);
 }

@@ -138,7 +138,7 @@ function requireReadableColumns({ name, features, label }: RegisteredSchema, key
 	if (features.count > MAX_POSITIONAL_COLUMNS || columnsOf(features).some(isLabel))
 		throw invalidDerivation(
 			key,
-			`schema "${name}" matches columns by position. A job calls them "column 1", "column 2" and so on, which needs at most ${MAX_POSITIONAL_COLUMNS} of them and another name for the label. Register the dataset with named columns; \`althing data describe FILE\` drafts such a schema.`,
+			`schema "${name}" matches columns by position. A job calls them "column 1", "column 2" and so on, which works only if there are at most ${MAX_POSITIONAL_COLUMNS} columns and the label does not have one of these names. Register the dataset with named columns; \`althing data describe FILE\` drafts such a schema.`,
 		);
 }
 

@@ -27,7 +27,7 @@ export function tooLarge(limit: number, what: string, position?: number): Althin
 	const where = position === undefined ? "" : ` at character ${position}`;
 	return new AlthingError(
 		"expression.too_large",
-		`The expression passes the limit of ${limit} ${what}${where}. Simplify it, or split it into derived columns.`,
+		`The expression exceeds the limit of ${limit} ${what}${where}. Simplify it, or split it into derived columns.`,
 		position === undefined ? { limit } : { limit, position },
 	);
 }
@@ -42,7 +42,7 @@ export class ListedValues {
 		if (this.#counted <= MAX_LISTED_VALUES) return;
 		throw new AlthingError(
 			"expression.too_large",
-			`The expressions pass the limit of ${MAX_LISTED_VALUES} listed category values, counted at each use. Use long lists less often, for example with \`in\` in place of \`or\`.`,
+			`The expressions exceed the limit of ${MAX_LISTED_VALUES} listed category values, counted at each use. Use long lists less often, for example with \`in\` in place of \`or\`.`,
 			{ limit: MAX_LISTED_VALUES },
 		);
 	}

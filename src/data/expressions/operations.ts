@@ -101,7 +101,10 @@ export function additive(steps: StepList, op: "add" | "subtract", a: Operand, b:
 		return typed("number", applied(steps, op, "date", [a, b]).term);
 	const [date, days] = a.type.kind === "date" ? [a, b] : [b, a];
 	if (!Number.isInteger(literalNumber(days.node) ?? 0))
-		throw invalid(days.node.position, "a date moves by whole days. Write a whole number.");
+		throw invalid(
+			days.node.position,
+			"only whole days can be added to or subtracted from a date. Write a whole number.",
+		);
 	return typed("date", movedDate(steps, op, date.term, termAs(steps, days, "number")));
 }
 

@@ -107,7 +107,7 @@ class Parser {
 		if (word === "interval" && (this.#next.kind === "number" || this.#next.kind === "text"))
 			throw invalid(
 				position,
-				"there are no intervals. Add days, as in d + 30, or count months with date_sub.",
+				"intervals are not supported. Add days, as in d + 30, or count months with date_sub.",
 			);
 		return this.#node({ kind: "column", value }, position);
 	}

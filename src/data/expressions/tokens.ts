@@ -100,7 +100,10 @@ function tokenAt(text: string, offset: number, position: number): [string, Omit<
 
 function checkNumber(written: string, touchesWord: boolean, position: number): void {
 	if (touchesWord)
-		throw invalid(position, 'a number runs into a name. Add a space, or put the name in "double quotes".');
+		throw invalid(
+			position,
+			'a number is directly followed by a name. Add a space, or put the name in "double quotes".',
+		);
 	const value = Number(written);
 	if (value === Number.POSITIVE_INFINITY || (value === 0 && /^[0.]*[1-9]/.test(written)))
 		throw invalid(position, "the number is out of range. Write 0, or a number from 1e-323 to 1e308.");

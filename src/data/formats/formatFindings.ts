@@ -35,7 +35,8 @@ const MAX_NAMED_COLUMNS = 10;
 const WORDING = {
 	decimal: {
 		cells: "numbers",
-		ambiguity: "such as 1,200 or 1.200 that could be more than a thousand or little more than one",
+		ambiguity:
+			"such as 1,200 or 1.200 in which the separator could be either a thousands separator or a decimal mark",
 		code: "data.ambiguous_numbers",
 		remedy:
 			"State the decimal mark with --decimal point or --decimal comma (--decimal COLUMN=comma for one column), or with `decimal` in the schema.",
@@ -80,7 +81,7 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "changed":
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":
-			return `Column "${column}" is read as ${cells} with ${name}, which only ${places} shows.`;
+			return `Column "${column}" is read as ${cells} with ${name}, based only on ${places}.`;
 		case "inherited":
 			return `Column "${column}" is read as ${cells} with ${name}, as in the dataset's earlier files; its own cells do not show it (${places}).`;
 		case "other files":
@@ -91,11 +92,12 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 }
 
 function remedyOf({ key, kind }: FormatFinding): string {
-	if (kind === "typed") return "If these are texts in which the point groups digits, store them as numbers.";
+	if (kind === "typed")
+		return "If these are text values in which the point is a thousands separator, store them as numbers.";
 	if (kind === "other files")
 		return `If a file has another format, move it out and add it with \`althing data extend\`. ${WORDING[key].remedy}`;
 	if (kind === "no century" || kind === "missing century")
-		return "Export the dates with four-digit years, or give the column bounds that hold all dates and span less than 100 years.";
+		return "Export the dates with four-digit years, or give the column bounds that include all dates and span less than 100 years.";
 	return kind === "mixed" ? "Write all cells of a column in one format." : WORDING[key].remedy;
 }
 
@@ -119,7 +121,7 @@ export async function reportFindings(
 	);
 	const texts = named.map((finding) => textOf(finding, finding.files ?? placesOf(finding.records)));
 	const more =
-		all.length > named.length ? [`The same holds for ${all.length - named.length} more columns.`] : [];
+		all.length > named.length ? [`The same applies to ${all.length - named.length} more columns.`] : [];
 	const [first] = refusals;
 	if (first === undefined)
 		return [...texts.map((text, i) => `${text} Check that this is right. ${remedyOf(named[i]!)}`), ...more];

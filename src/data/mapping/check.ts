@@ -131,7 +131,7 @@ function numberProblems({ values = {}, missingValues = [] }: ColumnMapping): Pro
 	const problemOf = (text: string) => {
 		if (keyOf(text) === "") return "an empty cell is always a missing value, and cannot be mapped";
 		if (DECIMAL_MARKS.some((mark) => numberIn(normalText(text), mark) !== undefined))
-			return "is a number already. Only texts such as `> 89` can be given one. If it stands for a missing value, list it under `missingValues`";
+			return "is already a number. Only text values such as `> 89` can be mapped to a number. If it stands for a missing value, list it under `missingValues`";
 		if (spellings.get(keyOf(text))![0] !== text) return "is listed twice";
 		if (missing.has(keyOf(text))) return "is also listed under `missingValues`";
 		return numberIn(values[text]!) === undefined

@@ -73,6 +73,6 @@ export function manyCellsInFiles(
 		if (names.length === 0) return [];
 		const apart =
 			count === "outside" ? " if you move the file out and add it with `althing data extend`" : "";
-		return `Many cells of single files ${what}: ${shortList(names)}. ${advice}${apart}.`;
+		return `In individual files, many cells ${what}: ${shortList(names)}. ${advice}${apart}.`;
 	});
 }

@@ -18,14 +18,14 @@ const MAX_EMPTY_SHARE = 0.05;
 const SAMPLED_ROWS = 256;
 const USUAL_SHARE = 0.6;
 
-const AGAIN = "and register the data again, a delivery with --replace.";
+const AGAIN = "and register the data again (for a delivery, use --replace).";
 const FINDINGS = {
 	totals: {
 		what: "Some rows look like totals, subtotals or means of other rows",
-		advice: `A total distorts results and holds other people's values, which weakens their privacy. Remove such rows ${AGAIN}`,
+		advice: `A total distorts results and includes other people's values, which weakens their privacy. Remove such rows ${AGAIN}`,
 	},
 	notes: {
-		what: "Some rows at the start or end of a file look like notes, because they have no value for the schema",
+		what: "Some rows at the start or end of a file look like notes, because they have no valid value in the schema's columns",
 		advice: `Remove any notes ${AGAIN}`,
 	},
 };

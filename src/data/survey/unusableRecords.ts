@@ -47,8 +47,8 @@ const MEANT = { number: "numbers", date: "dates", timestamp: "timestamps", "yes-
 
 const CORRECTION = {
 	number:
-		'Replace such cells with numbers. For results beyond a limit, a mapping can do that, as in `age: { values: { "> 89": 90 } }`.',
-	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. Nor are the timestamps of pandas' to_json: pass date_format='iso'.",
+		'Replace such cells with numbers. For censored values, a mapping can do that, as in `age: { values: { "> 89": 90 } }`.',
+	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. The numeric timestamps of pandas' to_json are not dates either: pass date_format='iso'.",
 	timestamp:
 		"Write timestamps as 1980-12-31 23:59, or state the order of their dates with --date-format. Counts of seconds or days are not timestamps.",
 	"yes-no": "List the column's words under `yes` and `no`.",
@@ -56,7 +56,7 @@ const CORRECTION = {
 const AS_MISSING =
 	"To count them as missing instead, pass their codes to --missing-values, or give the column `unreadable: missing`; both need a value under `missing`.";
 const AS_TEXTS = "Declare text columns as categories, or list them under `ignore`.";
-const NO_RECORDS = "The same rows are at fault in each column. If they repeat the header, remove them.";
+const NO_RECORDS = "The same rows are invalid in each column. If they repeat the header, remove them.";
 const FILL = "Fill in the missing cells, or give the column a public value for them with `missing`.";
 
 function problemOf(
@@ -72,7 +72,7 @@ function problemOf(
 	if (unreadable === 0 && !isUnfilled) return undefined;
 	const isText = unreadable > 0 && unreadable + missing === rows;
 	const others = isText
-		? `no cell holds ${MEANT[kind]}, all hold other texts`
+		? `the cells contain text instead of ${MEANT[kind]}`
 		: `${unreadable} of ${rows} cells are not ${MEANT[kind]}`;
 	return {
 		code: "data.not_numeric",

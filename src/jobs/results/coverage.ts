@@ -99,7 +99,11 @@ export function coverageWarnings(coverage: Coverage, tellsWhy = true, ifLate?: s
 	const lacks = coverage.isPartlySeen ? "As far as this node saw, the result lacks" : "The result lacks";
 	return [
 		...warningsFor("none", "coverage.missing_organizations", `${lacks} the records of`),
-		...warningsFor("part", "coverage.partial_organizations", "The result covers only in part:"),
+		...warningsFor(
+			"part",
+			"coverage.partial_organizations",
+			"The result only partly covers these organizations:",
+		),
 	];
 }
 

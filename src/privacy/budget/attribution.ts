@@ -18,7 +18,7 @@ export const MOVED_SPLIT = "moved";
 export const UNKNOWN_TOKEN = "missed/token";
 
 export const INCLUDES_UNATTRIBUTED =
-	"The spending includes jobs that nobody has attributed since a restore, which `althing budget missed` lists";
+	"The spending includes jobs that have not been attributed since a restore. `althing budget missed` lists them";
 
 /** Spending that may belong to any dataset's account. */
 export interface Unattributed {

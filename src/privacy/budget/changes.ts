@@ -178,7 +178,7 @@ function requireDelivery(account: Account, composes: ChildrenRule): void {
 function reservedOnce({ id, parent }: Account): AlthingError {
 	return new AlthingError(
 		"budget.delegated",
-		`Budget "${id}" cannot both be delegated and have deliveries that are not disjoint, because "${parent}" would reserve its limits only once. Delegate to a unit above a dataset that grows.`,
+		`Budget "${id}" cannot both be delegated and have deliveries that are not disjoint, because "${parent}" would reserve its limits only once. For a growing dataset, delegate to a unit above the dataset instead.`,
 		{ account: id },
 	);
 }

@@ -501,7 +501,7 @@ export class BudgetLedger {
 			// Epsilon is infinite if the slack has used up its share of delta.
 			const reason = Number.isFinite(asked)
 				? `requested ${asked.toFixed(4)} more, limit ${limit.epsilon} at delta ${limit.delta}`
-				: `limit ${limit.epsilon}, and the amount that mechanisms charge directly to delta no longer fits delta ${limit.delta}`;
+				: `limit ${limit.epsilon}, and the amount that mechanisms charge directly to delta no longer fits within delta ${limit.delta}`;
 			const whose =
 				analyst === undefined ? "The privacy budget" : `The limit of ${analyst} on the privacy budget`;
 			const includes = this.#unattributed.isEmpty ? "" : ` ${INCLUDES_UNATTRIBUTED}.`;

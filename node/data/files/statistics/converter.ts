@@ -68,7 +68,7 @@ function explainEnding({ path, format, catalog }: Conversion, ending: Ending): A
 				"has text that does not fit its encoding. Save it in Unicode. For a SAS transport file, or Stata before version 14, you can also pass --encoding, such as windows-1252.",
 			);
 		case EXIT_CODES.severalTables:
-			return refuse("holds several tables. Export the one with the records by itself.");
+			return refuse("contains several tables. Export only the table with the records.");
 		case EXIT_CODES.badCatalog:
 			return refuse(
 				`has its labels in ${catalog}, which cannot be read. Export the catalog again, or move it away to read the codes.`,

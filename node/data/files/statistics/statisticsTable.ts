@@ -35,23 +35,24 @@ export const statisticsTableSchema = z.strictObject({
 export type StatisticsTable = z.infer<typeof statisticsTableSchema>;
 
 const CHANGES: Readonly<Record<keyof StatisticsTable["changes"], string>> = {
-	missing: "Cells with a missing-value code are missing",
+	missing: "Cells with a missing-value code are treated as missing",
 	namedMissing:
-		"Labelled values that a flag, the schema or the mapping names as missing-value codes are missing",
+		"Labelled values that a flag, the schema or the mapping lists as missing-value codes are treated as missing",
 	labels: "Codes are replaced by their labels",
 	withoutLabel: "Codes that have no label are read as they are",
 	merged: "Different codes have the same label, and become one value",
 	codes:
-		"Labelled values are read as their codes. If one means missing, name it with --missing-values. Columns",
+		"Labelled values are read as their codes. If a code stands for a missing value, specify it with --missing-values. Columns",
 	withoutCatalog:
-		"Values whose format is in no catalog are read as they are. For their labels, put formats.sas7bcat beside the file. Columns",
+		"Values whose format is in no catalog are read as they are. To read their labels, put formats.sas7bcat in the same folder as the file. Columns",
 	dates: "Dates and times are converted",
 	seconds: "Times of day and durations are read as seconds",
 };
 
 const STATA_CHANGES: typeof CHANGES = {
 	...CHANGES,
-	withoutCatalog: "Values whose labels the file lacks are read as they are. It may be cut short. Columns",
+	withoutCatalog:
+		"Values whose labels are missing from the file are read as they are. The file may be truncated. Columns",
 };
 
 /**
@@ -73,7 +74,7 @@ export function conversionNotices(table: StatisticsTable, records: number): stri
 			: []),
 		...(statistics === "dta" && encoding === null
 			? [
-					"Before version 14, files name no encoding, and Windows-1252 is assumed. State another with --encoding.",
+					"Stata files before version 14 do not declare an encoding, so Windows-1252 is assumed. Specify a different one with --encoding.",
 				]
 			: []),
 	].map((notice) => `${PROGRAMS[statistics]} file: ${notice}`);

@@ -24,7 +24,10 @@ export class CellCounts {
 		return (cell) => {
 			if (this.#cells.length < this.#rows.length && cell.length <= MAX_CELL_LENGTH)
 				return this.#cells.push([place, cell]) - 1;
-			throw new AlthingError("data.past_limit", "The columns have too many or too long cells to count.");
+			throw new AlthingError(
+				"data.past_limit",
+				"The cells of these columns cannot be counted, because there are too many or they are too long.",
+			);
 		};
 	}
 

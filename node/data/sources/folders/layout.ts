@@ -113,7 +113,7 @@ export class FolderLayout {
 	#unfinished(): AlthingError {
 		return badFolder(
 			this.#folder,
-			"its export is unfinished, as _temporary, __magic, _started or ._COPYING_ shows. Complete the export",
+			"its export is unfinished (it contains a marker such as _temporary, __magic, _started or ._COPYING_). Complete the export",
 		);
 	}
 

@@ -113,10 +113,10 @@ export async function manifestOf(
 		features ??= found.features.map(caseless);
 		const other = found.features.find((name, place) => features![place] !== caseless(name));
 		if (other !== undefined) {
-			const where = features.includes(caseless(other)) ? "have in another place. Order" : "lack. Name";
+			const where = features.includes(caseless(other)) ? "have in a different position. Order" : "lack. Name";
 			throw badFolder(
 				folder,
-				`${shown} has the feature "${other}", which the files before it ${where} the columns alike`,
+				`${shown} has the feature "${other}", which the files before it ${where} the columns the same way in every file`,
 			);
 		}
 
@@ -150,7 +150,7 @@ export async function manifestOf(
 
 	const further = doubts.length - MAX_FILE_WARNINGS;
 	const warnings = doubts.slice(0, MAX_FILE_WARNINGS);
-	if (further > 0) warnings.push(`Further warnings about single files: ${further}.`);
+	if (further > 0) warnings.push(`Additional warnings about individual files: ${further}.`);
 	if (empty.length > 0) warnings.push(`Files that have no records are left out: ${shortList(empty)}.`);
 	const skipped = layout.skippedWarning();
 	if (skipped !== undefined) warnings.push(skipped);

@@ -65,7 +65,7 @@ function regionIn({ headers }: IncomingMessage, xml: string): string | undefined
 
 function adviceFor(status: number): string {
 	if (status === 401 || status === 403) return "The credentials need s3:ListBucket and s3:GetObject";
-	return status >= 300 && status < 400 ? `The node follows no redirect. ${CHECK_REGION}` : CHECK_REGION;
+	return status >= 300 && status < 400 ? `The node does not follow redirects. ${CHECK_REGION}` : CHECK_REGION;
 }
 
 export function badAnswer(bucket: string, what: string): S3Failure {

@@ -25,7 +25,7 @@ export async function hostRoleProvider(
 	if (env.AWS_WEB_IDENTITY_TOKEN_FILE)
 		return {
 			provide: fromTokenFile({ roleAssumerWithWebIdentity }),
-			failure: "names the host's role, but AWS_ROLE_ARN is not set beside AWS_WEB_IDENTITY_TOKEN_FILE",
+			failure: "names the host's role, but AWS_ROLE_ARN is not set together with AWS_WEB_IDENTITY_TOKEN_FILE",
 		};
 
 	if (env.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI || env.AWS_CONTAINER_CREDENTIALS_FULL_URI) {
@@ -40,7 +40,7 @@ export async function hostRoleProvider(
 	if (isMetadataDisabled())
 		throw badCredentials(
 			file,
-			"names the host's role, but AWS_EC2_METADATA_DISABLED is set, and no container role is",
+			"names the host's role, but AWS_EC2_METADATA_DISABLED is set, and no container role is configured",
 		);
 	const { fromInstanceMetadataSource } = await import("@smithy/credential-provider-imds");
 	return {

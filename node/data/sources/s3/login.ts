@@ -72,7 +72,7 @@ export async function logIn(request: LoginRequest): Promise<Login> {
 		if (error !== timeout.reason) throw error;
 		throw badCredentials(
 			file,
-			`names a source that gave no keys within ${timeoutMs / 1000} s. Check that STS can be reached, and end a credential_process that waits for input`,
+			`names a source that gave no keys within ${timeoutMs / 1000} s. Check that STS can be reached, and stop any credential_process that is waiting for input`,
 		);
 	}
 }

@@ -14,7 +14,7 @@ import { DEFAULT_REGION, stsUrl } from "./endpoint.ts";
 import { HOST_ROLE_KEY, hostRoleProvider, isMetadataDisabled, METADATA_OPTIONS } from "./hostRole.ts";
 import { assumeRole, keysSchema, type TokenService } from "./sts.ts";
 
-const NEEDS_PERMISSION = `The node contacts no metadata address unless node.yaml sets ${HOST_ROLE_KEY} to true`;
+const NEEDS_PERMISSION = `The node does not contact a metadata address unless node.yaml sets ${HOST_ROLE_KEY} to true`;
 
 type Profiles = Awaited<ReturnType<typeof parseKnownFiles>>;
 
@@ -95,7 +95,7 @@ async function checkedProfile(
 		if (found?.isFile() && ((found.mode & 0o022) !== 0 || ![0, process.geteuid?.()].includes(found.uid)))
 			throw badCredentials(
 				file,
-				`leads to ${path}, which another user can change. Give it to the node's user or root, and run: chmod go-w ${quotePath(path)}`,
+				`leads to ${path}, which another user can change. Make the node's user or root its owner, and run: chmod go-w ${quotePath(path)}`,
 			);
 	}
 
@@ -122,7 +122,7 @@ function problemOf(
 	if (keys === undefined) return `${name}, which the node cannot find in ${files}`;
 	if (keys.credential_source && !allowHostRole)
 		return `${name}, which has a credential_source. ${NEEDS_PERMISSION}`;
-	if (keys.mfa_serial) return `${name}, which needs an MFA code. Use a role that needs none`;
+	if (keys.mfa_serial) return `${name}, which needs an MFA code. Use a role that does not require MFA`;
 	if (keys.credential_source) return sourceProblemOf(name, keys, chain.length === 1);
 
 	const hasKeys = keys.aws_access_key_id && keys.aws_secret_access_key;

@@ -77,7 +77,7 @@ export class ImageFindings {
 		if (this.#copies.later.count > 0) {
 			const harm = this.#hasPersons
 				? "Epsilon covers all copies only if they are listed under one person."
-				: `${COUNTED_TWICE} A copy in the test set also flatters the model.`;
+				: `${COUNTED_TWICE} A copy in the test set also makes the test metrics optimistic.`;
 			const message = `Records whose image is identical to an earlier record's, byte for byte: ${textOf(this.#copies)}. ${harm} Remove the copies.`;
 			warnings.push({ kind: "repeatedRecords", message });
 		}
@@ -93,7 +93,7 @@ export class ImageFindings {
 	warnings(): string[] {
 		return [...this.#darkened].map(
 			([{ name, encoder }, count]) =>
-				`Column "${name}" has images of 16 bits: ${count}. Its encoder ${encoder!.name} is of version 1, which keeps only their upper 8 bits, so they may turn black. Run \`althing encoder add\` on the original model again, and put the entry that it prints in every member's schema.`,
+				`Column "${name}" has 16-bit images (count: ${count}). Its encoder ${encoder!.name} is version 1, which keeps only their upper 8 bits, so they may turn black. Run \`althing encoder add\` on the original model again, and put the entry that it prints in every member's schema.`,
 		);
 	}
 }

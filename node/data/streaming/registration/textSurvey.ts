@@ -35,6 +35,6 @@ export async function unspacedTextWarnings(
 	return columns.flatMap(({ as }, i) =>
 		counts[i] === 0
 			? []
-			: `Column "${as.name}" has texts in a script without spaces, such as Thai: ${counts[i]}. Each phrase counts as one word, so little can be learned from them. Give the column \`version: 2\` in every member's schema.`,
+			: `Column "${as.name}" has texts in a script that is written without spaces, such as Thai (count: ${counts[i]}). Each phrase counts as one word, so little can be learned from them. Give the column \`version: 2\` in every member's schema.`,
 	);
 }

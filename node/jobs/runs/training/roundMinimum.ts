@@ -44,7 +44,7 @@ export function explainShortfall(
 
 	const away = awayAmong(lacked, node);
 	if (traitsOf(spec).fixedSet) {
-		const reason = `every sum needs all participants, and the job resumes automatically with ${namesOf(away)}`;
+		const reason = `every sum needs all participants, and the job resumes automatically once this node can reach ${namesOf(away)}`;
 		return { away, needed, reason };
 	}
 
@@ -61,6 +61,6 @@ export function explainShortfall(
 	const canHaveTwo = spec.technique !== "vertical_learning";
 	if (!canHaveTwo || findShortfall(withoutRosterLimit, away) !== undefined)
 		return { away, needed, reason: reach };
-	const reason = `${reach}. Its sums may hold two contributions, but it was submitted for version 0.4.0, which exchanges keys among three. A job that is submitted after all members have upgraded continues with two`;
+	const reason = `${reach}. The job allows sums of two contributions, but it was submitted for version 0.4.0, whose key exchange needs three participants. A job that is submitted after all members have upgraded can continue with two`;
 	return { away, needed, reason };
 }

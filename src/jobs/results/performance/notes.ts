@@ -23,7 +23,7 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 		listSpreads(shown).length > 0 &&
 			"The mean over the sites comes from a random-effects meta-analysis. Tau is the standard deviation between sites, on the logit scale for the AUC and the concordance, and I squared is the share of their variation that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
 		isNoised
-			? "The figures come from noised sums. Their 95% intervals cover both the sampling error and the noise. A figure that the noise leaves undetermined is left out."
+			? "The metrics are computed from noisy sums. Their 95% intervals cover both the sampling error and the noise. A metric is omitted if the noise is too large to determine it."
 			: "The intervals are 95% confidence intervals.",
 	].filter((sentence) => typeof sentence === "string");
 }
