@@ -33,7 +33,7 @@ export function buildDesign(
 ): Design {
 	// A survival design would accept strata(), and ignore a missing intercept.
 	const { hasIntercept, offset } = buildTermsDesign(formula, setting);
-	if (!hasIntercept) throw refuseJob("This model needs its intercept. Remove 0 or - 1 from the formula.");
+	if (!hasIntercept) throw refuseJob("This model requires an intercept. Remove 0 or - 1 from the formula.");
 	// The sums weight each record by an exponential, which a chosen offset could concentrate on one of them.
 	if (offset) throw refuseJob("This model does not support an offset. Remove offset() from the formula.");
 

@@ -17,7 +17,7 @@ export const aftFindings = defineFindings(
 		"study.disclosive/few_censored": ({ smallestCell }) =>
 			`Fewer than ${smallestCell} records or persons are censored, so the sums would reveal them. Set a \`horizon\` that censors more of them, or use a cox analysis.`,
 		"study.outcome/zero_times": ({ time }) =>
-			`Some records have the time 0 in "${time}", and this model takes the logarithm of the time. Give them a positive time, such as half a day, or exclude them with \`where\`.`,
+			`Some records have a time of 0 in "${time}", and this model takes the logarithm of the time. Give them a positive time, such as half a day, or exclude them with \`where\`.`,
 		"study.collinear/aft": ({ terms }) =>
 			terms.length === 1
 				? `The term ${quoteAll(terms)} does not vary. Remove it from the formula.`
@@ -25,6 +25,6 @@ export const aftFindings = defineFindings(
 		"study.separation/aft": ({ terms }) =>
 			`There is no finite estimate for ${quoteAll(terms)}, because a group that the terms define has no events. Merge levels, or remove the term.`,
 		"study.not_converged/aft": () =>
-			"The fit did not converge. The events may all have the same time, or the terms may predict their times exactly. Check the time, and transform columns that have extreme values.",
+			"The fit did not converge. The events may all have the same time, or the terms may predict their times exactly. Check the time column, and transform columns that have extreme values.",
 	},
 );

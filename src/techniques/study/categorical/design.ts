@@ -79,7 +79,7 @@ export function buildDesign(
 	if (!design.hasIntercept)
 		throw new AlthingError(
 			"job.invalid",
-			"This model needs its intercepts. Remove 0 or - 1 from the formula.",
+			"This model requires intercepts. Remove 0 or - 1 from the formula.",
 		);
 
 	const maxParameters = countParameters(levels.length - unordered, design.terms.length);

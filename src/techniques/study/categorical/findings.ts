@@ -50,6 +50,6 @@ export const categoricalFindings = defineFindings(
 		"study.no_odds_test": ({ smallestCell }) =>
 			`Proportional odds were not tested, because some combination of a term's level and an outcome level has fewer than ${smallestCell} records, whose values the test could reveal. Compare the fit with a multinomial model instead.`,
 		"study.unused_levels": ({ outcome, levels }) =>
-			`No complete record has the ${nameLevels(levels)} of the outcome "${outcome}". The model has only the other levels.`,
+			`No complete record has the ${nameLevels(levels)} of the outcome "${outcome}". The model includes only the other levels.`,
 	},
 );

@@ -30,7 +30,7 @@ export function readCellFormula(formula: string, usage: string): CellFormula {
 
 	const terms = listSummands(predictors).filter((term) => !(term.kind === "number" && term.value === 1));
 	const [group, second] = terms.filter((term): boolean => !isCall(term, "strata"));
-	if (second !== undefined) throw invalid(second, `Only one term can form the groups. ${usage}`);
+	if (second !== undefined) throw invalid(second, `Only one grouping term is allowed. ${usage}`);
 	const strata = terms.flatMap((term) => (isCall(term, "strata") ? term.args.map(({ value }) => value) : []));
 	const odd = [group, ...strata].find((term) => term && term.kind !== "name" && term.kind !== "call");
 	if (odd !== undefined) throw invalid(odd, `Write a column, or a calculation inside I(). ${usage}`);

@@ -140,7 +140,7 @@ function orderOf({ onePerPerson }: AnalysisSpec, setting: StudySetting): Order |
 	if ("bounds" in column) return { column: column.name, sign };
 	throw new AlthingError(
 		"job.invalid",
-		`\`onePerPerson\` cannot order rows by "${column.name}". Name a number or a date.`,
+		`\`onePerPerson\` cannot order rows by "${column.name}". Name a numeric or date column.`,
 	);
 }
 

@@ -44,7 +44,7 @@ const OUTPUT_KEYS = [
 const OBSTACLES = {
 	impute: "the records in each level differ between the imputed copies",
 	ridge: "the penalty would differ between the models",
-	splitAt: "a term then has an effect in each period",
+	splitAt: "a term then has a separate effect in each period",
 };
 
 /** @throws AlthingError `job.invalid` for a key that does not fit the model */

@@ -56,7 +56,7 @@ function drawSubgroups(
 		countTitle: hasEvents ? "Events / records" : "Records",
 	});
 	const caption =
-		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line is no effect. A small p suggests that the effect differs between a variable's levels.";
+		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line marks no effect. A small p-value suggests that the effect differs between a variable's levels.";
 	const arms = armsTitle ? ['Counts with "vs" are by arm, with the reference last.'] : [];
 	const notes = [caption, ...describeSubgroups(fit, context), ...arms, ...hiddenNotes(cells, context)];
 	return pagedFigures(title, notes.join(" "), pages);

@@ -11,7 +11,7 @@ const OLDER_REVISION =
 const NOT_ESTIMATED =
 	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time a finite upper bound or a `horizon`, or set `baseline: common` with a `step`.";
 const STRATA =
-	"Each stratum has its own baseline hazard. One whose follow-up is shorter than the others' is extrapolated.";
+	"Each stratum has its own baseline hazard. If a stratum has shorter follow-up than the others, its baseline hazard is extrapolated.";
 const LATE_ENTRY =
 	"Risks are for a record that is followed from time 0, and whose terms keep their values until the horizon.";
 
@@ -43,16 +43,16 @@ export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 function describeBaseline({ method }: CoxFit, { step }: CoxSpec, { smallestCell }: StudySetting): string[] {
 	if (method === "piecewise_exponential")
 		return [
-			"The baseline hazard comes from the noisy fit and life table, so risks are less precise than the order of the records.",
+			"The baseline hazard comes from the noisy fit and life table, so the absolute risks are less precise than the ranking of records by risk.",
 		];
 
 	const resolution =
 		step === undefined
-			? `The baseline hazard is constant within intervals in which at least ${smallestCell} records or persons have an event. Risks can differ from those of the exact event times by about the risk of one such interval.`
+			? `The baseline hazard is constant within intervals in which at least ${smallestCell} records or persons have an event. Predicted risks can differ from those based on the exact event times by about the risk that accrues in one such interval.`
 			: `The baseline hazard was estimated at multiples of ${step}, and is interpolated between them.`;
 	if (method !== "stratified") return [resolution];
 	return [
-		"The coefficients were fitted within organizations or clusters, and the baseline hazard then pools all of them. Risks are for the pooled cohort, and an organization's own can be higher or lower.",
+		"The coefficients were fitted within organizations or clusters, and the baseline hazard was then estimated from all of them together. Risks apply to the pooled cohort, and the risks at a particular organization can be higher or lower.",
 		resolution,
 	];
 }

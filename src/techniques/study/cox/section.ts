@@ -64,14 +64,14 @@ function diagnoseBaseline(fit: CoxFit): AnswerWarning[] {
 	if (!assumesPowerOfTime(fit)) return [];
 	const message =
 		"This fit used the private survival model of versions before 0.5.0, as a study does until every member has upgraded. " +
-		"If most events occur early in a long follow-up, its hazard ratios can be far too large, and its intervals can miss. " +
+		"If most events occur early in a long follow-up, its hazard ratios can be far too large, and its intervals can miss the true values. " +
 		"Check the Kaplan-Meier curves for a plateau, and repeat the fit once every member has upgraded, or use exact mode.";
 	return [{ code: "study.baseline_bias", message }];
 }
 
 function baselineText({ method, clusterStrata, intervals }: CoxFit): string {
 	if (method === "common_baseline" && intervals !== undefined)
-		return `${BASELINES[method]} The fit approximates that of the pooled records, on ${intervals} intervals of time.`;
+		return `${BASELINES[method]} The fit uses ${intervals} time intervals to approximate a fit to the pooled records.`;
 	return clusterStrata ? `It is stratified by ${countedText(clusterStrata)}.` : BASELINES[method];
 }
 
@@ -106,7 +106,9 @@ function describeFit({
 			["log partial likelihood", logLikelihood, 1],
 		]),
 		...(method === "stratified" && concordance === undefined && !imputation && !competing
-			? ["There is no concordance: it needs comparable pairs, and every organization's records in memory."]
+			? [
+					"The concordance is not available. It requires comparable pairs of records, and every organization must load its records into memory instead of streaming them.",
+				]
 			: []),
 		...tests.map((test) => `${capitalized(test.name)} test: ${testText(test)}.`),
 	];

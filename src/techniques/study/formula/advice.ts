@@ -5,9 +5,9 @@ import { invalid, type SyntaxOf } from "./syntax.ts";
 const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["poly", "polym"], "Write powers, as in age + I(age^2), or a spline, as in ns(age, df = 3)."],
 	[["bs", "s", "te", "rcs", "pspline"], "Write a natural spline, as in ns(age, df = 3)."],
-	[["ns"], "It makes several columns, so use it as a term, outside any calculation."],
+	[["ns"], "It produces several columns, so use it as a term, outside any calculation."],
 	[["cbind"], "Give each trial its own row, or use a 0/1 response with a column of counts as `weights`."],
-	[["scale"], "Write the constants, as in I((age - 60) / 10)."],
+	[["scale"], "Write the constants explicitly, as in I((age - 60) / 10)."],
 	[
 		["quantile", "ntile", "cut_number", "pd.qcut", "median", "mean"],
 		"Its result would depend on all records together. Look up the values in a Table 1, and write them as numbers, as in cut(age, c(0, 50, 70, Inf)).",
@@ -26,7 +26,7 @@ const ADVICE: readonly (readonly [readonly string[], string])[] = [
 	[["offset", "strata", "cluster"], "Add it to the right side as a term of its own."],
 	[
 		[...FACTOR_FUNCTIONS, ...CUT_FUNCTIONS, ...FORCATS_FUNCTIONS, "relevel", "site"],
-		"It makes a factor, so use it as a term, outside any calculation.",
+		"It produces a factor, so use it as a term, outside any calculation.",
 	],
 ];
 

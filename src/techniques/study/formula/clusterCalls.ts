@@ -30,14 +30,14 @@ export function requireClusterColumn(node: Syntax, setting: StudySetting, otherw
 	if (column === undefined && clusterColumns !== undefined)
 		throw invalid(
 			node,
-			`The schema has no clusters "${node.name}". ${choicesFor(node.name, clusterColumns)} ${otherwise}`,
+			`The schema has no cluster column "${node.name}". ${choicesFor(node.name, clusterColumns)} ${otherwise}`,
 			describeMisspelling(node.name, clusterColumns),
 		);
 
 	const mayStay = column === undefined || (column.kind === "category" && !column.hashed && !column.codes);
 	throw invalid(
 		node,
-		`The groups of ${textOf(node)} may span organizations. ${otherwise} If each lies within one, add \`clusters: [${node.name}]\` to the schema${mayStay ? "" : ", remove the column from `features`,"} and register the dataset again. A testnet takes ${formatOption("--cluster", node.name)}, or \`clusters\` in a notebook.`,
+		`The groups of ${textOf(node)} may span organizations. ${otherwise} If each group belongs to a single organization, add \`clusters: [${node.name}]\` to the schema${mayStay ? "" : ", remove the column from `features`,"} and register the dataset again. For a testnet, pass ${formatOption("--cluster", node.name)}, or \`clusters\` in a notebook.`,
 	);
 }
 
@@ -49,12 +49,15 @@ export function findErrorClusters(variables: readonly Syntax[], setting: StudySe
 	const [call, second] = variables.filter((node) => isCall(node, "cluster"));
 	if (call === undefined) return undefined;
 	if (second !== undefined)
-		throw invalid(second, "Errors are clustered in one way. Keep the larger clusters.");
+		throw invalid(second, "Only one cluster() term is supported. Keep the one with the larger clusters.");
 
 	const [node] = argumentsOf(call, ["x"], "Write cluster(hospital) or cluster(site()).") as [Syntax];
 	const keyword = node.kind === "name" && findColumn(setting, node.name) === undefined ? node.name : "";
 	if (keyword === setting.personColumn || keyword === "person")
-		throw invalid(call, "Errors are clustered by person whenever the schema names one. Remove the term.");
+		throw invalid(
+			call,
+			"Standard errors are already clustered by person whenever the schema names a person column. Remove the term.",
+		);
 	if (textOf(node) === SITE || keyword === "site") return SITE;
 	return requireClusterColumn(
 		node,

@@ -81,7 +81,7 @@ export function columnOf(setting: Pick<StudySetting, "columns">, name: string): 
 	if (column?.kind === "category" && column.levels.length === 0)
 		throw new AlthingError(
 			"job.invalid",
-			`"${column.name}" holds codes and lists no value, so a study cannot use it. List its values in the schema.`,
+			`"${column.name}" is a column of codes with no listed values, so a study cannot use it. List its values in the schema.`,
 		);
 	if (column !== undefined) return column;
 	const known = setting.columns.map((one) => one.name);

@@ -92,7 +92,7 @@ export function withReference<Kind extends Factor>(factor: Kind, level: string):
 	if (factor.isChosen)
 		throw new AlthingError(
 			"job.invalid",
-			`The reference of "${column?.name ?? name}" is chosen twice. Keep one.`,
+			`The reference of "${column?.name ?? name}" is specified twice. Specify it only once.`,
 		);
 	const index = findLevel(factor, level);
 	return {

@@ -163,7 +163,7 @@ export function weightsOf(name: string, setting: StudySetting): Computed<Quantit
 	if (numeric === undefined || numeric.bounds[0] < 0)
 		throw new AlthingError(
 			"job.invalid",
-			`"${name}" cannot hold weights. Name a number column whose lower bound is 0 or more.`,
+			`"${name}" cannot be used as weights. Name a numeric column whose lower bound is 0 or more.`,
 		);
 	return { name: column.name, bounds: numeric.bounds, values: numeric.values };
 }
@@ -179,7 +179,10 @@ function strataOf(variables: readonly Syntax[], setting: StudySetting) {
 			const column = findLocalStrata(value, setting);
 			if (column !== undefined) {
 				if (local !== undefined)
-					throw invalid(value, "Strata take one column of clusters. Keep the smaller clusters.");
+					throw invalid(
+						value,
+						"strata() supports only one cluster column. Keep the one with the smaller clusters.",
+					);
 				local = column;
 				continue;
 			}
@@ -187,7 +190,7 @@ function strataOf(variables: readonly Syntax[], setting: StudySetting) {
 			const factor = factorOf(value, setting);
 			combinations *= factor.levels.length;
 			if (combinations > MAX_STRATA)
-				throw invalid(value, `This makes more than ${MAX_STRATA} strata. Stratify by fewer columns.`);
+				throw invalid(value, `This produces more than ${MAX_STRATA} strata. Stratify by fewer columns.`);
 			strata.push(factor);
 		}
 	}

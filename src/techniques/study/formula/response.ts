@@ -53,7 +53,7 @@ export function hasStart(node: Syntax): boolean {
 
 function timeOf(node: Syntax, setting: StudySetting): Computed<Response> {
 	const { bounds, type, values } = compileNumber(node, setting);
-	if (type !== "real") throw invalid(node, `The time must be a number column. ${SURV_USAGE}`);
+	if (type !== "real") throw invalid(node, `The time must be a numeric column. ${SURV_USAGE}`);
 	return { name: textOf(node), bounds, values };
 }
 

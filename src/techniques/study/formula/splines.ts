@@ -26,7 +26,7 @@ export interface Spline {
 export function splineOf(call: SyntaxOf<"call">, setting: StudySetting): Spline {
 	const { argument, df, interior, boundary } = partsOf(call, setting);
 	const x = numericOf(argument, setting);
-	if (x.type !== "real") throw invalid(argument, "A spline needs a number column or a date.");
+	if (x.type !== "real") throw invalid(argument, "A spline needs a numeric or date column.");
 	if (interior !== undefined && boundary === undefined && !x.bounds.every(Number.isFinite))
 		throw invalid(call, `${textOf(argument)} has no finite bounds, so give Boundary.knots too. ${USAGE}`);
 
@@ -52,7 +52,7 @@ function partsOf(call: SyntaxOf<"call">, setting: StudySetting) {
 	if (!Number.isInteger(df) || df < 1 || df > MAX_SPLINE_DEGREES)
 		throw invalid(
 			call,
-			`A spline has 1 to ${MAX_SPLINE_DEGREES} degrees of freedom, one more than its knots.`,
+			`A spline has 1 to ${MAX_SPLINE_DEGREES} degrees of freedom, one more than its number of interior knots.`,
 		);
 
 	const boundary = ends && constantsOf(ends.value, setting);

@@ -232,7 +232,8 @@ function compileFactorUse(node: Syntax, setting: StudySetting): Described | unde
 	const { operator, left, right } = node;
 	const factor = factorOf(left, setting);
 	const listed = readLevels(right, factor, setting);
-	if (operator !== "%in%" && listed.length > 1) throw invalid(right, "Compare with several levels by %in%.");
+	if (operator !== "%in%" && listed.length > 1)
+		throw invalid(right, "To compare with several levels, use %in%.");
 	const holds = (level: number) =>
 		Number.isNaN(level) && operator !== "%in%"
 			? level

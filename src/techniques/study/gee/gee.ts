@@ -50,10 +50,12 @@ function checkKeys(spec: StatedGlm): void {
 	if (key !== undefined)
 		throw refuseJob(`\`correlation\` cannot be combined with \`${key}\`. Remove one of the two.`);
 	if (spec.errors === "model")
-		throw refuseJob("`correlation` makes the errors robust. Remove it, or `errors: model`.");
+		throw refuseJob(
+			"`correlation` implies robust standard errors. Remove either `correlation` or `errors: model`.",
+		);
 	if (hasScale(spec.family))
 		throw refuseJob(
-			"`correlation` applies only to the gaussian, binomial and poisson families. Choose one of them: the errors allow for overdispersion anyway.",
+			"`correlation` applies only to the gaussian, binomial and poisson families. Choose one of them. The robust standard errors already allow for overdispersion.",
 		);
 	if (hasClusterTerm(parseFormula(spec.formula).predictors))
 		throw refuseJob(

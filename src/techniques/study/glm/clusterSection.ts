@@ -44,12 +44,12 @@ export function clusterNotes({
 		];
 	if (random === undefined) return [];
 	return [
-		`The intraclass correlation is the intercepts' share of the variance that the terms leave.${CORRELATION_SCALES[family]}`,
+		`The intraclass correlation is the proportion of the variance not explained by the fixed effects that is due to the random intercepts.${CORRELATION_SCALES[family]}`,
 		...(family === "gaussian" ? [] : [`The likelihood is integrated by ${nameIntegration(random)}.`]),
 		...(family === "binomial" ? ["The odds ratios are conditional on the cluster."] : []),
 		...(random.method === "reml"
 			? [
-					"The log likelihood and the AIC are restricted (REML), so they cannot compare models with different terms.",
+					"The log likelihood and the AIC are restricted (REML), so they cannot be used to compare models with different terms.",
 				]
 			: []),
 	];

@@ -81,7 +81,7 @@ export function listComponentNotes({ varianceComponents, clusterEffects = [] }: 
 	return [
 		...(varianceComponents?.method === "reml"
 			? [
-					"The log likelihood and the AIC are restricted (REML), so they cannot compare models with different fixed terms.",
+					"The log likelihood and the AIC are restricted (REML), so they cannot be used to compare models with different fixed terms.",
 				]
 			: []),
 		...(clusterEffects.some(({ clusters }) => clusters)

@@ -16,10 +16,10 @@ const LINKS = {
 export const glmAsModel: KindModel<StatedGlm, GlmFit> = {
 	findObstacle({ siteStrata, clusterStrata }) {
 		if (siteStrata !== undefined)
-			return "With strata(site()), each organization's intercept stays at that organization, so the fit has none to predict with. Fit the model with site() or (1 | site()) in place of that term, or without it.";
+			return "With strata(site()), each organization's intercept stays at that organization, so the fitted model has no intercept for making predictions. Fit the model with site() or (1 | site()) in place of that term, or without it.";
 		if (clusterStrata === undefined) return undefined;
 		const { column } = clusterStrata;
-		return `With strata(${column}), each cluster's intercept stays at its organization, so the fit has none to predict with. Fit the model with (1 | ${column}) in place of that term, or without it.`;
+		return `With strata(${column}), each cluster's intercept stays at its organization, so the fitted model has no intercept for making predictions. Fit the model with (1 | ${column}) in place of that term, or without it.`;
 	},
 	describe: (fit) => ({
 		outcome: { link: fit.link ?? LINKS[fit.family] },

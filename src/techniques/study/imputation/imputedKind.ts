@@ -100,11 +100,11 @@ function subjectOf(
 		);
 	if (design.start !== undefined)
 		throw refuseJob(
-			"Each of a person's intervals would get another imputed value. Remove `impute` or the start time.",
+			"Imputation does not support start-stop data, because each of a person's intervals would get a different imputed value. Remove `impute` or the start time.",
 		);
 	if ("proportionalHazardsTest" in spec && spec.proportionalHazardsTest)
 		throw refuseJob(
-			"The proportional-hazards test has no pooled form. Run it in an analysis without `impute`.",
+			"The proportional hazards test cannot be pooled across imputations. Run it in an analysis without `impute`.",
 		);
 
 	const own = new Set([...design.terms.flatMap(({ columns }) => columns), ...design.strataColumns]);

@@ -91,7 +91,7 @@ export function requireConsistentStudy(
 	}
 	if (predictions?.trainedOn === data.set && predictions.testSetsOf === undefined)
 		throw refuse(
-			`the model was trained on dataset ${data.set}, so the study needs predictions.testSetsOf. Submit it with \`althing model evaluate JOB --federation\`.`,
+			`the model was trained on dataset ${data.set}, so the study needs predictions.testSetsOf. Submit it with \`althing model evaluate JOB --federation\`, adding --exact or --epsilon.`,
 		);
 	const contradiction = privacy.mechanism === "none" ? undefined : unitContradiction(privacy);
 	if (contradiction !== undefined) throw refuse(contradiction);
@@ -119,7 +119,7 @@ export function studyOf(job: ResolvedStudyJob, organizations: readonly string[] 
 	if (values > MAX_VALUES)
 		throw new AlthingError(
 			"job.invalid",
-			`The analyses add ${values} values in a round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`,
+			`The analyses need to sum ${values} values in one round, and the limit is ${MAX_VALUES}. Use fewer analyses, terms or time intervals.`,
 			{ key: "analyses" },
 		);
 	return {
@@ -184,7 +184,7 @@ export function settingOf(
 	if ("heldBy" in schema.features)
 		throw new AlthingError(
 			"job.invalid",
-			`A trainer holds the records of "${schema.name}", so a study cannot read them. Register the table with the node.`,
+			`The records of "${schema.name}" are loaded by a trainer and not by the node, so a study cannot read them. Register the table with the node.`,
 			{ key: "data.set" },
 		);
 	const behaviors = findBehaviors(job);

@@ -78,7 +78,10 @@ function compileTerm(written: string, setting: StudySetting): StudyColumn {
 	try {
 		const variable = variableOf(parseTerm(written)!, setting);
 		if ("spline" in variable || "isSite" in variable)
-			throw new AlthingError("job.invalid", "a spline takes the label of its column, and site() has none.");
+			throw new AlthingError(
+				"job.invalid",
+				"a spline uses the label of its column, and site() cannot be labeled.",
+			);
 		const { levels = [], column } = "levels" in variable ? variable : {};
 		return column?.kind === "yes-no" ? column : { name: written, kind: "category", levels };
 	} catch (cause) {

@@ -131,7 +131,9 @@ export function timeTables(result: Curves, context: Context) {
 export function weightNotes({ spec: { weights } }: Context): string[] {
 	return weights === undefined
 		? []
-		: [`Estimates are weighted by ${weights}. The numbers of records, of events and at risk are not.`];
+		: [
+				`Estimates are weighted by ${weights}. The numbers of records and events and the numbers at risk are unweighted.`,
+			];
 }
 
 export function describeIntervals(

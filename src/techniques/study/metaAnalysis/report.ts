@@ -67,7 +67,7 @@ function metaAnalysisFigures(answer: MetaAnalysis, context: Context): Figure[] {
 		const heterogeneity = spread
 			? ` Heterogeneity: I² = ${percentText(spread.iSquared)}%, tau² = ${tauText(spread)}, Q = ${fixed(spread.q, 2)} with ${spread.degreesOfFreedom} df, ${pStatement(spread.pValue)}.`
 			: "";
-		const caption = `Squares are the sites' estimates, with areas by their random-effects weights. Lines and diamonds are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect.${heterogeneity}`;
+		const caption = `Squares are the sites' estimates, with areas that reflect their random-effects weights. Lines and diamonds are 95% intervals; an arrow marks one that runs off the axis. The dashed line marks no effect.${heterogeneity}`;
 		return pagedFigures(
 			`${effect}s of ${term} by site`,
 			[caption, ...omissionNotes(sites, context)].join(" "),

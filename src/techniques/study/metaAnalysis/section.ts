@@ -108,11 +108,11 @@ export function isPooled({ sites }: PooledTerm): boolean {
 }
 
 function poolingNotes({ pooled, errors }: MetaAnalysis): string[] {
-	const advice = "A glm or cox analysis of all records together needs fewer at each site.";
+	const advice = "A glm or cox analysis of all records together needs fewer records at each site.";
 	if (pooled.length === 0) return [`No site has an estimate. ${advice}`];
 	if (!pooled.some(isPooled)) return [`Only one site has estimates, so nothing is pooled. ${advice}`];
 	return [
-		`The sites' ${ERRORS[errors]} count as known. With few sites, tau² and I² are very uncertain.`,
+		`The sites' ${ERRORS[errors]} are treated as known. With few sites, tau² and I² are very uncertain.`,
 		...(pooled.every(isPooled) ? [] : ["A term that only one site estimates is not pooled."]),
 	];
 }

@@ -54,7 +54,7 @@ export function clusterTermOf(formula: string, setting: StudySetting): ClusterTe
 	if (isBar(term)) return { ...clusterOf(term.operand.right, setting), isRandom: true };
 	if (textOf(term) === "strata(site())") return { cluster: "site", isRandom: false };
 	const advice =
-		"A glm takes only strata(site()) or a column of clusters, so write another column as a term.";
+		"In a glm analysis, strata() accepts only site() or a cluster column. Add any other column as an ordinary term.";
 	return {
 		cluster: "column",
 		column: requireClusterColumn(groupsIn(term), setting, advice),
@@ -134,7 +134,7 @@ export function clusterOf(node: Syntax, setting: StudySetting): Omit<ClusterTerm
 		if (setting.hasPersons || setting.personColumn !== undefined) return { cluster: "person" };
 		throw invalid(
 			node,
-			"The schema names no person. Set its key `person` to the column that identifies one.",
+			"The schema has no person column. Set its key `person` to the column that identifies each person.",
 		);
 	}
 	const person = textOf({ ...node, kind: "name", name: setting.personColumn ?? "person" });

@@ -75,13 +75,16 @@ function contradictionOf(
 ) {
 	const strata = `strata(${column ?? "site()"})`;
 	if ("impute" in spec && spec.impute)
-		return `A model with random intercepts or ${strata} cannot impute. Remove \`impute\`, or use site() as a term.`;
+		return `A model with random intercepts or ${strata} does not support imputation. Remove \`impute\`, or use site() as a term.`;
 	if (cluster === "site" && design.usesSite)
 		return "The formula adjusts for organizations twice. Keep one of site(), strata(site()) and (1 | site).";
-	if (!isRandom && design.usesSite) return `${strata} adjusts for organizations too. Remove site().`;
+	if (!isRandom && design.usesSite) return `${strata} already adjusts for organizations. Remove site().`;
 	if (!isRandom && !design.hasIntercept)
-		return `${strata} takes the place of the intercept. Remove the 0 or -1 from the formula.`;
-	if (!isRandom) return design.terms.length > 1 ? undefined : `${strata} has no coefficient. Add a term.`;
+		return `${strata} replaces the intercept. Remove the 0 or -1 from the formula.`;
+	if (!isRandom)
+		return design.terms.length > 1
+			? undefined
+			: `The model has no coefficient to estimate, because ${strata} has none. Add a term.`;
 
 	const instead =
 		cluster !== "person" ? `write ${strata}` : "remove the term: errors are clustered by person";

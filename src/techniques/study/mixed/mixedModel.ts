@@ -79,7 +79,8 @@ function findConflict(
 	if (spec.family !== "gaussian")
 		return `Random slopes and nested levels need the gaussian family, and this model is ${spec.family}. Set \`family: gaussian\`, or keep one random intercept in a binomial or poisson model, as in (1 | site()).`;
 	if (spec.link !== undefined) return "`link` applies only to the gamma family. Remove it.";
-	if ("impute" in spec && spec.impute) return "A model with random effects cannot impute. Remove `impute`.";
+	if ("impute" in spec && spec.impute)
+		return "A model with random effects does not support imputation. Remove `impute`.";
 	const hasSiteIntercepts = levels.some(
 		({ grouping, terms }) =>
 			classifyGrouping(grouping) === "site" && terms.some(({ design }) => design.hasIntercept),

@@ -65,7 +65,7 @@ export function buildFitModel(fit: StudyFit): FitModel {
 	const sites = listSiteLevels(fit);
 	if (sites.length > 0 && !sites.includes(organization))
 		throw refuse(
-			"It has no effect for this organization, which had no records in it. Fit the model without site().",
+			"It has no site() coefficient for this organization, which contributed no records to the fit. Fit the model without site().",
 		);
 	const knots = new Map(
 		result.splines?.map(({ term, knots, boundaryKnots: [low, high] }) => [term, [low, ...knots, high]]),

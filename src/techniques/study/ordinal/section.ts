@@ -71,7 +71,7 @@ function tabulateTests(
 function describeTests(fit: OrdinalFit, { spec }: Context): string[] {
 	if (fit.proportionalOdds)
 		return [
-			"A small p in a score test suggests that an odds ratio differs between the thresholds. The test rejects too often if some cells are sparse, and finds even slight differences in a large cohort.",
+			"A small p-value in a score test suggests that an odds ratio differs between the thresholds. The test rejects too often if some cells are sparse, and finds even slight differences in a large cohort.",
 		];
 	const isWanted = (spec as OrdinalSpec).proportionalOddsTest !== false;
 	if (!isWanted || splitThresholds(fit).coefficients.length === 0) return [];

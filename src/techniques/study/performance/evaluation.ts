@@ -38,7 +38,10 @@ export function prepareEvaluation(spec: PerformanceSpec, setting: StudySetting):
 function buildQuestion({ predicts }: Source, stated: readonly number[] | undefined): PooledQuestion {
 	if (predicts.task !== "classification") {
 		if (stated === undefined) return predicts;
-		throw new AlthingError("job.invalid", "Only a classification has thresholds. Remove `thresholds`.");
+		throw new AlthingError(
+			"job.invalid",
+			"Thresholds apply only to classification models. Remove `thresholds`.",
+		);
 	}
 	const { task, classes, ranksOnly } = predicts;
 	if (!ranksOnly && stated?.some((threshold) => threshold <= 0 || threshold >= 1))

@@ -21,22 +21,22 @@ export const performanceFindings = defineFindings(
 	},
 	{
 		"study.too_noisy/few_scored": () =>
-			`The records with both a prediction and an outcome are too few to be told from the noise. Check that the model's columns have values. ${MORE}`,
+			`Too few records have both a prediction and an outcome for their number to be distinguished from the privacy noise. Check that the model's columns have values. ${MORE}`,
 		"study.too_noisy/measures": ({ measures, time }) =>
-			`The noise leaves these figures undetermined${time === undefined ? "" : ` at time ${time}`}, so they are not shown: ${measures.map((name) => MEASURE_LABELS[name]).join(", ")}. ${MORE}`,
+			`The privacy noise is too large to estimate these metrics${time === undefined ? "" : ` at time ${time}`}, so they are not shown: ${measures.map((name) => MEASURE_LABELS[name]).join(", ")}. ${MORE}`,
 		"study.too_noisy/horizon": ({ time }) =>
-			`There are no figures at time ${time}, because the records that were followed for that long are too few for the noise. Choose an earlier horizon or a larger epsilon.`,
+			`There are no metrics at time ${time}, because too few records were followed for that long, given the privacy noise. Choose an earlier horizon or a larger epsilon.`,
 		"study.too_noisy/subgroups": ({ column, levels }) =>
-			`These subgroups of "${column}" are too small for the noise, and are not shown: ${levels.join(", ")}.`,
+			`These subgroups of "${column}" are too small relative to the privacy noise, and are not shown: ${levels.join(", ")}.`,
 		"study.weighted_persons/once": () =>
-			"The rows were weighted and not counted, so every count is of persons. A person with rows in several subgroups counts in each by the share of their rows.",
+			"Each person's rows were weighted to count as one, so all counts refer to persons and not to rows. A person with rows in several subgroups contributes to each subgroup in proportion to their rows in it.",
 		"study.disclosive/few_scored": ({ smallestCell }) =>
 			`Fewer than ${smallestCell} records or persons have both a prediction and an outcome. Widen the cohort, or check that the model's columns have values.`,
 		"study.disclosive/rare_outcome": ({ column, smallestCell }) =>
 			`An outcome in "${column}" occurs in fewer than ${smallestCell} records or persons. Widen the cohort.`,
 		"study.small_groups/joined": ({ column, smallestCell }) =>
-			`Some subgroups of "${column}" are shown together, because a level or the missing values have fewer than ${smallestCell} records, persons or cases of an outcome.`,
+			`Some subgroups of "${column}" are combined, because a level or the missing values have fewer than ${smallestCell} records, persons or cases of an outcome.`,
 		"study.small_groups/none": ({ column, smallestCell }) =>
-			`The subgroups of "${column}" are withheld, because any division would leave fewer than ${smallestCell} records, persons or cases of an outcome.`,
+			`The subgroups of "${column}" are withheld, because any split would leave a subgroup with fewer than ${smallestCell} records, persons or cases of an outcome.`,
 	},
 );

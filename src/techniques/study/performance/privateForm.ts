@@ -126,7 +126,9 @@ export function foreseePerformance(
 		if (counts[part] === 0 || size >= USEFUL_FACTOR * needed) return [];
 
 		const outcome =
-			size < needed ? "will probably have no figures" : "will have wide intervals, and may lack some figures";
+			size < needed
+				? "will probably produce no metrics"
+				: "will have wide intervals, and may lack some metrics";
 		const fewer = ["", "fewer subgroups, ", "no `sites`, "][part];
 		const message = `With about ${Math.round(size)} ${setting.hasPersons ? "persons" : "records"} ${where}, the validation ${outcome}${part === 0 ? "" : " there"}. Use ${fewer}more records, a larger epsilon, or an exact study.`;
 		return [{ code: "study.too_noisy", message }];

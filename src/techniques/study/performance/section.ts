@@ -30,11 +30,11 @@ export const performancePresentation: KindPresentation<PerformanceSpec, ModelPer
 			`validated ${describeSubject(result, context)}, without refitting, by ${listMethods(result)}`,
 			context.isPrivate
 				? `${persons === undefined ? "" : "Each person had equal weight. "}The intervals cover both the sampling error and the noise`
-				: `The figures were computed from sums over bins of the predictions, with sandwich standard errors${persons === undefined ? "" : " that were clustered by person, and with equal weight for each person"}`,
+				: `The metrics were computed from sums over bins of the predictions, with sandwich standard errors${persons === undefined ? "" : " that were clustered by person, and with equal weight for each person"}`,
 			...(by === undefined ? [] : [`They were also computed for each level of ${labelOf(by, context)}`]),
 			...(bySite === undefined
 				? []
-				: ["Each organization's own figures were compared in a random-effects meta-analysis"]),
+				: ["Each organization's own metrics were compared in a random-effects meta-analysis"]),
 		].join(". ");
 	},
 	statesEvents: true,

@@ -109,13 +109,13 @@ export function showPerformance(whole: ModelPerformance, context: Context): Show
 			...describeGroupsWithheld(whole, context),
 			...(hidesSiteCounts
 				? [
-						`The sites' counts are withheld, because a count of fewer than ${few} could follow by subtraction.`,
+						`The sites' counts are withheld, because a count of fewer than ${few} could be derived by subtraction.`,
 					]
 				: []),
 			...(result === whole
 				? []
 				: [
-						`Some counts, and the shares that would give them, are withheld, because a count of fewer than ${few} could follow with another analysis.`,
+						`Some counts, and the proportions that would reveal them, are withheld, because a count of fewer than ${few} could be derived by combining them with another analysis.`,
 					]),
 		],
 	};
@@ -145,8 +145,14 @@ function showSite(site: SiteFigures, { horizons = [] }: ModelPerformance, contex
 	const name = context.nameOf(site.site);
 	const few = `fewer than ${context.setting.smallestCell} records or persons`;
 	const [ofAll, ofHorizon] = context.isPrivate
-		? ["it has too few records for the noise", "for which it has too few records for the noise"]
-		: [`it has ${few}, in all or with one of the outcomes`, `where a count of ${few} would follow`];
+		? [
+				"it has too few records relative to the privacy noise",
+				"for which it has too few records relative to the privacy noise",
+			]
+		: [
+				`it has ${few}, either in total or with one of the outcomes`,
+				`where a count of ${few} could be derived`,
+			];
 	if ("isTooSmall" in site) return { name, withheld: ofAll };
 
 	const lacking = horizons.filter(

@@ -32,7 +32,10 @@ export function explainUnfitSchema(schema: DatasetSchema, isPrivate: boolean): s
 	if (!("columns" in schema.features) || statesOrder(schema)) return "matches columns by position";
 	if (schema.key !== undefined) return "has a key";
 	const strict = isPrivate ? findStrictColumn(schema) : undefined;
-	return strict && `can refuse a file for one cell in column "${strict}", which no noise would hide`;
+	return (
+		strict &&
+		`can cause a file to be rejected because of a single value in column "${strict}", and noise would not hide that rejection`
+	);
 }
 
 /**
@@ -58,11 +61,11 @@ function findLack(job: Study): string | undefined {
 	const { data, predictions, takesFile } = job;
 	if (takesFile === undefined) return undefined;
 	if (predictions === undefined || predictions.testSetsOf !== undefined || !onlyValidates(job))
-		return "a study that only measures a stored model, on other records than its test sets";
+		return "a study that only evaluates a stored model, on records other than its test sets";
 
 	const schema = registeredSchemaOf(data.description);
 	// A file is registered under the schema's name, and members check only that the job's dataset is not one of their own.
-	if (schema.name !== data.set) return "a schema with the name of the dataset";
+	if (schema.name !== data.set) return "a schema with the same name as the dataset";
 	const unfit = explainUnfitSchema(schema, job.privacy.mechanism !== "none");
 	if (unfit !== undefined) return `another schema, because this one ${unfit}`;
 	const names = columnsNamed(schema);

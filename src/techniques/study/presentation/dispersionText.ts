@@ -54,7 +54,7 @@ function checkDispersion(
 		const mayBeGrouped = family === "binomial" && hasWeights && !isBinary;
 		if (family !== "poisson" && !mayBeGrouped) return undefined;
 		return unchecked(
-			"the study ran with the sums of a version before 0.5.0, as it does until every member has upgraded",
+			"the study used the computations of a version before 0.5.0, as studies do until every member has upgraded",
 		);
 	}
 
@@ -140,7 +140,8 @@ export function describeDispersion(result: CountModel, { isPrivate, size, nameOf
 	const ofModel = isEstimated
 		? "The standard errors are scaled by this dispersion."
 		: "The standard errors assume a dispersion of 1.";
-	const allowance = result.errors === "model" ? ofModel : "The robust errors allow for it.";
+	const allowance =
+		result.errors === "model" ? ofModel : "The robust standard errors allow for this dispersion.";
 	if (result.sites) {
 		const sites = result.sites.flatMap((one) => {
 			const dispersion = "pearson" in one ? (one.pearson?.dispersion ?? null) : null;

@@ -24,7 +24,7 @@ export function forestFigures(fit: Fit, context: Context): Figure[] {
 	const rows = shown.map((row) => forestRow(row, fit, format));
 	const effect = effectName(fit);
 	const hasHollow = rows.some(({ estimate, interval }) => estimate !== undefined && interval === undefined);
-	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line is no effect. The effect of a number is per unit.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
+	const caption = `Squares are estimates and lines are 95% intervals; an arrow marks one that runs off the axis. The dashed line marks no effect. Effects of numeric terms are per unit increase.${noInterceptNote(fit)}${hasHollow ? " A hollow square has no interval, and may be far off." : ""}`;
 	const pages = forestPlots({ effect, isRatio: fit.ratio !== undefined, rows });
 	return [
 		...pagedFigures(`${effect}s`, [caption, ...cautionNotes(fit)].join(" "), pages),

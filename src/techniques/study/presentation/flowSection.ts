@@ -58,7 +58,7 @@ export function flowTables(result: AnalysisResult, context: Context): PrintedTab
 export function flowFigures(answer: AnalysisAnswer, context: Context): Figure[] {
 	const stages = "refused" in answer ? [] : stagesOf(answer, context);
 	if (stages.length < 2) return [];
-	const caption = `A record is counted at the first step that leaves it out. A condition on a missing value does not hold. A step that leaves out fewer than ${context.setting.smallestCell} records or persons is joined with a neighbor. If it has none, its count is hidden, and the totals ${context.flowTexts ? "on one side of it are" : "above it are lower"} bounds.`;
+	const caption = `Each excluded record is counted at the first step that excludes it. A condition that cannot be evaluated because of a missing value counts as not met. A step that excludes fewer than ${context.setting.smallestCell} records or persons is merged with an adjacent step. If there is no such step, its count is hidden, and the totals ${context.flowTexts ? "on one side of it are" : "above it are lower"} bounds.`;
 	return [{ title: "Cohort flow", caption, svg: flowChart(stages) }];
 }
 

@@ -13,7 +13,7 @@ export function partText(count: number, { size, setting: { smallestCell } }: Rul
 export function sizeNotes({ size, flowTexts, events }: Rules): string[] {
 	return size || flowTexts || events
 		? [
-				"Counts are bounded or rounded, because their difference from another analysis's would show a small cell.",
+				"Counts are shown as bounds or rounded, because comparing them with the counts of another analysis would reveal a small cell.",
 			]
 		: [];
 }

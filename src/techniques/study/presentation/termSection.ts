@@ -17,7 +17,7 @@ const TIMES = { identity: "time", log: "the logarithm of time", km: "the Kaplan-
 const PLACEMENTS = {
 	formula: "",
 	quantiles: " The interior knots are round numbers near the pooled quantiles.",
-	even: " The knots divide the public range evenly, wherever the records lie.",
+	even: " The knots are evenly spaced within the public bounds, regardless of the distribution of the data.",
 };
 
 /** Any kind of analysis with a formula has its splines' knots. Only a fit has the other fields. */
@@ -93,14 +93,14 @@ export function termNotes(answer: AnalysisAnswer, context: Context): string[] {
 	const { terms = [], splines = [], proportionalHazards, errors } = described;
 	const notes = splines.map(
 		(spline) =>
-			`${spline.term} is ${splineText(spline, context)}.${PLACEMENTS[spline.placement]} Its coefficients have no meaning one by one.`,
+			`${spline.term} is ${splineText(spline, context)}.${PLACEMENTS[spline.placement]} Its coefficients cannot be interpreted individually.`,
 	);
 	if (jointTerms(described).length > 0 && terms.some(({ term }) => term.includes(":")))
 		notes.push(
-			"A term that is part of an interaction is tested where its partner is 0 or at its reference level.",
+			"A term that is part of an interaction is tested where the other term in the interaction is 0 or at its reference level.",
 		);
 	if (proportionalHazards !== undefined)
-		notes.push("A small p suggests that a hazard ratio changes with time.");
+		notes.push("A small p-value suggests that a hazard ratio changes with time.");
 	if (proportionalHazards !== undefined && errors !== "model")
 		notes.push(
 			"As in R, the tests of proportional hazards do not use the robust errors: they treat every record and unit of weight as independent.",

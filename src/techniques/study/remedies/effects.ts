@@ -7,7 +7,7 @@ export interface Effect {
 	readonly effect: string;
 }
 
-export const OTHER_COHORT: Effect = { effect: "it covers other records" };
+export const OTHER_COHORT: Effect = { effect: "it covers a different set of records" };
 const OTHER_MODEL = "it fits a different kind of model, whose coefficients have a different meaning";
 
 /** These only choose which results there are, or how they are shown. Any other key has an effect. */
@@ -49,18 +49,18 @@ const OF_REMOVAL = new Map([
 /** By key, the effect of any other change. */
 const OF_CHANGE = new Map([
 	["kind", OTHER_MODEL],
-	["family", "it assumes another distribution of the outcome"],
-	["link", "its coefficients are on another scale"],
+	["family", "it assumes a different distribution for the outcome"],
+	["link", "its coefficients are on a different scale"],
 	["where", OTHER_COHORT.effect],
 	["onePerPerson", OTHER_COHORT.effect],
 	["competing", "it censors the causes that are no longer listed as competing"],
-	["estimand", "it estimates the effect in another population"],
+	["estimand", "it estimates the effect in a different population"],
 	["ridge", "a penalty shrinks its coefficients toward 0"],
 	["baseline", "it approximates one baseline hazard for all organizations"],
-	["splitAt", "its hazard ratios are for other periods"],
+	["splitAt", "its hazard ratios are for different periods"],
 	["step", "it rounds the times differently"],
 	["errors", "it computes the standard errors differently"],
-	["reference", "it compares with another reference level"],
+	["reference", "it uses a different reference level"],
 	["smallLevels", "it changes which levels are merged"],
 ]);
 
@@ -88,5 +88,5 @@ function describeTerms(before: string, after: string): string[] {
 	const strip = (text: string) => text.replace(/\b[IQ]\(|[()"`\s]/g, "");
 	if (strip(old) === strip(fresh)) return [];
 	if (fresh === "") return [`its estimates are no longer adjusted for ${old}`];
-	return ["its formula describes another model, with other estimates"];
+	return ["its formula describes a different model, with different estimates"];
 }

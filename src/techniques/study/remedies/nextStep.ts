@@ -57,7 +57,8 @@ export function suggestStudy(job: JobKeys, changes: Changes, analysis?: JobKeys)
 	// The list is never shortened, because its last item may be the one that gives up privacy or changes the cohort.
 	const phrases = new Set(changes.filter((one) => typeof one === "string"));
 	const effects = new Set(changes.flatMap((one) => (typeof one === "string" ? [] : one.effect)));
-	const caution = effects.size > 0 ? `This line changes the analysis: ${[...effects].join("; ")}. ` : "";
+	const caution =
+		effects.size > 0 ? `This suggestion changes the analysis: ${[...effects].join("; ")}. ` : "";
 	const purpose = escapeHidden(`${caution}To continue ${listText([...phrases])}`.trim());
 	const text =
 		analysis === undefined

@@ -124,7 +124,7 @@ function sectionOf(
 			...summary,
 			...selectionSentences(context),
 			`${capitalized(countsText(answer, context))}.`,
-			...(sameFlowAt === undefined ? [] : [`The cohort flow is that of analysis ${sameFlowAt + 1}.`]),
+			...(sameFlowAt === undefined ? [] : [`The cohort flow is the same as in analysis ${sameFlowAt + 1}.`]),
 			...(context.isPrivate ? [NOISY] : []),
 		],
 		tables: [

@@ -39,13 +39,15 @@ export function isSurvivalModel({ formula }: AnalysisSpec & { readonly formula?:
 export function siteModelOf(keys: ModelKeys, setting: StudySetting): SiteModel {
 	const model = isSurvival(keys.formula) ? coxOf(keys, setting) : glmOf(keys, setting);
 	if (model.design.usesSite)
-		throw refuseJob("This analysis treats each site apart, so its formula cannot use site(). Remove it.");
+		throw refuseJob(
+			"This analysis treats each site separately, so its formula cannot use site(). Remove it.",
+		);
 
 	// Fits are matched by the names of their terms.
 	const names = model.design.terms.map(({ name }) => name);
 	const repeated = names.find((name, j) => names.indexOf(name) < j);
 	if (repeated !== undefined)
-		throw refuseJob(`Two terms are named "${repeated}". Put the number column in I(), or rename it.`);
+		throw refuseJob(`Two terms are named "${repeated}". Put the numeric column in I(), or rename it.`);
 	return model;
 }
 

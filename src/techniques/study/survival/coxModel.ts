@@ -70,19 +70,19 @@ export function coxModelOf(spec: CoxSpec, setting: StudySetting): CoxModel {
 		);
 	if (spec.baseline === "common" && design.strata.some((name) => name.includes(SITE)))
 		throw refuseJob(
-			"strata(site()) gives each organization its own baseline hazard. Remove it, or `baseline: common`.",
+			"strata(site()) gives each organization its own baseline hazard. Remove either that term or `baseline: common`.",
 		);
 	if (spec.baseline === "common" && design.grouping !== undefined)
 		throw refuseJob(
-			`strata(${design.grouping}) gives each cluster its own baseline hazard. Remove it, or \`baseline: common\`.`,
+			`strata(${design.grouping}) gives each cluster its own baseline hazard. Remove either that term or \`baseline: common\`.`,
 		);
 	if (design.start !== undefined && spec.baseline === "common" && spec.step !== undefined)
 		throw refuseJob(
-			"Surv(start, stop, event) cannot use `step`. Remove it, and the study chooses the intervals.",
+			"Surv(start, stop, event) cannot use `step`. Remove `step` to let the study choose the intervals.",
 		);
 	if (spec.proportionalHazardsTest && (spec.baseline === "common" || spec.ridge))
 		throw refuseJob(
-			"`proportionalHazardsTest` needs each organization's own baseline, and no `ridge`. Test in a second analysis without those keys.",
+			"`proportionalHazardsTest` cannot be combined with `baseline: common` or `ridge`. Run the test in a second analysis without those keys.",
 		);
 	if (spec.revealTimes && (spec.baseline !== "common" || spec.step !== undefined))
 		throw refuseJob("`revealTimes` applies only to `baseline: common` without `step`. Remove it.");

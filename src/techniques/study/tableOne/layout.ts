@@ -97,7 +97,7 @@ function describeColumn(
 	if (skewed?.includes(name))
 		throw new AlthingError(
 			"job.invalid",
-			`"${name}" has levels, so it has no median. Remove it from \`skewed\`, or derive a number from it.`,
+			`"${name}" has levels, so it has no median. Remove it from \`skewed\`, or derive a numeric column from it.`,
 		);
 	return { ...groupingOf(column), kind: "category", ...(fisher?.includes(name) && { usesFisher: true }) };
 }

@@ -36,7 +36,7 @@ export function describeBinnedRanks({ rows }: TableOne, context: Context): strin
 	});
 	if (ranges.length === 0) return [];
 	return [
-		`${BINNED}: approximate, because rare values were grouped into bins of at least ${context.setting.smallestCell} records or persons before ranking. The cell shows where the p-value of the unbinned values very likely lies (about 99% of the ways to order the values within each bin give one there). In the worst case, that p-value is ${ranges.join("; ")}.`,
+		`${BINNED}: approximate, because rare values were grouped into bins of at least ${context.setting.smallestCell} records or persons before ranking. The cell shows a range that very likely contains the p-value for the unbinned values: about 99% of the possible orderings of the values within the bins give a p-value in this range. In the worst case, that p-value is ${ranges.join("; ")}.`,
 	];
 }
 
@@ -54,7 +54,7 @@ export function diagnoseRanks({ rows }: TableOne): AnswerWarning[] {
 		if (likely === undefined || likely[0] >= LEVEL || likely[1] < LEVEL) return [];
 		return {
 			code: "study.binned_ranks",
-			message: `The rank test of "${row.column}" is approximate, because rare values share a rank to protect single records. It is a valid test of the binned values, but exact ranks could give a p-value on either side of ${LEVEL}: ${describeLikely(row.test!)}.`,
+			message: `The rank test of "${row.column}" is approximate, because rare values share a rank to protect individual records. It is a valid test of the binned values, but exact ranks could give a p-value on either side of ${LEVEL}: ${describeLikely(row.test!)}.`,
 		};
 	});
 }

@@ -18,7 +18,7 @@ const BINNED_NOTES = [
 	],
 	[
 		"likelyPValues",
-		"The p-value of the unbinned values very likely lies in this range: about 99% of the ways to order the values within each bin give one there.",
+		"This range very likely contains the p-value for the unbinned values: about 99% of the possible orderings of the values within the bins give a p-value in it.",
 	],
 ] as const;
 
@@ -42,7 +42,9 @@ function tableRows({ groups, rows }: TableOne): TidyRow[] {
 				const range = row.test?.[quantity];
 				return range ? { quantity, term, lower: range[0], upper: range[1], note } : [];
 			}),
-			...(row.hasHidden ? [{ quantity: "hidden", term, note: "Empty values protect a small cell." }] : []),
+			...(row.hasHidden
+				? [{ quantity: "hidden", term, note: "Some values are left empty to protect a small cell." }]
+				: []),
 		];
 	});
 	return [...sizes, ...summaries];

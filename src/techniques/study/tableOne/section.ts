@@ -225,16 +225,18 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 		...(definitions === "" ? [] : [definitions]),
 		...(isPrivate ? [`${NO_VALUE}: the noise dominates the value.`] : []),
 		...hiddenNotes(printed, context).map((note) =>
-			table.groups.length > 1 ? `${note} Its row has no SMD or test, which would too.` : note,
+			table.groups.length > 1
+				? `${note} A row with a hidden value has no SMD or test, because those would also reveal it.`
+				: note,
 		),
 		...(hasJoined
 			? [
-					`${JOINED}: where fewer than ${setting.smallestCell} records or persons of a group lack a value, they are counted with its first level, also in the percentages, the SMD and the test.`,
+					`${JOINED}: where fewer than ${setting.smallestCell} records or persons in a group have a missing value, they are counted in the variable's first level, including in the percentages, the SMD and the test.`,
 				]
 			: []),
 		...(withFewMissing.some(({ kind }) => kind !== "category")
 			? [
-					"A number with few missing values is summarized without them, and rounded to hide how many they are.",
+					"If a numeric variable has only a few missing values, it is summarized without them, and the summaries are rounded to hide how many values are missing.",
 				]
 			: []),
 		...describeBinnedRanks(table, context),
@@ -250,14 +252,14 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 function tableText(table: TableOne, context: Context): string {
 	const { isPrivate } = context;
 	const skewed = table.rows.some((row) => row.kind !== "withheld" && row.isSkewed)
-		? " (skewed ones by quartiles alone)"
+		? " (skewed ones by quartiles only)"
 		: "";
 	const binned = table.rows.some(findBounds)
 		? `, with rare values ranked in bins of at least ${context.setting.smallestCell} records or persons`
 		: "";
-	const numbers = `numbers by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles${skewed}, and `;
+	const numbers = `numeric variables by mean, standard deviation and ${isPrivate ? "approximate " : ""}quartiles${skewed}, and `;
 	const hasNumbers = table.rows.some(({ kind }) => kind !== "category");
-	const summarized = `summarized ${hasNumbers ? numbers : ""}categories by counts and percentages`;
+	const summarized = `summarized ${hasNumbers ? numbers : ""}categorical variables by counts and percentages`;
 	if (table.groups.length < 2) return summarized;
 	return `${summarized}, and compared ${table.by === SITE ? "the organizations" : `the groups of ${labelOf(table.by!, context)}`} by ${listText(["standardized mean differences", ...testsUsed(table, context).map((test) => (/^(Welch|Fisher)/.test(test) ? test : `the ${test}`))])}${binned}`;
 }

@@ -144,7 +144,7 @@ function checkClusterCalls(
 	if (impute)
 		throw invalid(
 			call,
-			`A model with ${term} cannot impute, because the imputation would ignore the clusters. Remove one of the two.`,
+			`A model with ${term} does not support imputation, because the imputation would ignore the clusters. Remove one of the two.`,
 		);
 
 	const { errorClusters, factors, terms } = buildTermsDesign(formulaOfTerms(formula, { clusters }), setting, {
@@ -152,7 +152,10 @@ function checkClusterCalls(
 	});
 	if (errorClusters === undefined) return;
 	if (errors === "model")
-		throw invalid(call, "cluster() makes the errors robust. Remove it, or `errors: model`.");
+		throw invalid(
+			call,
+			"cluster() implies robust standard errors. Remove either cluster() or `errors: model`.",
+		);
 	const column = findColumn(setting, errorClusters);
 	const labels = column?.kind === "category" ? column.levels : [];
 	const isOwnFactor = ({ factor }: { readonly factor: number }) =>
@@ -164,7 +167,7 @@ function checkClusterCalls(
 	if (isTerm)
 		throw invalid(
 			call,
-			`A cluster's own coefficient has no clustered error. Write strata(${errorClusters}) instead of the term ${errorClusters}.`,
+			`Cluster-robust standard errors cannot be computed for the coefficients of the clusters themselves. Write strata(${errorClusters}) instead of the term ${errorClusters}.`,
 		);
 }
 
@@ -182,6 +185,6 @@ function refuseOpenRanges(splines: readonly Spline[]): void {
 	if (open === undefined) return;
 	throw new AlthingError(
 		"job.invalid",
-		`${textOf(open.argument)} has no finite bounds, and a differentially private study does not place knots by the records. Give ${open.name} its Boundary.knots.`,
+		`${textOf(open.argument)} has no finite bounds, and a differentially private study does not use the data to place knots. Specify Boundary.knots for ${open.name}.`,
 	);
 }

@@ -29,7 +29,7 @@ export function describeFinding(
 		...(others.length > 0
 			? [`This also concerns ${listSome(others.slice(0, MAX_NAMED), others.length)}.`]
 			: []),
-		...(total ? [`With similar sums, ${describeUnits(total)} are singled out.`] : []),
+		...(total ? [`Together with similar sums, this singles out ${describeUnits(total)}.`] : []),
 	].join(" ");
 }
 
@@ -67,7 +67,7 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			const names = listSome(values.slice(-MAX_NAMED).map(value), values.length);
 			const sentence = `The values of ${names} single out ${units}, whose leverage is above ${threshold}.`;
 			if (crowded === undefined) return sentence;
-			return `${sentence} The analysis has only ${describeUnits(crowded)}, and other terms can do the same to any of them, so all count as singled out.`;
+			return `${sentence} The analysis has only ${describeUnits(crowded)}, and other terms could single out any of them in the same way, so all count as singled out.`;
 		}
 		case "within_group": {
 			const sentence = writeSentence(facts.finding, describe);

@@ -34,7 +34,12 @@ function validationFigures(result: Validation, context: Context): Figure[] {
 		...sites
 			.filter(({ performance }) => performance.calibration.length > 1)
 			.map(({ label, performance }) =>
-				curvesFigure(`Calibration at ${label} of the other sites' model`, performance, result, context),
+				curvesFigure(
+					`Calibration at ${label} of the model fitted to the other sites`,
+					performance,
+					result,
+					context,
+				),
 			),
 	];
 }
@@ -88,7 +93,7 @@ function siteForest(
 		...(pooled ? [rowOf({ label: POOLED, performance: pooled }, "pooled")] : []),
 	];
 	const effect = measure === "slope" ? "Calibration slope" : TITLES[measure];
-	const caption = `Each site's records were predicted by the model of the other sites. Lines and the diamond are 95% intervals. The dashed line is a model that ${measure === "slope" ? "is calibrated" : "guesses"}.`;
+	const caption = `Each site's records were predicted by the model fitted to the other sites. Lines and the diamond are 95% intervals. The dashed line marks a model that ${measure === "slope" ? "is calibrated" : "is no better than chance"}.`;
 	const pages = forestPlots({ effect, isRatio: false, rows, neutral, titles: ["Site left out", "Records"] });
 	return pagedFigures(`${effect} by site left out`, caption, pages);
 }

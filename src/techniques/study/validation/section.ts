@@ -163,16 +163,18 @@ function notesOf({
 	persons = records,
 }: Validation): string[] {
 	const notes = [
-		"The apparent performance is that on the records that the model was fitted to, so it is optimistic.",
+		"The apparent performance is measured on the records that were used to fit the model, so it is optimistic.",
 		crossValidated &&
-			"Each site's row measures the model of the other sites on its records. The cross-validated row pools those predictions. Intervals treat the models as fixed.",
+			"Each site's row shows how the model fitted to the other sites performs on that site's records. The cross-validated row pools those predictions. Intervals treat the models as fixed.",
 		sites.some(isExternal) &&
-			"An external site is in no fit and in no pooled row. Its row measures the model of all fitted sites on its records.",
+			"An external site is not included in any fit or pooled row. Its row shows how the model fitted to all included sites performs on its records.",
 		model === "binomial" &&
 			"An AUC over several sites is approximate, because it comes from a histogram of the predictions.",
 		model === "cox" &&
 			`The predicted risk is 1 - exp(-exp(${fixed(logBaselineHazard, 4)} + linear predictor)). The concordance compares records within a site.`,
-		model === "cox" && !apparent.concordance && "A concordance needs each of its sites' records in memory.",
+		model === "cox" &&
+			!apparent.concordance &&
+			"The concordance is available only if every site that it covers loads its records into memory instead of streaming them.",
 		persons < records &&
 			"Where persons have several records, only slopes and intercepts have intervals, which are clustered by person.",
 	];
@@ -216,7 +218,9 @@ function validationText(result: Validation, { spec }: Context): string {
 	const external = sites.filter(isExternal).length;
 	const leftOut = sites.filter((one) => "performance" in one).length - external;
 	const externally =
-		external === 0 ? "" : `, and externally at ${external} of the organizations that were in no fit`;
+		external === 0
+			? ""
+			: `, and externally at ${external} of the organizations that were not included in any fit`;
 	const details = [
 		...(model === "cox" ? [`stratified by organization with follow-up censored at ${spec.horizon}`] : []),
 		...(spec.offset === undefined ? [] : [`with the offset ${spec.offset}`]),

@@ -56,10 +56,12 @@ function scoringOf({ type, design }: SiteModel, { horizon }: ValidationSpec, set
 		);
 	if (type === "cox" && horizon === undefined)
 		throw refuseJob(
-			"A Cox model is calibrated at a chosen time. Set `horizon`, such as 1825 for five years in days.",
+			"The calibration of a Cox model is assessed at a chosen time. Set `horizon`, such as 1825 for five years in days.",
 		);
 	if (design.strata.length > 0)
-		throw refuseJob("Validation predicts from one baseline hazard. Write the column of strata() as a term.");
+		throw refuseJob(
+			"Validation needs a single baseline hazard, so it does not support strata(). Add the stratifying column as an ordinary term instead.",
+		);
 	return { type, design, setting, horizon };
 }
 

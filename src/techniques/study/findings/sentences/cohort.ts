@@ -4,7 +4,7 @@ import type { SharedSentences } from "../facts.ts";
 import { quote } from "./quoting.ts";
 
 const describeLevels = (column: string) =>
-	`The levels of a number are the integers within its bounds, unless the job lists them, as in \`levels: {${column}: [0, 0.5, 1]}\`.`;
+	`The levels of a numeric column are the integers within its bounds, unless the job lists them, as in \`levels: {${column}: [0, 0.5, 1]}\`.`;
 
 function countRecords(records: number | undefined): string {
 	if (records === undefined) return "some records";
@@ -40,9 +40,9 @@ export const COHORT_SENTENCES = {
 	"study.bad_starts": ({ start, records, isBounded }) =>
 		`The start "${start}" is negative${isBounded ? ", above its upper bound" : ""} or not before the stop in ${countRecords(records)}, which the analysis dropped. Correct the times${isBounded ? " or the bound" : ""}, or exclude such records with \`where\`.`,
 	"study.absent_organizations": ({ contributors, organizations }) =>
-		`Only ${contributors} of ${organizations} organizations contributed records, so the result says nothing about the others. They have no selected record with all values, as when a column was not collected. A Table 1 with \`by: site()\` shows where values are missing.`,
+		`Only ${contributors} of ${organizations} organizations contributed records, so the result says nothing about the others. The others have no complete record in the cohort, which can happen if a column was not collected. A Table 1 with \`by: site()\` shows where values are missing.`,
 	"study.not_a_level/dropped": ({ column }) =>
-		`Records were dropped whose "${column}" is not a level. ${describeLevels(column)}`,
+		`Some records were dropped because their value of "${column}" is not one of its levels. ${describeLevels(column)}`,
 	"study.not_a_level/possible": ({ column }) =>
 		`If "${column}" has values that are not integers, their records are among the dropped ones. ${describeLevels(column)}`,
 	"study.not_finite": ({ term }) =>
@@ -50,5 +50,5 @@ export const COHORT_SENTENCES = {
 	"study.levels_merged": ({ factor, levels, smallestCell }) =>
 		`The levels ${listText(levels.map(quote))} of ${quote(factor)} were merged into ${quote(levels.join(" + "))}, because all but one of them have fewer than ${smallestCell} records or persons. To choose another grouping, use fct_collapse().`,
 	"study.tied_rows": () =>
-		"Some persons have several different rows with the first or last value of `onePerPerson`. One was chosen arbitrarily, and another analysis may have chosen another. Order the rows by a finer column.",
+		"Some persons have several different rows that are tied for first or last in the `onePerPerson` order. One row was chosen arbitrarily, and another analysis may have chosen a different one. Order the rows by a column with fewer ties.",
 } satisfies Partial<SharedSentences>;

@@ -18,7 +18,7 @@ export const COMPONENT_SENTENCES = {
 		const records = effects === 1 ? "one complete record" : `${effects} complete records`;
 		const requirement = hasPerson
 			? `At least ${smallestCell} persons must have more than ${records} in a cluster.`
-			: `After ${records} per cluster for its random effects, at least ${smallestCell} records must remain in total.`;
+			: `At least ${smallestCell} records must remain in total after subtracting ${records} per cluster for the random effects.`;
 		return `With random effects for ${group}, too few records are left to estimate the residual variance. ${requirement}`;
 	},
 	"study.not_nested": ({ inner, outer }) =>

@@ -31,7 +31,7 @@ export const FIT_SENTENCES = {
 			? `The term ${quoteAll(terms)} does not vary. Remove it from the formula, or set \`ridge\`.`
 			: `The terms ${quoteAll(terms)} are collinear. Remove one of them from the formula, or set \`ridge\`.`,
 	"study.collinear/knots": ({ spline }) =>
-		`Too few values differ to place the knots of ${spline}. Use fewer degrees of freedom, write the knots, or use factor().`,
+		`There are too few distinct values to place the knots of ${spline}. Use fewer degrees of freedom, specify the knots, or use factor().`,
 	"study.separation/terms": ({ terms }) => describeSeparation(terms),
 	"study.separation/sites": ({ terms }) => `${describeSeparation(terms)} An organization may have no events.`,
 	"study.not_converged/fit": () =>
@@ -43,7 +43,7 @@ export const FIT_SENTENCES = {
 	"study.infinite_theta": () =>
 		"The counts vary no more than Poisson counts, so the dispersion parameter theta is infinite, and the coefficients are those of the Poisson model. Set `family: poisson`, or `family: quasipoisson` if they vary less.",
 	"study.disclosive/few_degrees": ({ smallestCell }) =>
-		`The model has fewer than ${smallestCell} residual degrees of freedom, so its dispersion would describe a few records. Remove terms, or widen the cohort.`,
+		`The model has fewer than ${smallestCell} residual degrees of freedom, so its dispersion estimate would reveal information about a few records. Remove terms, or widen the cohort.`,
 	"study.withheld/perfect_fit": () => "The model fits the outcome perfectly.",
 	"study.withheld/zero_variance": () => "Its variance is estimated as zero.",
 	"study.imprecise": () =>
@@ -51,25 +51,25 @@ export const FIT_SENTENCES = {
 	"study.ridge": () =>
 		"Ridge shrinks the estimates toward 0, so the intervals and p-values do not have their usual coverage. Model-based standard errors are those of a Bayesian fit with a normal prior. Robust standard errors measure how the estimates vary between samples, but not their bias.",
 	"study.model_errors/glm": () =>
-		"Model errors treat the records as independent and the weights as precisions, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
+		"Model-based standard errors treat the records as independent and the weights as precisions, which is wrong for a person's repeated records and for propensity weights. Use `errors: robust`.",
 	"study.known_weights": () =>
 		"The standard errors treat the propensity weights as known, although they were estimated.",
 	"study.no_weights": () =>
-		"The propensity analysis that its weights come from was refused. Correct that analysis first.",
+		"The propensity analysis that supplies the weights was refused. Correct that analysis first.",
 	"study.poor_overlap": ({ extremePercent, oddsFactor, effectivePercent }) =>
-		`The treatment groups overlap poorly: ${extremePercent}% of the records have odds of treatment more than ${oddsFactor} times above or below the cohort's, and the weights reduce a group's effective size to ${effectivePercent}%. Restrict the cohort, or prefer \`estimand: overlap\`.`,
+		`The treatment groups overlap poorly: ${extremePercent}% of the records have odds of treatment more than ${oddsFactor} times above or below the cohort's, and the weights reduce a group's effective sample size to ${effectivePercent}% of its actual size. Restrict the cohort, or use \`estimand: overlap\`.`,
 	"study.imbalance": ({ terms, maxDifference }) =>
 		`After weighting, the standardized difference of ${quoteAll(terms)} exceeds ${maxDifference}. Add interactions or nonlinear terms to the propensity model.`,
 	"study.overflow/sum": () =>
 		"A participant's values are too large for the secure sum. Rescale the columns, weights or offset, or narrow their bounds.",
 	"study.overflow/not_finite": () => "A sum is not finite. Rescale the columns, weights or offset.",
-	"study.overflow/knots": () => "The counts that place a spline's knots contradict each other.",
+	"study.overflow/knots": () => "The pooled counts used to place a spline's knots are inconsistent.",
 	"study.advice/far_values": () =>
-		"Or a value is far outside its column's bounds. Then list it under `missingValues`, exclude its record with `where`, or widen the bounds.",
+		"Another possible cause is a value far outside its column's bounds. In that case, list it under `missingValues`, exclude its record with `where`, or widen the bounds.",
 	"study.advice/many_event_times": () =>
-		"Or a participant streams its records, and has too many distinct event times. Then round the time in a derived column, or use `baseline: common`.",
+		"It is also possible that a participant that streams its records has too many distinct event times. In that case, round the time in a derived column, or use `baseline: common`.",
 	"study.too_many_sums": ({ maxSums }) =>
-		`The analysis did not finish within its ${maxSums} sums. Simplify the model.`,
+		`The analysis did not finish within its limit of ${maxSums} secure sums. Simplify the model.`,
 	"study.failed/totals": () =>
 		"The analysis cannot continue from the revealed totals. Simplify it, and check that every participant runs an unmodified node of the same version.",
 } satisfies Partial<SharedSentences>;

@@ -7,7 +7,7 @@ export const GUARD_SENTENCES = {
 	"study.disclosive/few_units": ({ smallestCell }) =>
 		`Fewer than ${smallestCell} records or persons have a value in every column of the model. Widen the cohort, or remove columns with many missing values.`,
 	"study.disclosive/many_parameters": ({ maxPerUnit }) =>
-		`The model has more than ${maxPerUnit} parameters per record or person, so its sums could reveal them. Remove terms, or widen the cohort.`,
+		`The model has more than ${maxPerUnit} parameters per record or person, so its sums could reveal individual values. Remove terms, or widen the cohort.`,
 	"study.disclosive/rare_levels": ({ subject, smallestCell, levels, hasMore, comparison }) => {
 		const listed = listText([...levels.map(quote), ...(hasMore ? ["others"] : [])]);
 		const [start, them] =
@@ -40,12 +40,12 @@ export const GUARD_SENTENCES = {
 		return `With site(), each organization's own totals are revealed, and an organization ${fault}.`;
 	},
 	"study.disclosive/knots": ({ spline, minUnits }) =>
-		`Fewer than ${minUnits} records or persons have a value for ${spline}, too few to place its knots. Write the knots, or widen the cohort.`,
+		`Fewer than ${minUnits} records or persons have a value for ${spline}, too few to place its knots. Specify the knots, or widen the cohort.`,
 	"study.empty_level/one_level": ({ factor }) =>
 		`${factor} has fewer than two levels among the complete rows. Remove it from the formula.`,
 	"study.empty_level/reference": ({ factor, level }) =>
 		`No complete row has the reference level "${level}" of ${factor}. Choose another one.`,
 	"study.empty_level/other_reference": () => "The reference differs.",
 	"study.underflow/values": ({ column }) =>
-		`The values of "${column}" are too small for their bounds. Rescale them, or narrow the bounds.`,
+		`The values of "${column}" are too small relative to the column's bounds. Rescale them, or narrow the bounds.`,
 } satisfies Partial<SharedSentences>;

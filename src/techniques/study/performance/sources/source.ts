@@ -18,7 +18,10 @@ export function openSource(spec: SourceSpec, setting: StudySetting): Source {
 		if (given !== undefined) throw new AlthingError("job.invalid", `${because}. Remove \`${given}\`.`);
 	};
 	if (coefficients !== undefined) {
-		requireNone(["score", "outcome", "scoreType"], "The coefficients give the predictions and the outcome");
+		requireNone(
+			["score", "outcome", "scoreType"],
+			"`coefficients` already defines the predictions and the outcome",
+		);
 		return openCoefficients(coefficients, horizons, setting);
 	}
 	if (score !== undefined && outcome !== undefined)
@@ -26,8 +29,11 @@ export function openSource(spec: SourceSpec, setting: StudySetting): Source {
 	if (score !== undefined || setting.predictions === undefined)
 		throw new AlthingError(
 			"job.invalid",
-			"Give `score` and `outcome`, or `coefficients`. For a stored model, run `althing model evaluate JOB --federation`.",
+			"Give `score` and `outcome`, or `coefficients`. For a stored model, run `althing model evaluate JOB --federation` with --exact or --epsilon.",
 		);
-	requireNone(["outcome", "scoreType", "horizons"], "The study's `predictions` say what the model predicts");
+	requireNone(
+		["outcome", "scoreType", "horizons"],
+		"The study's `predictions` key already defines what the model predicts",
+	);
 	return openStoredModel(setting.predictions);
 }
