@@ -137,13 +137,13 @@ export class TrainAccounts implements TrainService {
 		if (unread !== undefined)
 			throw new AlthingError(
 				"usage.invalid",
-				`Data folder ${unread}. To add them and repeat the last training, run \`althing train --again ${dataset}\`. For other choices, run \`althing data extend ${dataset}\` and then \`althing train --data ${dataset}\`.`,
+				`Data folder ${unread}. To add them and repeat the last training, run \`althing train --again ${dataset}\`. To train with different options, run \`althing data extend ${dataset}\` and then \`althing train --data ${dataset}\`.`,
 			);
 		// The file is no longer the dataset, and the count that sizes the job could read other deliveries than the job.
 		if (opened.deliveries !== undefined)
 			throw new AlthingError(
 				"usage.invalid",
-				`These records are registered as dataset ${dataset}, which has since been extended. Repeat its last training with \`althing train --again ${dataset}\`, or choose another with \`althing train --data ${dataset}\`.`,
+				`These records are registered as dataset ${dataset}, which has since been extended. Repeat its last training with \`althing train --again ${dataset}\`, or train with different options using \`althing train --data ${dataset}\`.`,
 			);
 		const spec = resolveSpecification(
 			asProposed(checkAnyJob(given, () => {})),

@@ -46,7 +46,7 @@ export type JobMembers = Pick<
 };
 
 export const UNCERTIFIED =
-	"The job stopped before the participants had certified this round, so their models may differ. Compare the hash with theirs.";
+	"The job stopped before the participants had certified this round, so their models may differ. Compare this model's hash with the hashes of their models.";
 
 /** Returns the facts for a card that is not accompanied by exported files. */
 export function cardFacts(
@@ -77,7 +77,7 @@ export function cardFacts(
 		...(modelKind !== undefined && { modelKind }),
 		rounds: { completed: record.round, planned: spec.training.rounds },
 		data: {
-			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}"; the records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
+			description: `${spec.description ?? `Dataset "${spec.data.set}"`}, with schema "${description.name}". The records stayed ${isSingleOrganization ? "at the organization" : `with the ${facts.participants} participants`}.`,
 			...(coverage && { coverage: coverageLines(coverage) }),
 			...derivationLines(description),
 			features: featureLines(description, isBinned),
@@ -122,7 +122,7 @@ function describeAbsentColumns(
 	const absent = members.flatMap(({ absentColumns = [] }) => absentColumns);
 	return [...Map.groupBy(absent, (name) => name)].map(
 		([name, { length }]) =>
-			`${length === 1 ? "One organization" : `${length} organizations`} approved the training with a file that lacked the column "${name}", so it is missing in all of those records. The effect of a missing "${name}" therefore includes how those records differ from the others. The effects of categories that mainly those records hold, such as a country or a ward, are unreliable. So are predictions for such records once "${name}" is filled in: leave it empty for them.`,
+			`${length === 1 ? "One organization" : `${length} organizations`} approved the training with a file that lacked the column "${name}", so the column is missing in all of those records. The effect of a missing "${name}" therefore also reflects other differences between those records and the rest. The effects of categories that occur mainly in those records, such as a country or a ward, are unreliable. Predictions for such records are also unreliable if "${name}" is filled in, so leave it empty for them.`,
 	);
 }
 
@@ -164,7 +164,7 @@ function privacyOf(
 	if (status !== "known" || counted === undefined) return [];
 	return [
 		{
-			subject: `records of "${spec.data.set}" at ${isReceived ? "each participant, as the job states it" : "the organization that wrote this card"}`,
+			subject: `records of "${spec.data.set}" at ${isReceived ? "each participant, as stated by the job" : "the organization that generated this card"}`,
 			unit: NEIGHBORS[unitIn(spec)],
 			epsilon: counted.epsilon,
 			delta: counted.delta,
@@ -174,9 +174,9 @@ function privacyOf(
 }
 
 function describeAccountant({ privacy }: ModelSpec, method: string): string {
-	if (method === "sum") return "the sum of the parts' guarantees";
+	if (method === "sum") return "the sum of the components' guarantees";
 	if (method === "rdp-filter")
-		return "Renyi privacy filter over all parts, each of which may adapt to the earlier ones";
+		return "Renyi privacy filter over all components, each of which may depend on the earlier ones";
 	if ("noiseSchedule" in privacy && privacy.noiseSchedule === "adaptive")
 		return "Renyi privacy filter, for noise that adapts to earlier releases";
 	return "the tighter of privacy loss distribution and Renyi accounting";
@@ -190,7 +190,7 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 			return ["Other participants saw each organization's update individually and without noise."];
 		if (traitsOf(spec).showsOwnTotals)
 			return [
-				"The sums contain no noise, and were taken with and without each organization. The participants therefore learned each organization's own totals.",
+				"The sums contain no noise, and were computed both with and without each organization. The participants therefore learned each organization's own totals.",
 			];
 		return [
 			"Secure aggregation hid each participant's update, but the round sums contain no noise. A sum over few participants, or a coalition of all other participants, can reveal a lot about one participant.",
@@ -203,7 +203,7 @@ function mechanismLimits(spec: ModelSpec, isSingleOrganization: boolean): string
 	return [
 		...(isSingleOrganization ? [] : [noise]),
 		...unitLimits(spec, isSingleOrganization),
-		"Epsilon covers the releases that this model contains. Other releases from the same records add to it, as recorded in the organization's budget ledger.",
+		"Epsilon covers the data releases that went into this model. Other releases from the same records increase the total privacy loss, which is recorded in the organization's budget ledger.",
 		"The guarantee does not cover how long training took, who took part, or when.",
 	];
 }
@@ -220,7 +220,7 @@ function unitLimits(spec: ModelSpec, isSingleOrganization: boolean): string[] {
 		return [
 			`The privacy unit is one record of one participant. A person with several records incurs their combined privacy loss. ${whole}`,
 		];
-	const sites = `Assumption: no person has rows at more than ${person.sitesPerPerson} of the participants (sitesPerPerson). No node can check this, and a person at more of them has a larger epsilon.`;
+	const sites = `Assumption: no person has rows at more than ${person.sitesPerPerson} of the participants (sitesPerPerson). No node can check this, and epsilon is larger for a person who has rows at more participants.`;
 	return [
 		`The privacy unit is one person, with all of that person's rows. A person who appears under several identifiers counts as several persons. ${whole}`,
 		...(isSingleOrganization ? [] : [sites]),
@@ -232,12 +232,12 @@ function startLimits({ model }: ModelSpec, { parts }: ModelCost): string[] {
 	if (parts.some(({ kind }) => kind === "starting_model"))
 		return [`Training continued from another model (parameters ${model.start}).`];
 	return [
-		`The node cannot tell whether the first parameters (${model.start}) were trained elsewhere. If they were, the privacy loss of that training is not counted here.`,
+		`The node cannot determine whether the initial parameters (${model.start}) were trained elsewhere. If they were, the privacy loss of that training is not counted here.`,
 	];
 }
 
 const BUFFERS_LIMIT =
-	"The model includes the mean of the organizations' buffers, such as the running statistics of batch normalization. No norm bound limits one organization's part in them.";
+	"The model includes the mean of the organizations' buffers, such as the running statistics of batch normalization. No norm bound limits an organization's contribution to these buffers.";
 
 function trainerLimits(spec: ModelSpec): string[] {
 	const { model, privacy } = spec;
@@ -286,15 +286,15 @@ function featureLines({ features }: DatasetSchema, isBinned: boolean): string[] 
 			column.kind === "category" || column.missing === undefined
 				? ""
 				: isBinned
-					? "; missing values have a bin of their own"
-					: `; a missing value can have an effect of its own (the model gets the placeholder ${column.missing}, and a flag that marks it as missing)`;
+					? "; missing values have a separate bin"
+					: `; a missing value can have its own effect (the model receives the placeholder ${column.missing}, and a flag that marks it as missing)`;
 		return `${column.name}${unit}${column.kind === "number" ? "" : ":"} ${inputs}${richText(column, isBinned)}${missing}`;
 	});
 }
 
 function categoryText({ values, hashed }: CategoryColumn): string {
 	if (values.length === 0) return "any code";
-	return `${hashed ? "a text in one of the buckets" : "one of"} ${listed(values)}, or another value`;
+	return `${hashed ? "text that is hashed into one of the buckets" : "one of"} ${listed(values)}, or another value`;
 }
 
 /** Describes what a model makes of a timestamp, of codes and of `spacing`. */
@@ -302,11 +302,12 @@ function richText(column: FeatureColumn, isBinned: boolean): string {
 	const notes: string[] = [];
 	const cycles = column.kind === "timestamp" ? cyclesOf(column) : [];
 	const hasBits = "codes" in column && !isBinned;
-	if (cycles.length > 0) notes.push(isBinned ? "only its day is used" : `also its ${cycles.join(", ")}`);
+	if (cycles.length > 0)
+		notes.push(isBinned ? "only the date is used" : `the model also uses its ${cycles.join(", ")}`);
 	if ("spacing" in column) notes.push("on a logarithmic scale");
 	if (hasBits)
 		notes.push(
-			`a frequent value can have an effect of its own, which is found by one of ${BUCKETS.toLocaleString("en")} hashes`,
+			`a frequent value can have its own effect, which is looked up by hashing the value into one of ${BUCKETS.toLocaleString("en")} buckets`,
 		);
 	if (column.kind === "category" && (column.hashed || hasBits))
 		notes.push("the ONNX file needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft)");
@@ -327,5 +328,5 @@ function labelLine({ label }: DatasetSchema, model: Pick<Model, "task">): string
 		return `${label.column}, one of ${listed(label.classes)}; ${given}`;
 	}
 	const [least, largest] = label.bounds;
-	return `${label.column}, a number clamped to [${least}, ${largest}] in training; the output is in its own unit`;
+	return `${label.column}, a number clamped to [${least}, ${largest}] in training; the output is in the same unit as the label`;
 }

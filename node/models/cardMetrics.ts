@@ -88,14 +88,14 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 	if (evaluatedRounds === undefined)
 		return [
 			rounds < training.rounds
-				? "This model has no metrics, because its job has not run all rounds."
-				: "This model has no metrics. `althing model evaluate` measures it.",
+				? "This model has no metrics, because its job has not completed all rounds."
+				: "This model has no metrics. Run `althing model evaluate` to compute them.",
 		];
 	if (shown.tooNoisy)
 		return [
-			"The model was evaluated, but its metrics are mostly noise and are left out. A larger test set or a larger epsilon would help.",
+			"The model was evaluated, but its metrics are omitted because they are mostly noise. A larger test set or a larger epsilon would help.",
 		];
-	const measured = `The metrics were measured on ${whoseRecords(spec)}, and belong to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
+	const measured = `The metrics were measured on ${whoseRecords(spec)}, and refer to ${whoseMetrics(spec, evaluatedRounds, rounds)}.`;
 	const hasNoise = privacy.mechanism !== "none";
 	const unit = "unit" in privacy ? privacy.unit : undefined;
 	const covered = intervalNote(shown, { hasNoise, unit, label: spec.data.description.label });
@@ -104,7 +104,7 @@ export function metricNotes(spec: ModelSpec, shown: ModelMetrics, rounds: number
 	return [
 		measured,
 		lacksInterval(shown)
-			? "The metrics contain noise, and the version that trained this model recorded no interval: they may be far off. `althing model evaluate` measures the model again."
+			? "The metrics contain noise and may be very inaccurate. The software version that trained this model did not record confidence intervals. Run `althing model evaluate` to evaluate the model again."
 			: covered,
 		...caveats,
 	];
@@ -118,7 +118,7 @@ export function choiceNotes(spec: ModelSpec, { stoppedEarly }: ModelMetrics, isB
 	const { goal, name } = monitored;
 	if (isBest)
 		return [
-			`This is the job's best model, with the ${goal} ${name}. The test set chose it, so its metrics are optimistic. Measure it on other records before you rely on them.`,
+			`This is the job's best model, with the ${goal} ${name}. It was selected on the test set, so its metrics are optimistic. Evaluate it on other records before you rely on these metrics.`,
 		];
 	return stoppedEarly
 		? [
@@ -129,7 +129,7 @@ export function choiceNotes(spec: ModelSpec, { stoppedEarly }: ModelMetrics, isB
 
 function whoseMetrics(spec: ModelSpec, evaluatedRounds: number, rounds: number): string {
 	if (findFamily(spec).hasTestedFit)
-		return "a second model that was fitted in the same way without those records. This model was fitted to all records, including the test sets, so it cannot be tested on them. With more records to learn from, it is usually as good or slightly better";
+		return "a second model that was fitted in the same way without those records. This model was fitted to all records, including the test sets, so it cannot be tested on them. Because it was trained on more records, it is usually as good or slightly better";
 	if (evaluatedRounds !== rounds) return `the model after ${evaluatedRounds} rounds, not to this one`;
 	const personalization = "personalization" in spec ? spec.personalization : undefined;
 	if (personalization?.method === "clustered") return "the models that the organizations chose";

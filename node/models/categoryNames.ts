@@ -36,7 +36,7 @@ export function requireOwnNames(role: Caller["role"]): void {
 	if (maySeeOwnNames(role)) return;
 	throw new AlthingError(
 		"rpc.forbidden",
-		"Only an admin may export this organization's own names of categories, because they are read from its records without noise. Export the model without them.",
+		"Only an admin may export this organization's own category names, because they are read from its records without noise. Export the model without them.",
 		{ role },
 	);
 }

@@ -93,7 +93,7 @@ export function convertsFile({
 function mappingOf({ name, mapped, mapping }: DatasetDetail, hasSameSchema: boolean): Mapping | undefined {
 	if (mapping !== undefined && hasSameSchema) return mappingShape.parse(mapping);
 	if (!mapped) return undefined;
-	const obstacle = hasSameSchema ? "that only the operator can read" : "to another schema than the model's";
+	const obstacle = hasSameSchema ? "that only the operator can read" : "to a schema other than the model's";
 	throw new AlthingError(
 		"usage.invalid",
 		`Dataset ${name} has a mapping ${obstacle}. Pass --mapping FILE, or --no-mapping if your file has the schema's names, units and codes.`,

@@ -92,7 +92,7 @@ export function describeFilledColumns(
 	);
 	const filled = absent.filter((name) => !empty.has(name));
 	if (filled.length === 0) return undefined;
-	return `The rows have values in ${filled.map((name) => `"${name}"`).join(", ")}, which this organization's file lacked in training. The model has learned part of what sets this organization's records apart as the effect of a missing value, so its predictions for them are unreliable with these values. Leave them empty for such records.`;
+	return `The rows have values in ${filled.map((name) => `"${name}"`).join(", ")}, which this organization's file lacked in training. The model attributes some of the differences between this organization's records and the others to the missing values, so its predictions for this organization's records are unreliable when these values are present. Leave these columns empty for such records.`;
 }
 
 /**
@@ -117,8 +117,8 @@ function describeUnlisted(gaps: InputGaps): string {
 		.map(({ column, unknown, learned = 0 }) => `${unknown - learned} in "${column}"`)
 		.join(", ");
 	if (gaps.every(({ learned }) => learned !== undefined))
-		return `Some cells hold a category that the model has not learned (${columns}), because it was rare or absent in training. The model treats all such categories of a column alike. Check them for other spellings of a common category.`;
-	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model has learned those that were common in training. It cannot distinguish rare or new ones, so check whether the codes have changed since then.`;
+		return `Some cells hold a category that the model has not learned (${columns}), because it was rare or absent in training. The model treats all such categories of a column in the same way. Check them for other spellings of a common category.`;
+	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model has learned the categories that were common in training. It cannot distinguish rare or new ones, so check whether the codes have changed since then.`;
 }
 
 function describeGaps(gaps: InputGaps, rows: number): string {
@@ -126,5 +126,5 @@ function describeGaps(gaps: InputGaps, rows: number): string {
 		const found = KINDS.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${kind}`);
 		return `"${counts.column}": ${found.join(", ")}`;
 	});
-	return `${rows === 1 ? "The row has" : `Among the ${rows} rows, some have`} gaps (${columns.join("; ")}). If training saw few such gaps, their predictions can be far off. Compare the values with the model card's features.`;
+	return `${rows === 1 ? "The row has" : `Among the ${rows} rows, some have`} missing or unexpected values (${columns.join("; ")}). If such values were rare in training, the predictions for these rows can be very inaccurate. Compare the values with the predictors listed on the model card.`;
 }

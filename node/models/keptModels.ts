@@ -188,7 +188,7 @@ function notKept(
 	const every = "keep" in spec.training ? spec.training.keep?.every : undefined;
 	const wasMissed = every !== undefined && Number(round) % every === 0 && Number(round) < record.round;
 	const remedy = wasMissed
-		? "This node was away in that round, so export it at another participant"
-		: "To keep more, set training.keep.every in the next job";
+		? "This node missed that round, so export the model at another participant"
+		: "To keep more checkpoints, set training.keep.every in the next job";
 	return `${job} has no model of round ${round} on this node, only of ${all.length === 1 ? "round" : "rounds"} ${rounds}. ${remedy}.`;
 }

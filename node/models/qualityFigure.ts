@@ -22,13 +22,13 @@ export function qualityFigure(metrics: ShownMetrics, label: ShownLabel | undefin
 		? { predictedTitle: "Probability of the predicted class", observedTitle: "Accuracy" }
 		: {
 				predictedTitle: `Predicted risk of "${className ?? "class 1"}"`,
-				observedTitle: "True rate",
+				observedTitle: "Observed rate",
 			};
 	const sentences = [
 		roc &&
-			`The ROC curve of a model that guesses is the diagonal.${isMany ? " This one is the mean of each class against the rest." : ""}`,
+			`In the ROC plot, the diagonal corresponds to random guessing.${isMany ? " The curve is the mean of the one-vs-rest curves of the classes." : ""}`,
 		calibration &&
-			"The calibration curve of a model whose probabilities are right is the diagonal. The bars are 95% intervals.",
+			"In the calibration plot, the diagonal corresponds to perfect calibration. The bars are 95% intervals.",
 	];
 	return {
 		title: "Quality on the test set",

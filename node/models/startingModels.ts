@@ -141,7 +141,7 @@ export class StartingModels {
 		const trained = await this.#options.trainedWith?.(hash);
 		if (trained === undefined || (isSameShape(trained, schema) && hasSameExpressions(trained, schema)))
 			return undefined;
-		return "The starting model was trained with other features, derived columns or another label than this job uses, so its weights may not fit. `althing model show` lists them.";
+		return "The starting model was trained with features, derived columns or a label that differ from this job's, so its weights may not fit. `althing model show` lists them.";
 	}
 
 	async #read(start: StartingModel): Promise<Float32Array | undefined> {

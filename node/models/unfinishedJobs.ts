@@ -14,8 +14,8 @@ export function createUnfinishedError(name: string, job: UnfinishedJob): Althing
 function explainAbsence(job: UnfinishedJob): string {
 	const id = job.id.slice(0, 12);
 	if (job.state === "missed")
-		return `This node missed job ${id}, so it has no model of it. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`;
+		return `This node missed job ${id}, so it does not have the job's model. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`;
 	if (isEnd(job.state))
 		return `Job ${id} has no model, because it ended before it produced one (state: ${job.state}). \`althing job show ${id}\` says why.`;
-	return `Job ${id} is ${job.state}, and has no model yet. The default training without noise has one only when it has completed, and other trainings after their first round. Follow it with \`althing job watch ${id}\`.`;
+	return `Job ${id} is ${job.state}, and has no model yet. The default training without noise produces a model only when it completes. Other trainings produce one after their first round. Follow the job with \`althing job watch ${id}\`.`;
 }

@@ -99,7 +99,7 @@ export function omittedLabelWarnings(schema: DatasetSchema, flags: Pick<CohortFl
 	const name = omittedLabel(schema, flags);
 	if (name === undefined) return [];
 	return [
-		`Left out as the label of the dataset's schema: ${name}. To use it, list it with the others in --features.`,
+		`Column ${name} is not used as a feature, because it is the label in the dataset's schema. To use it, list it with the other features in --features.`,
 	];
 }
 

@@ -97,7 +97,10 @@ export class FileRuns {
 		run.expiry = undefined;
 
 		if (answer !== "cancel") return this.#advance(run, { kind: "answer", value: answer === "yes" }, context);
-		const cancelled = new AlthingError("train.cancelled", "The training was cancelled before its job.");
+		const cancelled = new AlthingError(
+			"train.cancelled",
+			"The training was cancelled before its job was submitted.",
+		);
 		return this.#advance(run, { kind: "refusal", error: describeError(cancelled) }, context);
 	}
 

@@ -60,11 +60,11 @@ export function withCost(
 
 	const composed = spent.description + spent.size + training > limit ? ", composed of" : ":";
 	const bound = `epsilon ${figure(totalWith(training))} at most${composed} ${parts.join(", ")}.`;
-	const earlier = parts.length === 0 ? "" : ` Before it, this run spent ${bound}`;
+	const earlier = parts.length === 0 ? "" : ` Before the training, this run spent ${bound}`;
 	const whole = epsilonSpent === 0 ? "No privacy budget was spent." : `This run spent ${bound}`;
 	const cost =
 		ledgerRise === undefined
 			? whole
-			: `The dataset's ledger rose by epsilon ${figure(ledgerRise)} during the training.${earlier}`;
+			: `The dataset's spent privacy budget increased by epsilon ${figure(ledgerRise)} during the training.${earlier}`;
 	return new AlthingError(code, `${message}\n${cost}`, { ...facts, epsilonSpent }, { cause: error });
 }

@@ -171,7 +171,7 @@ export class Trainings implements TrainingService {
 		if (role !== "admin")
 			throw new AlthingError(
 				"rpc.forbidden",
-				"Only an admin may train on a file, because the node reads its path. Ask one to register it, and train on the dataset.",
+				"Only an admin may train on a file, because the node reads its path. Ask an admin to register the file, and train on the dataset.",
 				{ role },
 			);
 		requireConsistentFile(request);

@@ -117,7 +117,7 @@ export class Evaluations implements EvaluationService {
 			.filter((model) => mayHaveTrainedOn(set, this.#trainingOf(model)))
 			.map(
 				({ record }) =>
-					`Model ${record.id} was trained under another split or before the records were replaced, so it may have seen test records.`,
+					`Model ${record.id} was trained with a different train/test split or before the records were replaced, so it may have seen test records.`,
 			);
 		return { notes };
 	}

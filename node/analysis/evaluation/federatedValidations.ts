@@ -141,7 +141,7 @@ export class FederatedValidations implements FederatedValidationService {
 		if (request.dataset === undefined)
 			throw new AlthingError(
 				"rpc.invalid_params",
-				"Name the members' dataset with --data. Only a stored model has a default one.",
+				"Name the members' dataset with --data. Only a stored model has a default dataset.",
 			);
 		const { datasets, offers } = this.#parts;
 		const set = request.dataset;
@@ -223,7 +223,7 @@ export class FederatedValidations implements FederatedValidationService {
 		if (packed.length > MAX_PACKED_MODEL_BYTES)
 			throw new AlthingError(
 				"evaluation.unsupported_model",
-				`Model ${id} takes more than ${MAX_PACKED_MODEL_BYTES / 2 ** 20} MiB, so it cannot travel with a job. Evaluate it at each member, with --data FILE.`,
+				`Model ${id} is larger than ${MAX_PACKED_MODEL_BYTES / 2 ** 20} MiB, so it cannot be sent with a job. Evaluate it at each member, with --data FILE.`,
 			);
 		const digest = await this.#parts.shared.keepPacked(packed);
 		return {
@@ -271,7 +271,10 @@ function requireOwnFile(
 			{ role },
 		);
 	if (job === undefined || dataset !== undefined)
-		throw new AlthingError("rpc.invalid_params", "`file` needs `job`, and takes the place of `dataset`.");
+		throw new AlthingError(
+			"rpc.invalid_params",
+			"`file` requires `job`, and cannot be combined with `dataset`.",
+		);
 }
 
 function requireOnePrivacy({

@@ -66,7 +66,7 @@ export async function evaluateFit(
 export function refuseFederatedFit({ id }: FoundFit): AlthingError {
 	return new AlthingError(
 		"evaluation.not_for_fits",
-		`Model ${id} is a study's fit, which has used the members' test sets. To measure it across the federation, run a study with a \`validation\` analysis of its formula.`,
+		`Model ${id} was fitted by a study that also used the members' test sets. To evaluate it across the federation, run a study with a \`validation\` analysis of its formula.`,
 		{ model: id },
 	);
 }

@@ -108,7 +108,7 @@ export async function requireStandIn(
 	if (caller.role !== "admin") {
 		throw new AlthingError(
 			"rpc.forbidden",
-			"Only the admin role can make the node read a file. Omit the stand-in.",
+			"Only the admin role can make the node read a file. Omit the file of public records (--stand-in).",
 		);
 	}
 	const identity = (file: string) =>

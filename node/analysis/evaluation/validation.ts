@@ -169,7 +169,7 @@ async function findModel(
 ): Promise<ValidatedModel> {
 	const fit = await findFit?.(job);
 	if (fit !== undefined && personal)
-		throw noPersonalModel(fit.detail.id, "a study fits one model for all; omit --personal");
+		throw noPersonalModel(fit.detail.id, "a study fits one model for all organizations; omit --personal");
 	if (fit !== undefined) return describeFit(fit);
 
 	const { record, spec, model } = await models.findKept(job);

@@ -49,7 +49,7 @@ export function describeValidation(
 		"model.input_gaps": [own.gaps, ofOther?.gaps !== own.gaps && aboutOther(ofOther?.gaps)],
 		"evaluation.horizon_unreached": unreached.map(
 			({ time }) =>
-				`No row was followed without an event up to time ${time}, so that horizon has no metrics. Choose earlier --horizons.`,
+				`No row was still under follow-up and event-free at time ${time}, so that horizon has no metrics. Choose earlier --horizons.`,
 		),
 	};
 
@@ -104,7 +104,7 @@ export function describeComparison(
 function describeRareClasses({ classes = [] }: ValidationResult["performance"]): string[] {
 	if (classes.every(({ events }) => events === 0 || events >= MIN_CLASS_UNITS)) return [];
 	return [
-		`The compared AUC leaves out the classes with fewer than ${MIN_CLASS_UNITS} records, unless all are that rare.`,
+		`The compared AUC leaves out the classes with fewer than ${MIN_CLASS_UNITS} records, unless all classes are that rare.`,
 	];
 }
 

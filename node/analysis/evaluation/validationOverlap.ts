@@ -53,6 +53,6 @@ export async function warnOfOverlap(
 
 	if (!overlaps.some(({ isLarge, rows, persons }) => isLarge || rows + persons > 0)) return [];
 	return [
-		`Your dataset ${data.set} has rows or persons of ${trainedOn}, which the model was trained on. The metrics may therefore be too optimistic for new persons. Other members are not told.`,
+		`Your dataset ${data.set} shares rows or persons with ${trainedOn}, which the model was trained on. The metrics may therefore be too optimistic for new persons. Other members are not informed of this overlap.`,
 	];
 }

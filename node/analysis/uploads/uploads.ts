@@ -27,7 +27,7 @@ const MAX_OPEN_UPLOADS = 4;
 const OVERLAP_NOT_CHECKED = {
 	code: "evaluation.overlap_not_checked",
 	message:
-		"The node did not check whether these rows were in the model's training data, because the answer would reveal its records to your role. If they were, the metrics are too optimistic. An admin who evaluates the file gets that check.",
+		"The node did not check whether these rows were in the model's training data, because the answer would reveal its records to your role. If they were, the metrics are too optimistic. The check is performed when an admin evaluates the file.",
 };
 
 interface UploadParts
@@ -49,7 +49,7 @@ export class Uploads implements UploadService {
 		if (request.against === OWN_MODEL)
 			throw new AlthingError(
 				"rpc.invalid_params",
-				"An own model is fitted to registered records, so it cannot be compared on an uploaded file. Compare with a column of scores, or with another job's model.",
+				"The comparison with your own model fits that model to registered records, so it is not available for an uploaded file. Compare with a column of scores, or with another job's model.",
 			);
 		await this.#showModel(request.job, context);
 		if (request.against !== undefined) await this.#showModel(request.against, context);

@@ -227,12 +227,14 @@ export class ModelCosts {
 		// Every trainer's job names the parameters that its code begins with, which are usually random.
 		const isImported = (await this.#starting.list()).some((one) => one.hash === hash && one.isImported);
 		if (model.spec.model.kind === "trainer" && !isImported) {
-			const notProtected = ["the first parameters of the trainer's code, which the job treats as public"];
+			const notProtected = [
+				"the initial parameters set by the trainer's code, which the job treats as public",
+			];
 			return { sources: [], notProtected, parent };
 		}
 		return {
 			sources: [{ kind: "starting_model", id: hash, gap: "unknown" }],
-			notProtected: ["anything that a starting model from elsewhere learned"],
+			notProtected: ["anything that was learned by a starting model trained elsewhere"],
 			parent,
 		};
 	}

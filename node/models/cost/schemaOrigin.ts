@@ -45,8 +45,8 @@ export function findSchemaOrigin(
 export const FILE_FACTS = [
 	"whether any label is missing",
 	"the file's format (separator, encoding, decimal mark, order of day and month, labels or codes)",
-	"the kinds of column that the command suggested for declarations",
-	"that the command accepted the file",
+	"the column types that the command suggested declaring",
+	"the fact that the command accepted the file",
 ];
 
 export function describePublicSize(schema: DatasetSchema): string {
@@ -58,7 +58,7 @@ function listPublicFields(sources: SchemaSources): string[] {
 	return [
 		describeExactFields(sources),
 		"the column names",
-		isDeclared ? "the kinds, bounds, categories and classes that were declared as public" : undefined,
+		isDeclared ? "the column types, bounds, categories and classes that were declared as public" : undefined,
 	].filter((text) => text !== undefined);
 }
 
@@ -72,7 +72,7 @@ function listProposedFields({ spec: { privacy } }: TracedJob, sources: SchemaSou
 		? []
 		: [...members].map(
 				(member) =>
-					`what the proposal of ${member} reveals about persons who also have rows there, unless it measured its file within this epsilon`,
+					`what the proposal of ${member} reveals about persons who also have rows at that member, unless that member measured its file within this epsilon`,
 			);
 }
 

@@ -29,9 +29,9 @@ import type { FoundFit } from "./studyFits.ts";
 const NO_PREDICTION =
 	"A row gets no prediction if a value that the formula needs is missing or is not among the fitted levels, or if a term cannot be computed.";
 const APPARENT =
-	"The study did not set the test sets aside. Its measures of fit, and those of `althing model evaluate` on the same records, are apparent performance, which is better than that on new records.";
+	"The study did not hold out the test sets. Its measures of fit, and the results of `althing model evaluate` on the same records, show apparent (in-sample) performance, which overstates the performance on new records.";
 const CERTIFIED =
-	"The federation does not sign these files. The participants certified the study's answer, and each can compare the hash of the parameters with that of its own card.";
+	"The federation does not sign these files. The participants certified the study's result, and each of them can compare the parameter hash with the one on its own model card.";
 
 /** Returns the hex hash of the numbers that the model takes from the answer. It is the same at every participant. */
 export function hashParameters({ result }: Pick<FoundFit, "result">): string {
@@ -123,7 +123,7 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 		federation: { name: federation, members: organizations },
 		rounds: { completed: detail.round, planned: detail.round },
 		data: {
-			description: `${job.description ?? `Dataset "${job.data.set}"`}, with schema "${schema.name}"; the records stayed with the ${organizations} participants.`,
+			description: `${job.description ?? `Dataset "${job.data.set}"`}, with schema "${schema.name}". The records stayed with the ${organizations} participants.`,
 			// A card leaves the federation with its model, so it does not say why a member did not take part.
 			coverage: coverage
 				? [
@@ -155,7 +155,7 @@ function listFacts(fit: FoundFit, model: FitModel, outputs: FitOutputs): Omit<Mo
 			...(job.privacy.mechanism === "none"
 				? []
 				: [
-						"Epsilon is that of the whole study, and covers all of its analyses together. Other releases from the same records add to it.",
+						"Epsilon applies to the whole study, and covers all of its analyses together. Other releases from the same records increase the total privacy loss.",
 					]),
 			CERTIFIED,
 		],
@@ -207,7 +207,7 @@ export function buildFitReporting(
 		...notes,
 		...(isForOrganization
 			? [
-					`The formula has site(), so this model predicts for the records of ${organization}. Each organization's export has its own effect.`,
+					`The formula contains site(), so this model makes predictions for the records of ${organization}. The model that each organization exports includes that organization's own site effect.`,
 				]
 			: []),
 		...(design.offset ? [`Each row's offset, ${design.offset.name}, is part of its prediction.`] : []),
@@ -218,15 +218,15 @@ export function buildFitReporting(
 		preparation: [
 			"Every organization read its records with the same schema, which fixes the type of each column.",
 			fit.result.imputation
-				? "The fit pools imputed copies, but predictions impute nothing."
-				: "No value was imputed, and records that lack a value that the formula needs were left out.",
+				? "The fit pools the results of multiple imputation, but missing values are not imputed at prediction time."
+				: "No values were imputed. Records with a missing value in a column that the formula needs were excluded.",
 			NO_PREDICTION,
 		],
 		size:
 			sections[fit.index] &&
-			"Althing did not calculate a required sample size. The Results give the number of records in the fit.",
+			"Althing did not calculate a required sample size. The Results section gives the number of records used in the fit.",
 		method: [
-			`The analyst stated the formula ${fit.result.formula}, and Althing selected no terms.`,
+			`The analyst specified the formula ${fit.result.formula}. Althing performed no variable selection.`,
 			// The study's first paragraph is about all of its analyses.
 			...methods.slice(fit.index + 1, fit.index + 2),
 		],
@@ -241,11 +241,11 @@ function describeOutput({ outcome, design }: FitModel, { names, risks, classes }
 	if (outcome.link === "hazard") return describeRelativeHazard(outcome.remedy);
 	if (classes !== undefined)
 		return `The model predicts the probability that ${design.response.name} is ${classes[1]}.`;
-	return `The model predicts the mean of ${design.response.name}, on the scale on which the formula writes it.`;
+	return `The model predicts the mean of ${design.response.name}, on the scale used in the formula.`;
 }
 
 export function describeRelativeHazard(remedy: string): string {
-	return `The model predicts relative hazards, which are not risks. Each compares a row with one of its stratum in which every term is 0. ${remedy}`;
+	return `The model predicts relative hazards, not absolute risks. Each prediction compares a row with a reference row in the same stratum for which every term is 0. ${remedy}`;
 }
 
 function describeEmptyStrata({ outcome }: FitModel): string[] {
@@ -266,7 +266,7 @@ function writeResults({ detail, index }: FoundFit): Part[] {
 		createHeading(section.title),
 		...(sections.length > 1
 			? [
-					`This section is from the report of a study with ${sections.length} analyses. Where it refers to another one, such as for the cohort flow (how many records were left out, and why), \`althing job show ${detail.id.slice(0, 12)}\` has that analysis.`,
+					`This section is from the report of a study with ${sections.length} analyses. Where it refers to another analysis, for example for the cohort flow (how many records were excluded, and why), run \`althing job show ${detail.id.slice(0, 12)}\` to see that analysis.`,
 				]
 			: []),
 		...section.summary,

@@ -162,7 +162,7 @@ function findWarning({ result }: FoundFit, { outcome }: FitModel, { risks }: Fit
 	const warnings = [
 		outcome.link === "hazard" && risks === undefined && describeRelativeHazard(outcome.remedy),
 		result.coefficients.some(({ withheld }) => withheld !== undefined) &&
-			"The study gave some coefficients no interval, so these predictions may be far off. The model card says why.",
+			"The study reported no confidence interval for some coefficients, so these predictions may be very inaccurate. See the model card for the reason.",
 	];
 	return warnings.filter(Boolean).join(" ") || undefined;
 }

@@ -165,5 +165,5 @@ export class ModelsWithFits implements ModelService {
 }
 
 function refusePersonal({ detail }: FoundFit): AlthingError {
-	return noPersonalModel(detail.id, "a study fits one model for all; omit --personal");
+	return noPersonalModel(detail.id, "a study fits one model for all organizations; omit --personal");
 }

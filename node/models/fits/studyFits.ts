@@ -88,7 +88,7 @@ export class StudyFits {
 		if (fits.length === 0)
 			throw createNotFoundError(
 				name,
-				`Study ${short} has no regression or Cox fit, so it has no model. \`althing job show ${short}\` has its results and refusals.`,
+				`Study ${short} has no regression or Cox fit, so it has no model. \`althing job show ${short}\` shows its results and any refused analyses.`,
 			);
 		return chooseFit(fits, analysis, short);
 	}

@@ -20,7 +20,7 @@ export function describeNetwork(card: ModelCard): ModelDescription {
 			card.modelKind === "additive"
 				? [
 						"Stored as",
-						"a neural network that computes this sum, and has far more parameters than the sum itself",
+						"a neural network that computes the additive model, and has far more parameters than the additive model itself",
 					]
 				: ["Layers", [`${inputs} inputs`, ...names].join(", ")],
 		fitted,

@@ -40,7 +40,7 @@ export async function exportedExplanation(
 	const found = await explained(network);
 	if (typeof found === "string")
 		return {
-			section: [SECTION_TITLE, "", `The columns' effects are not drawn, because ${found}.`],
+			section: [SECTION_TITLE, "", `The effects of the columns are not plotted, because ${found}.`],
 			files: [],
 		};
 	const { explanation, captions } = found;
@@ -53,7 +53,7 @@ export async function exportedExplanation(
 function describeDoubtfulCodes({ spec, state }: ExplainedNetwork): string[] {
 	const columns = listDoubtfulCodes(spec.data.description, state);
 	if (columns.length === 0) return [];
-	const note = `In ${columns.join(", ")}, the model also has effects for hashes whose counts cannot be told from noise. They are not drawn, because no record may have them. A column with many rare values may therefore matter more than is shown.`;
+	const note = `In ${columns.join(", ")}, the model also has effects for hashed values whose counts cannot be distinguished from noise. These effects are not plotted, because the values might not occur in any record. A column with many rare values may therefore be more important than it appears here.`;
 	return ["", escapeMarkdown(note)];
 }
 

@@ -78,11 +78,11 @@ export function personalCardFacts(
 		},
 		metrics: evaluation === undefined ? {} : listOwnMetrics(evaluation),
 		limits: [
-			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that wrote this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,
+			`This is one organization's personal model (personalization.method ${personalization?.method}). It belongs to the organization that generated this card and was not sent to anyone. Its metrics were computed on that organization's records without noise.`,
 			...(isCovered || privacy.mechanism === "none"
 				? []
 				: [
-						"The job's epsilon does not cover this model. Store it with the records, and treat sharing it as sharing what was learned from them.",
+						"The job's epsilon does not cover this model. Store it with the training records. Sharing the model also shares what it learned from those records.",
 					]),
 			...facts.limits,
 		],

@@ -92,12 +92,14 @@ export function describeCohort({ schema, count, outsideCohort }: CountedRows): s
 	if (outsideCohort === undefined && "count" in registeredSchemaOf(schema).features) return trained;
 	return outsideCohort === undefined
 		? `${trained} To count the rows outside this cohort, the file needs readable columns ${test.inputs.map(({ name }) => name).join(", ")}.`
-		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. None is left out.`;
+		: `${trained} Rows outside this cohort: ${outsideCohort} of ${count}. These rows are not excluded.`;
 }
 
 function describeUnpredicted(unpredicted: number, { count, inputGaps = [] }: CountedRows): string {
 	const columns =
-		inputGaps.length === 0 ? "" : ` Columns with gaps: ${inputGaps.map(({ column }) => column).join(", ")}.`;
+		inputGaps.length === 0
+			? ""
+			: ` Columns with missing or unexpected values: ${inputGaps.map(({ column }) => column).join(", ")}.`;
 	return `${unpredicted} of ${count} rows have no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite.${columns}`;
 }
 

@@ -16,12 +16,12 @@ interface Item {
 }
 
 const CREDIT =
-	"The items are those of TRIPOD+AI (Collins GS, Moons KGM, Dhiman P, et al. BMJ 2024;385:e078378), described in our own words. Submit the guideline's own form, with your manuscript's page numbers.";
+	"The items are taken from TRIPOD+AI (Collins GS, Moons KGM, Dhiman P, et al. BMJ 2024;385:e078378) and paraphrased here. Submit the official TRIPOD+AI checklist, with your manuscript's page numbers.";
 
 /** @param isBrief for a card, which only names the items that it has nothing on */
 export function writeChecklist(description: ModelDescription, isBrief: boolean): Part[] {
 	const items = listItems(description);
-	const columns = ["Item", "Topic", "Status", "Where", "The authors must add"];
+	const columns = ["Item", "Topic", "Status", "Section", "The authors must add"];
 	const rows = items
 		.filter(({ where }) => where || !isBrief)
 		.map((item) => [item.number, item.topic, findStatus(item), item.where || "-", item.add || "-"]);
@@ -34,8 +34,8 @@ export function writeChecklist(description: ModelDescription, isBrief: boolean):
 }
 
 function findStatus({ where, add }: Item): string {
-	if (where) return add ? "In part" : "Reported";
-	return add ? "To write" : "Not applicable";
+	if (where) return add ? "Partly reported" : "Reported";
+	return add ? "Not reported" : "Not applicable";
 }
 
 function listItems(description: ModelDescription): Item[] {
@@ -75,19 +75,24 @@ function listItems(description: ModelDescription): Item[] {
 			false,
 			"The clinical problem, whether it is one of diagnosis or prognosis, and why existing models fall short",
 		],
-		["3b", "Intended use", false, "Who will use the model, for which patients, and at which step of care"],
-		["3c", "Health inequalities", false, "Inequalities in this condition that are already known"],
-		["4", "Aims", false, "What the study set out to do"],
+		[
+			"3b",
+			"Intended use",
+			false,
+			"Who will use the model, for which patients, and at which point in the care pathway",
+		],
+		["3c", "Health inequalities", false, "Known health inequalities related to this condition"],
+		["4", "Aims", false, "The objectives of the study"],
 		[
 			"5a",
 			"Sources of data",
 			sources,
-			"The kind of each source, such as a registry or routine care, why it was chosen, and whom it represents",
+			"The type of each data source, such as a registry or routine care, why it was chosen, and whom it represents",
 		],
 		["5b", "Dates", false, "When enrollment began and ended, and when follow-up ended"],
 		["6a", "Setting", sources, "The level of care and the location of each center"],
-		["6b", "Eligibility", participants, "The criteria by which records got into each organization's file"],
-		["6c", "Treatments", false, "Treatments that participants had, and how the analysis dealt with them"],
+		["6b", "Eligibility", participants, "The criteria for including records in each organization's file"],
+		["6c", "Treatments", false, "Treatments that participants received, and how the analysis handled them"],
 		[
 			"7",
 			"Data preparation",
@@ -98,18 +103,18 @@ function listItems(description: ModelDescription): Item[] {
 			"8a",
 			"Outcome",
 			outcome,
-			"Its clinical definition and timing, why it was chosen, and whether it was assessed alike in all groups",
+			"The outcome's clinical definition and timing, why it was chosen, and whether it was assessed in the same way in all groups",
 		],
-		["8b", "Outcome assessors", false, "Who judged the outcome, if it needs judgment"],
-		["8c", "Blinding of the outcome", false, "Whether its assessors could see the predictors"],
+		["8b", "Outcome assessors", false, "Who assessed the outcome, if its assessment is subjective"],
+		["8c", "Blinding of the outcome", false, "Whether the outcome assessors could see the predictors"],
 		[
 			"9a",
 			"Choice of predictors",
 			isKnown && predictors,
-			"Why these candidates were chosen, and any screening beforehand",
+			"Why these candidate predictors were chosen, and any preselection",
 		],
-		["9b", "Predictors", isKnown && predictors, "How and when each was measured, and any blinding"],
-		["9c", "Predictor assessors", false, "Who judged the predictors that need judgment"],
+		["9b", "Predictors", isKnown && predictors, "How and when each predictor was measured, and any blinding"],
+		["9c", "Predictor assessors", false, "Who assessed any predictors whose assessment is subjective"],
 		[
 			"10",
 			"Sample size",
@@ -120,13 +125,13 @@ function listItems(description: ModelDescription): Item[] {
 			"11",
 			"Missing data",
 			isKnown && preparation,
-			"Records or values that were removed or filled in before registration, and why",
+			"Records or values that were removed or imputed before registration, and why",
 		],
 		[
 			"12a",
 			"Use of the data",
 			isKnown && development,
-			"Whether each part of the data is large enough for its use",
+			"Whether each partition of the data is large enough for its purpose",
 		],
 		[
 			"12b",
@@ -147,18 +152,18 @@ function listItems(description: ModelDescription): Item[] {
 			hasCenters &&
 				(hasSites
 					? "Whether the predictors' effects differ between centers"
-					: "Whether and how they were examined"),
+					: "Whether and how differences between centers were examined"),
 		],
 		[
 			"12e",
 			"Measures of performance",
 			isMeasured && evaluation,
 			(!isMeasured && "The measures and plots, and the reason for each") ||
-				(!isKnown && "How the trainers' code computes them"),
+				(!isKnown && "How the trainers' code computes the performance measures"),
 		],
 		[
 			"12f",
-			"Method of updating",
+			"Model updating",
 			isMeasured && isKnown && evaluation,
 			"Any recalibration or refitting that followed an evaluation",
 		],
@@ -187,13 +192,23 @@ function listItems(description: ModelDescription): Item[] {
 			"16",
 			"Development and evaluation data",
 			results,
-			"How they differ in setting, eligibility, outcome and predictors",
+			"How the development and evaluation data differ in setting, eligibility, outcome and predictors",
 		],
-		["17", "Ethics", false, "The approving committee, and the consent or its waiver"],
+		[
+			"17",
+			"Ethics",
+			false,
+			"The ethics committee that approved the study, and the informed consent or its waiver",
+		],
 		["18a", "Funding", false, "The funders and their role"],
 		["18b", "Competing interests", false, "Each author's declaration"],
-		["18c", "Protocol", false, "Where it can be read, or that there is none"],
-		["18d", "Registration", false, "The registry and number, or that there is none"],
+		["18c", "Protocol", false, "Where the study protocol is available, or a statement that there is none"],
+		[
+			"18d",
+			"Registration",
+			false,
+			"The registry and registration number, or a statement that the study was not registered",
+		],
 		["18e", "Access to the data", false, "Whether and how others can get the records"],
 		[
 			"18f",
@@ -201,7 +216,12 @@ function listItems(description: ModelDescription): Item[] {
 			"Summary",
 			"Where to get this software, the job file, and your code that prepared the files",
 		],
-		["19", "Patient involvement", false, "How patients or the public took part, or that they did not"],
+		[
+			"19",
+			"Patient involvement",
+			false,
+			"How patients or the public were involved, or a statement that they were not",
+		],
 		[
 			"20a",
 			"Flow of participants",
@@ -219,7 +239,7 @@ function listItems(description: ModelDescription): Item[] {
 			"21",
 			"Numbers in each analysis",
 			results,
-			"The participants and events of each step for which this document gives no exact count",
+			"The numbers of participants and events in each analysis for which this document gives no exact count",
 		],
 		["22", "The full model", "Full model", "Where readers can get the exported model, and on what terms"],
 		[
@@ -236,22 +256,27 @@ function listItems(description: ModelDescription): Item[] {
 			hasSites && "Results",
 			hasCenters && !hasSites && "The results, if the centers were compared",
 		],
-		["24", "Results of updating", false, "The updated model and its performance, if you updated it"],
-		["25", "Interpretation", false, "What the results mean beside earlier studies, also for fairness"],
+		["24", "Results of model updating", false, "The updated model and its performance, if you updated it"],
+		[
+			"25",
+			"Interpretation",
+			false,
+			"An interpretation of the results in the context of earlier studies, including fairness",
+		],
 		[
 			"26",
 			"Limitations",
 			"Limitations",
-			"Those of the sample and the design, and how they may bias the results",
+			"The limitations of the sample and the design, and how they may bias the results",
 		],
 		[
 			"27a",
-			"Poor inputs in use",
+			"Handling of poor-quality inputs",
 			isKnown && preparation,
 			"How users should detect and handle wrong or missing inputs",
 		],
-		["27b", "Demands on users", false, "What users must do and know to apply the model"],
-		["27c", "Further research", false, "The studies that should come next"],
+		["27b", "Requirements for users", false, "What users must do and know to apply the model"],
+		["27c", "Further research", false, "Recommended next steps for research"],
 	];
 	return rows.map(([number, topic, where, add]) => ({ number, topic, where, add }));
 }

@@ -33,16 +33,16 @@ const MEASURES = {
 } as const;
 
 const THRESHOLDS =
-	"Althing does not choose or optimize a decision threshold. The thresholds under Results are those that were requested for each evaluation, or else defaults.";
+	"Althing does not choose or optimize a decision threshold. The thresholds under Results are those that were requested for each evaluation, or the defaults if none were requested.";
 
 const OTHER_COLUMNS =
-	"The model was given no other column. Columns that were left out beforehand, by choice or because they were empty or looked like identifiers, are not listed.";
+	"The model used no other columns. Columns that were excluded beforehand, by choice or because they were empty or looked like identifiers, are not listed.";
 
 const CLASS_INTERVALS =
-	"DeLong's method on the logit scale for the AUC, Wilson's for proportions, and Wald's with sandwich standard errors for the other measures";
+	"DeLong's method on the logit scale for the AUC, Wilson's method for proportions, and Wald's method with sandwich standard errors for the other measures";
 
 const PERSON_WEIGHTS =
-	"A person can have several rows. Where a result says that each person counts once, each of a person's k rows has the weight 1/k, and the intervals allow for the correlation of those rows. Such figures differ from those that weight all rows equally.";
+	"A person can have several rows. Where a result says that each person counts once, each of a person's k rows has the weight 1/k, and the intervals allow for the correlation of those rows. Such metrics differ from metrics that weight all rows equally.";
 
 /** @param isBrief for a card, which leaves the settings to the job file */
 export function writeMethods(description: ModelDescription, isBrief: boolean): Part[] {
@@ -67,7 +67,9 @@ export function writeMethods(description: ModelDescription, isBrief: boolean): P
 		],
 		preparation: [
 			...joinSentences(...preparation),
-			...(sources.length === 0 ? [] : ["Sources of the schema:", { kind: "list" as const, items: sources }]),
+			...(sources.length === 0
+				? []
+				: ["Where the information in the schema came from:", { kind: "list" as const, items: sources }]),
 		],
 		size: joinSentences(size),
 		development: [
@@ -125,7 +127,7 @@ function describeIntervals(
 		evaluations.some(({ hasNoise }) => hasNoise) &&
 			"In validations with noise, the 95% intervals cover the sampling error and the noise of differential privacy.",
 		evaluations.some(({ verdict }) => verdict !== undefined) &&
-			"Models were compared on the same records. The paired differences have t intervals, with DeLong's variance for the AUC, the infinitesimal jackknife's for the concordance, and the jackknife's for the other measures.",
+			"Models were compared on the same records. The paired differences have t intervals, with DeLong's variance for the AUC, the infinitesimal jackknife variance for the concordance, and the jackknife variance for the other measures.",
 	];
 }
 
@@ -138,7 +140,7 @@ function describeEvaluation(
 	return [
 		MEASURES[findTask(description)],
 		description.card.modelKind !== "trainer" &&
-			"Althing computed the predictions from the fitted parameters, with the preprocessing of the training. No evaluation updated the model.",
+			"Althing computed the predictions from the fitted parameters, with the same preprocessing as in training. The model was not updated in any evaluation.",
 		...describeIntervals(description, evaluations),
 		description.card.reporting?.hasPersons && PERSON_WEIGHTS,
 		bySite.length > 0 &&

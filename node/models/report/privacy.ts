@@ -5,7 +5,7 @@ import { describePart, describeTotal, type ModelCost } from "../../../src/learni
 import { createHeading, type Part } from "./parts.ts";
 
 const PARTS_NOTE =
-	"The accountant combines these parts, which usually gives less than the sum of their epsilons. The total of `althing train` is the limit that was chosen or approved for all parts together. An organization may have spent less, for example because only the proposer measures its own file first.";
+	"The privacy accountant composes these components, so the total is usually less than the sum of their epsilons. For a model trained with `althing train`, the total is the limit that was chosen or approved for all components together. An organization may have spent less, for example because only the organization that proposes the training measures its own file first.";
 
 export function writePrivacy(card: ModelCardFacts): Part[] {
 	const validations = (card.reporting?.evaluations ?? []).flatMap(({ title, protection }) =>
@@ -23,10 +23,10 @@ export function writePrivacy(card: ModelCardFacts): Part[] {
 
 function writeGuarantee({ privacy, cost }: ModelCardFacts): Part {
 	if (privacy.length === 0 && cost?.counted !== undefined) return `Total: ${describeTotal(cost)}.`;
-	if (privacy.length === 0) return `None. Results are ${EXACT_TEXT}.`;
+	if (privacy.length === 0) return `This model has no privacy guarantee (${EXACT_TEXT}).`;
 	return {
 		kind: "table",
-		columns: ["Subject", "Unit", "Epsilon", "Delta", "Accountant"],
+		columns: ["Protected data", "Privacy unit", "Epsilon", "Delta", "Accountant"],
 		widths: [25, 20, 10, 10, 35],
 		rows: privacy.map(({ subject, unit, epsilon, delta, accountant }) => [
 			subject,
@@ -40,8 +40,13 @@ function writeGuarantee({ privacy, cost }: ModelCardFacts): Part {
 
 function writeCost(cost: ModelCost): Part[] {
 	const parts: Part[] = [
-		"The model contains these releases:",
-		{ kind: "table", columns: ["Part", "Cost"], widths: [1, 1], rows: cost.parts.map(describePart) },
+		"The following data releases went into the model:",
+		{
+			kind: "table",
+			columns: ["Component", "Privacy cost"],
+			widths: [1, 1],
+			rows: cost.parts.map(describePart),
+		},
 		...(cost.status === "known" ? [PARTS_NOTE] : []),
 	];
 	// A training's limit can be above the epsilon of its only job.
@@ -54,17 +59,19 @@ export function writeDisclosure({ disclosure, cost }: ModelCardFacts): Part[] {
 	const { items, status, statusReason } = disclosure;
 	return [
 		...(cost?.status === "known" && cost.parts.length > 1
-			? [`The epsilon in this table is only the training job's part of the model's ${describeTotal(cost)}.`]
+			? [
+					`The epsilon in this table covers only the training job. The model's total privacy cost is ${describeTotal(cost)}.`,
+				]
 			: []),
 		{
 			kind: "table",
-			columns: ["What", "To whom", "Protection", "Assumes"],
+			columns: ["Information", "Revealed to", "Protection", "Assumptions"],
 			widths: [44, 16, 18, 22],
 			rows: items.map(({ what, to, protectionText, assumes }) => [
 				what,
 				to,
 				protectionText,
-				assumes.join("; ") || "nothing",
+				assumes.join("; ") || "none",
 			]),
 		},
 		`Status: ${status}. ${statusReason ?? ""}`.trimEnd(),

@@ -31,7 +31,7 @@ export function presentValidations(
 	};
 	const omitted = [
 		shown.length < newest.length &&
-			"The model was also validated across the federation without noise. Those figures are not differentially private, so only the training job's report has them.",
+			"The model was also validated across the federation without noise. Those results are not differentially private, so they appear only in the training job's report.",
 		newest.length < jobs.length &&
 			`Only the ${MAX_VALIDATIONS} newest federated validations are considered. \`althing job ls\` lists the earlier ones.`,
 	];
@@ -91,12 +91,12 @@ function hasNewSites({ participants }: JobDetail, { predictions }: ResolvedStudy
 
 function describeRecords({ predictions, data }: ResolvedStudyJob): string {
 	if (predictions?.testSetsOf === undefined)
-		return `It used both the training and the test set of the dataset "${data.set}". The figures are optimistic if some of those records were also among the training records.`;
-	return "At the organizations that trained the model, it used only the test set, and a model that had not seen that set. For them, this is an internal validation.";
+		return `The validation used both the training and the test set of the dataset "${data.set}". The metrics are optimistic if some of those records were also among the training records.`;
+	return "At the organizations that trained the model, the validation used only the test set, with a model that was not trained on that set. For those organizations, this is an internal validation.";
 }
 
 function describeProtection({ promise }: JobDetail, { counted }: ModelCost): string {
 	if (promise === undefined)
-		return "The figures have no noise, and follow the study's rules for small cells.";
-	return `The figures are differentially private, with ${counted === undefined ? "" : "a further "}epsilon ${promise.epsilon} at delta ${promise.delta}.`;
+		return "The metrics contain no noise, and follow the study's rules for suppressing small counts.";
+	return `The metrics are differentially private, with ${counted === undefined ? "" : "an additional "}epsilon ${promise.epsilon} at delta ${promise.delta}.`;
 }

@@ -20,7 +20,7 @@ import type { BoostedSplinesModel } from "../../../src/techniques/boostedSplines
 import { leavesOf } from "../../../src/techniques/trees/model/treeModel.ts";
 
 const FOR_RECIPIENTS = [
-	"Anyone who has the model's files can read its numbers, which were computed from the records without noise. They include quantiles of the numeric columns, the frequent categories, the shares of records that have them, and the outcomes of small groups of records.",
+	"Anyone who has the model's files can read the values stored in them, which were computed from the records without noise. These include quantiles of the numeric columns, the frequent categories, the proportion of records in each of those categories, and the outcomes of small groups of records.",
 	"Someone who knows a person's values may be able to tell whether that person was among the records, or to learn more about their outcome. Do not treat the files as anonymous, and share them only with those who may see detailed statistics of these records.",
 ];
 const EXTRAPOLATION =
@@ -28,7 +28,7 @@ const EXTRAPOLATION =
 const CORRELATION =
 	"The effects of strongly correlated columns can offset each other, so read them together. Importances treat the columns as independent.";
 const VALIDATION =
-	"The metrics describe records like those of the participants. Validate the model on your own records before you use it elsewhere.";
+	"The metrics apply to records that are similar to those of the participating organizations. Validate the model on your own records before you use it elsewhere.";
 
 /** Returns the value of the card's row on the model's size. */
 export function describeStructure({ curves, tables, trees }: BoostedSplinesModel): string {
@@ -41,10 +41,10 @@ export function describeStructure({ curves, tables, trees }: BoostedSplinesModel
 export function describeComputation(model: BoostedSplinesModel): string[] {
 	const trees =
 		model.trees.length === 0
-			? "Decision trees did not improve it on validation records, so it has none."
-			: "Small decision trees add what these miss, such as interactions between columns.";
+			? "Decision trees did not improve the model on validation records, so it contains no trees."
+			: "Small decision trees capture what the curves and tables miss, such as interactions between columns.";
 	return [
-		"A record's score is the sum of a curve for each number or date and a table for each category.",
+		"A record's score is a sum of effects, given by a curve for each numeric or date column and by a lookup table for each categorical column.",
 		trees,
 		describeLink(model),
 	];
@@ -84,7 +84,9 @@ export function restateFacts(
 		data: {
 			...facts.data,
 			features: describeFeatures(model, schema, names),
-			...(label.kind === "number" && { label: `${label.column}, a number; the output is in its own unit` }),
+			...(label.kind === "number" && {
+				label: `${label.column}, a number; the output is in the same unit as the label`,
+			}),
 		},
 		limits: [
 			...FOR_RECIPIENTS,
@@ -96,7 +98,7 @@ export function restateFacts(
 			...(hashed.length === 0
 				? []
 				: [
-						`The ONNX file hashes the texts of ${hashed.join(", ")}, for which it needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft).`,
+						`The ONNX file hashes the text values of ${hashed.join(", ")}, for which it needs ONNX Runtime's operators Tokenizer and MurmurHash3 (com.microsoft).`,
 					]),
 		],
 	};
@@ -110,7 +112,7 @@ function describeCoarseBaseline({ baseline }: BoostedSplinesModel): string[] {
 	if (baseline === undefined || baseline.times.length >= AMPLE_INTERVALS) return [];
 	const times = baseline.times.map((time) => numberText(time, 4)).join(", ");
 	return [
-		`The records had few events or few distinct times, so the baseline hazard was estimated only at these times: ${times}. Risks at other horizons are interpolated, and can be far too low if the events came early.`,
+		`The records had few events or few distinct times, so the baseline hazard was estimated only at these times: ${times}. Risks at other horizons are interpolated, and can be far too low if the events occurred early.`,
 	];
 }
 
@@ -125,7 +127,7 @@ function describeFeatures(
 		const gaps = column.kind === "category" || mayBeMissing(column) ? "" : "; it must not be missing";
 		const use = read.has(place)
 			? describeValues(model, column, place, names)
-			: "not used, but still an input";
+			: "not used by the model, but still one of its inputs";
 		return `${column.name}${unit}: ${use}${gaps}`;
 	});
 }
@@ -145,7 +147,7 @@ function describeValues(
 		const listed = [...column.values, ...named].map((value) => (value.includes(",") ? `"${value}"` : value));
 		const unnamed = buckets.length - named.length;
 		const known = listed.length === 0 ? "any code" : `one of ${listed.join(", ")}, or another value`;
-		const codes = unnamed === 0 ? "" : `; ${counted(unnamed, "unnamed value")} told apart by hash`;
+		const codes = unnamed === 0 ? "" : `; ${counted(unnamed, "unnamed value")} identified by hash`;
 		return `${known}${codes}; rare and unknown values share one effect`;
 	}
 
@@ -159,6 +161,6 @@ function describeValues(
 		.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
 	return [
 		`a ${column.kind}${range === undefined ? "" : `, mostly between ${low} and ${high} in training`}`,
-		...(parts.length === 0 ? [] : [`with further effects for its ${parts.join(", ")}`]),
+		...(parts.length === 0 ? [] : [`with additional effects for its ${parts.join(", ")}`]),
 	].join(", ");
 }

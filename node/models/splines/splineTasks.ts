@@ -72,7 +72,7 @@ export function performOnSplines({
 	};
 	const described: ModelDescription = {
 		card,
-		structure: ["Parts", describeStructure(model)],
+		structure: ["Structure", describeStructure(model)],
 		computation: describeComputation(model),
 		fitted: [{ kind: "markdown", lines: cardSection(explanation, captions, isExported) }],
 	};

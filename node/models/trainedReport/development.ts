@@ -8,12 +8,12 @@ import type { ModelSpec } from "../jobModel.ts";
 type Development = Omit<CardReporting, "evaluations" | "size">;
 
 const SPLINES = [
-	"The model is a penalized additive model, followed by gradient-boosted trees and a calibration.",
-	"It has no settings to tune: the penalties were estimated from the marginal likelihood, and validation folds within the training set chose their overall strength, the number of trees and the scale of the scores.",
+	"The model is a penalized additive model, followed by gradient-boosted trees and a calibration step.",
+	"It has no hyperparameters to tune. The penalties were estimated from the marginal likelihood. Their overall strength, the number of trees and the scale of the scores were chosen using validation folds within the training set.",
 ];
 
 const ADDITIVE =
-	"The model is additive, with a piecewise linear curve for each number and a weight for each category. It was fitted by differentially private gradient descent, whose step sizes followed from noised statistics of the training set, and was then calibrated on the same records.";
+	"The model is additive, with a piecewise linear curve for each numeric column and a weight for each category. It was fitted by differentially private gradient descent, with step sizes derived from noisy statistics of the training set, and was then calibrated on the same records.";
 
 const TREES: Readonly<Record<string, string>> = {
 	explainable_boosting:
@@ -28,7 +28,9 @@ export function describeDevelopment(spec: ModelSpec, participants: number): Deve
 		method: [
 			...describeMethod(spec),
 			...describeRepeatedRows(spec),
-			...(participants > 1 ? ["The organizations fitted it jointly, without pooling their records."] : []),
+			...(participants > 1
+				? ["The organizations fitted the model jointly, without pooling their records."]
+				: []),
 		],
 		partition: describePartition(spec),
 		hasPersons: spec.data.description.person !== undefined,
@@ -50,11 +52,11 @@ function describeMethod({ model, training, privacy, data }: ModelSpec): string[]
 		return [ADDITIVE, ...(hasPairs ? ["Interactions were kept only if they stood out from the noise."] : [])];
 	}
 	const noise = privacy.mechanism === "none" ? "without noise" : "with noise for differential privacy";
-	if (model.kind in TREES) return [TREES[model.kind]!, `It was fitted from sums ${noise}.`];
+	if (model.kind in TREES) return [TREES[model.kind]!, `It was fitted from aggregated sums, ${noise}.`];
 
 	const isCalibrated = "calibration" in training && training.calibration;
 	return [
-		`The model is of the kind "${model.kind.replaceAll("_", " ")}", and was fitted by gradient descent ${noise}.`,
+		`The model type is "${model.kind.replaceAll("_", " ")}". It was fitted by gradient descent ${noise}.`,
 		...(isCalibrated ? ["The last rounds calibrated its probabilities on the training set."] : []),
 	];
 }
@@ -74,9 +76,9 @@ function describePartition({ model, training, data }: ModelSpec): string {
 	if (model.kind === "trainer")
 		return "Test metrics refer to the records that each organization or its trainer set aside.";
 	const persons = data.description.person === undefined ? "" : " All rows of a person are in the same set.";
-	const split = `For internal validation, each organization divided its records at random into a training set and a test set, which is a fifth by default.${persons}`;
+	const split = `For internal validation, each organization divided its records at random into a training set and a test set. By default, the test set contains 20% of the records.${persons}`;
 	if (model.kind !== "boosted_splines") return `${split} The model was fitted to the training set.`;
-	return `${split} The final model was fitted to all records. The test metrics therefore belong to a second model, which was fitted in the same way without the outcomes of the test set.`;
+	return `${split} The final model was fitted to all records. The test metrics therefore refer to a second model, which was fitted in the same way without the outcomes of the test set.`;
 }
 
 /** Lists the job's keys that have a single value, as a job file writes them. */
@@ -96,7 +98,7 @@ function listSettings({ model, training, privacy }: ModelSpec): string | undefin
 			return [`${section}.${key} ${shown}`];
 		}),
 	);
-	return `The job's main settings, some of which are defaults that its method does not use, were: ${settings.join(", ")}. \`althing job show --json\` has the whole job.`;
+	return `The job's main settings were: ${settings.join(", ")}. Some of these are defaults that the training method does not use. Run \`althing job show --json\` to see the full job definition.`;
 }
 
 function describePreparation({ model }: ModelSpec): string[] {
@@ -105,17 +107,17 @@ function describePreparation({ model }: ModelSpec): string[] {
 		"Every organization read its records with the same schema, which fixes the type of each column.",
 		`Where the schema allows a missing value, ${describeGaps(model)}.`,
 		model.kind === "boosted_splines" || model.kind in TREES
-			? "Missing values were not imputed, and the model does not use the schema's replacements for them."
-			: "The schema has one fixed replacement for each such column, and no imputation model was used.",
+			? "Missing values were not imputed, and the model does not use the schema's replacement values."
+			: "The schema defines one fixed replacement value for each such column, and no imputation model was used.",
 		"Predictions treat missing values in the same way.",
 	];
 }
 
 function describeGaps(model: ModelSpec["model"]): string {
 	if (model.kind === "boosted_splines")
-		return "it has an effect of its own if enough training records had one";
-	if (model.kind in TREES) return "it has a bin of its own";
+		return "missing values have their own effect if they occurred in enough training records";
+	if (model.kind in TREES) return "missing values have a separate bin";
 	if ("neutralGaps" in model && model.neutralGaps)
-		return "it has an effect of its own if it was frequent enough to stand out from the noise, and otherwise its column's mean effect";
-	return "the model gets a fixed placeholder and a flag";
+		return "missing values have their own effect if they were frequent enough to stand out from the noise, and otherwise get the column's mean effect";
+	return "the model receives a fixed placeholder and a missing-value indicator in its place";
 }

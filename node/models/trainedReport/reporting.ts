@@ -88,7 +88,7 @@ function describeSize(
 	const events = leftOut?.records === records ? leftOut?.events : undefined;
 	const sentences = [
 		records !== undefined &&
-			`The final model was fitted to ${formatCount(records)} records${persons === undefined ? "" : ` of ${formatCount(persons)} persons`}.`,
+			`The final model was fitted to ${formatCount(records)} records${persons === undefined ? "" : ` from ${formatCount(persons)} persons`}.`,
 		typeof events === "number" && `They include ${formatCount(events)} events.`,
 		testRecords !== undefined &&
 			!tooNoisy &&

@@ -37,7 +37,7 @@ export function requireOnlyDelivery(request: TrainStartRequest, { caller: { role
 		findOther(request, DELIVERY_KEYS.request) ?? findOther(request.file ?? {}, DELIVERY_KEYS.file);
 	if (other !== undefined)
 		throw misuse(
-			`\`again\` takes \`${other}\` from the earlier training. For other choices, train on its dataset with \`data\`.`,
+			`\`again\` takes \`${other}\` from the earlier training, so it cannot be set. To use different options, train on that training's dataset with \`data\`.`,
 		);
 }
 
@@ -102,7 +102,7 @@ export async function prepareRetraining(
 	if (delivered.delivery !== undefined) return delivered;
 	throw new AlthingError(
 		"data.nothing_new",
-		`Dataset ${data} has this file already. To train on the records that it has, run \`althing train --again ${name}\` without a file.`,
+		`Dataset ${data} already contains this file. To train on its current records, run \`althing train --again ${name}\` without a file.`,
 		{ name: data },
 	);
 }

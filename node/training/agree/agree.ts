@@ -40,7 +40,10 @@ export async function agree(run: Run, { dataset, schema: trained, shares }: Prep
 	const columns = describeOpenSchema(schema, listLabelColumns(trained), ranges);
 	const warnings = [...new Set(run.warnings)];
 	if (!(await run.show({ kind: "proposal", columns, isExact: options.exact === true, warnings })))
-		throw new AlthingError("train.cancelled", "Nothing was sent. The same command reuses what was measured.");
+		throw new AlthingError(
+			"train.cancelled",
+			"Nothing was sent. If you run the same command again, it reuses the measurements.",
+		);
 
 	// The members' dataset holds the same records, for the same purpose.
 	const stated = await client.call("processing.show", { dataset });

@@ -55,10 +55,10 @@ export function explainMismatch(
 	inForce: Charter,
 ): string | undefined {
 	if (dataset?.addedAt !== cover.datasetAddedAt || dataset.deliveries !== undefined)
-		return "the dataset has changed since";
+		return "the dataset has changed since your approval";
 	if (job.proposal.submitter !== cover.submitter) return "another member has submitted it";
 	if ([job.charter, inForce].some((charter) => digestMembers(charter) !== cover.members))
-		return "the federation's members have changed since";
+		return "the federation's members have changed since your approval";
 	return explainOtherTerms(job, cover, dataset.description);
 }
 
@@ -86,7 +86,7 @@ export function explainExcessCost(
 	const repeated = times === 1 ? "" : `, which was charged ${times} times`;
 	return total <= epsilon
 		? undefined
-		: `with the measurement${repeated}, it would cost epsilon ${Number(total.toPrecision(3))} here, and ${epsilon} was approved`;
+		: `with the measurement${repeated}, it would cost epsilon ${Number(total.toPrecision(3))} at this organization, but only ${epsilon} was approved`;
 }
 
 /** @param measured this organization's registered schema */

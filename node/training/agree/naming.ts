@@ -149,7 +149,7 @@ async function matchForPurpose(
 }
 
 function addNotice({ code, message, facts }: AlthingError, isNotified: boolean): AlthingError {
-	const sent = isNotified ? "The proposer learns only that it did not fit" : "Nothing was sent";
+	const sent = isNotified ? "The proposer learns only that your file did not match" : "Nothing was sent";
 	return new AlthingError(code, `${message} ${sent}, and no budget was spent.`, {
 		...facts,
 		isProposerNotified: isNotified,
@@ -186,7 +186,7 @@ async function findPurpose(parts: JointParts, jobId: string, set: string): Promi
 		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)
 			throw new AlthingError(
 				"data.exists",
-				`This organization has used the name ${set} for another dataset. Ask for a proposal with another --name.`,
+				`This organization has used the name ${set} for another dataset. Ask for a new proposal with a different --name.`,
 			);
 		return { kind: "proposal", expected, job };
 	}

@@ -164,7 +164,7 @@ function requireFindableLabel(
 	if (!isOpen(label) || units >= UNITS_PER_SIGMA * sigma) return;
 	throw new AlthingError(
 		"train.too_few_records",
-		`The members probably have too few records to find the range of label "${label.name}" at this epsilon. State it with ${formatOption("--bounds", `${label.name}=MIN,MAX`)}. Loose bounds will do.`,
+		`The members probably have too few records to find the range of label "${label.name}" at this epsilon. State it with ${formatOption("--bounds", `${label.name}=MIN,MAX`)}. The bounds do not need to be tight.`,
 		{ column: label.name },
 	);
 }

@@ -76,7 +76,7 @@ export async function inspectFile(
 	const isAllText = all.every(({ kind }) => kind === "category" || kind === "names");
 	if (hasHeader && isAllText && (label ?? person ?? options.headerLine ?? embedded[0]) === undefined)
 		warn(
-			"Every column holds text, so the first row was taken for the header. If it is a record, add a header to the file: a schema's column names are public.",
+			"Every column holds text, so the first row was treated as the header. If it is a record, add a header to the file: a schema's column names are public.",
 		);
 
 	const names = embedded.map(({ name }) => name);

@@ -33,6 +33,6 @@ export function findOtherPersons(
 		.filter((column) => suggestsPerson(column) && caseless(column) !== caseless(person))
 		.map((column) => ({
 			column,
-			problem: `Column "${column}" looks like a person's identifier, but the schema takes "${person}" for the person. If a person can have several values of "${person}", epsilon does not cover that person.`,
+			problem: `Column "${column}" looks like a person's identifier, but the schema uses "${person}" to identify persons. If a person can have several values of "${person}", epsilon does not cover that person.`,
 		}));
 }

@@ -26,7 +26,7 @@ export function describeFinding(
 	const others = offer || unused.length === 0 ? "" : ` Its unused columns are ${quoted(unused, MAX_LISTED)}.`;
 	switch (finding.code) {
 		case "renamed_column":
-			return `Your column ${ownName} is the ${owner}'s ${name}.`;
+			return `Your column ${ownName} corresponds to the ${owner}'s ${name}.`;
 		case "absent_column":
 			return `The file lacks ${name}, which counts as missing${offer ? ` unless it is your ${offer}` : ""}.${others}`;
 		case "missing_column":
@@ -46,7 +46,7 @@ export function describeFinding(
 			return `Column ${ownName} has an unexpected range${applied}.${compareRanges(finding)} If its unit differs, give it a \`factor\` in the mapping.`;
 		}
 		case "empty_label":
-			return `Column ${ownName} is missing in every record, and the model predicts it.`;
+			return `Column ${ownName} is the label that the model predicts, but it is missing in every record.`;
 		case "unknown_values":
 			if (offer)
 				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " If you decline them, such cells count as missing." : ""}`;
@@ -54,7 +54,7 @@ export function describeFinding(
 				return `In ${ownName}, ${percent(share)} of the cells hold categories that the ${owner} does not name, such as ${quoted(values)}. They need no change, because the default model learns from them too. Translate them under \`values\` in the mapping only if they are other spellings of ${quoted(finding.expected!, MAX_LISTED)}.`;
 			return `Column ${ownName} should hold one of ${quoted(finding.expected!, MAX_LISTED)}, but ${percent(share)} of its cells do not, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 		case "unreadable_cells":
-			return `In column ${ownName}, ${percent(share)} of the cells are not of the ${owner}'s kind, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
+			return `In column ${ownName}, ${percent(share)} of the cells do not have the type that the ${owner} expects, such as ${quoted(values)}. ${describeEffect(finding, isTarget, label)}`;
 	}
 }
 

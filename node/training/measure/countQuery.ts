@@ -37,7 +37,9 @@ async function measureSize(run: Run, prepared: Prepared): Promise<number | undef
 
 	// Three standard deviations of the sum of the counts' Laplace noise.
 	if (prepared.schema.derivation !== undefined && size < (3 * Math.sqrt(2 * cells.length)) / sizeEpsilon)
-		run.warnings.push("Within the noise of its count, the cohort is empty. Check --where and the label.");
+		run.warnings.push(
+			"The cohort may be empty, because its noisy count cannot be distinguished from zero. Check --where and the label.",
+		);
 	return Math.max(1, Math.round(size));
 }
 

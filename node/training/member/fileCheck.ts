@@ -103,7 +103,11 @@ export function judgeMatch(
 	let remedy = "Accept the suggested mapping with --accept-mapping, or pass your own with --mapping.";
 	if (isBlocked) remedy = "Correct the file, or pass a mapping with --mapping.";
 	if (causes.some(({ choices }) => choices)) remedy = "Answer each question, and accept the mapping.";
-	const message = ["The file does not fit as it is.", ...causes.map((one) => one.message), remedy].join("\n");
+	const message = [
+		"The file does not match the schema in its current form.",
+		...causes.map((one) => one.message),
+		remedy,
+	].join("\n");
 	const facts = { columns: lacked, ...(label && { column: label.column }) };
 	return { misfit, error: new AlthingError(ERROR_CODES[misfit], message, facts) };
 }

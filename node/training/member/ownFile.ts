@@ -44,7 +44,7 @@ export async function prepareRegistration(
 	if (ledger.unattributed.some(({ mark }) => mark === schema.name))
 		throw new AlthingError(
 			"data.budget_unclaimed",
-			`Nothing was registered. After the backup from which this node was restored, jobs read a dataset ${schema.name}. First say whose records it held. \`althing budget missed\` shows the jobs and the command.`,
+			`Nothing was registered. This node was restored from a backup, and jobs read a dataset named ${schema.name} after that backup was made. You must first specify which records that dataset contained. Run \`althing budget missed\` to see the jobs and the command to use.`,
 			{ dataset: schema.name },
 		);
 
@@ -120,7 +120,7 @@ function findPersonConflict(
 	const column = personColumnOf(other)!;
 	return new AlthingError(
 		"budget.unit",
-		`The file shares its budget with dataset ${other.name}, which takes the persons from column "${column}" and not "${person}". A budget cannot add up charges for two kinds of person. Map the proposal's person to "${column}" with --mapping, or use a proposal with ${formatOption("--person", column)}. If the registration is wrong, run \`althing data rm ${other.name}\`.`,
+		`The file shares its budget with dataset ${other.name}, which identifies persons by column "${column}" instead of "${person}". One budget cannot combine charges for two different person identifiers. Map the proposal's person to "${column}" with --mapping, or use a proposal with ${formatOption("--person", column)}. If the registration is wrong, run \`althing data rm ${other.name}\`.`,
 		{ dataset: other.name, column },
 	);
 }

@@ -95,7 +95,11 @@ function outside(
 			"To keep them, declare wider bounds with --bounds. If they are a code such as -99, pass it to --missing-values",
 		],
 		[mergedIf(true), toOther, "To keep them, list a column's categories with --categories"],
-		[mergedIf(false), toOther, "Most are too rare for a private model. To use them, group them in the file"],
+		[
+			mergedIf(false),
+			toOther,
+			"Most of these values are too rare for a differentially private model. To use them, group them in the file",
+		],
 	] as const;
 	return findings.flatMap(([items, what, advice]) =>
 		items.length === 0
@@ -130,7 +134,7 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 			plan.columns.some((column) => column.name === name && column.findsBounds)
 		)
 			warnings.push(
-				`Column "${name}": ${atLeast}${kinds.number} cells hold a number among text, and all count as one other value. ${advice}`,
+				`Column "${name}": ${atLeast}${kinds.number} cells contain a number although the column is read as categories. They are all treated as a single "other" category. ${advice}`,
 			);
 		if (kind !== "number" && kind !== "date" && kind !== "timestamp") continue;
 		const unreadable = tallies.rows - kinds.missing - kinds[kind === "number" ? kind : "date"];

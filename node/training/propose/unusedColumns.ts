@@ -46,19 +46,19 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 			? "Left out at all members, because they are empty in your file: @. To use one that others have, train again with its range in --bounds, or its values in --categories."
 			: "Left out as empty: @.";
 	if (hasShortYears(name, tally))
-		return "Left out, because their dates have two-digit years: @. To use one, give --bounds of less than 100 years, which choose the century.";
+		return "Left out, because their dates have two-digit years: @. To use one, give --bounds that span less than 100 years, so that the century can be determined.";
 	if (!mayHoldCodes(name, countOf(tally, "serial") > countOf(tally, "text")))
 		return "Left out, because their values seem to identify persons: @. If one holds categories, list them with --categories.";
 	if (filled < plan.repeatFloor) return `Left out, because too few ${units} have a value to learn from: @.`;
 	if (number + date > text && !isCodeName(name))
-		return "Left out, because the noise hid their values: @. To use one, give its range with --bounds.";
+		return "Left out, because the privacy noise was too large to measure their values: @. To use one, give its range with --bounds.";
 
 	const { areLearnable, distinct } = unnamedValuesOf(plan, tally, []);
 	if (!areLearnable)
 		return `Left out, because too few ${units} share each value for a private model: @. To use one, group its values in the file, or pass --text if it holds free text.`;
-	const cause = `Left out, because too few ${units} share each value to name it privately: @.`;
+	const cause = `Left out, because too few ${units} share each value for it to be listed under differential privacy: @.`;
 	return distinct > MAX_LISTED && plan.training?.learnsCodes === false
-		? `${cause} The additive model learns such codes without names: ${START_OVER} with --model additive.`
+		? `${cause} The additive model can learn such codes without listing them: ${START_OVER} with --model additive.`
 		: `${cause} To use one, list its values with --categories.`;
 }
 
@@ -109,11 +109,11 @@ function whyPartlyUsed(plan: MeasuringPlan, column: FeatureColumn, tally: Column
 			? `Column "${name}" is compared with another, so it is read as dates and the model does not see its times of day. To use them, compare with cast("${name}" as date).`
 			: `The model does not see the times of day in column "${name}". To use them, write the part of the day into a column of its own.`;
 	if (column.kind === "category" && hasShortYears(name, tally))
-		return `Column "${name}" is read as categories, because its dates have two-digit years. To use them as dates, ${START_OVER} with --bounds of less than 100 years, which choose the century.`;
+		return `Column "${name}" is read as categories, because its dates have two-digit years. To use them as dates, ${START_OVER} with --bounds that span less than 100 years, so that the century can be determined.`;
 	if (column.kind !== "number") return undefined;
 
 	if (numbersRows(tally))
-		return `Column "${name}" seems to number the rows, but the noise hid that. If the file is sorted, the model looks better than it is. Leave the column out with --ignore.`;
+		return `Column "${name}" seems to contain row numbers, but the measurement did not detect this because of the privacy noise. If the file is sorted, the model will look better than it is. Leave the column out with --ignore.`;
 	if (namesCodes(name) && !column.codes && countOf(tally, "whole") > countOf(tally, "fraction"))
 		return `Column "${name}" is read as a quantity. If it holds codes, list the frequent ones with --categories.`;
 	return undefined;

@@ -11,7 +11,7 @@ export function listSchemaLosses({ name, summary }: Pick<DatasetDetail, "name" |
 	if (items.length === 0) return [];
 
 	const advice = columns.some(({ outside }) => outside > 0)
-		? ` \`althing data show ${name}\` lists those outside the schema. If they are a code such as -99, pass it to --missing-values.`
+		? ` \`althing data show ${name}\` lists the values that are outside the schema. If they are a code such as -99, pass it to --missing-values.`
 		: "";
 	return [`In ${rows} records, some cells are not read as written: ${shortList(items)}.${advice}`];
 }

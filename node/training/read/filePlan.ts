@@ -181,7 +181,7 @@ function requireCohort(expected: DatasetSchema | undefined, options: TrainOption
 	} catch (error) {
 		if (!isCohortError(error)) throw error;
 		const advice =
-			"If a column or category is too rare to be found privately, or is read as the wrong kind, declare it with --bounds or --categories.";
+			"If a column or category is too rare to be found privately, or is read as the wrong type, declare it with --bounds or --categories.";
 		throw new AlthingError(error.code, `${error.message}\n${advice}`, error.facts);
 	}
 }
@@ -235,7 +235,7 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: nu
 		if (column === label && count < neededRows)
 			throw badDeclaration(
 				column,
-				`${rows - count} of ${rows} labels do not fit it. Complete it, or remove these records`,
+				`${rows - count} of ${rows} labels do not match the declaration. Extend the declaration, or remove these records`,
 			);
 	}
 	if (label === undefined || kinds === undefined) return;

@@ -28,9 +28,11 @@ export function kindWarnings(tallies: FileTallies, expected: Findings, label: st
 
 		const look = inspectFirstCells(tallies, name);
 		if (look.kind === "category")
-			return `Column "${name}" will be read as ${kind}s, and its texts as missing. If they are categories, list all its values, with either --categories or a --schema. If they stand for a missing value, pass them to --missing-values.`;
+			return `Column "${name}" will be read as ${kind}s, and its text values will be treated as missing. If they are categories, list all of the column's values, with either --categories or a --schema. If they stand for a missing value, pass them to --missing-values.`;
 		return [
-			...(look.hasLimits ? [`Column "${name}" has texts that will count as missing. ${LIMIT_ADVICE}`] : []),
+			...(look.hasLimits
+				? [`Column "${name}" has text values that will be treated as missing. ${LIMIT_ADVICE}`]
+				: []),
 			...(look.likelyCode === undefined ? [] : [codeNotice(name, look.likelyCode)]),
 		];
 	});
@@ -49,7 +51,7 @@ export function requireNoCodes({ columns }: FileTallies, expected: Findings): vo
 		if (groupsOf(numbers, read).length === 0 || !areCodes(name, numbers, read)) continue;
 		throw new AlthingError(
 			"train.bad_declaration",
-			`Column "${name}" seems to hold codes, which numbers cannot tell apart, as with 250.1 and 250.10. If it does, list them with --categories, or leave the column out with --ignore. If it holds quantities, give their range with --bounds.`,
+			`Column "${name}" seems to contain codes. If they are read as numbers, codes such as 250.1 and 250.10 cannot be distinguished. If the column does contain codes, list them with --categories, or leave the column out with --ignore. If it holds quantities, give their range with --bounds.`,
 			{ column: name },
 		);
 	}

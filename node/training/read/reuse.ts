@@ -74,7 +74,7 @@ export function personColumnFor(
 	if (other !== undefined)
 		throw new AlthingError(
 			"usage.invalid",
-			`The file is registered as dataset ${other.detail.name}, whose person is "${other.schema.person}" and not "${person}". Its budget cannot add up charges for two kinds of person. If the registration is wrong, run \`althing data rm ${other.detail.name}\`.`,
+			`The file is registered as dataset ${other.detail.name}, which identifies persons by "${other.schema.person}" instead of "${person}". Its budget cannot combine charges for two different person identifiers. If the registration is wrong, run \`althing data rm ${other.detail.name}\`.`,
 		);
 	if (person === options.label)
 		throw new AlthingError(
@@ -103,7 +103,7 @@ export function requireSamePersons(
 	if (other === undefined) return;
 	throw new AlthingError(
 		"usage.invalid",
-		`The file is registered as dataset ${other.name}, which takes the persons from column "${columnUnder(other.mapping)}" and not "${columnUnder(mapping)}". Use the names of its schema in the flags, or pass --schema with a --mapping that keeps that column.`,
+		`The file is registered as dataset ${other.name}, which identifies persons by column "${columnUnder(other.mapping)}" instead of "${columnUnder(mapping)}". Use the names of its schema in the flags, or pass --schema with a --mapping that keeps that column.`,
 	);
 }
 
@@ -220,7 +220,7 @@ export function reuseWarnings(
 	];
 	if (effects.length === 0) return [];
 	return [
-		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start over, run \`althing data rm ${dataset}\`. Its budget stays spent.`,
+		`The file is registered as dataset ${dataset}: ${effects.join(", and ")}. To start over, run \`althing data rm ${dataset}\`. This does not restore the privacy budget that was spent.`,
 	];
 }
 

@@ -192,7 +192,10 @@ export function tooFewRecords(
 	const units = plan.person === undefined ? "records" : "persons";
 	const few =
 		plan.size === "tiny" ? `The file has too few ${units}` : `Too few ${units} share the values of ${listed}`;
-	const fewer = plan.size === "tiny" && open.length > MANY_OPEN ? " Fewer features need fewer of them." : "";
+	const fewer =
+		plan.size === "tiny" && open.length > MANY_OPEN
+			? " With fewer features, a smaller file is sufficient."
+			: "";
 	const cause = isExactReading(plan)
 		? `${few}. A class, a category or a range is named only if at least ${plan.minimumCount} ${units} have it.`
 		: `${few} to find bounds, categories or classes privately at this epsilon.${fewer}`;

@@ -119,7 +119,7 @@ export function storedCaller({ tokenId, tokenName, person, role }: Caller): Join
 const RUNS = defineCollection("joint-trainings", runSchema, {
 	subject: "Approvals with a file",
 	advice:
-		"They no longer cover a training. Approve that training by itself. Where a model groups the categories of a column, its results now show the number of each group instead of your names for them.",
+		"These approvals no longer cover the training that follows them, so approve that training separately. Where a model groups the categories of a column, its results now show the number of each group instead of your names for them.",
 });
 
 export class JointRuns {

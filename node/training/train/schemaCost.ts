@@ -47,6 +47,6 @@ export function findSchemaCost(
 export function findPublishedSchemaCost(schema: DatasetSchema): SchemaCost {
 	if (!looksCopiedFromMeasurement(schema)) return { isWithinLimit: true, warnings: [] };
 	const warning =
-		"The published schema seems to be measured from the members' records. Epsilon does not cover that measurement, whose cost only their own model cards can state.";
+		"The published schema seems to have been measured from the members' records. Epsilon does not cover that measurement. Only the members' own model cards can state its privacy cost.";
 	return { isWithinLimit: false, warnings: [warning] };
 }

@@ -23,7 +23,7 @@ export async function trainAlone(
 			error instanceof AlthingError && error.code === "policy.memory" && schema.person !== undefined;
 		if (!(error instanceof AlthingError) || countedRows === undefined || isRevealing) throw error;
 		// Close to a limit, the node may accept no model for the noisy size, although it accepted one for the public size.
-		warnings.push(`The settings follow the size of the whole file. ${error.message}`);
+		warnings.push(`The training settings are based on the size of the whole file. ${error.message}`);
 		return planTraining(node.planJob, { ...training, countedRows: publicTrainingRows });
 	});
 	const { job: spec, model, cost } = planned;

@@ -112,7 +112,9 @@ async function rivalOn(context: Context, rival: Rival, train: Sample, test: Samp
 	const read = readScores(labelNamesOf(context.description.label), train, test.scores);
 	const notes = [
 		...read.notes,
-		...(test.unscored > 0 ? [`${test.unscored} test rows have no score, and count for neither model.`] : []),
+		...(test.unscored > 0
+			? [`${test.unscored} test rows have no score, and are excluded for both models.`]
+			: []),
 		MAY_HAVE_SEEN,
 	];
 	return { ...read, name: `the scores in column "${rival.name}"`, notes };
@@ -132,9 +134,9 @@ async function ownModelOn(context: Context, train: Sample, test: Sample): Promis
 	const rows = isSampled ? `${trainingRows} of your ${train.of}` : `your ${trainingRows}`;
 	const notes = [
 		`Your own model: ${nameLearner(learner, context.classes > 0)}, fitted without privacy to ${rows} training rows.`,
-		...(isSampled ? ["With all of them, it could be better than it is here."] : []),
+		...(isSampled ? ["It might perform better if it were fitted to all of the training rows."] : []),
 	];
-	const name = isSampled ? `your own model of ${trainingRows} sampled rows` : "your own model";
+	const name = isSampled ? `your own model (fitted to ${trainingRows} sampled rows)` : "your own model";
 	return { name, learner, trainingRows, outputs, notes };
 }
 
@@ -166,9 +168,11 @@ async function outputsOn(context: Context, model: PortableModel, test: Sample): 
 
 function testNotes({ label }: DatasetSchema, { labels, persons, of }: Sample): string[] {
 	const notes =
-		labels.length < of ? [`The comparison uses a random ${labels.length} of the ${of} test rows.`] : [];
+		labels.length < of
+			? [`The comparison uses a random sample of ${labels.length} of the ${of} test rows.`]
+			: [];
 	if (label.kind === "number" && labels.some((value) => value < label.bounds[0] || value > label.bounds[1]))
-		notes.push("Some labels lie outside the schema's bounds. The comparison takes them as they are.");
+		notes.push("Some labels lie outside the schema's bounds. The comparison uses them without clamping.");
 
 	const holders = labelNamesOf(label).map(() => new Set<number>());
 	if (holders.length <= 2) return notes;

@@ -45,7 +45,7 @@ export function paretoReport(conditions: Conditions, pareto: Pareto): Report {
 			asDetail({ ...settingsTable(written, conditions.score), title: "The job as written" }),
 		],
 		method: [
-			`${searchMethod(withoutPrivacy)} The winners averaged ${searched} in the search, and ${fresh} afterwards.`,
+			`${searchMethod(withoutPrivacy)} The best settings averaged ${searched} in the search, and ${fresh} when they were trained again.`,
 			"The knee is the point farthest above the frontier's chord, over log epsilon. It depends on the range of epsilons, and does not indicate which epsilon is private enough.",
 			DISTANCE_METHOD,
 		],
@@ -136,7 +136,7 @@ export function tuningReport(
 	};
 	const verdict = isConfirmed
 		? `That is the smallest epsilon found to reach ${target.score}.`
-		: `That misses the target of ${target.score}, which it met in the search. Tune again with more seeds.`;
+		: `This result misses the target of ${target.score}, although the same settings met it during the search. Tune again with more seeds.`;
 	return {
 		title: `Tuning ${conditions.jobs[0]!.name}`,
 		conditions,

@@ -57,7 +57,7 @@ export function readScoresOfOwnRows(
 export const MAY_HAVE_SEEN =
 	"If the model behind the scores was trained on these records, it looks better than it is.";
 const MAY_HAVE_OTHER_UNIT =
-	"The scores predict worse than the mean label. They are taken as they are, so check that they are in the label's unit.";
+	"The scores predict worse than the mean label. They are used without conversion, so check that they are in the label's unit.";
 
 function asRisks(classes: readonly string[], train: ScoredRows, test: Float64Array): ReadScores {
 	const holdsForAll = (holds: (score: number) => boolean) => train.scores.every(holds) && test.every(holds);
@@ -66,7 +66,7 @@ function asRisks(classes: readonly string[], train: ScoredRows, test: Float64Arr
 	const isReversed = fallsWithRisk(train, isProbability);
 	const high = `"${classes[isReversed ? 0 : 1]}"`;
 
-	let note = `The scores are not probabilities, so only the AUC is compared. Higher ones are read as ${high}.`;
+	let note = `The scores are not probabilities, so only the AUC is compared. Higher scores are taken to indicate ${high}.`;
 	if (isProbability)
 		note = `The scores lie between 0 and 1, so they are read as probabilities of ${high}. If they only rank the records, compare only the AUC.`;
 	else if (isDecision)
@@ -110,7 +110,7 @@ function asValues(train: ScoredRows, test: Float64Array): ReadScores {
 		outputs: test.map((value) => label + slope * (value - score)),
 		onlyRanks: false,
 		notes: [
-			"As they are, the scores predict worse than the mean label. They are converted to its unit by a straight line, fitted to the training rows.",
+			"Without conversion, the scores predict worse than the mean label. They are therefore converted to the label's unit by a linear regression fitted to the training rows.",
 		],
 	};
 }

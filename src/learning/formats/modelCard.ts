@@ -169,15 +169,15 @@ function listGeneralLimits({ privacy, cost }: ModelCardFacts): string[] {
 }
 
 const NO_TOTAL =
-	"No epsilon can be stated for this model as a whole: it may reveal records from which an uncounted part was computed. The limits below apply to the counted parts.";
+	"No epsilon can be stated for this model as a whole: the privacy cost of at least one component is not accounted for, and the model may reveal the records from which that component was computed. The limitations below apply to the components that are accounted for.";
 
 const NOT_PRIVATE = [
 	"This model was trained without differential privacy: it may reveal records it was trained on.",
 ];
 
 const PRIVATE_LIMITS = [
-	"The guarantee bounds what the released models reveal about one unit of one subject's data; it does not hide facts that hold for the whole population.",
-	"It assumes that each site ran the agreed software on its own data: what a site clipped and sampled cannot be checked by the others.",
+	"The privacy guarantee limits what the released models reveal about one privacy unit (such as a record or a person) of the protected data. It does not hide facts that hold for the whole population.",
+	"The guarantee assumes that each organization ran the agreed software on its own data. The other organizations cannot verify its clipping and sampling.",
 ];
 
 /** The card as indented JSON. */

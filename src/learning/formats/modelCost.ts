@@ -35,14 +35,14 @@ const PART_NAMES: Readonly<Record<CostPart["kind"], string>> = {
 	training: "training",
 	starting_model: "training of a starting model",
 	schema: "measurement of the schema",
-	count: "count that chose the settings",
-	tuning: "tuning that chose the settings",
+	count: "count used to choose the settings",
+	tuning: "tuning used to choose the settings",
 };
 
 const GAP_TEXTS: Readonly<Record<NonNullable<CostPart["gap"]>, string>> = {
 	unknown: "unknown, because this node has no record of it",
 	no_noise: EXACT_TEXT,
-	other_unit: "not comparable, because it protects another unit of privacy",
+	other_unit: "not comparable, because it protects a different privacy unit",
 };
 
 const SHORT_TEXTS = { unknown: "unknown", unbounded: "no guarantee", not_private: EXACT_TEXT } as const;
@@ -59,9 +59,9 @@ export function describeTotal({ status, counted }: ModelCost): string {
 
 	const why =
 		status === "unknown"
-			? "unknown, because the cost of a part cannot be counted here"
-			: "no guarantee, because a part was trained without differential privacy";
-	return `${why}; the other parts alone cost ${describeGuarantee(counted)}`;
+			? "unknown, because this node cannot account for the cost of a component"
+			: "no guarantee, because a component was trained without differential privacy";
+	return `${why}; the other components alone cost ${describeGuarantee(counted)}`;
 }
 
 /** Returns the name and the cost of a part. */

@@ -4,7 +4,7 @@ import type { RiskRequest } from "./onnxRisks.ts";
 import { describeDroppedHorizons, describeRisks } from "./survivalForm.ts";
 
 const ASSUMPTIONS =
-	"The model assumes proportional hazards, and censoring that says nothing about a record's risk. Competing events count as censoring, so the risks are higher than the share of records that will have the event.";
+	"The model assumes proportional hazards and non-informative censoring. Competing events are treated as censoring, so the predicted risks are higher than the proportion of records that will have the event.";
 
 /** Adds the outputs and the limits of a survival model. */
 export function addSurvivalFacts(facts: ModelCardFacts, { form, horizons }: RiskRequest): ModelCardFacts {

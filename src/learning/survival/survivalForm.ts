@@ -86,7 +86,7 @@ export function chooseHorizons(form: SurvivalForm, asked?: readonly number[]): n
 	if (beyond === undefined) return [...asked];
 	throw new AlthingError(
 		"model.bad_horizon",
-		`The horizon ${beyond} lies beyond the model's follow-up, which ends at ${form.time} = ${roundDown(end)}. Choose horizons up to that time, in the unit of the column ${form.time}.`,
+		`The horizon ${beyond} is beyond the model's follow-up period, which ends at ${form.time} = ${roundDown(end)}. Choose horizons up to that time, in the unit of the column ${form.time}.`,
 		{ horizon: beyond, followUp: end },
 	);
 }

@@ -53,7 +53,7 @@ export function whyUnexplained(model: Model, { features }: DatasetSchema): strin
 	if (model.inputShape !== undefined || model.layers.some(({ kind }) => kind === "embedding"))
 		return "the model reads its inputs as an image or a sequence";
 	const probes = probeCount(features);
-	if (probes === 0) return "none is a number, date or category";
+	if (probes === 0) return "no column is a number, date or category";
 	return isAffordable(model, probes) ? undefined : "the model has too many inputs or parameters";
 }
 

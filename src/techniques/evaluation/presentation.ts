@@ -29,10 +29,10 @@ const LABELS = {
 } as const;
 
 const SHARED_PERSONS =
-	"The intervals treat a person at several participants as several persons, so they can understate the sampling error.";
+	"The intervals treat a person who has records at several participants as several persons, so they can understate the sampling error.";
 
 const BASIC_COMPARISONS =
-	"This job compares without AUC or R², because it asked for that or a member ran an older version. With a rare class, equal accuracies say nothing.";
+	"The comparisons do not include AUC or R², because the job was configured that way or a member ran an older version. If a class is rare, equal accuracies are not informative.";
 
 type Name = keyof typeof LABELS;
 type Metric = { readonly value: number; readonly interval: readonly number[] };
@@ -95,7 +95,9 @@ export function evaluationResult(
 			...(rows.length === 0 ? [`There are too few ${counted} to report any metric.`] : []),
 			...(mayBeRare(measures) ? [HIGH_ACCURACY] : []),
 			...(groups !== undefined && counted === "persons"
-				? ["A person with rows in several groups counts in each by the share of their rows."]
+				? [
+						"A person with rows in several groups is weighted in each group by the proportion of their rows in that group.",
+					]
 				: []),
 			...(two === undefined ? [] : [two.summary, ...(two.notes ?? [])]),
 			...(testedFit ? [TESTED_FIT_NOTE] : []),
@@ -140,12 +142,12 @@ function federatedResult(
 			...(thresholds?.length ? [FIXED_THRESHOLDS] : []),
 			...(testedFit && answer.measures.meanAbsoluteError ? [CLAMPED_LABELS] : []),
 			...(!isFull && (answer.distance ?? answer.groups ?? sites) ? [BASIC_COMPARISONS] : []),
-			`About ${records} held-out ${counted} of ${contributors} organizations, with noise of ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
-			`Metrics with too few ${counted} for that noise are left out.`,
+			`The metrics are based on about ${records} held-out ${counted} from ${contributors} organizations, with noise equivalent to ${Number(noiseRecords.toPrecision(2))} ${counted} in each sum.`,
+			`Metrics are omitted if they are based on too few ${counted} for this amount of noise.`,
 			...(person === undefined
 				? []
 				: [
-						`Each person counts once, with the mean of their rows, or of ${person.rowsPerPerson} drawn at random if they have more.`,
+						`Each person counts once, using the mean over their rows, or over ${person.rowsPerPerson} randomly drawn rows if they have more.`,
 						personUnitText(person),
 						...(person.sitesPerPerson > 1 ? [SHARED_PERSONS] : []),
 					]),

@@ -152,7 +152,7 @@ function trainerSettings(spec: ResolvedJobSpec): LabeledValue[] {
 	const stop =
 		training.patience === undefined
 			? ""
-			: `; stops after ${training.patience} evaluations without a better one`;
+			: `; stops after ${training.patience} evaluations without improvement`;
 	const settings = {
 		code: "bundle" in model && `version ${model.code.slice(0, 12)} of trainer ${model.name}`,
 		arguments: model.kind === "trainer" && argumentsText(model.arguments),

@@ -205,6 +205,6 @@ function unfit(spec: ResolvedTreeJob, own: OwnRecords): Unfit | undefined {
 			: `set data.maximumRecordsPerSite to ${units} or more`;
 	return {
 		code: "job.too_many_records",
-		reason: `this organization may have more records than the job's sums have room for; ${advice}`,
+		reason: `this organization may have more records than the job's sums can represent; ${advice}`,
 	};
 }

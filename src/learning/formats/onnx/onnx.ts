@@ -126,9 +126,9 @@ function writeNetwork(writer: ModelWriter, input: string, model: Model, records:
 export function importOnnx(bytes: Uint8Array): TrainedModel & { readonly isRehearsed?: true } {
 	const graph = decodeOnnxModel(bytes);
 	if (graph.metadata?.[SURVIVAL_KEY] !== undefined)
-		throw invalidOnnx("it holds a survival model, from which no job can start");
+		throw invalidOnnx("it contains a survival model, which cannot be used as a starting model");
 	if (graph.nodes.some(({ opType }) => opType.startsWith("TreeEnsemble")))
-		throw invalidOnnx("it holds trees, and a job can only start from a neural network");
+		throw invalidOnnx("it contains trees, and a job can only start from a neural network");
 	const { [MODEL]: model, [RECORDS_KEY]: records } = graph.metadata ?? {};
 	const trained = requireTrainedModel(
 		model === undefined

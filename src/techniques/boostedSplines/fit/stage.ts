@@ -49,7 +49,7 @@ export function concatenate(parts: readonly ArrayLike<number>[]): Float64Array {
 export function createShortageError(least: number, need: string): AlthingError {
 	return new AlthingError(
 		"training.too_few_records",
-		`An exact training needs at least ${least} ${need} outside the test set, over all participants. If the schema names a person, each person counts once. Add records or participants.`,
+		`Training without noise needs at least ${least} ${need} outside the test set, counted across all participants. If the schema names a person, each person counts once. Add records or participants.`,
 		{ least },
 	);
 }

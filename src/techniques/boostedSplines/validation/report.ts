@@ -39,7 +39,7 @@ export function listSplineReports(
 	const { label, person } = spec.data.description;
 	const { smallestCell } = buildFitSetting(spec);
 	const wording: Wording = { label, smallestCell, units: person === undefined ? "records" : "persons" };
-	const method = "The figures describe the model that was fitted without the test set, on that set.";
+	const method = "The metrics were computed on the test set, for the model that was fitted without that set.";
 	return [
 		{ kind: "test", title: "Performance on the test set", ...describePooled(test, method, wording) },
 		...(leftOut === undefined ? [] : [reportLeftOut(leftOut, wording, nameOf)]),
@@ -77,11 +77,11 @@ function reportLeftOut(
 ): PerformanceReport {
 	const heading = { kind: "leftOut", title: "Performance with each site left out" } as const;
 	const method =
-		"The whole training was repeated without each site, and that model predicted all of the site's records. The pooled figures compare records across sites too, and their intervals treat the models and the sites as fixed.";
+		"The whole training was repeated with each site left out in turn, and each resulting model was evaluated on all records of the site that was left out. The pooled metrics also compare records from different sites, and their intervals treat the models and the sites as fixed.";
 	const { summary, shown, notes } = describePooled(pooled, method, wording);
 	if (sites.every(({ withheld }) => withheld === "small_site")) {
 		const { smallestCell, units } = wording;
-		const reason = `No site was left out, because a participant has fewer than ${smallestCell} ${units}, which the sums without it would reveal. Train without that participant to validate across sites.`;
+		const reason = `No site was left out, because a participant has fewer than ${smallestCell} ${units}, and the sums computed without that participant would reveal them. Train without that participant to validate across sites.`;
 		return { ...heading, summary: [reason], notes: [] };
 	}
 
@@ -95,11 +95,11 @@ function reportLeftOut(
 		return {
 			...heading,
 			summary,
-			notes: reasons.map(({ name, withheld }) => `Figures for ${name} are withheld: ${withheld}.`),
+			notes: reasons.map(({ name, withheld }) => `Metrics for ${name} are withheld: ${withheld}.`),
 		};
 	}
 	const beyond = droppedHorizons && [
-		`There are no figures at time ${droppedHorizons.join(", ")}, because one of the models was not fitted to so long a follow-up.`,
+		`There are no metrics at time ${droppedHorizons.join(", ")}, because one of the models was fitted to a shorter follow-up period.`,
 	];
 	const byName = parts.toSorted((one, other) => NAMES.compare(one.name, other.name));
 	return { ...heading, summary, shown: { ...shown, sites: byName }, notes: [...notes, ...(beyond ?? [])] };
@@ -111,19 +111,19 @@ function describePooled(
 	wording: Wording,
 ): Pick<PerformanceReport, "summary" | "shown" | "notes"> {
 	if ("refused" in result)
-		return { summary: [`There are no figures, because ${describeRefusal(result, wording)}.`], notes: [] };
+		return { summary: [`There are no metrics, because ${describeRefusal(result, wording)}.`], notes: [] };
 
 	const { label, smallestCell, units } = wording;
 	const { withheld, ...performance } = result;
 	const names = label.kind === "class" ? label.classes : [];
 	const classes = performance.classes?.map((one, at) => ({ ...one, name: names[at]! }));
 	const weights = units === "persons" ? units : undefined;
-	const persons = weights ? ` of ${result.units} persons` : "";
+	const persons = weights ? ` from ${result.units} persons` : "";
 	const positive = names.length === 2 ? [`The predicted outcome is "${names[1]}".`] : [];
 	return {
 		summary: [
 			method,
-			`They cover ${result.records} records${persons}.`,
+			`The metrics cover ${result.records} records${persons}.`,
 			...describeWeights({ weights }),
 			...positive,
 		],
@@ -134,25 +134,26 @@ function describePooled(
 
 function describeRefusal({ refused }: Unmeasured, { smallestCell, units }: Wording): string {
 	return {
-		few_units: `there are too few ${units} to measure for a smallest cell of ${smallestCell}`,
-		few_outcomes: `fewer than ${smallestCell} of the ${units} to measure have one of the outcomes`,
-		bad_totals: "a participant added values that no records can give",
+		few_units: `there are too few ${units} to evaluate, given the minimum cell size of ${smallestCell}`,
+		few_outcomes: `fewer than ${smallestCell} of the evaluated ${units} have one of the outcomes`,
+		bad_totals: "a participant contributed values that cannot result from any records",
 		overflow: "a participant's values exceeded the range of a sum",
-		no_model: "no model could be fitted without any one of the sites",
-		single_site: "only one site could be left out, and its own figures are withheld",
+		no_model: "no model could be fitted, whichever site was left out",
+		single_site: "only one site could be left out, and its own metrics are withheld",
 	}[refused];
 }
 
 function describeWithheldRow(reason: WithheldRow, { smallestCell, units }: Wording): string {
-	const unpooled = "so no model was fitted without it, and its records are not in the pooled figures";
+	const unpooled =
+		"so no model was fitted without it, and its records are not included in the pooled metrics";
 	return {
 		small_site: `a participant has fewer than ${smallestCell} ${units}`,
-		too_few_records: `the other sites have too few ${units} or too few of an outcome, ${unpooled}`,
+		too_few_records: `the other sites have too few ${units} overall or with one of the outcomes, ${unpooled}`,
 		overflow: `the other sites' labels exceeded the range of a sum, ${unpooled}`,
 		policy: "its policy does not allow them",
-		small_cell: `it has too few ${units}, or too few of an outcome, for a smallest cell of ${smallestCell}`,
-		complement: "with the pooled figures, they would reveal those that another site withholds",
+		small_cell: `it has too few ${units} overall or with one of the outcomes, given the minimum cell size of ${smallestCell}`,
+		complement: "together with the pooled metrics, they would reveal the metrics that another site withholds",
 		no_row: "it did not send any",
-		unmeasured: "there are no pooled figures",
+		unmeasured: "there are no pooled metrics",
 	}[reason];
 }

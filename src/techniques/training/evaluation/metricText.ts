@@ -283,17 +283,20 @@ export function listMetricCaveats(evaluations: readonly ShownMetrics[], hasNoise
 	const [notFinite, notMeasured] = [list("notFinite"), list("notMeasured")];
 	return [
 		describeLossCap(evaluations, hasNoise),
-		notFinite && `Not finite for at least one test record: ${notFinite}. The training may have diverged.`,
+		notFinite &&
+			`These metrics are not finite for at least one test record: ${notFinite}. The training may have diverged.`,
 		notMeasured &&
-			`Left out where a trainer reported no value, or may have clamped one: ${notMeasured}. Earlier versions of the node and of its Python and R packages clamp values.`,
+			`These metrics are omitted where a trainer reported no value, or may have clamped a value: ${notMeasured}. Earlier versions of the node and of its Python and R packages clamp values.`,
 	].filter((note) => note !== "");
 }
 
 function describeLossCap(evaluations: readonly ShownMetrics[], hasNoise: boolean): string {
 	const cap = evaluations.find(({ lossCap }) => lossCap !== undefined)?.lossCap;
 	if (cap === undefined) return "";
-	const reason = hasNoise ? "Differential privacy needs bounds" : "This job computes as version 0.4.0 does";
-	const rule = `${reason}, so each test record's loss counts as 0 to ${cap}, and each named metric is clamped to its bounds.`;
+	const reason = hasNoise
+		? "Differential privacy requires bounded values"
+		: "This job computes its metrics in the same way as version 0.4.0";
+	const rule = `${reason}, so each test record's loss is clamped to between 0 and ${cap}, and each named metric is clamped to its bounds.`;
 	if (!evaluations.some(({ lossAtCap }) => lossAtCap)) return rule;
 
 	const remedy = hasNoise

@@ -105,7 +105,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	return [
 		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
 		...row(
-			hasManyClasses(label) ? "AUC, mean of the classes" : "AUC",
+			hasManyClasses(label) ? "AUC, mean over classes" : "AUC",
 			formatAuc(auc, aucInterval),
 			"0.5",
 			"chance",
@@ -193,7 +193,7 @@ function predictedName(
 
 function observedName(label: ShownLabel | undefined): string {
 	if (label?.kind === "survival") return "the observed risk";
-	return hasManyClasses(label) ? "the accuracy" : "the true rate";
+	return hasManyClasses(label) ? "the accuracy" : "the observed rate";
 }
 
 interface NoteSetting {
@@ -214,9 +214,9 @@ export function intervalNote(
 	if ((accuracyInterval ?? meanErrorInterval ?? ofSurvival) === undefined) return "";
 
 	const tested = `test ${countsPersons || unit === "person" ? "persons" : "records"}`;
-	const once = countsPersons ? "Each person counts once, with the mean of their rows. " : "";
+	const once = countsPersons ? "Each person counts once, using the mean over their rows. " : "";
 	const isLossCapped = (meanError ?? ofSurvival) === undefined && (hasNoise || !coversSampling);
-	const cap = isLossCapped && !metrics.lossTooNoisy ? " A record adds at most 8 to the log loss." : "";
+	const cap = isLossCapped && !metrics.lossTooNoisy ? " Each record's log loss is capped at 8." : "";
 	if (!hasNoise)
 		return `${once}The 95 % intervals cover the sampling error of ${testRecords.toLocaleString("en")} ${tested}.${cap}`;
 	const count = Number(testRecords.toPrecision(2)).toLocaleString("en");
@@ -244,7 +244,7 @@ function explainHidden(metrics: ShownMetrics, label: ShownLabel | undefined): st
 /** Says how the metrics of a regression with noise treat its largest errors. */
 function describeTail({ meanError, errorCap }: ShownMetrics): string {
 	if (meanError === undefined) return "";
-	if (errorCap !== undefined) return ` Each error counts as at most ${threeDigits(errorCap)}.`;
+	if (errorCap !== undefined) return ` Each error is capped at ${threeDigits(errorCap)}.`;
 	return " The noise hides the few largest errors, so they are estimated from the others. A few outliers far beyond all other errors can go unnoticed.";
 }
 
@@ -330,7 +330,7 @@ function regressionVerdict(metrics: ShownMetrics): string | undefined {
 		const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
 		const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
 		if (metrics.meanErrorMargin !== undefined && (standing === "no better" || standing === "barely better"))
-			return `On ordinary records, the model gains little or nothing over ${rival}: ${figure}. The noise hides whether it predicts rare extreme labels. ${ADVICE}`;
+			return `On typical records, the model gains little or nothing over ${rival}: ${figure}. Because of the privacy noise, it is not known how well the model predicts rare extreme labels. ${ADVICE}`;
 		return verdict(standing, rival, figure);
 	}
 
@@ -344,7 +344,7 @@ function explainMissingR2({ errorCap, extremeError, lossTooNoisy }: ShownMetrics
 	if (extremeError !== undefined)
 		return `a few predictions seem to be off by about ${Number(extremeError.toPrecision(1))}, although noise can also look like this`;
 	if (lossTooNoisy) return "it depends on the few largest errors and labels, which the noise hides";
-	return "the labels vary too little to be told from the noise or from a constant";
+	return "the labels vary too little to be distinguished from the noise or from a constant";
 }
 
 /** The baseline has no interval, but it shares most of the error's uncertainty. */
@@ -371,7 +371,7 @@ function standingOf([low, high]: Interval, baseline: number, usefulLead: number)
 function verdict(standing: Standing, rival: string, figure: string): string | undefined {
 	if (standing === "better") return undefined;
 	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${ADVICE}`;
-	return `The test set cannot tell whether the model beats ${rival}: ${figure}. ${EVALUATE}`;
+	return `The test results do not show whether the model is better than ${rival}: ${figure}. ${EVALUATE}`;
 }
 
 /** An overconfident model can rank well and be right on average, so that no other verdict applies. */

@@ -33,7 +33,7 @@ export function cohortTreeContradiction({
 	if (selection !== undefined)
 		return "aggregation.cohortSize assigns participants to fixed cohorts, and a selection would change them in each round. Remove selection.";
 	if (robustness !== undefined && robustness.mode !== "none")
-		return `robustness.mode ${robustness.mode} needs all updates in one aggregation, and aggregation.cohortSize splits them. Remove aggregation.cohortSize, or set robustness: {mode: none}, a plain mean that one participant can ruin.`;
+		return `robustness.mode ${robustness.mode} needs all updates in one aggregation, and aggregation.cohortSize splits them. Remove aggregation.cohortSize, or set robustness: {mode: none}, which uses a plain mean that a single participant can corrupt.`;
 	if ((privacy.correlation ?? "none") !== "none")
 		return "privacy.correlation cancels the noise of earlier rounds, but with aggregation.cohortSize a cohort can miss a round. Use correlation none.";
 	return undefined;

@@ -121,7 +121,7 @@ function privacyContradiction(
 	if (privacy.mechanism !== "none" && largestWeight !== undefined)
 		return "compression.largestWeight requires privacy.mechanism none, because differentially private updates have equal weights.";
 	if (privacy.mechanism === "none" && alike && largestWeight !== undefined)
-		return "compression.largestWeight weights participants by records, but robustness gives them equal weights. Remove it, or set robustness: {mode: none}, a plain mean that one participant can ruin.";
+		return "compression.largestWeight weights participants by records, but robustness gives them equal weights. Remove it, or set robustness: {mode: none}, which uses a plain mean that a single participant can corrupt.";
 	if (privacy.mechanism === "none" && !alike) {
 		if (bits !== undefined && largestWeight === undefined)
 			return "compression.bits without privacy requires compression.largestWeight. Weights are relative to it, so too large a value wastes most of the bits.";
@@ -130,7 +130,7 @@ function privacyContradiction(
 	}
 	if (privacy.mechanism !== "distributed_gaussian") return undefined;
 	if (bits !== undefined)
-		return "compression.bits cannot be set with distributed_gaussian, where the bits follow from the noise, the cohort and the clipping norm.";
+		return "compression.bits cannot be set with distributed_gaussian, where the number of bits is determined by the noise, the cohort and the clipping norm.";
 	if (privacy.correlation !== "none")
 		return "compression cannot be combined with privacy.correlation, because many rounds are decoded together and each is compressed differently.";
 	if (privacy.unit === "client") return undefined;

@@ -18,6 +18,6 @@ export function unfitForCycles({ privacy, training, data }: JobSpec, own: OwnRec
 	if (!own.keepsCopiesTogether || own.trainingRows <= (training.expectedBatch ?? 0)) return undefined;
 	return {
 		code: "job.batch_too_small",
-		reason: `dataset ${data.set} is very large or has the split of an early release, so privacy.correlation would put all its identical rows in one round. Use privacy.samplingRate instead, or raise training.expectedBatch to the size of the largest training set`,
+		reason: `dataset ${data.set} is very large or uses the train/test split of an early Althing release, so privacy.correlation would put all its identical rows in one round. Use privacy.samplingRate instead, or raise training.expectedBatch to the size of the largest training set`,
 	};
 }

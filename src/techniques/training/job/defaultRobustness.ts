@@ -88,7 +88,7 @@ export function robustnessGap(spec: JobSpec): string | undefined {
 	if (training.schedule === "gossip") return undefined;
 	const why = unbounded(spec);
 	if (why !== undefined)
-		return `${why}, or set robustness: {mode: none}, a plain mean that one participant can ruin.`;
+		return `${why}, or set robustness: {mode: none}, which uses a plain mean that a single participant can corrupt.`;
 	if (robustness === undefined) return undefined;
 	if (spec.privacy.mechanism === "distributed_gaussian") {
 		const { correlation } = spec.privacy;
@@ -102,7 +102,7 @@ export function robustnessGap(spec: JobSpec): string | undefined {
 	if (spec.compression !== undefined && robustness.clientMomentum > 0)
 		return "compression requires robustness.mode norm_bound with clientMomentum 0, because each round uses different coordinates and rotations. Use training.momentum instead.";
 	if (training.algorithm === "scaffold")
-		return "training.algorithm scaffold requires robustness.mode norm_bound with clientMomentum 0 and equal weights. Momentum or an excluded update would put the control variates out of step.";
+		return "training.algorithm scaffold requires robustness.mode norm_bound with clientMomentum 0 and equal weights. Momentum or an excluded update would make the control variates inconsistent.";
 	if (training.schedule === "buffered")
 		return "training.schedule buffered requires robustness.mode norm_bound with clientMomentum 0 and equal weights. An update is clipped to the bound of the round that takes it, and other modes compare updates of one model version.";
 	return undefined;

@@ -235,9 +235,9 @@ interface ModelAndPrivacy {
 export function sentCodeContradiction({ model, privacy }: ModelAndPrivacy): string | undefined {
 	if (model.kind !== "trainer") return undefined;
 	if (model.arguments !== undefined && model.bundle === undefined)
-		return "model.arguments needs code that travels with the job. Submit it with --code, or give the arguments to the script when you start it.";
+		return "model.arguments requires code that is distributed with the job. Submit it with --code, or give the arguments to the script when you start it.";
 	if (model.errorReports === true && privacy.mechanism !== "none")
-		return "model.errorReports needs privacy.mechanism none, because a record can decide where a script fails. Remove it.";
+		return "model.errorReports needs privacy.mechanism none, because the place where a script fails can depend on a single record. Remove it.";
 	return undefined;
 }
 
@@ -319,10 +319,12 @@ export function modelFor(choice: ModelChoice, description: DatasetSchema, dataSe
 			});
 		case "additive":
 			if (curveCount(description) > MAX_CURVES && description.label.kind === "survival")
-				refuse(`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features.`);
+				refuse(
+					`it has more than ${MAX_CURVES} numeric and date columns. Choose a subset with data.features.`,
+				);
 			if (curveCount(description) > MAX_CURVES)
 				refuse(
-					`it has more than ${MAX_CURVES} numbers and dates. Choose some with data.features, or use ${classes === 0 ? "linear_regression" : "softmax_regression"}.`,
+					`it has more than ${MAX_CURVES} numeric and date columns. Choose a subset with data.features, or use ${classes === 0 ? "linear_regression" : "softmax_regression"}.`,
 				);
 			return multilayerPerceptron(
 				inputs,
@@ -356,7 +358,7 @@ function fitting(
 	refuse: (why: string) => never,
 ): Model {
 	const unknown = (shape: string): never =>
-		refuse(`its schema implies no shape of a record. Set model.inputShape to ${shape}.`);
+		refuse(`the input shape cannot be inferred from its schema. Set model.inputShape to ${shape}.`);
 	const image = () => impliedImage(schema) ?? unknown("[height, width, channels]");
 	const sequence = () => impliedSequence(schema) ?? unknown("[steps, features]");
 	try {

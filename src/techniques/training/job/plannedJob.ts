@@ -111,12 +111,14 @@ export function modelChoices(request: ModelRequest): ModelChoice[] {
 	if (schema.label.kind === "survival") return listSurvivalChoices(request);
 	if (model !== undefined) return [{ model, reason: "you asked for it" }];
 	if (needsTrees)
-		return [{ model: { kind: "explainable_boosting" }, reason: "the format holds only tree models" }];
+		return [
+			{ model: { kind: "explainable_boosting" }, reason: "the export format supports only tree models" },
+		];
 
 	// Columns without names are mostly pixels, for which the linear model is tuned.
 	const { features } = schema;
 	if (("count" in features ? features.count : curveCount(schema)) > MAX_CURVES)
-		return [linearChoice(schema, `the dataset has more than ${MAX_CURVES} numbers and dates`)];
+		return [linearChoice(schema, `the dataset has more than ${MAX_CURVES} numeric and date columns`)];
 	if (lacked.includes("additive-model"))
 		return [linearChoice(schema, "a member must upgrade to train an additive model")];
 	return [
@@ -151,7 +153,7 @@ function additiveChoices(
 		caveat: `The model has no weights for codes or interaction tables, because ${why}.`,
 	});
 	if (lacked.includes("additive-cells")) return [plain("a member must upgrade first")];
-	const tooLarge = "a larger one would be refused";
+	const tooLarge = "a larger model would be refused";
 	const caveat = `The model has ${FEW_CELLS} weights for codes and interaction tables instead of ${cells}, because ${tooLarge}.`;
 	const fewer = cells > FEW_CELLS ? [{ model: { kind, cells: FEW_CELLS }, reason, caveat }] : [];
 	return [{ model: { kind, cells }, reason }, ...fewer, plain(tooLarge)];
@@ -209,7 +211,7 @@ function jobOf(request: TrainingRequest, model: PlannedModel, cost: TrainingCost
 function settingsText(rounds: number, samplingRate: number, { schema }: TrainingRequest): string {
 	const share = samplingRate === 1 ? "all" : `${Number((100 * samplingRate).toPrecision(2))}% of the`;
 	const units = schema.person === undefined ? "records" : "persons";
-	return `Settings: ${rounds} rounds, each on ${share} training ${units}. The first ones measure the columns with noise, and the step sizes follow from that.`;
+	return `Settings: ${rounds} rounds, each on ${share} training ${units}. The first rounds compute noisy column statistics, which determine the step sizes.`;
 }
 
 function privacyText({ epsilon, before = [] }: TrainingRequest): string {

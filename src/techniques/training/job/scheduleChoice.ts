@@ -47,7 +47,7 @@ export function scheduleContradiction({ training, privacy, ...other }: JobKeys):
 	if (other.compression !== undefined)
 		return "compression cannot be combined with training.schedule buffered, because the unsent part of an update is meant for the very next round.";
 	if (other.personalization !== undefined)
-		return "personalization cannot be combined with training.schedule buffered, because local state belongs to the round that it was trained for.";
+		return "personalization cannot be combined with training.schedule buffered, because the local state is valid only for the round in which it was trained.";
 	if (training.algorithm === "scaffold" || training.algorithm === "fednova")
 		return `training.algorithm ${training.algorithm} cannot be combined with training.schedule buffered, because its corrections assume one model version. Use fedsgd, fedavg or fedprox.`;
 	if (evaluateEveryRounds !== 1)

@@ -387,7 +387,9 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 		if (!Number.isFinite(norm) && longest === undefined) throw diverged();
 		if (!Number.isFinite(norm)) throw badAnswer("it has values that are not finite");
 		if (norm > (longest ?? norm))
-			throw badAnswer("the sum is longer than its bound or than clipping allows for this many records");
+			throw badAnswer(
+				"the norm of the sum exceeds its bound, or is larger than clipping allows for this many records",
+			);
 		this.releaseAnswers();
 		this.#latest = values;
 		return values;
@@ -403,7 +405,7 @@ export function hidesFailures(privacy: ResolvedJobSpec["privacy"]): boolean {
 function noAnswer(name: string): AlthingError {
 	return new AlthingError(
 		NO_ANSWER,
-		`the trainer gave no usable answer, and is asked again if the round needs this organization. The operator sees why with \`althing trainer log ${name}\`, or in the output of a process that was started by hand`,
+		`the trainer gave no usable answer, and is asked again if the round needs this organization. The operator can find the reason with \`althing trainer log ${name}\`, or in the output of a process that was started by hand`,
 	);
 }
 

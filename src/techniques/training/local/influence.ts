@@ -117,7 +117,7 @@ export async function requireBoundedMetrics(
 	if (all.failed === chosen.length)
 		throw new AlthingError(
 			"trainer.bad_answer",
-			`the trainer fails on each of its first ${chosen.length} records: its output says where`,
+			`the trainer fails on each of its first ${chosen.length} records: see the trainer's output for details`,
 		);
 	for (let left = 0; left < Math.min(LEFT_OUT, chosen.length - 1); left++) {
 		const others = await testMetricsOf(chosen.filter((_, index) => index !== left));
@@ -125,7 +125,7 @@ export async function requireBoundedMetrics(
 			continue;
 		throw new AlthingError(
 			"trainer.not_clipped",
-			"one record changes the trainer's evaluation by more than the noise hides: each record must add a loss from 0 to the bound, and from 0 to 1 correct answers",
+			"one record changes the trainer's evaluation by more than the noise is calibrated for: each record must add between 0 and the bound to the loss, and between 0 and 1 to the number of correct predictions",
 		);
 	}
 }

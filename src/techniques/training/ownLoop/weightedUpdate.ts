@@ -30,7 +30,7 @@ function findLargestValue(participants: number): number {
 function tooLarge(largest: number): AlthingError {
 	return new AlthingError(
 		"learning.not_finite",
-		`A change of a parameter, or a metric, times the number of examples exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
+		`A parameter update or a metric, multiplied by the number of examples, exceeds ${largest}, so the sum could overflow. Lower the loop's learning rate, or narrow the bounds in training.metrics.`,
 	);
 }
 

@@ -98,7 +98,7 @@ export function planAllocation(privacy: SharedNoise, rounds: number): PlannedAll
 	const unreachable = (): never => {
 		throw new AlthingError(
 			"privacy.unreachable_target",
-			`No adaptive noise keeps ${rounds} rounds within epsilon ${privacy.epsilon} at delta ${privacy.delta}. Allow a larger epsilon or delta, or fewer rounds.`,
+			`No adaptive noise schedule keeps ${rounds} rounds within epsilon ${privacy.epsilon} at delta ${privacy.delta}. Allow a larger epsilon or delta, or fewer rounds.`,
 		);
 	};
 	// The factor 2 covers the slack of samplers and noise shares, which is far smaller than these tails.

@@ -55,14 +55,14 @@ export function requireSafeCohort(cohort: {
 	if (minimumSurvivors > contributors) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`A round has ${contributors} contributions, but ${minimumSurvivors} have to survive. Ask for more, or lower aggregation.minimumSurvivors.`,
+			`A round has ${contributors} contributions, but ${minimumSurvivors} must remain after dropouts. Increase the number of contributions per round, or lower aggregation.minimumSurvivors.`,
 			{ ...cohort },
 		);
 	}
 	if (minimumSurvivors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`Sums of ${minimumSurvivors} participants are too small if ${corruption} of them are corrupt, so at least ${needed} have to survive. Either set aggregation.minimumSurvivors to ${needed} or more, or remove it.`,
+			`Sums of ${minimumSurvivors} participants are too small if ${corruption} of them are corrupt, so at least ${needed} must remain after dropouts. Either set aggregation.minimumSurvivors to ${needed} or more, or remove it.`,
 			{ ...cohort, needed },
 		);
 	}

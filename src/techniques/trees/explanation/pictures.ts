@@ -16,29 +16,33 @@ const MARGIN_PX = 24;
 /** A report's pages are narrower than the exported images. */
 const REPORT = { columns: 2, panels: 6, effects: 60 };
 const DENSITY_NOTE =
-	"Grey bars and percentages show where the training records lie. Where they are few, an effect is uncertain.";
+	"Grey bars and percentages show the distribution of the training records. Effects are uncertain where records are few.";
 const CODES_NOTE =
-	'"COLUMN: codes" is not a further predictor. It shows what single frequent values add to the curve of that column.';
+	'"COLUMN: codes" is not a separate predictor. It shows what individual frequent values add to the curve of that column.';
 
 const UNNAMED_NOTE =
 	"An unnamed category is a frequent value whose text no organization has shared. The model knows it only by a hash.";
 const OWN_NAMES_NOTE = `Names marked "${OWN_MARK}" were read from this organization's file without noise. Do not share them.`;
 
-const PROBED = "Each effect varies one column while the others stay typical, so it hides interactions.";
+const PROBED =
+	"Each effect varies one column with the others held at typical values, so it does not show interactions.";
 const METHODS: Record<ExplainedModel["kind"], readonly string[]> = {
 	boosted_trees: [
-		"Each effect is averaged over the other columns (partial dependence), so it hides interactions.",
+		"Each effect is averaged over the other columns (partial dependence), so it does not show interactions.",
 	],
 	boosted_splines: [
-		"Each effect is the column's curve or table plus the trees' average effect, so it hides interactions. Importances include them.",
+		"Each effect is the column's curve or table plus the trees' average effect. Only the importances include interactions.",
 	],
 	explainable_boosting: [
-		"The effects are the whole model: a record's score is the baseline plus one value from each.",
+		"The effects describe the model completely: a record's score is the baseline plus one value from each effect.",
 	],
-	network: [PROBED, "Typical values and ranges were measured in training, with its noise."],
+	network: [
+		PROBED,
+		"Typical values and ranges were measured during training, and include its privacy noise.",
+	],
 	unmeasured_network: [
 		PROBED,
-		"Training measured no typical values, so the schema's bounds and their middle stand in.",
+		"Typical values were not measured during training, so the schema's bounds and their midpoint are used instead.",
 	],
 };
 
@@ -76,7 +80,7 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 		...readingNotes(captions),
 		...(captions.isNetwork ? [] : [DENSITY_NOTE]),
 		...(captions.outputs.length > SERIES.length
-			? [`A panel shows the ${SERIES.length} classes that it moves most.`]
+			? [`Each panel shows the ${SERIES.length} classes on which its effect is largest.`]
 			: []),
 		...(shown.length < effects.length
 			? [`These are the ${shown.length} most important of ${effects.length} effects.`]
@@ -87,7 +91,7 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 	return [
 		{
 			title: "Importance of each column",
-			caption: `Longer bars move the prediction more.${hasCodes ? ` ${CODES_NOTE}` : ""}`,
+			caption: `A longer bar means a larger effect on the prediction.${hasCodes ? ` ${CODES_NOTE}` : ""}`,
 			svg: importances,
 		},
 		...pagedFigures(title, notes.join(" "), pages),
@@ -98,7 +102,7 @@ export function figuresOf(effects: readonly Effect[], captions: Captions): Figur
 export function readingNotes(captions: Captions): string[] {
 	return [
 		...METHODS[captions.model.kind],
-		`Zero is the average record.${describeScale(captions)} Effects show associations, not causes.`,
+		`Effects are relative to the average record.${describeScale(captions)} Effects show associations, not causes.`,
 		...(captions.columns.some((one) => one.kind === "category" && hasUnnamedCategory(one.values))
 			? [UNNAMED_NOTE]
 			: []),
@@ -142,7 +146,7 @@ function curvesSvg(effects: readonly Effect[], page: number, captions: Captions)
 	const title = `What each column adds to ${captions.score}`;
 	const classes =
 		captions.outputs.length > SERIES.length
-			? `, each for the ${SERIES.length} classes that it moves most: see its own legend`
+			? `. Each panel shows the ${SERIES.length} most affected classes, listed in its legend`
 			: "";
 	const head = heading(title, width, [
 		...readingNotes(captions),

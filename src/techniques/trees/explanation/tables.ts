@@ -13,16 +13,16 @@ export const SECTION_TITLE = "### What the model depends on";
 const MAX_ROWS = 20;
 
 const GAPS_NOTE =
-	"Lowest and highest leave out missing and unknown values, unless a column shows only one other value. If few or no training records had one, its effect says little.";
+	"The lowest and highest effects exclude missing and unknown values, unless a column shows only one other value. The effect of a missing or unknown value is unreliable if few or no training records had such a value.";
 const OTHERS_NOTE =
 	'"Other or missing" includes every category that is not shown on its own, and some of those can be frequent.';
 const CODES_NOTE =
-	'A row or panel named "COLUMN: codes" shows what single frequent values add to that number\'s curve. This matters if its values are identifiers, such as those of wards.';
+	'A row or panel named "COLUMN: codes" shows the effects of individual frequent values, which are added to the curve of that numeric column. This matters if the values are identifiers, such as ward numbers.';
 const UNNAMED_NOTES = {
 	exact:
-		"In a training on the members' files, a category stays unnamed if no single organization holds enough records of it, or if its name did not fit in that organization's approval.",
+		"When a model is trained on the members' files, a category stays unnamed if no single organization has enough records in that category, or if there was no room for its name in that organization's approval of the job.",
 	private:
-		"An organization that holds an unnamed category can see its name in the dashboard, with althing model show, or with althing model export --own-names.",
+		"An organization whose records contain an unnamed category can see its name in the dashboard, with althing model show, or with althing model export --own-names.",
 };
 
 /**
@@ -34,7 +34,12 @@ export function cardSection(
 	captions: Captions,
 	isExported: boolean,
 ): string[] {
-	if (effects.length === 0) return [SECTION_TITLE, "", "No column yet: every record gets the same answer."];
+	if (effects.length === 0)
+		return [
+			SECTION_TITLE,
+			"",
+			"The model does not use any column yet, so every record gets the same prediction.",
+		];
 	const gain = captions.model.kind === "boosted_trees" ? ["Share of gain"] : [];
 	const listed = effects.slice(0, MAX_ROWS);
 	const main = effects[0]!.mainImportance === undefined ? [] : ["Without interactions"];
@@ -50,7 +55,7 @@ export function cardSection(
 	]);
 	const undrawn = captions.columns.filter(isEmbedded).map(({ name }) => name);
 	const sentences = [
-		`Importance is how far a column moves ${captions.score}, up or down, on average.`,
+		`A column's importance is the average amount by which it raises or lowers ${captions.score}.`,
 		...readingNotes(captions),
 		...(baseline.length === 1
 			? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`]
@@ -58,27 +63,30 @@ export function cardSection(
 		...missing.map(() => GAPS_NOTE),
 		...explainLabels(listed, captions),
 		...(rows.length < effects.length
-			? [`These are the ${rows.length} most important of ${effects.length}.`]
+			? [`These are the ${rows.length} most important of ${effects.length} effects.`]
 			: []),
 		...(undrawn.length === 0
 			? []
 			: [
-					`Only numbers, dates and categories have an effect to draw, so these columns have none: ${undrawn.join(", ")}.`,
+					`Effects can be plotted only for numeric, date and categorical columns, so none are shown for these columns: ${undrawn.join(", ")}.`,
 				]),
 	];
 	const pictures = isExported
 		? [
-				`All figures are in [${EFFECTS_FILE}](${EFFECTS_FILE}).`,
+				`All values are in [${EFFECTS_FILE}](${EFFECTS_FILE}).`,
 				`![Importances](${IMPORTANCES_FILE})`,
 				...curveFiles(effects).map((name) => `![Curves](${name})`),
 			]
-		: ["`althing model export` writes the curves as pictures."];
+		: ["`althing model export` saves the curves as images."];
 	return [
 		SECTION_TITLE,
 		"",
 		escapeMarkdown(sentences.join(" ")),
 		"",
-		...markdownTable(["Column", "Importance", ...gain, ...main, "Lowest", "Highest", ...missing], rows),
+		...markdownTable(
+			["Column", "Importance", ...gain, ...main, "Lowest effect", "Highest effect", ...missing],
+			rows,
+		),
 		...pictures.flatMap((line) => ["", line]),
 	];
 }

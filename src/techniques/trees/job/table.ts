@@ -106,7 +106,7 @@ function columnAt(
 	const publicEdges = wanted && edgesWithin(bounds, wanted);
 	if (given !== undefined && publicEdges?.length !== given.length)
 		throw mismatch(
-			`bins.edges of "${name}" must differ, lie above its lower bound and not above its upper one`,
+			`bins.edges of "${name}" must be distinct, greater than the column's lower bound, and at most its upper bound`,
 		);
 	const bins = (publicEdges?.length ?? count - 1) + 2;
 	return { kind: "ordered", bins, bounds, mayBeMissing: inputs.fill !== undefined, edges: publicEdges ?? by };

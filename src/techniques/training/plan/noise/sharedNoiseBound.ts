@@ -60,7 +60,7 @@ export function withRoomForBound(spec: ResolvedJobSpec, plan: TrainingPlan): Tra
 		if (!isModulusBits(next))
 			throw new AlthingError(
 				"job.invalid",
-				"robustness.mode norm_bound cannot validate this job's vectors, because with their noise they are too long to distinguish from garbage. Use a smaller training.expectedBatch or model, or remove robustness for a plain mean that one participant can ruin.",
+				"robustness.mode norm_bound cannot validate this job's vectors, because with their noise their norm is too large to distinguish them from invalid vectors. Use a smaller training.expectedBatch or model, or remove robustness to use a plain mean, which a single participant can corrupt.",
 				{ bound },
 			);
 		modulusBits = next;
