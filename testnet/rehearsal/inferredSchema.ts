@@ -176,7 +176,7 @@ export function inferredSchema(
 	const columns = others.flatMap((look) => featureOf(look, table.get(look.name)!, notify) ?? []);
 	const unused = others.filter(({ name }) => !columns.some((column) => column.name === name));
 	const leaveOut = (why: string, left: readonly ColumnLook[]) =>
-		left.length > 0 && notify(`Columns left out as ${why}: ${left.map(({ name }) => name).join(", ")}.`);
+		left.length > 0 && notify(`Left out as ${why}: ${left.map(({ name }) => name).join(", ")}.`);
 	leaveOut(
 		"ids or free text",
 		unused.filter(({ kind }) => kind === "names"),
@@ -230,7 +230,7 @@ function featureOf(look: Look, cells: readonly string[], notify: Notify): Featur
 	const listed = values.slice(0, MAX_CATEGORIES);
 	if (listed.length < values.length && !codes)
 		notify(
-			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} most common are merged into one category.`,
+			`Column "${name}" has ${values.length} values. All but the ${MAX_CATEGORIES} most common count as one category.`,
 		);
 	const missingValues = missingCodesBeside(listed);
 	return {

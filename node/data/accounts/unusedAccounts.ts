@@ -109,7 +109,7 @@ export class UnusedAccounts {
 
 			const outcome = isValidated
 				? `which was used only for validations. They now count toward budget ${destination.account}.`
-				: "which released nothing. The node has deleted its information about that dataset.";
+				: "which released nothing. The node has deleted that dataset's registration.";
 			for (const { name } of this.#listDatasets(account)) {
 				await deleteRemoved(name);
 				notices.push(`The new files have records of the removed dataset ${name}, ${outcome}`);

@@ -474,5 +474,5 @@ function requireCountedInFull(
 
 	const mayDiffer = promise?.coversOrganization || draws.some(({ kind }) => kind === "protocol");
 	if (!mayDiffer && requests.some(({ stated }) => stated !== undefined))
-		throw misuse("a charge's stated cost differs from the amount charged");
+		throw misuse("a charge states another cost than it pays");
 }

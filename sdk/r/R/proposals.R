@@ -4,12 +4,13 @@ POLL_SECONDS <- 0.5
 # The steps that can last until a person acts.
 LONG_STEPS <- c("approval", "queue", "quorum")
 MEASURED <- paste(
-  "All members will see the following about your file. The column names come from its header.",
-  "The rest was measured with noise, or declared by you:"
+  "All members will see the following information about your file. The column names come from its header.",
+  "Everything else was either measured with noise or declared by you."
 )
 READ_EXACTLY <- paste(
-  "All members will see the following about your file. It was read WITHOUT NOISE, but rare values are not listed and ranges are",
-  "rounded. During training, the members will also see exact sums over all members' records:"
+  "All members will see the following information about your file.",
+  "It was read WITHOUT NOISE, but rare values are left out and the ranges are rounded.",
+  "During training, the members will also see exact sums over all members' records."
 )
 
 # Runs train.start step by step, because only a step says what will be published.

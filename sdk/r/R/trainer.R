@@ -56,7 +56,7 @@ serve <- function(name, trainer, attached = function() NULL, connect = function(
       }
     }, althing_error = function(error) {
       if (!error$code %in% INTERRUPTIONS) stop(error)
-      message("Lost the connection to the node. The trainer will reattach when the node is back: ", conditionMessage(error))
+      message("Lost the node, and will reattach when it is back: ", conditionMessage(error))
       until_back(attach)
     })
   }

@@ -72,7 +72,7 @@ function problemOf(
 	if (unreadable === 0 && !isUnfilled) return undefined;
 	const isText = unreadable > 0 && unreadable + missing === rows;
 	const others = isText
-		? `the cells contain text instead of ${MEANT[kind]}`
+		? `all cells that are not missing contain text instead of ${MEANT[kind]}`
 		: `${unreadable} of ${rows} cells are not ${MEANT[kind]}`;
 	return {
 		code: "data.not_numeric",

@@ -27,7 +27,7 @@ export function encodeCells(sum: CellSum, grid: UnitGrid, isByPerson: boolean): 
 	const { layout, reads } = sum;
 	const { scale, coordinateBound: bound } = grid;
 	if (sum.isByPerson !== isByPerson)
-		throw misuse("a sum was bounded for a unit of privacy that differs from the job's");
+		throw misuse("a sum was bounded for another unit of privacy than the job's");
 	const maxScale = isMapped(layout) ? MAX_MAPPED_SCALE / layout.grain : VALUE_STEPS;
 	if (!(isPowerOfTwo(scale) && scale <= maxScale && Number.isSafeInteger(bound) && isExact(sum)))
 		throw misuse("a sum cannot be encoded exactly on its plan's grid");

@@ -200,7 +200,7 @@ def serve(
         except AlthingError as error:
             if error.code not in _INTERRUPTIONS:
                 raise
-            _log.warning("Lost the connection to the node. The trainer will reattach when the node is back: %s", error)
+            _log.warning("Lost the node, and will reattach when it is back: %s", error)
             node, question = _until_back(attach)
 
 

@@ -15,7 +15,7 @@ interface Props {
 const MEASURED =
 	"All members will see the following information about your file. The column names come from its header. Everything else was either measured with noise or declared by you.";
 const READ_EXACTLY =
-	"All members will see the following information about your file. It was read without noise, but rare values are left out and the ranges are rounded. During training, the members will also see exact sums over all members’ records.";
+	"All members will see the following information about your file. It was read WITHOUT NOISE, but rare values are left out and the ranges are rounded. During training, the members will also see exact sums over all members’ records.";
 
 export function Step({ progress, epsilon, onAnswer }: Props) {
 	const step = progress.paused?.step;

@@ -341,7 +341,7 @@ class WatchingSession(Session):
 
     def _refuse_surprise(self, what: str) -> AlthingError:
         return unsupported(
-            f"The strategy {type(self._server.strategy).__name__}, which {what} compared with its trial run,",
+            f"The strategy {type(self._server.strategy).__name__}, which {what}, unlike in its trial run,",
             "Start the submitter's process with --server-step, so that the job follows the strategy in every round.",
         )
 
