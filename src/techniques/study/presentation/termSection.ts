@@ -17,7 +17,7 @@ const TIMES = { identity: "time", log: "the logarithm of time", km: "the Kaplan-
 const PLACEMENTS = {
 	formula: "",
 	quantiles: " The interior knots are round numbers near the pooled quantiles.",
-	even: " The knots are evenly spaced within the public bounds, regardless of the distribution of the data.",
+	even: " The interior knots are evenly spaced between the boundary knots, regardless of the distribution of the data.",
 };
 
 /** Any kind of analysis with a formula has its splines' knots. Only a fit has the other fields. */

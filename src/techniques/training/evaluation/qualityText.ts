@@ -105,7 +105,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 	return [
 		...row("concordance", formatAuc(metrics.concordance, metrics.concordanceInterval), "0.5", "chance"),
 		...row(
-			hasManyClasses(label) ? "AUC, mean over classes" : "AUC",
+			hasManyClasses(label) ? "AUC, mean of the classes" : "AUC",
 			formatAuc(auc, aucInterval),
 			"0.5",
 			"chance",

@@ -38,7 +38,7 @@ const METHODS: Record<ExplainedModel["kind"], readonly string[]> = {
 	],
 	network: [
 		PROBED,
-		"Typical values and ranges were measured during training, and include its privacy noise.",
+		"Typical values and ranges were measured during training, and include its privacy noise, if it used any.",
 	],
 	unmeasured_network: [
 		PROBED,
