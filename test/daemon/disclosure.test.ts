@@ -141,7 +141,7 @@ it.skipIf(CHROMIUM === undefined)(
 			await page.getByText("What this job reveals").click();
 			expect(await page.locator("main h3").first().textContent()).toBe("Exact, no differential privacy");
 			expect(await page.locator("main").textContent()).toMatch(
-				/How your keys are read.*Readable.*Written like/,
+				/How your keys are read.*Readable.*Format in the file/,
 			);
 			for (const look of ["light", "dark", "phone"] as const) {
 				await setLook(page, look);

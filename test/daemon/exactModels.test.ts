@@ -180,7 +180,7 @@ describe("a federation's boosted splines", () => {
 			const { code, stderr } = await althing(fleet.node(0), "model", "export", job, "--format", format);
 			expect([code === 0, stderr]).toEqual([
 				false,
-				expect.stringMatching(/cannot hold this model. Use onnx/),
+				expect.stringMatching(/cannot represent this model. Use onnx/),
 			]);
 		}
 	});

@@ -64,7 +64,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 	expect(running.progress?.secondsLeft).toBeGreaterThan(0);
 	expect(running.model).toBeUndefined();
 	const stalled = await submitter.untilJob(job, ({ state }) => state === "waiting");
-	expect(stalled.reason).toContain(`resumes automatically with ${crashing.organization}`);
+	expect(stalled.reason).toContain(`resumes automatically once this node can reach ${crashing.organization}`);
 	expect(await althing(0, "job", "ls")).toMatch(/waiting.*\d+ \(adding trees\)/);
 
 	await crashing.start();
@@ -96,7 +96,7 @@ it("waits for a member that was killed, and leaves one model at all three", {
 			node.untilJob(second!.job, ({ state }) => ["failed", "aborted"].includes(state)),
 		),
 	);
-	for (const { reason } of ended) expect(reason).toContain("An exact training needs at least");
+	for (const { reason } of ended) expect(reason).toContain("Training without noise needs at least");
 	await expect(submitter.call("train.plan", { ...EXACT, federation: true })).rejects.toThrow(
 		"policy.exactResultsPerYear",
 	);

@@ -68,7 +68,7 @@ describe("admission", () => {
 		const before = await b.health("/readyz");
 		expect(before.status).toBe(503);
 		expect(JSON.parse(before.body)).toMatchObject({ ready: false, checks: { store: true } });
-		expect(JSON.parse(before.body).checks.federation).toContain("no member");
+		expect(JSON.parse(before.body).checks.federation).toContain("not a member");
 		expect(await b.health("/healthz")).toMatchObject({ status: 200 });
 
 		await a.call("federation.create", {

@@ -179,13 +179,15 @@ it("gives the other analyses without a person, and keeps them if the officer rej
 	await expect(author.call("job.submit", { spec: part.spec })).rejects.toThrow("Only the node sets partOf");
 
 	await Promise.all([author, clinic].map((node) => node.stop().then(() => node.start())));
-	expect(await althing(clinic, "inbox", job, "--wait", "120")).toContain("You decide on analysis 2 only");
+	expect(await althing(clinic, "inbox", job, "--wait", "120")).toContain(
+		"Your decision applies only to analysis 2",
+	);
 	await clinic.call("job.reject", { job });
 
 	// The other three must not repeat the first analysis without the clinic.
 	for (const node of fleet.nodes) expect((await rejected(node, job)).history).toEqual([]);
 	expect(await author.call("job.show", { job })).toMatchObject({
-		held: { message: expect.stringContaining("got no result") },
+		held: { message: expect.stringContaining("produced no result") },
 		partialAnswer: { analyses: [{ records: 400 }, HELD, { records: 400 }] },
 	});
 	await expect.poll(() => used(hospital), { timeout: 60_000 }).toBe(2);
@@ -196,7 +198,7 @@ it("lets an officer approve without the flagged analysis, and asks nobody twice"
 	await asked(clinic, job);
 	const request = await althing(clinic, "inbox", job, "--wait", "120");
 	expect(request).toContain("add --without 2");
-	expect(request).toContain("analysis 2 may cover fewer of yours");
+	expect(request).toContain("analysis 2 may use fewer of your records");
 	for (const without of [[3], [0, 1, 2]])
 		await expect(clinic.call("job.approve", { job, without })).rejects.toMatchObject({ code: "job.invalid" });
 	expect(await althing(clinic, "job", "approve", job, "--without", "2")).toContain("Analysis 2 will not run");
@@ -222,7 +224,9 @@ it("lets an officer approve without the flagged analysis, and asks nobody twice"
 it("gives the whole result under the study's id once the officer approves, as one of the year's exact results", async () => {
 	const job = await submit("approved", 103);
 	const { partialAnswer } = await partResults(job);
-	await expect(clinic.call("job.approve", { job, without: [0] })).rejects.toThrow("already has analysis 1");
+	await expect(clinic.call("job.approve", { job, without: [0] })).rejects.toThrow(
+		"already includes analysis 1",
+	);
 	await clinic.call("job.approve", { job });
 
 	const { answer, held, presentation } = await author.untilJob(job, ({ state }) => state === "completed");

@@ -66,6 +66,6 @@ it("reports every site, and withholds one whose policy changes during a restart"
 	expect(pooled).toEqual(answer.leftOut!.pooled);
 	expect(sites.map(({ withheld }) => withheld).sort()).toEqual(["complement", "policy", undefined]);
 	expect(await althing(1, "job", "show", job)).toContain(
-		`Figures for ${crashing.organization} are withheld: its policy`,
+		`Metrics for ${crashing.organization} are withheld: its policy`,
 	);
 });

@@ -108,9 +108,9 @@ it("reports a model with its validations, and keeps one on own records out of ev
 	);
 
 	const onFile = ["model", "evaluate", job, "--data", at("newest-0.csv"), "--by", "sex", "--out"];
-	expect((await althing(...onFile, at("own.html"))).stderr).toContain("exact figures");
+	expect((await althing(...onFile, at("own.html"))).stderr).toContain("exact metrics computed from");
 	expect(await readFile(at("own.html"), "utf8")).toMatch(
-		/exact figures.*left out: AUC.*Federated validation on later.*Validation on newest-0\.csv.*TRIPOD\+AI checklist/s,
+		/exact metrics computed from.*left out: AUC.*Federated validation on later.*Validation on newest-0\.csv.*TRIPOD\+AI checklist/s,
 	);
 	expect((await attempt(...onFile, at("own.html"))).stderr).toContain("exists");
 	await althing(...onFile, at("own.pdf"));

@@ -109,7 +109,7 @@ it("lists, shows, applies, exports and evaluates a study's fits", { timeout: 300
 	for (const text of [
 		"Hazard ratio (95% CI)",
 		"2,982 records",
-		"pools all of them",
+		"estimated from all of them together",
 		"without differential privacy",
 	])
 		expect(card).toContain(text);

@@ -90,7 +90,7 @@ it("the same study without one patient waits at her hospital, whose approvers al
 	await fleet.node(0).untilEvent("job.held", (event) => event.job === job);
 	const status = await althing(fleet.node(0), "job", "status", job);
 	expect(status).toMatch(/held: +Analysis 1 waits for a privacy officer/);
-	expect(status.replace(/\s+/g, " ")).toContain("a person there must approve it");
+	expect(status.replace(/\s+/g, " ")).toContain("automatically, a person must approve it");
 	expect(status).not.toMatch(FINDING);
 
 	const { stderr: log } = await node.stop();

@@ -233,8 +233,8 @@ it("goes on without a member that lacks the data, and tells only the owner of an
 	const [first, second, , fourth] = await Promise.all(
 		fleet.nodes.map((node) => node.call("job.show", { job: found.job })),
 	);
-	expect(first!.fileWarnings).toEqual([expect.stringContaining("has rows or persons of visits")]);
-	expect(JSON.stringify(second)).not.toContain("has rows or persons");
+	expect(first!.fileWarnings).toEqual([expect.stringContaining("shares rows or persons with visits")]);
+	expect(JSON.stringify(second)).not.toContain("shares rows or persons");
 	expect(fourth!.reason).toContain("althing data add mixed FILE");
 });
 

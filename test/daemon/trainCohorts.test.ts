@@ -92,7 +92,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	// 750 of the 1,501 patients are in the ward.
 	expect(Math.abs(again.cohort.size - 750)).toBeLessThan(MAX_COUNT_ERROR);
 	expect(await train(file, "--label", "trend", "--person", "age")).toMatchObject({
-		detail: expect.stringContaining('whose person is "patient_id"'),
+		detail: expect.stringContaining('which identifies persons by "patient_id"'),
 		facts: { epsilonSpent: 0 },
 	});
 	const { differences, charges } = await node.call("budget.audit", {});

@@ -118,7 +118,7 @@ it(
 		const [south, west] = await predictByWard(job, "south", "west");
 		expect(west).toBeGreaterThan(south! + 0.1);
 		expect(card).not.toMatch(/#\d{4}|ward: codes/);
-		expect(card).toContain("only the training job's part of the model's epsilon 4");
+		expect(card).toContain("only the training job. The model's total privacy cost is epsilon 4");
 		expect((await althing(b, "job", "show", job)).stdout).toContain("part of the training's epsilon 4");
 		expect((await althing(b, "job", "ls")).stdout.match(/private \(measures the columns\)/g)).toHaveLength(1);
 		const rows = join(b.directory, "wards.csv");

@@ -66,7 +66,7 @@ async function trainAtEveryMember(program: string, script: string, env: NodeJS.P
 
 	const output = await proposer.ended;
 	for (const text of [
-		/All members will see this about your file\. It was read WITHOUT NOISE/,
+		/All members will see the following information about your file\. It was read WITHOUT NOISE/,
 		/sex: .*female/,
 		/(fitting splines|adding trees), about \d+ (s|min) left/,
 		/final model, 3 organizations, .*concordance 0\.[678]/,

@@ -92,7 +92,7 @@ it("trains, reports, predicts and exports risks at any horizon within the follow
 	expect(jobs[2]!.finalEvaluation!.concordanceInterval).toEqual(concordanceInterval);
 	expect(await althing(1, "job", "show", job)).toMatch(/concordance.*mean predicted risk by days=1825/s);
 	expect(await althing(1, "model", "show", job)).toMatch(
-		/concordance.*time to an event.*risk of status=2 by days=365/s,
+		/concordance.*time to event.*risk of status=2 by days=365/s,
 	);
 
 	const predicted = await node.call("model.predict", { job, rows: PATIENTS });

@@ -118,7 +118,7 @@ it.each([1, 2])("compares with a column that the schema ignores, at member %i", 
 	const points = await against("points");
 	expect(points).toMatchObject({
 		verdict: "better",
-		notes: expect.arrayContaining([expect.stringContaining('Higher ones are read as "no"')]),
+		notes: expect.arrayContaining([expect.stringContaining('Higher scores are taken to indicate "no"')]),
 	});
 	expect(points.measures.auc.other).toBeGreaterThan(0.5);
 	expect(points.measures.logLoss).toBeUndefined();

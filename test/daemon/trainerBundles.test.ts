@@ -117,7 +117,7 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 		expect((await run("--code", withTable, "--include", "a.csv", "--include", "b.csv")).text).toMatch(
 			/a.csv +0\nb.csv +0\n/,
 		);
-		expect((await run("--include", "a.csv")).text).toContain("Add --code FOLDER");
+		expect((await run("--include", "a.csv")).text).toContain("--include requires --code FOLDER");
 	});
 
 	it("runs once a person at each organization has approved it, the submitter's too", async () => {
@@ -146,7 +146,9 @@ describe("code that travels with a job", { timeout: TEST_MS }, () => {
 
 		const { history, participants } = await own.untilCompleted(job);
 		expect(history.map(({ survivors }) => survivors.length)).toEqual([3, 3, 3]);
-		expect(participants.find(({ peer }) => peer === fleet.node(3).peer)?.reason).toContain("takes no code");
+		expect(participants.find(({ peer }) => peer === fleet.node(3).peer)?.reason).toContain(
+			"does not accept code",
+		);
 		expect(await readdir(fleet.node(3).directory)).not.toContain("sandboxes");
 		await expect
 			.poll(() => logOf(fleet.node(1)), { timeout: 60_000 })

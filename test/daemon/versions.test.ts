@@ -94,7 +94,7 @@ it("a protocol version with known attacks is refused, and both operators learn w
 	await announce("West", { protocolVersion: 2, newestProtocolVersion: 2 });
 	await Promise.all([north.start(), west.start()]);
 	await north.untilLogged(
-		({ msg }) => msg?.startsWith(`Must upgrade to ${SOFTWARE} or later: West.`) === true,
+		({ msg }) => msg?.startsWith(`These peers must upgrade to ${SOFTWARE} or later: West.`) === true,
 	);
 	await west.untilLogged(({ msg }) => msg?.startsWith("This node must upgrade") === true);
 	expect(await peerOf(north, west)).toMatchObject({

@@ -246,7 +246,7 @@ describe.skipIf(!HAS_TENSORBOARD)("curves", { timeout: TEST_MS }, () => {
 	it("are the federation's alone in a data scientist's or an auditor's TensorBoard", async () => {
 		for (const role of ["data_scientist", "auditor"]) {
 			const { stderr } = await writeEvents(role, "exact", "--logdir", role);
-			expect(stderr).toContain("may not read this organization's own figures");
+			expect(stderr).toContain("may not read this organization's own metrics");
 			expect(await readdir(join(fleet.base, role, `exact-${exact.slice(0, 12)}`))).toEqual(["federation"]);
 		}
 		await expect(writeEvents("data_scientist", "f".repeat(12))).rejects.toMatchObject({

@@ -34,7 +34,7 @@ export function approvalCases(stage: Stage): void {
 		await page.getByLabel("Total epsilon").fill("0.4");
 		await page.getByLabel("Last day").fill("2020-01-01");
 		await grant.click();
-		await page.getByText("is over").waitFor();
+		await page.getByText("has already passed").waitFor();
 		await page.getByLabel("Last day").fill("2100-12-31");
 		await grant.click();
 		await page

@@ -32,6 +32,6 @@ export function datasetCases(stage: Stage): void {
 
 		const form = await stage.open("data_scientist", "#/new-job");
 		await form.getByLabel("Dataset", { exact: true }).selectOption("digits-8x8");
-		await form.getByText("is known to fit 3").waitFor();
+		await form.getByText("is known to fit the schemas of 3").waitFor();
 	});
 }

@@ -212,7 +212,7 @@ describe("a folder with client.py and server.py", () => {
 	});
 
 	it("is refused without Flower, or without one of them", () => {
-		expect(() => kind({ ...pair, "client.py": "import socket" })).toThrow("is no Flower app");
+		expect(() => kind({ ...pair, "client.py": "import socket" })).toThrow("is not a Flower app");
 		expect(() => kind({ "client.py": "import flwr" })).toThrow("client.py and server.py");
 	});
 });

@@ -115,7 +115,7 @@ describe.skipIf(!PYTHON.hasNumpy)("a training run", { timeout: TEST_MS }, () => 
 		await expect(weightOf(node, id, 1)).rejects.toThrow("only of rounds 2, 3, 4, 5");
 
 		const best = await node.call("model.show", { job: id, round: "best" });
-		expect(best.card).toContain("The test set chose it");
+		expect(best.card).toContain("It was selected on the test set");
 		expect(best.signature).toBeUndefined();
 		expect(await althing("model", "show", NAME)).toMatch(
 			/3 \(best\) +loss 0 +accuracy 75\.0 % +[0-9a-f]{64}/,

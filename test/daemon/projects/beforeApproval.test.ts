@@ -114,7 +114,7 @@ describe.skipIf(!canRun)("an app that weights by batches", { timeout: TEST_MS },
 		for (const node of fleet.nodes) await register(node, "wide", { records: 1000 });
 		const { id: job } = await first.call("job.submit", { spec: jobFor("wide") });
 		const shown = async () => JSON.stringify((await first.call("job.show", { job })).participants);
-		await expect.poll(shown, POLLING).toContain("other tensors or shapes");
+		await expect.poll(shown, POLLING).toContain("tensors or shapes of this node's trainer differ");
 		expect(await shown()).not.toContain("[77]");
 	});
 });

@@ -53,7 +53,7 @@ describe.skipIf(process.geteuid?.() !== 0)("the service's copies", { timeout: 24
 		expect([copy, locateCopy("later.csv")].map(existsSync)).toEqual([true, true]);
 
 		await rm(machine.at("home/later.csv"));
-		expect((await machine.json("data", "ls")).stderr).toContain("later.csv is gone");
+		expect((await machine.json("data", "ls")).stderr).toContain("later.csv no longer exists");
 		const hold = `run/althing-copies/${process.pid}`;
 		await machine.write(hold, `${copy}\0`);
 		expect(await machine.json(...socket, "compliance", "erase", "patients")).toMatchObject({

@@ -142,7 +142,7 @@ describe("a grant", () => {
 
 	it.each([
 		[{ epsilon: 0, exactAnalyses: 0 }, "total epsilon"],
-		[{ until: "2020-01-01" }, "is over"],
+		[{ until: "2020-01-01" }, "has already passed"],
 		[{ members: ["Nobody"] }, "not a member"],
 		[{ columns: ["height"] }, 'no column "height"'],
 		[{ techniques: ["psi"] }, "policy does not allow"],

@@ -26,7 +26,7 @@ describe("althing budget", () => {
 		const { tree } = budgets;
 		budgets.tree = async (context) => (await tree(context)).map((one) => ({ ...one, sharedBy: ["pt"] }));
 		const { stdout } = await here("tree").finally(() => Object.assign(budgets, { tree }));
-		expect(stdout).toContain("Budget digits is also that of these datasets: pt.");
+		expect(stdout).toContain("Budget digits is shared with these datasets: pt.");
 	});
 
 	it("shows one account with how its figure is proven and its charges", async () => {
@@ -126,8 +126,10 @@ describe("althing budget", () => {
 		const { stdout } = await here("report", "--account", "digits", "--since", "2026-01-01");
 		expect(lastCall()).toMatchObject({ params: { account: "digits", since: "2026-01-01T00:00:00.000Z" } });
 		expect(stdout).toMatch(/digits +job-0001 +sampled gaussian +train +3 +2 +1 +1.25 +0.000001 /);
-		expect(stdout).toContain("EPSILON is at the budget's delta");
-		expect(stdout).toContain("1.5 by rdp-filter in this period, 1.25 if every charge was fixed in advance");
+		expect(stdout).toContain("EPSILON is computed at the budget's delta");
+		expect(stdout).toContain(
+			"1.5 by rdp-filter in this period, 1.25 if every charge had been fixed in advance",
+		);
 		const csv = await here("report", "--csv");
 		expect(csv.stdout.split("\r\n")).toEqual([
 			expect.stringMatching(/^dataset,job,mechanism,partition,charges,/),
@@ -152,7 +154,7 @@ describe("althing budget", () => {
 		const clean = await here("audit");
 		expect([clean.code, clean.stdout]).toEqual([
 			exitCodes.ok,
-			expect.stringContaining("Every execution and release has its charge."),
+			expect.stringContaining("Every execution and release has a matching charge."),
 		]);
 		const message = "Round 3 of job j released a sum, and no final charge pays for it.";
 		const { budgetAudit } = harness.fakes;

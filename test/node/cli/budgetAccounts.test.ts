@@ -80,7 +80,7 @@ it(
 		await here("freeze organization --reason inquiry");
 		const { code, stdout, stderr } = await here("unfreeze organization");
 		expect([code, stdout]).toEqual([exitCodes.ok, expect.stringContaining(" open ")]);
-		expect(stderr).toContain("lacks what was spent after");
+		expect(stderr).toContain("does not include spending after");
 
 		await here("freeze organization");
 		expect((await here("unfreeze organization")).stderr).toBe("");
@@ -88,13 +88,13 @@ it(
 );
 
 it("the tree says why a parent shows less spent than its child", SLOW, async () => {
-	expect(await shown("tree")).not.toContain("less spent");
+	expect(await shown("tree")).not.toContain("less spending");
 	await spend();
 	expect(await shown("tree")).toContain(
-		"organization shows less spent than credit below it, because it states epsilon at a larger delta (0.00003, not 0.00001).",
+		"organization shows less spending than its child account credit, because the parent reports epsilon at a larger delta (0.00003, not 0.00001).",
 	);
 	await here("renew organization");
-	expect(await shown("tree")).toContain("because it was renewed later");
+	expect(await shown("tree")).toContain("because the parent was renewed more recently");
 });
 
 it("the tree says that a delegated account's spending is not in its parent's", SLOW, async () => {

@@ -64,13 +64,23 @@ const inCommand = (requests: readonly Request[]): Promise<Answer[]> =>
 		),
 	);
 
+const describeSdkRefusal = (path: string) => `looks like records in ${path}.`;
+
 const READERS = [
-	{ name: "the command line", tags: [], read: inCommand, flag: "--include a.csv", isThere: () => true },
+	{
+		name: "the command line",
+		tags: [],
+		read: inCommand,
+		flag: "--include a.csv",
+		describeRefusal: (path: string) => `there seem to be data records in ${path},`,
+		isThere: () => true,
+	},
 	{
 		name: "Python",
 		tags: ["python"],
 		read: inProgram(PYTHON.program, "-B", "-c", IN_PYTHON),
 		flag: "include=['a.csv']",
+		describeRefusal: describeSdkRefusal,
 		isThere: () => PYTHON.hasNumpy,
 	},
 	{
@@ -78,6 +88,7 @@ const READERS = [
 		tags: ["r"],
 		read: inProgram("Rscript", "-e", IN_R),
 		flag: 'include = "a.csv"',
+		describeRefusal: describeSdkRefusal,
 		isThere: () => works("Rscript", "--default-packages=NULL", "-e", "loadNamespace('jsonlite')"),
 	},
 ];
@@ -169,7 +180,7 @@ afterEach(() => {
 	rmSync(base, { recursive: true });
 });
 
-for (const { name, tags, read, flag, isThere } of READERS)
+for (const { name, tags, read, flag, describeRefusal, isThere } of READERS)
 	describe.runIf(isThere())(`code read by ${name}`, { tags, timeout: 120_000 }, () => {
 		it("leaves out and lists what is ignored, without a repository", async () => {
 			write(".", { ".gitignore": "net.py" });
@@ -228,7 +239,7 @@ for (const { name, tags, read, flag, isThere } of READERS)
 
 			const paths = Object.keys(RECORDS);
 			expect(answers).toEqual([
-				...paths.map((path) => ({ error: expect.stringContaining(`looks like records in ${path}.`) })),
+				...paths.map((path) => ({ error: expect.stringContaining(describeRefusal(path)) })),
 				...paths.map((path) => ({ sent: [path, "train.py"].sort(), leftOut: [] })),
 			]);
 		});
@@ -261,7 +272,7 @@ for (const { name, tags, read, flag, isThere } of READERS)
 				...["absent.csv", ".env", "../ignored/train.py"].map((path) => ({ folder, include: [path] })),
 			]);
 			expect(answers.map(({ error }) => error)).toEqual(
-				[flag, "Git ignores train.py", ...Array(3).fill("no file that can be sent")].map((text) =>
+				[flag, "Git ignores train.py", ...Array(3).fill("a file that can be sent")].map((text) =>
 					expect.stringContaining(text),
 				),
 			);

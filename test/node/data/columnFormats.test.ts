@@ -116,7 +116,7 @@ it("takes a missing-value code that is listed with a decimal comma", async () =>
 
 it("does not take a spreadsheet's serial numbers for dates", async () => {
 	await expect(registered(file("day,value\n29314,3\n44927,4\n"), visits)).rejects.toThrow(
-		/"day": no cell holds dates.*Serial numbers/,
+		/"day": all cells that are not missing contain text instead of dates.*Serial numbers/,
 	);
 });
 

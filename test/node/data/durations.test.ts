@@ -178,7 +178,9 @@ describe("an inferred schema states the unit", () => {
 
 	it("unless a site has plain numbers", async () => {
 		const files = [fileOf("us"), await textFile("plain.csv", String)];
-		await expect(rehearsed(files)).rejects.toThrow(/"stay" holds durations, but not in .*plain.csv/);
+		await expect(rehearsed(files)).rejects.toThrow(
+			/"stay" contains durations, but has another type in .*plain.csv/,
+		);
 		expect((await rehearsed(files, inUnit("hours"))).stays).toEqual([HOURS, HOURS]);
 	});
 

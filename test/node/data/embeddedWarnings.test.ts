@@ -93,7 +93,7 @@ describe("registration", { tags: "slow" }, () => {
 		const deep = bytesOf(IMAGES.read["PNG of 12 bits in 16"]!.file);
 		const rows = [deep, ...shades(200, 3)].map((file) => [file]);
 		expect(await warningsOf("dark", { scan: entries.earlier }, rows)).toEqual([
-			expect.stringContaining("images of 16 bits: 1. Its encoder tiny/image is of version 1"),
+			expect.stringContaining("16-bit images (count: 1). Its encoder tiny/image is version 1"),
 		]);
 		expect(await warningsOf("bright", { scan: entries.newest }, rows)).toEqual([]);
 
@@ -112,7 +112,7 @@ describe("registration", { tags: "slow" }, () => {
 	it("warns of Thai under hashed words of version 1", async () => {
 		const rows = [["เจ็บหน้าอก"], ["chest pain"], ["calm"]];
 		expect(await warningsOf("phrases", { note: { kind: "text" } }, rows)).toEqual([
-			expect.stringContaining("such as Thai: 1."),
+			expect.stringContaining("such as Thai (count: 1)."),
 		]);
 		expect(await warningsOf("words", { note: { kind: "text", version: 2 } }, rows)).toEqual([]);
 	});

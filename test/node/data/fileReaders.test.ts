@@ -287,7 +287,7 @@ describe("a file that cannot be used", () => {
 			"two encodings",
 			Buffer.concat([Buffer.from("x,y,kind\n1,2,ä\n".repeat(9)), windows("1,2,ä\n")]),
 			"data.malformed",
-			/not all in UTF-8/,
+			/not entirely in UTF-8/,
 		],
 		["no label column", "x,y,z\n1,2,a\n", "data.missing_label_column", /"kind"/],
 		["a column named twice", "x,x,kind\n1,2,a\n", "data.duplicate_column", /"x" twice/],
@@ -320,7 +320,9 @@ describe("a file that cannot be used", () => {
 	it("is told which columns hold texts", async () => {
 		const path = file("texts.csv", "x,y,kind\nf,A,a\nm,B,b\n");
 		const { message } = await failure(() => surveyed(unread(path), small));
-		expect(message).toMatch(/"x": no cell holds numbers.*"y": no cell holds numbers.*categories/);
+		expect(message).toMatch(
+			/"x": all cells that are not missing contain text instead of numbers.*"y": all cells that are not missing contain text instead of numbers.*categories/,
+		);
 	});
 
 	it("is not taken for one with a header that is a record", async () => {

@@ -73,7 +73,7 @@ it("refuses a redirect, a missing file and an unknown authority", async () => {
 		(_, response) => response.writeHead(302, { location: "/b.parquet" }).end(),
 		(_, response) => response.writeHead(404).end(),
 	);
-	await expect(fetchCopy(url)).rejects.toThrow("follows no redirect");
+	await expect(fetchCopy(url)).rejects.toThrow("does not follow redirects");
 	await expect(fetchCopy(url)).rejects.toThrow("HTTP 404");
 	await expect(fetchCopy(url, {})).rejects.toThrow("authority is not trusted");
 });

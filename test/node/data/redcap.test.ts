@@ -251,7 +251,7 @@ ill,a,,yesno,Ill,,,,,,`);
 		for (const text of EXPORTS)
 			expect(await read(dictionary(), text, undefined, stated)).toEqual({
 				codes: [0, 0, Number.NaN, 1],
-				warnings: [expect.stringMatching(/are missing in these fields: x\.$/)],
+				warnings: [expect.stringMatching(/are treated as missing in these fields: x\.$/)],
 			});
 	});
 

@@ -285,7 +285,9 @@ describe("registering", () => {
 		await datasets.remove({ name: "old" });
 		const path = await file("excel.csv", "smoker,outcome", 8999, (row) => flagLine(row, ["FALSE", "TRUE"]));
 		const { warnings } = await datasets.add({ name: "old", path, description: flags });
-		expect(warnings).toContainEqual(expect.stringContaining("may have changed sides"));
+		expect(warnings).toContainEqual(
+			expect.stringContaining("may have moved between the training and test sets"),
+		);
 		expect(accounts.get("old")!.dealing).not.toBe(splitIdOf(old));
 	});
 

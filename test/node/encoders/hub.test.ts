@@ -86,10 +86,13 @@ it("reads one commit, and shows the token only to the hub", async () => {
 
 it.each<[string, RequestListener]>([
 	["status 401", (_, response) => response.writeHead(401).end()],
-	["busy or out of order (status 503)", status(503)],
+	["busy or unavailable (status 503)", status(503)],
 	["again in 11 minutes", status(429, { "retry-after": "601" })],
 	["does not match", file("damaged", Infinity, hashed("weights"))],
-	["more than 1 GiB", (_, response) => response.writeHead(200, { "content-length": 2 ** 30 + 1 }).write("x")],
+	[
+		"larger than 1 GiB",
+		(_, response) => response.writeHead(200, { "content-length": 2 ** 30 + 1 }).write("x"),
+	],
 	["too often", (_, response) => response.writeHead(302, { location: "/again" }).end()],
 	["https://", (_, response) => response.writeHead(302, { location: "ftp://127.0.0.1/file" }).end()],
 	[

@@ -34,7 +34,7 @@ it("shows the amendment as weaker, and refuses the way back", () => {
 	});
 	const review = (file: object) =>
 		reviewAmendment({ ...head, rules: LARGE }, amendedRules(LARGE, file), false);
-	expect(review({ maximumMembers: 256 }).refusal).toContain("cannot return");
+	expect(review({ maximumMembers: 256 }).refusal).toContain("cannot be restored");
 	expect(review({ thresholdKey: { refreshDays: 3 } }).refusal).toContain("no effect");
 	expect(review({ maximumMembers: 257 }).refusal).toBeUndefined();
 });
@@ -64,7 +64,7 @@ it("refuses the jobs that need the key or fewer members", () => {
 		expect(check(traits, 256, head.rules)).not.toThrow();
 	}
 	expect(check({ run: "mpc" }, 256)).not.toThrow();
-	expect(check({ run: "mpc" }, 257)).toThrow("only jobs on secure aggregation");
+	expect(check({ run: "mpc" }, 257)).toThrow("only jobs that use secure aggregation");
 	expect(check({ run: "training" }, 1024)).not.toThrow();
 });
 

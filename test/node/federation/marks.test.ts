@@ -64,7 +64,7 @@ it("says what a mark weakens, and refuses one that is ambiguous or leaves too fe
 		"M0",
 		"Typo",
 	]);
-	expect(differences).toMatchObject([{ after: "[M0, Typo]", risk: expect.stringContaining("subtracting") }]);
+	expect(differences).toMatchObject([{ after: "[M0, Typo]", risk: expect.stringContaining("Subtracting") }]);
 	expect(warnings.join(" ")).toMatch(
 		/No member is named Typo.*ask 3 of the 4 members.*will need 2 contributions, instead of 3.*sums of only two/,
 	);

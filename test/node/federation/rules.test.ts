@@ -154,7 +154,7 @@ describe("the review of an amendment", () => {
 			after: "default (2 in effect)",
 			risk: expect.any(String),
 		});
-		expect(warnings[0]).toMatch(/tolerate 1 corrupt of 4 members instead of 0/);
+		expect(warnings[0]).toMatch(/tolerate corruption of 1 of its 4 members instead of 0/);
 		expect(review({}, { assumedCorruptFraction: 1 / 3 }, { members: 3 }).warnings.join()).toMatch(
 			/3 approvals instead of 2.*block every/,
 		);

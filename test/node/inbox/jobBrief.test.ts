@@ -86,7 +86,7 @@ describe("the brief of every job", () => {
 			expect(
 				{
 					exact: exactText !== "",
-					uncovered: brief.Cost?.includes("limits exact results"),
+					uncovered: brief.Cost?.includes("Exact results are not limited by any budget"),
 					noised: "Shared with noise" in brief,
 					toMembers: exactText.includes("All members"),
 					conditional: caveats.includes("More can leak"),

@@ -69,7 +69,7 @@ describe("a result's coverage", () => {
 		const course = courseOf("abcd", ["abc", "abcd", "abd"], { firstParticipants: [..."abc"] });
 		expect(textsOf(course)).toEqual([
 			IN_TURNS,
-			"The result covers only in part: C (in 2 of 3 rounds) and D (joined late; in 2 of 3 rounds).",
+			"The result only partly covers these organizations: C (in 2 of 3 rounds) and D (joined late; in 2 of 3 rounds).",
 		]);
 	});
 
@@ -104,7 +104,7 @@ describe("a result's coverage", () => {
 		expect(textsOf(courseOf("abcd", [], { history, firstParticipants: [..."abc"] }))).toEqual([
 			expect.stringContaining("did not see who contributed to every round"),
 			expect.stringMatching(/^As far as this node saw, .* C /),
-			"The result covers only in part: D (joined late).",
+			"The result only partly covers these organizations: D (joined late).",
 		]);
 		expect(textsOf(courseOf("abcd", ["ab"]), { sums: "none", localMetrics: true })).toEqual([
 			expect.stringContaining("did not see"),

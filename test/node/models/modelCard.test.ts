@@ -100,7 +100,7 @@ test("names an additive model, and calls two classes binary", () => {
 		return modelCardMarkdown(createModelCard(trained, { ...facts, modelKind: "additive" }));
 	};
 	expect(cardOf(2)).toMatch(
-		/Task \| binary classification.*\n.*Model \| additive: .*\n.*Stored as \| a neural network that computes this sum/,
+		/Task \| binary classification.*\n.*Model \| additive: .*\n.*Stored as \| a neural network that computes the additive model/,
 	);
 	expect(cardOf(3)).toContain("| Task | multiclass classification |");
 });

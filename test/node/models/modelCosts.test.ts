@@ -188,7 +188,7 @@ describe("a schema with sources", () => {
 		expect(cost.parts.slice(1)).toMatchObject([{ id: "schema-first", epsilon: expect.closeTo(0.3, 6) }]);
 		expect(cost.epsilon).toBeGreaterThan(composeExactly(DELTA, noiseFor(0.3, 1e-7), noiseFor(1)));
 		expect(card).toMatch(
-			/Sources of the schema:\n\n- measured with noise .*first.*: names, kinds, bounds, classes/,
+			/Where the information in the schema came from:\n\n- measured with noise .*first.*: names, kinds, bounds, classes/,
 		);
 		expect((await exportCard(job)).data.sources).toContainEqual({
 			source: { kind: "measured", release: "schema-first" },
@@ -280,7 +280,7 @@ describe("a schema that release 0.4.0 measured", () => {
 		expect(model.cost.parts).toMatchObject([{ epsilon: 1.6 }, { kind: "schema", epsilon: 0.6, delta: 1e-7 }]);
 		expect(await models.list()).toMatchObject([{ epsilon: 2, cost: model.cost }]);
 		expect(model.card).toMatch(
-			/\| 2\.000 \|.*epsilon 0\.6 at delta 1e-7.*- the names and kinds of the columns/s,
+			/\| 2\.000 \|.*epsilon 0\.6 at delta 1e-7.*- the names and types of the columns/s,
 		);
 		expect(await exportCard(model.job)).toMatchObject({ privacy: [{ epsilon: 2 }], cost: model.cost });
 	});
@@ -410,7 +410,9 @@ describe("a starting model", () => {
 
 		expect(exact.cost.status).toBe("not_private");
 		expect([cost.status, epsilon]).toEqual(["unbounded", undefined]);
-		expect(card).toContain("Total: no guarantee, because a part was trained without differential privacy");
+		expect(card).toContain(
+			"Total: no guarantee, because a component was trained without differential privacy",
+		);
 		expect((await exportCard(job)).privacy).toEqual([]);
 	});
 

@@ -90,7 +90,9 @@ test("a job that reads other columns than its starting model gets a warning", as
 	expect(await own.warnings(start, schemaOf({ where: "age > 80" }))).toEqual([]);
 	const derive = COHORT.derive!.with(1, { name: "ill", expression: "severity = 0" });
 	for (const keys of [{ derive }, { features: ["bmi", "sex", "age"] }])
-		expect(await own.warnings(start, schemaOf(keys))).toEqual([expect.stringContaining("other features")]);
+		expect(await own.warnings(start, schemaOf(keys))).toEqual([
+			expect.stringContaining("features, derived columns or a label that differ"),
+		]);
 });
 
 test("what an attached trainer came with is kept once a job starts from it, and not before", async () => {

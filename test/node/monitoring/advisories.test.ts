@@ -309,7 +309,7 @@ describe("doctor", () => {
 			check: {
 				state: "ok",
 				detail: expect.stringMatching(
-					/^\d+ known faults .*; no affected result .*; \d+ cannot be ruled out$/,
+					/^\d+ known defects .*; no affected result .*; \d+ cannot be ruled out$/,
 				),
 			},
 			advisories: expect.arrayContaining([expect.objectContaining({ id: "ALT-129" })]),

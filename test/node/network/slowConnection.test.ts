@@ -198,7 +198,7 @@ it("gives up on a connection that takes nothing", async () => {
 	await pass(28);
 	expect(payload.failure).toBe("");
 	await pass(3);
-	expect(payload.failure).toContain("took no data");
+	expect(payload.failure).toContain("accepted no data");
 });
 
 it("gives up on a stream that is not read, although its connection advances", async () => {
@@ -208,7 +208,7 @@ it("gives up on a stream that is not read, although its connection advances", as
 	line.accepted[1]!.pause();
 	const [payload, stalled] = [write(payloads, 100, PART_BYTES), write(unread, 1, LONG_BYTES)];
 	await pass(110);
-	expect(stalled.failure).toContain("took no data");
+	expect(stalled.failure).toContain("accepted no data");
 	expect(payload).toEqual({ parts: 100, failure: "" });
 });
 

@@ -85,7 +85,7 @@ describe("a bundle", () => {
 	it("refuses what a member sends under another hash, or in another shape", () => {
 		const { code } = bundleWith({});
 		expect(() => decodeBundle(encodeBundle(bundleWith({ "a.py": "" })), code)).toThrow(
-			"hash is not the job's",
+			"hash does not match the hash in the job",
 		);
 		expect(() => decodeBundle(encodeCanonical([{ path: "train.py", link: "/" }]), code)).toThrow(
 			"not a list of files",

@@ -46,7 +46,9 @@ it("passes them to a Flower app and to a FLARE script", () => {
 		"--folder=/althing/code",
 		"--",
 	]);
-	expect(() => entry({}, { "althing.yaml": manifest })).toThrow("names train.py, which it lacks");
+	expect(() => entry({}, { "althing.yaml": manifest })).toThrow(
+		"names train.py, which is not among its files",
+	);
 });
 
 it.each([

@@ -339,10 +339,10 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 
 		await bundles.inspect(version, (attached, sandbox) => {
 			expect(() => requireSame(spec, attached, sandbox)).toThrow(
-				/^the models differ: the operator sees why with `althing trainer log ward`$/,
+				/^the models differ: the operator can see why with `althing trainer log ward`$/,
 			);
 			expect(() => requireClipping(attached, sandbox)).toThrow(
-				/clipping: the operator sees why with `althing trainer log ward`$/,
+				/clipping: the operator can see why with `althing trainer log ward`$/,
 			);
 		});
 		expect(await bundles.logOf("ward").read()).toMatch(/trainer has Ann \[1\]\n.*: Bob<U\+001B>\n/);
@@ -427,9 +427,9 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		await symlink(directory, join(base, "link"));
 		for (const path of [base, join(base, "link/python"), join(base, "secrets")]) {
 			await expect(receive({ records: { ward: path } })).rejects.toThrow(
-				/bundles.records lies in the data dir/,
+				/bundles.records is inside the data dir/,
 			);
-			await expect(receive({ readOnly: [path] })).rejects.toThrow(/bundles.readOnly lies in the data dir/);
+			await expect(receive({ readOnly: [path] })).rejects.toThrow(/bundles.readOnly is inside the data dir/);
 		}
 		await expect(receive({ readOnly: [join(base, "records")] })).rejects.toThrow("contains the records");
 
@@ -438,7 +438,7 @@ describe("isolated code", { timeout: 240_000, tags: "slow" }, () => {
 		await symlink(PYTHON.program, join(base, "bin/python"));
 		await writeFile(join(base, "pyvenv.cfg"), `home = ${dirname(await realpath(PYTHON.program))}\n`);
 		await expect(receive({ python: join(base, "bin/python") })).rejects.toThrow(
-			/environment.*lies in the data dir/,
+			/environment.*is inside the data dir/,
 		);
 	});
 

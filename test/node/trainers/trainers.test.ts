@@ -413,7 +413,7 @@ describe("an organization's trainers", () => {
 				training: { expectedBatch: undefined },
 				model: { buffers },
 			});
-			await expect(contribute(job)).rejects.toThrow("other buffers");
+			await expect(contribute(job)).rejects.toThrow("buffers that the job averages differ");
 		});
 	});
 

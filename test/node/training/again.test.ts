@@ -49,7 +49,7 @@ it.each([["--epsilon", "1"], ["--delta", "1e-6"], ["--features", "a"], ["--feder
 	async (...flag) => {
 		const { code, stderr } = await runCli(["train", "--again", "pt", "--wait-for", "quorum", ...flag]);
 		expect(code).toBe(2);
-		expect(stderr).toContain(`with ${flag[0]}. To change one, run \`althing train --data DATASET\``);
+		expect(stderr).toContain(`with ${flag[0]}. To change a choice, run \`althing train --data DATASET\``);
 	},
 );
 

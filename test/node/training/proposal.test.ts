@@ -253,7 +253,9 @@ describe("without noise", () => {
 		await node.start(await buildRequest(TABLE + writeRecord({ ill: 9 }).repeat(30), declared));
 		expect(listColumns(node.published[0]!).at(-1)).toBe("ill: one of 0, 1");
 		expect(JSON.stringify(node.steps.at(-1))).toContain("30 records have a label that does not fit");
-		await expect(publish(TABLE + writeRecord({ ill: 9 }).repeat(70), declared)).rejects.toThrow("do not fit");
+		await expect(publish(TABLE + writeRecord({ ill: 9 }).repeat(70), declared)).rejects.toThrow(
+			"do not match the declaration",
+		);
 
 		const ages = await publish(TABLE + writeRecord({ age: "X" }), { ...EXACT, label: "age" });
 		expect(listColumns(ages).at(-1)).toMatch(/^age: number/);

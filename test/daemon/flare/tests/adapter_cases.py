@@ -76,7 +76,7 @@ class Loops(Case):
         text = LOOP.replace("    flare.send", "    flare.is_evaluate()\n    flare.send")
         with self.assertLogs("althing_node") as logs:
             self.assertEqual(self.run_script(text).answers[-1], {"weight": 0})
-        self.assertIn("changed it in the validate task", "".join(logs.output))
+        self.assertIn("changed the model in the validate task", "".join(logs.output))
         self.assertEqual(self.run_script(text.replace(" + 1", "")).answers[-1], {"weight": 1, "metric:w": 0})
 
     def test_a_request_that_is_repeated_is_not_trained_again(self):
@@ -249,7 +249,7 @@ class Tensors(unittest.TestCase):
         for params, words in [
             ({"b": [3]}, "FULL params without a"),
             ({"a": [1], "b": [1], "c": [1]}, "c, which the first model lacks"),
-            ({"a": [1], "b": [[1]]}, "b in another shape"),
+            ({"a": [1], "b": [[1]]}, "b with a different shape"),
             ({"a": [1], "b": ["x"]}, "value of b"),
         ]:
             with self.subTest(words), self.assertRaisesRegex(AlthingError, words):
@@ -304,7 +304,7 @@ class Names(Case):
         for line, words in {
             "from nvflare.app_opt.pt.scaffold import PTScaffoldHelper": "PTScaffoldHelper is not supported. The node",
             "from nvflare.apis.executor import Executor": "Executor is not supported. Convert",
-            "from nvflare.app_common.workflows.cyclic import Cyclic": "Cyclic is not supported. The adapter has no",
+            "from nvflare.app_common.workflows.cyclic import Cyclic": "Cyclic is not supported. The adapter does not",
             "flare.train(print)": "nvflare.client.train is not supported. FLARE has deprecated",
             "flare.ParamsType.WEIGHTS": "ParamsType.WEIGHTS is not",
             "got = flare.receive(); got.meta['fedprox_mu']": "fedprox_mu.*does not send it",
@@ -317,7 +317,7 @@ class Names(Case):
             with self.subTest(line):
                 self.assert_refused_at_start(words, f"{LOOP}{line}", files=files)
         self.assert_refused_at_start("does not import nvflare.client", "print()", head="")
-        self.assert_refused_at_start("rank=1. in a process with another rank", "flare.init(rank=1)")
+        self.assert_refused_at_start("rank=1. in a process with a different rank", "flare.init(rank=1)")
 
     def test_optional_meta_is_allowed(self):
         self.run_script(LOOP + "    if 'mu' in got.meta: got.meta['mu']\n    seen.append(got.meta['site_name'])")
@@ -327,7 +327,7 @@ class Names(Case):
         for model, words in {
             "model": "such as model:Net",
             "absent:Net": "module absent",
-            "model:Absent": "no class or function",
+            "model:Absent": "not a class or function",
             "model:Wide": "needs arguments",
         }.items():
             with self.subTest(model):
@@ -376,7 +376,7 @@ class Metrics(Case):
         self.assertEqual(
             node.answers[0], {"weight": 1, "metric:loss": 1, "metric:auc": 2, "metric:f1": 3, "metric:recall": 4}
         )
-        self.assertRegex("".join(logs.output), "accuracy is left out.*patient17 stays here")
+        self.assertRegex("".join(logs.output), "accuracy is left out.*patient17 is not shared")
 
 
 if __name__ == "__main__":

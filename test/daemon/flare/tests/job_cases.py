@@ -155,7 +155,7 @@ class Settings(JobCase):
         job = "set_per_site_config(build(), {'a': {'train_args': '-a'}, 'b': {'train_args': 'OTHER'}})"
         self.run_job(job, "seen += sys.argv[1:]\n" + LOOP, site="b")
         self.assertEqual(self.seen, ["OTHER"])
-        self.assert_refused("sites a, b differ.*site-2 is none of them", job)
+        self.assert_refused("sites a, b differ.*site-2 is not one of them", job)
         self.run_job(job.replace("OTHER", "-a"), "seen += sys.argv[1:]\n" + LOOP)
         self.assertEqual(self.seen, ["-a"])
 
@@ -170,7 +170,7 @@ class Settings(JobCase):
         self.assertEqual(
             self.run_job("build(model=None, initial_ckpt='first.npy')", script).parameters.tolist(), [8, 9]
         )
-        self.assert_refused("initial_ckpt.*no absent.npy", "build(initial_ckpt='absent.npy')")
+        self.assert_refused("initial_ckpt.*absent.npy was not found", "build(initial_ckpt='absent.npy')")
         self.assertEqual(
             self.run_job("build(initial_ckpt='absent.npy')", model="model:Net").parameters.tolist(), [3, 3]
         )
@@ -303,7 +303,7 @@ class Configurations(JobCase):
         }
         node = self.run_job(None, files=files, script_path="")
         self.assertEqual((node.client.layout, self.seen), ([("w", (2,))], ["b", "-b"]))
-        self.assert_refused("apps a, b.*ward has none", None, files=files, script_path="", site="ward")
+        self.assert_refused("apps a, b.*assigns none of them to ward", None, files=files, script_path="", site="ward")
 
     def test_sites_differ_in_a_list_of_excluded_tensors(self):
         job = """
@@ -541,7 +541,7 @@ class ServerCode(JobCase):
             "self.send_model_and_wait('validate', model)": "task validate of Own",
             "self.send_model_and_wait(data=model, targets=['site-1'])": "to only some sites",
             "local += 1\n            if local == 3: model.params['w'] *= 2": "could not repeat",
-            "results[1]": "fails on invented results with IndexError",
+            "results[1]": "fails on synthetic results with IndexError",
         }.items():
             self.assert_refused(words, CONTROLLER.replace("RULE", rule).replace("num_rounds=3", "num_rounds=6"))
 

@@ -88,7 +88,7 @@ class TestAdapter(unittest.TestCase):
             self.run_app(work=lambda model: answers.append(train(model)))
         self.assertEqual(answers[0][0], {"weight": 5, "metric:loss": 7})
         self.assertEqual(answers[0][1]["values"].tolist(), [1, 1, 1])
-        self.assertIn("secret stays here", logs.output[0])
+        self.assertIn("secret is not shared", logs.output[0])
 
     def test_proposes_the_strategy_and_the_metrics_in_the_source(self) -> None:
         stated: dict[str, Any] = {}
@@ -119,7 +119,7 @@ class TestAdapter(unittest.TestCase):
         with self.assertLogs("althing_node", "ERROR") as logs:
             self.run_app("FedAvg().start(grid, initial, evaluate_fn=lambda *_: open('central-test.csv'))", work)
         (logged,) = logs.output
-        self.assertRegex(logged, "(?s)evaluate_fn has failed.*Traceback.*central-test.csv")
+        self.assertRegex(logged, "(?s)evaluate_fn failed.*Traceback.*central-test.csv")
 
     def test_evaluate_fn_leaves_a_seeded_client_and_its_module_alone(self) -> None:
         self.run_app(
@@ -190,7 +190,7 @@ class TestAdapter(unittest.TestCase):
     def test_checks_a_flag_that_the_strategy_reads_from_each_reply(self) -> None:
         own = "lambda self, at, all: FedAvg.aggregate_train(self, at, [m for m in all if m.content['config']['ok']])"
         main = f"type('Own', (FedAvg,), {{'aggregate_train': {own}}})().start(grid, initial)"
-        with self.assertRaisesRegex(AlthingError, "another value than True for ok"):
+        with self.assertRaisesRegex(AlthingError, "does not set ok to True"):
             self.run_app(main)
 
     def test_warns_about_an_untested_version_and_refuses_one_without_a_needed_name(self) -> None:

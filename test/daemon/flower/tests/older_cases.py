@@ -178,7 +178,7 @@ def main(grid, context):
             self.assert_refused(name, "start()", app % f"fl.client.mod.{name}")
         # Flower's own examples have had both ways to start, and only the app has the mods.
         both = f"{mod}{app % 'mod'}\n{CLIENT}"
-        self.assert_refused(r"start_client beside a ClientApp with the mods \[mod\]", "start()", both)
+        self.assert_refused(r"start_client together with a ClientApp with the mods \[mod\]", "start()", both)
         self.run_project(code=f"{app % ''}\n{CLIENT}")
         for side in ("Server", "Client"):
             wrapper = f"DifferentialPrivacy{side}SideFixedClipping"
@@ -238,7 +238,7 @@ Mine.fit = fit
         with self.assertLogs("althing_node", "ERROR") as logs:
             node = self.run_project(subclass("seen.calls.append(at)", f"return {SUPER}", options=options))
         (logged,) = logs.output
-        self.assertRegex(logged, "(?s)evaluate_fn has failed.*Traceback.*central-test.csv")
+        self.assertRegex(logged, "(?s)evaluate_fn failed.*Traceback.*central-test.csv")
         self.assertEqual((len(node.answers), self.seen.calls), (4, [1, 2]))
         self.assertEqual(self.seen.history.losses_centralized, [(0, 1)])
 
@@ -276,13 +276,13 @@ app = ServerApp(server_fn=server_fn)
     def test_refuses_configurations_that_could_differ(self):
         function = "start(FedAvg(on_fit_config_fn=lambda at: {'x': %s}, evaluate_fn=lambda *_: seen.calls.append(1)))"
         self.assert_refused("different values for the same round", function % "numpy.random.rand()")
-        self.assert_refused("another configuration", function % "len(seen.calls)", at_start=False)
+        self.assert_refused("a different configuration", function % "len(seen.calls)", at_start=False)
 
         main = "import os\n" + function % "os.environ['LATER'] if at == 2 else ''"
         with mock.patch.dict(os.environ, LATER="a"):
             submitted = self.run_project(main).stated
         with mock.patch.dict(os.environ, LATER="b"):
-            self.assert_refused("than at the submitter", main, node=Node(submitted), at_start=False)
+            self.assert_refused("differ from the submitter", main, node=Node(submitted), at_start=False)
 
     def test_lets_each_organization_name_its_own_folders(self):
         main = "import os\nstart(FedAvg(on_fit_config_fn=lambda at: {'path': f\"runs/{os.environ['NOW']}/{at}\"}))"
@@ -300,7 +300,7 @@ app = ServerApp(server_fn=server_fn)
         submitted = self.run_project(files=files, overrides=overrides, **scripts).stated
         self.assertEqual(self.seen.calls, [["--lr=1e-07"], ["--data", "my file", "--fast", "--name=a b"]])
 
-        self.assert_refused("other client arguments", node=Node(submitted), at_start=False)
+        self.assert_refused("client arguments differ", node=Node(submitted), at_start=False)
         self.assert_refused("--run-config lr", overrides={"lr": 1})
         for name in ("absent.py", __file__):
             with self.assertRaisesRegex(AlthingError, "has no .*--client and --server"):
@@ -439,19 +439,19 @@ print("after", file=file, flush=True)
 
     def test_fails_if_a_subclass_leaves_the_mean_unlike_in_its_trial(self):
         lines = (f"model, rest = {SUPER}", "return (initial if seen.configs else model), rest")
-        self.assert_refused("returned another model in round 1", subclass(*lines), at_start=False)
+        self.assert_refused("returned a different model in round 1", subclass(*lines), at_start=False)
 
     def test_seals_the_replies_if_the_trial_cannot_finish(self):
         lines = (f"pair = {SUPER}", "import os; os.system('true')", "results[0]", "return pair")
-        with self.assertRaisesRegex(AlthingError, "reads the replies themselves"):
+        with self.assertRaisesRegex(AlthingError, "reads the individual replies"):
             self.run_project(subclass(*lines))
 
     def test_refuses_by_name_at_the_start(self):
         for name, *project in [
             ("FedMedian", "start(FedMedian())"),
             ("DPFedAvgFixed", "start(DPFedAvgFixed(FedAvg(), 3, 1.0))"),
-            ("fails on invented replies", subclass("return 1 / 0")),
-            ("asks a client itself", subclass("results[0][0].get_properties(None, None)")),
+            ("fails on synthetic replies", subclass("return 1 / 0")),
+            ("calls a client directly", subclass("results[0][0].get_properties(None, None)")),
             ("server Own", "start(server=type('Own', (Server,), {})(client_manager=SimpleClientManager()))"),
             ("manager Own", "start(client_manager=type('Own', (SimpleClientManager,), {})())"),
             ("dict as the server's config", "start_server(config={'num_rounds': 3})"),

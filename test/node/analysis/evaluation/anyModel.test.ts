@@ -272,11 +272,11 @@ describe("a stored model", () => {
 			data: { ...study.data, description: { ...study.data.description, ...changes } },
 		});
 		for (const [forged, lack] of [
-			[withSchema({ name: "visits" }), "the name of the dataset"],
+			[withSchema({ name: "visits" }), "the same name as the dataset"],
 			[withSchema({ key: "ssn" }), "has a key"],
 			[withSchema({ features: { count: 2, bounds: [0, 1000], scale: "unit" } }), "by position"],
-			[{ analyses: [{ kind: "table_one", columns: ["x"] }] }, "only measures a stored model"],
-			[{ predictions: { ...predictions, testSetsOf: [PEER] } }, "only measures a stored model"],
+			[{ analyses: [{ kind: "table_one", columns: ["x"] }] }, "only evaluates a stored model"],
+			[{ predictions: { ...predictions, testSetsOf: [PEER] } }, "only evaluates a stored model"],
 			[{ takesFile: { targets: ["ssn"] } }, "targets that the schema names"],
 		] as const)
 			expect(() => resolveSpecification(checkAnyJob({ ...study, ...forged }))).toThrow(lack);

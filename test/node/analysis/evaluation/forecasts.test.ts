@@ -113,7 +113,7 @@ it("forecasts on public records, and holds the finished job against that", { tag
 	);
 	const text = checkedForecastText((await forecasts([evaluation]).checked(trained(0.9)))!, "aa");
 	expect(text).toMatch(
-		/50.0 % \(49.0 % to 51.0 %\), from evaluation bb\n.*below the forecast; the band missed/,
+		/50.0 % \(49.0 % to 51.0 %\), from evaluation bb\n.*below the forecast; outside the forecast band(?!,)/,
 	);
 });
 

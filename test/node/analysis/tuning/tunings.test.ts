@@ -101,5 +101,8 @@ it("keeps an unexpected error's text out of the reason", { tags: "core" }, async
 	const { id } = await start();
 	await expect
 		.poll(() => tunings.show({ tuning: id }))
-		.toMatchObject({ state: "failed", reason: expect.stringMatching(/^The job met an internal error/) });
+		.toMatchObject({
+			state: "failed",
+			reason: expect.stringMatching(/^The job encountered an internal error/),
+		});
 });

@@ -37,7 +37,9 @@ it("takes a folder named train for a class, beside other classes", async () => {
 
 it("warns of images in deeper subfolders", async () => {
 	const { notices } = await listed("site-a/no/1.png", "site-b/1.png");
-	expect(notices).toEqual([expect.stringContaining("take the first subfolder as their class: 1.")]);
+	expect(notices).toEqual([
+		expect.stringContaining("subfolders (1) use the name of the top subfolder as their class."),
+	]);
 });
 
 it("refuses a class whose folder is a symbolic link, by its name", async () => {
@@ -51,7 +53,7 @@ describe("the parts of a split", () => {
 		expect(await listed("train/no/1.png", "train/no/2.png", "Test/no/1.png", "val/no/1.png")).toEqual({
 			table:
 				'image,label\n"Test/no/1.png","no"\n"train/no/1.png","no"\n"train/no/2.png","no"\n"val/no/1.png","no"\n',
-			notices: [expect.stringContaining("Joined the parts Test (1), train (2), val (1).")],
+			notices: [expect.stringContaining("Merged the splits Test (1), train (2), val (1).")],
 		});
 	});
 
@@ -59,8 +61,8 @@ describe("the parts of a split", () => {
 		const { table, notices } = await listed("train/no/1.png", "val/No/1.png", "test/1.png");
 		expect(table).not.toContain("test/");
 		expect(notices.slice(1)).toEqual([
-			expect.stringContaining("in no subfolder of a class: 1."),
-			expect.stringContaining("only some parts have: no, No."),
+			expect.stringContaining("not in a class subfolder: 1."),
+			expect.stringContaining("only some splits: no, No."),
 		]);
 	});
 
@@ -68,7 +70,7 @@ describe("the parts of a split", () => {
 		["train/1.png", "val/1.png", "train, val. Give each a subfolder"],
 		["train/no/1.png", "extra/1.png", "train. Move the other subfolders"],
 	])("are never taken for classes: %s, %s", async (one, other, named) => {
-		await expect(listed(one, other)).rejects.toThrow(`not like classes: ${named}`);
+		await expect(listed(one, other)).rejects.toThrow(`instead of classes: ${named}`);
 	});
 });
 
@@ -101,8 +103,8 @@ describe("other files", () => {
 
 	it("cause a warning if a few images are not read, or are there twice", async () => {
 		expect((await listed("a/1.png", "a/1.bmp", "b/2.heic")).notices).toEqual([
-			expect.stringMatching(/^warning: Images were left out.* HEIC files: 1\./),
-			expect.stringContaining("in a second format: 1."),
+			expect.stringMatching(/^warning: Some images were skipped.* HEIC files: 1\./),
+			expect.stringContaining("in another format: 1."),
 		]);
 	});
 });
@@ -115,7 +117,10 @@ describe("DICOM files", () => {
 		expect(await written({ ...scans, "a/1.jpg": "", "b/IM2": report, DICOMDIR: report })).toEqual({
 			table: 'image,label,PatientID\n"a/1.2.840.7","a","bob"\n"a/1.dcm","a","ann"\n"b/IM1","b","ann"\n',
 			person: "PatientID",
-			notices: [expect.stringContaining(": 2 other, 1 .jpg."), expect.stringContaining("their patients: 2.")],
+			notices: [
+				expect.stringContaining(": 2 other, 1 .jpg."),
+				expect.stringContaining("each image's patient (2 in total)."),
+			],
 		});
 	});
 

@@ -12,7 +12,7 @@ const BY_VISIT = { ...BY_ROW, person: "visit_id" };
 
 describe("the unit of privacy of a published schema", () => {
 	it("is stated", () => {
-		expect(unitText(BY_ROW, "A")).toContain("one row, because the schema of A names no person");
+		expect(unitText(BY_ROW, "A")).toContain("one row, because the schema of A has no person column");
 		expect(unitText(BY_VISIT, "A")).toContain('all rows with the same "visit_id"');
 	});
 

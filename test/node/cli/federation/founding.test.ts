@@ -91,7 +91,7 @@ describe("presets", () => {
 		const givenUp = (file: object) => termsOf(foundingRules(file)).givesUp.join(" ");
 		expect(givenUp({})).toMatch(/^Exact results are refused/);
 		expect(givenUp({})).not.toMatch(/other's totals/);
-		expect(givenUp(PRESETS["clinical-studies"].rules)).toMatch(/can reveal single records/);
+		expect(givenUp(PRESETS["clinical-studies"].rules)).toMatch(/can reveal individual records/);
 		expect(givenUp(PRESETS["two-partners"].rules)).toMatch(/each learns the other's totals: with noise\./);
 		expect(givenUp(PRESETS["clinical-studies"].rules)).toContain(
 			"`waiting`, cannot join. This build has it.",
@@ -155,7 +155,7 @@ describe("an invitation", () => {
 			waitForAdmission: 1,
 		});
 		expect(printed.join("")).toMatch(
-			/differs from the invitation: privacyFloor.requireDifferentialPrivacy: false.*single records/s,
+			/differs from the invitation: privacyFloor.requireDifferentialPrivacy: false.*individual records/s,
 		);
 	});
 });
@@ -169,7 +169,7 @@ describe("a member's own policy", () => {
 		expect(notesFor(INITIAL_POLICY)).toEqual([]);
 		expect(notesFor("")).toEqual([expect.stringContaining("--allow-technique study")]);
 		expect(notesFor(`${INITIAL_POLICY}  autoApproveJobs: true`)).toEqual([
-			expect.stringContaining("without asking"),
+			expect.stringContaining("without manual approval"),
 		]);
 		expect(notesFor(`${INITIAL_POLICY}  autoApproveJobs: true`, PRIVATE)).toEqual([]);
 	});

@@ -51,7 +51,7 @@ describe("job watch", () => {
 		finishRound(1);
 		finishRound(2);
 		enter("completed");
-		expect((await watch().ended).stdout.match(/can include the next round/g)).toHaveLength(1);
+		expect((await watch().ended).stdout.match(/can already include the next round/g)).toHaveLength(1);
 	});
 
 	it("says once from which round a coordinator leads", async () => {

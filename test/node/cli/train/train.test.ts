@@ -93,7 +93,7 @@ it.each([
 	const cost =
 		state === "waiting"
 			? /^This run spent epsilon 1\.8\d? at most: 0\.04 on counting records, 1\.7\d on training\.$/
-			: "The dataset's ledger rose by epsilon 0.03 during the training. Before it, this run spent epsilon 0.04 at most: 0.04 on counting records.";
+			: "The dataset's spent privacy budget increased by epsilon 0.03 during the training. Before the training, this run spent epsilon 0.04 at most: 0.04 on counting records.";
 	const { message, facts } = await trainWith(answers, join(folder, "schema.json"), {
 		where: ["age > 1"],
 	}).catch((error) => error);
@@ -214,7 +214,9 @@ it("does not look for a mapped registration's person under the schema's name", T
 		"data.list": () => ({ datasets: [{ name: "shared", path: join(folder, "table.csv") }] }),
 		"data.show": () => ({ name: "shared", records, mapped: true, mapping: { patient: "PatNr" } }),
 	};
-	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toThrow(/"PatNr" and not "patient"/);
+	await expect(trainWith(answers, join(folder, "schema.json"))).rejects.toThrow(
+		/"PatNr" instead of "patient"/,
+	);
 });
 
 it("states that nothing was spent when the node does not start", TEST, async () => {

@@ -109,7 +109,7 @@ describe("distinct values stay distinct", () => {
 		for (const { label } of [testnet.schema, draft.draft, train.schema])
 			expect(label.classes.toSorted()).toEqual(["+", "-"]);
 		expect(testnet.codes).toHaveLength(ROWS);
-		expect(testnet.said + draft.said + train.said).not.toMatch(/missing|Left out/);
+		expect(testnet.said + draft.said + train.said).not.toMatch(/missing|Left out|Columns left out/);
 		expect((await rehearsed(values, "--site-column", "finding")).sites).toHaveLength(2);
 	});
 
@@ -145,7 +145,7 @@ describe("every inference", () => {
 		for (const infer of [rehearsed, described, measured]) {
 			const { column, said } = await infer(cells);
 			expect(column.kind).toBe("number");
-			expect(said).toMatch(/"finding".*beyond a limit/);
+			expect(said).toMatch(/"finding".*censored values/);
 		}
 	});
 

@@ -146,7 +146,10 @@ it("reports records above the header", async () => {
 	const { rows, warnings } = await tableIn(saved("9,1.5,no\nage,dose,ill\n31,2.5,yes\n"), {
 		description: patients,
 	});
-	expect([rows.length, warnings]).toEqual([1, [expect.stringMatching(/header is in line 2.*may hold: 1\./)]]);
+	expect([rows.length, warnings]).toEqual([
+		1,
+		[expect.stringMatching(/header is in line 2.*records in the skipped lines: 1\./)],
+	]);
 });
 
 it("ignores columns without a name only if they are empty", async () => {

@@ -33,5 +33,5 @@ it.each([
 
 	await describeFile(files.saved(["diagnosis,town", ...rows].join("\n")), options, out);
 
-	expect(notes.filter((note) => note.includes("taken for the header"))).toHaveLength(warnings);
+	expect(notes.filter((note) => note.includes("treated as the header"))).toHaveLength(warnings);
 });

@@ -226,7 +226,7 @@ describe("a result beyond a limit", () => {
 	});
 
 	it.each([
-		[{ values: { 999: 90 } }, "is a number already"],
+		[{ values: { 999: 90 } }, "is already a number"],
 		[{ values: { "> 89": "old" } }, "is not a number"],
 		[{ values: { "> 89": 90, ">89": 91 } }, "is listed twice"],
 		[{ values, missingValues: [">89"] }, "is also listed"],

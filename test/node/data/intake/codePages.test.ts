@@ -94,7 +94,7 @@ describe("a code page", () => {
 
 	it("is refused in a file that also has words in UTF-8", async () => {
 		const joined = wardsIn(`c4dabfc6 cde2bfc6 b6f9bfc6 ${Buffer.from("内科").toString("hex")}`);
-		await expect(textFormat(joined)).rejects.toThrow("is not all in UTF-8");
+		await expect(textFormat(joined)).rejects.toThrow("is not entirely in UTF-8");
 	});
 
 	it("may hold a separator's byte in a letter", async () => {

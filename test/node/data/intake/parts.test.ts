@@ -279,7 +279,7 @@ describe("a delivery", () => {
 		const description = schema({ age: number(110) }, { ignore: ["dose", "ward", "smokes", "born"] });
 		const { name } = await add(kind === "file" ? path : folder, description, { sheet: "Pilot" });
 		for (const sheet of [undefined, "pilot"])
-			await expect(site.extend(name, { path, sheet })).rejects.toThrow(/has this file already.*--sheet/);
+			await expect(site.extend(name, { path, sheet })).rejects.toThrow(/already contains this file.*--sheet/);
 		await site.extend(name, { path, sheet: "Main study" });
 		expect(await cellsOf(name)).toEqual([54, 61, 54, 61, 47, 70]);
 

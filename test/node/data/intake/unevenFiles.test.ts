@@ -239,7 +239,7 @@ it("one record in a file of its own does not reorder the features of the others"
 		return [...features.slice(-2)];
 	};
 	expect(await rowsIn("a,b\n50,50\n", others)).toEqual(await rowsIn(others));
-	await expect(rowsIn("b,a\n50,50\n", others)).rejects.toThrow(/in another place/);
+	await expect(rowsIn("b,a\n50,50\n", others)).rejects.toThrow(/in a different position/);
 });
 
 describe("a row that is no record gets a warning", () => {

@@ -73,7 +73,7 @@ it("refuses to guess whether a file needs the mapping", async () => {
 it("does not drop the mapping of a dataset whose schema has changed since the job", async () => {
 	const schema = { ...SCHEMA, features: { ...SCHEMA.features, scale: "symmetric" as const } };
 	await expect(rowsIn(csvOf(shared.rows), undefined, { schema })).rejects.toMatchObject(
-		refusal("usage.invalid", /another schema.*--no-mapping/),
+		refusal("usage.invalid", /a schema other than the model's.*--no-mapping/),
 	);
 	expect((await rowsIn(csvOf(shared.rows), false, { schema })).rows[0]).toEqual(FIRST_ROW);
 });

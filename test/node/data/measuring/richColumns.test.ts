@@ -209,7 +209,7 @@ describe("codes", () => {
 
 		expect(Math.max(...coded)).toBe(2);
 		expect(lossWarnings({ plan, tallies, schema, isLabelOptional: false }, {})).toEqual([
-			expect.stringMatching(/name it privately: [abc]\..*--categories/),
+			expect.stringMatching(/listed under differential privacy: [abc]\..*--categories/),
 		]);
 	});
 });

@@ -326,7 +326,7 @@ it("sketches datasets of earlier releases, and warns of those whose files are go
 	await add("same-path", C, { path: edited });
 	expect(["narrow", "same-path"].map(accountOf)).toEqual(["kept", "edited"]);
 	expect((await add("unknown", B.slice(1))).warnings).toEqual([
-		expect.stringMatching(/not be compared with .*gone/),
+		expect.stringMatching(/not be compared conclusively with .*gone/),
 	]);
 });
 
@@ -362,7 +362,7 @@ it("warns `althing train` of datasets that its file could not be compared with",
 		description: schemaOf(B),
 	});
 	expect(detailOf(reserved, { jobs: [] }).warnings).toEqual([
-		expect.stringMatching(/not be compared with gone/),
+		expect.stringMatching(/not be compared conclusively with gone/),
 	]);
 });
 
@@ -597,7 +597,7 @@ it("warns of a new budget if a file may have grown, also with a new column and a
 	expect((await add("smaller", rows.slice(300, 400))).warnings).toBeUndefined();
 	const grown = rows.map((row) => ({ ...measured(), ...row }));
 	expect((await add("february", grown)).warnings).toEqual([
-		expect.stringMatching(/january.*may have grown.*new privacy budget/),
+		expect.stringMatching(/january.*may be an extended version.*new privacy budget/),
 	]);
 	await add("march", grown, { budgetOf: "january", reason: "it has grown" });
 	expect(["february", "march"].map(accountOf)).toEqual(["february", "january"]);
@@ -606,7 +606,7 @@ it("warns of a new budget if a file may have grown, also with a new column and a
 it("warns of a new budget for other records at a known path", { tags: "slow" }, async () => {
 	const { path } = await add("first", A);
 	const { warnings } = await add("second", B, { path: await csv(B, path) });
-	expect(warnings).toEqual([expect.stringMatching(/first.*may have grown/)]);
+	expect(warnings).toEqual([expect.stringMatching(/first.*may be an extended version/)]);
 	expect(accountOf("second")).toBe("second");
 });
 
@@ -620,7 +620,9 @@ it("warns of a grown file under a name that already has another budget", { tags:
 	await add("january", rows.slice(0, 300));
 	const { warnings } = await add("current", rows);
 	expect(accountOf("current")).toBe("current");
-	expect(warnings).toEqual([expect.stringMatching(/with january conclusively, and may have grown/)]);
+	expect(warnings).toEqual([
+		expect.stringMatching(/conclusively with january, and may be an extended version/),
+	]);
 });
 
 it("does not warn of a name's own budget when its file is replaced", { tags: "slow" }, async () => {

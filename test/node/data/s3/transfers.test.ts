@@ -100,7 +100,7 @@ describe("a request", () => {
 		faults.push((response) =>
 			response.writeHead(307, { location: `http://127.0.0.1:${other.port}/lake/visits/a` }).end(),
 		);
-		await expect(textOf(file)).rejects.toThrow("follows no redirect");
+		await expect(textOf(file)).rejects.toThrow("does not follow redirects");
 		expect(other.requests).toEqual([]);
 	});
 

@@ -107,7 +107,7 @@ describe.skipIf(!HAS_PYREADSTAT)("with pyreadstat", () => {
 		const { cells, warnings } = await lookInto(file);
 		expect(Object.fromEntries(cells.get("x")!)).toEqual({ Yes: 1, No: 1, "": 2 });
 		expect(warnings).toContainEqual(
-			expect.stringMatching(/missing-value codes are missing: "x" \(2 rows\)\.$/),
+			expect.stringMatching(/missing-value codes are treated as missing: "x" \(2 rows\)\.$/),
 		);
 
 		const labelsFor = { schema: sketchDeclaredSchema({ categories: ["x=1,2"] }) };

@@ -42,7 +42,7 @@ describe("a file", () => {
 				["surgery", "10", "0.1", "female", "", "1960-01-01 23:59:59", "0"],
 			],
 			warnings: [
-				'SPSS file: Cells with a missing-value code are missing: "ward" (1 row), "weight" (2 rows), "sex" (1 row), "born" (1 row).',
+				'SPSS file: Cells with a missing-value code are treated as missing: "ward" (1 row), "weight" (2 rows), "sex" (1 row), "born" (1 row).',
 				'SPSS file: Codes are replaced by their labels: "ward" (3 rows), "sex" (3 rows).',
 				expect.stringMatching(/read as their codes.*: "pain" \(2 rows\)\.$/),
 				'SPSS file: Dates and times are converted: "born" (3 rows), "seen" (4 rows).',
@@ -162,7 +162,7 @@ pyreadstat.write_dta(table, sys.argv[2], version=12, variable_value_labels={"a":
 				"damaged or cut short",
 			);
 			expect((await tableIn(saved(readFileSync(stata).subarray(0, -10)))).warnings).toContainEqual(
-				expect.stringMatching(/cut short.*"a" \(20 rows\)\.$/),
+				expect.stringMatching(/truncated.*"a" \(20 rows\)\.$/),
 			);
 		},
 	);

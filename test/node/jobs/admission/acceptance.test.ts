@@ -261,7 +261,9 @@ describe("a job whose updates are too short to tell numbers of", () => {
 
 	it("is refused by everybody if it asks for that, and has the bound, which tells none, if it does not", () => {
 		const asked = tiny({ robustness: { mode: "reputation", attackers: 1 } });
-		expect(() => requireCharter(asked, charter(open))).toThrow(/reputation is not for so small a model/);
+		expect(() => requireCharter(asked, charter(open))).toThrow(
+			/reputation cannot be used with a model this small/,
+		);
 		expect(tiny().robustness?.mode).toBe("norm_bound");
 		expect(requireCharter(tiny(), charter(open)).participants).toBe(5);
 	});

@@ -37,8 +37,8 @@ function partWith(indices = [0, 2], members = MEMBERS, keys: object = {}) {
 }
 
 it.each<[string, typeof whole, StudyNote, string]>([
-	["a held analysis", partWith([0, 1]), {}, "we hold"],
-	["a declined analysis", partWith(), { declined: { analyses: [2] } }, "we hold"],
+	["a held analysis", partWith([0, 1]), {}, "we are holding"],
+	["a declined analysis", partWith(), { declined: { analyses: [2] } }, "we are holding"],
 	[
 		"a held analysis under another index",
 		partWith([1], MEMBERS, { partOf: { job: "whole", analyses: [0] } }),
@@ -89,8 +89,6 @@ it("holds an analysis with the one that gives its weights", () => {
 
 it("tells approvers which analyses the charter's minimum does not cover", () => {
 	const charter = { rules: { dataRequirements: { minimumRecords: 10 } } } as never;
-	expect(minimumRecordsNotices(spec, charter)).toEqual([
-		expect.stringContaining("analysis 2 may cover fewer"),
-	]);
+	expect(minimumRecordsNotices(spec, charter)).toEqual([expect.stringContaining("analysis 2 may use fewer")]);
 	expect(minimumRecordsNotices(partWith().spec, charter)).toEqual([]);
 });

@@ -126,7 +126,7 @@ describe("two members", () => {
 	});
 
 	test("cannot select participants", () => {
-		expect(() => proposed(2, PAIR, selecting(2))).toThrow("remove selection");
+		expect(() => proposed(2, PAIR, selecting(2))).toThrow("Remove selection");
 	});
 
 	test("assume nothing about each other for epsilon", () => {

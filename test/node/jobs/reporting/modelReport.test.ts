@@ -152,7 +152,7 @@ it("lists all 52 items, and calls only those reported to which the authors have 
 		);
 	const checklist = await readChecklist();
 	expect(Object.keys(checklist)).toHaveLength(52);
-	expect(checklist).toMatchObject({ "17": "To write", "23a": "In part", "23b": "To write" });
+	expect(checklist).toMatchObject({ "17": "Not reported", "23a": "Partly reported", "23b": "Not reported" });
 	expect(await listReported()).toEqual(["12b", "12e", "12g"]);
 	expect(await readCard()).toMatch(
 		/reports no validation at other centers.*in full: Title \(1\);.* Ethics \(17\)/s,
@@ -176,12 +176,12 @@ it("keeps exact validations off a private model's card, and each site's figures 
 	expect(await readReport()).toMatch(
 		/Federated validation on gbsg2.*Subgroups.*Bergen.*does not cover the validations/s,
 	);
-	expect(await readCard()).toContain("only the training job's report has them");
+	expect(await readCard()).toContain("they appear only in the training job's report");
 	expect(await readCard()).not.toContain("Federated validation on");
 
 	validations = [{ ...exact, promise: { mechanism: "distributed_gaussian", epsilon: 1, delta: 1e-6 } }];
 	const card = await readCard();
-	expect(card).toMatch(/a further epsilon 1.*Subgroups.*Spread between sites/s);
+	expect(card).toMatch(/an additional epsilon 1.*Subgroups.*Spread between sites/s);
 	const files = await models.artifacts({ model: JOB, format: "onnx" });
 	expect(files.map(({ name }) => name)).toContain("validation-1.svg");
 	expect(files.map(({ bytes }) => Buffer.from(bytes).toString()).join()).not.toContain("Bergen");
@@ -207,9 +207,9 @@ it("names each validation by its dataset and noise, and tells only the owner's r
 
 	const report = await read("admin");
 	expect(report.Summary).toMatch(
-		/on gbsg2, without noise: .*on gbsg2, without noise \(no\. 2\): .*on gbsg2, with noise: [^"]*overlap the training/,
+		/on gbsg2, without noise: .*on gbsg2, without noise \(no\. 2\): .*on gbsg2, with noise: [^"]*were also in the training/,
 	);
-	expect(report.Summary!.match(/overlap/g)).toHaveLength(1);
+	expect(report.Summary!.match(/some of the records or persons were also/g)).toHaveLength(1);
 	expect(report.Results).toMatch(/Table \d+\. [^"]*, in the federated validation on gbsg2, with noise/);
 	expect(report.Results).toMatch(/Figure \d+\. [^"]*, in the federated validation on gbsg2, with noise/);
 	expect(report.Methods).toMatch(/In validations without noise, .*DeLong.*In validations with noise/);
@@ -217,7 +217,7 @@ it("names each validation by its dataset and noise, and tells only the owner's r
 	expect(report.Limitations).toMatch(/with noise.*were also in the training data/);
 	expect(report["Appendix: What the training revealed"]).toContain("not meant for the manuscript");
 	const others = Object.values(await read("data_scientist")).join() + (await readCard());
-	expect(others).not.toMatch(/overlap the training|were also in the training data|rows or persons that/);
+	expect(others).not.toMatch(/were also in the training data|rows or persons that/);
 });
 
 it("adds a validation on own records to one report, with a notice, and keeps nothing of it", async () => {
@@ -225,12 +225,12 @@ it("adds a validation on own records to one report, with a notice, and keeps not
 		reports.validationFile(OWN, { source: HOSTILE, format }, as("admin"));
 	const html = decode(await write("html"));
 	expect(html).toMatch(
-		/exact figures of this organization.*AUC 0\.77 .*optimistic.*all 555 rows.*Subgroups/s,
+		/exact metrics computed from this organization.*AUC 0\.77 .*optimistic.*all 555 rows.*Subgroups/s,
 	);
 	expect(html).not.toContain("<script");
 	// These records overlap the training data.
 	expect(html).toContain("reports no validation at other centers");
-	expect(decode(await write("csv"))).toMatch(/exact figures.*measures\.auc\.value,0\.77.*,'=<script>/s);
+	expect(decode(await write("csv"))).toMatch(/exact metrics.*measures\.auc\.value,0\.77.*,'=<script>/s);
 	expect((await readCard()) + (await readReport())).not.toMatch(/555 rows|Validation on/);
 });
 

@@ -293,8 +293,8 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 			await reach("rejected", job, 0);
 			await vi.waitFor(async () => {
 				const { held, partialAnswer } = await jobsAt(0).show({ job });
-				expect(held?.message).toMatch(/approved the study in part.*results of the rest are ready/);
-				expect(JSON.stringify(partialAnswer)).not.toContain("ended as rejected");
+				expect(held?.message).toMatch(/approved the study in part.*results of the other analyses are ready/);
+				expect(JSON.stringify(partialAnswer)).not.toMatch(/ended in state \W+rejected/);
 			}, WAIT);
 		},
 	);

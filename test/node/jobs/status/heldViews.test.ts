@@ -25,9 +25,14 @@ it.each([{}, { part }])("says that the held analysis can still run, with the not
 
 it.each([
 	["proposed", "running", "first", "Analysis 3 will come from job last"],
-	["proposed", "completed", "last", "ready, from job last"],
-	["rejected", "running", "last", "The rest runs as job last"],
-	["rejected", "aborted", "first", "Analysis 3 got no result, because job last ended as aborted"],
+	["proposed", "completed", "last", "ready in job last"],
+	["rejected", "running", "last", "The rest of the study runs as job last"],
+	[
+		"rejected",
+		"aborted",
+		"first",
+		'Analysis 3 produced no result, because job last ended in state "aborted"',
+	],
 ])("a %s study whose last part is %s shows the %s", (study, last, shown, text) => {
 	expect(viewOf({ part, lastPart }, study, last)).toMatchObject({
 		part: shown,
@@ -37,7 +42,7 @@ it.each([
 
 it("remembers what was declined after a restart", () => {
 	expect(viewOf({ part, declinedByMembers: [1] }, "expired", "", new Map()).message).toMatch(
-		/^Analysis 2 will not run.* Analysis 3 got no result/,
+		/^Analysis 2 will not run.* Analysis 3 produced no result/,
 	);
 });
 

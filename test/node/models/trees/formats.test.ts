@@ -53,5 +53,5 @@ test("a model that diverged has no files", () => {
 });
 
 test("no job goes on from exported trees", () => {
-	expect(() => importOnnx(exportTreesOnnx(trees, records))).toThrow(/holds trees/);
+	expect(() => importOnnx(exportTreesOnnx(trees, records))).toThrow(/contains trees/);
 });

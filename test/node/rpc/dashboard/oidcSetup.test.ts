@@ -64,7 +64,7 @@ it("refuses an issuer that stands for every tenant", () => {
 			token_endpoint: url,
 			jwks_uri: url,
 		});
-	expect(announcing("https://login.test/{tenantid}/v2.0")).toThrow("another issuer");
+	expect(announcing("https://login.test/{tenantid}/v2.0")).toThrow("a different issuer");
 	expect(announcing("https://login.test/common/v2.0")).not.toThrow();
 });
 

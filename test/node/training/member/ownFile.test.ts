@@ -71,7 +71,7 @@ afterAll(async () => {
 	await rm(folder, { recursive: true });
 });
 
-const REFUSAL = { code: "budget.unit", message: expect.stringContaining('"patient" and not "visit"') };
+const REFUSAL = { code: "budget.unit", message: expect.stringContaining('"patient" instead of "visit"') };
 
 it.each([
 	["the proposal", "visit", {}],

@@ -72,7 +72,9 @@ it("names positional columns by their place, and keeps the shape of their models
 	const signed = encodeCanonical({ ...derivationKeysOf(schema), description: schema } as never);
 	expect(signed.length).toBeLessThan(0.9 * MAX_SPEC_BYTES);
 	const label = { kind: "number", column: "column 2", bounds: [0, 1] as [number, number] } as const;
-	expect(() => derived({ where: "true" }, "model", { ...from, label })).toThrow(/another name for the label/);
+	expect(() => derived({ where: "true" }, "model", { ...from, label })).toThrow(
+		/the label does not have one of these names/,
+	);
 });
 
 it("keeps the missing-value codes of a label that becomes a feature", () => {

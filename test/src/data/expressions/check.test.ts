@@ -110,7 +110,7 @@ test.each([
 	["x --1", 3, "starts a comment"],
 	["x ^ 2", 3, "power(a, b)"],
 	["x; drop table t", 2, "; (U+003B) is not expected"],
-	["2x", 1, "runs into a name"],
+	["2x", 1, "is directly followed by a name"],
 	["1e999", 1, "out of range"],
 	["1e-999", 1, "out of range"],
 	["ward = 'icu", 8, "no closing quote"],

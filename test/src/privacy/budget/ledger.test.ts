@@ -252,7 +252,7 @@ describe("BudgetLedger", () => {
 		expect(() => charge(request(1, { extraDelta: 0.9 * filter.slackLimit }))).toThrow(
 			expect.objectContaining({
 				code: "budget.exceeded",
-				message: expect.stringContaining("directly to delta no longer fits delta 0.00001"),
+				message: expect.stringContaining("directly to delta no longer fits within delta 0.00001"),
 			}),
 		);
 	});

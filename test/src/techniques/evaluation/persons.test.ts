@@ -128,7 +128,7 @@ describe("an evaluation per person", () => {
 			3,
 		);
 		const { result } = evaluations.present!(spec, { answer, contributors: 3, nameOf: String } as never);
-		expect(result?.summary?.join()).toContain(`About ${heldOut.length} held-out persons`);
+		expect(result?.summary?.join()).toContain(`based on about ${heldOut.length} held-out persons`);
 	});
 
 	it("has the noise of one record, times the participants per person", () => {

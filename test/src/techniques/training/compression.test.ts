@@ -309,7 +309,7 @@ describe("compression in a job file", () => {
 		[
 			"bits beside noise",
 			{ ...sampled, privacy: recordPrivacy, compression: { bits: 8 } },
-			/follow from the noise/,
+			/is determined by the noise/,
 		],
 		[
 			"feedback of records",

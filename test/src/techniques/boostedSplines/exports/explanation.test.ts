@@ -231,7 +231,7 @@ describe.each(TASKS)("%s", (task) => {
 			{
 				binary: "the log-odds of outcome = dead",
 				multiclass: "the logit of each class of stage",
-				regression: "moves the predicted cost",
+				regression: "raises or lowers the predicted cost",
 				logarithmic: "the logarithm of the predicted cost",
 				survival: "the log hazard ratio of died",
 			}[task],

@@ -127,7 +127,7 @@ describe("the guards", () => {
 
 	it.each([
 		["Surv(t, died) ~ x + offset(x)", "does not support an offset"],
-		["Surv(t, died) ~ 0 + x", "needs its intercept"],
+		["Surv(t, died) ~ 0 + x", "requires an intercept"],
 		["Surv(t, died) ~ x + strata(site())", "strata() belongs in a cox analysis"],
 		["Surv(x, t, died) ~ 1", "Only a cox analysis"],
 		["t ~ x", "needs a time and an event"],

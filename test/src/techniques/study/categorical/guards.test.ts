@@ -147,7 +147,7 @@ describe.each(["ordinal", "multinomial"])("the %s model", (kind) => {
 
 	it.each([
 		["x + offset(x)", "does not support an offset"],
-		["0 + x", "needs its intercepts"],
+		["0 + x", "requires intercepts"],
 		["x + strata(site())", "strata() belongs in a cox analysis"],
 		["x + (1 | site)", "Random effects are supported only"],
 	])("refuses %s before approval", (terms, message) => {

@@ -256,7 +256,7 @@ describe("a job", () => {
 	const formula = "cens ~ horTh + strata(site())";
 
 	it.each([
-		["cens ~ horTh + tgrade", "Only one term can form the groups"],
+		["cens ~ horTh + tgrade", "Only one grouping term is allowed"],
 		["cens ~ horTh * tgrade", "Write a column"],
 		["cens ~ log(age)", "has no levels"],
 		["cens ~ strata(tgrade)", "has no exposure"],

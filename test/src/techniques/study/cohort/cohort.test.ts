@@ -110,7 +110,7 @@ describe("selecting rows", () => {
 		[[{ ...LAST, where: "agee > 1" }], {}, /where: .*Did you mean age/],
 		[[{ ...LAST, where: ["age > 1", "age"] }], {}, /where\[1\]: Write a condition/],
 		[[{ ...LAST, where: Array(13).fill("age > 1") }], {}, /where/],
-		[[{ ...LAST, onePerPerson: { first: "sex" } }], {}, /Name a number or a date/],
+		[[{ ...LAST, onePerPerson: { first: "sex" } }], {}, /Name a numeric or date column/],
 		[[IPW, WEIGHTED], {}, /estimated from other rows/],
 		[
 			[

@@ -38,7 +38,7 @@ describe("a formula is refused with its position and a remedy", () => {
 		["y ~ ns(x, 2, Boundary.knots = 1)", 31, "two boundary knots"],
 		["y ~ ns(x, knots = z)", 19, "must be a number"],
 		["y ~ ns(log(x), knots = 0)", 5, "no finite bounds"],
-		["y ~ ns(smoker, 2)", 8, "needs a number column"],
+		["y ~ ns(smoker, 2)", 8, "needs a numeric or date column"],
 		["y ~ log(ns(x, 2))", 9, "outside any calculation"],
 		["y ~ constructor(x)", 5, "derived column"],
 		["y ~ x + (1 | a)", 12, "Random effects"],
@@ -77,7 +77,7 @@ describe("a formula is refused with its position and a remedy", () => {
 	it.each([
 		["y ~ x", { survival: true }, "Surv(time, event)"],
 		["Surv(z, y, x, smoker) ~ x", { survival: true }, "Only right censoring"],
-		["Surv(smoker, y) ~ x", { survival: true }, "time must be a number"],
+		["Surv(smoker, y) ~ x", { survival: true }, "time must be a numeric column"],
 		["Surv(y, grade) ~ x", { survival: true }, "two values"],
 		["Surv(y, smoker) ~ x * strata(a)", { survival: true }, "interaction"],
 		["Surv(y, smoker) ~ strata(a)", { survival: true }, "no coefficient"],
@@ -86,7 +86,7 @@ describe("a formula is refused with its position and a remedy", () => {
 		["y ~ x", { offset: "log(t)" }, "At character 5 of the offset"],
 		["y ~ x", { reference: { a: "hi" } }, "not a factor"],
 		["y ~ a", { reference: { a: "extreme" } }, "Choose from lo, mid, hi"],
-		["y ~ relevel(a, 'mid')", { reference: { a: "hi" } }, "chosen twice"],
+		["y ~ relevel(a, 'mid')", { reference: { a: "hi" } }, "specified twice"],
 	])("%s with %j", (formula, options, advice) => {
 		expect(() => designOf(formula, setting, options)).toThrow(advice);
 	});

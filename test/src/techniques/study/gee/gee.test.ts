@@ -120,7 +120,7 @@ describe("the guards", () => {
 		[gee("y ~ x + cluster(h)", { weights: "days" }), "combined with `weights`"],
 		[gee("y ~ x + cluster(h)", { ridge: 1 }), "combined with `ridge`"],
 		[gee("y ~ x", { impute: true }), "combined with `impute`"],
-		[gee("y ~ x", { errors: "model" }), "makes the errors robust"],
+		[gee("y ~ x", { errors: "model" }), "implies robust standard errors"],
 		[gee("days ~ x + cluster(h)", { family: "quasipoisson" }), "applies only to the gaussian"],
 	])("refuse %o before approval", (analysis, message) => {
 		expect(() => jobOn(makeHospitals([20, 20]), analysis)).toThrow(message);

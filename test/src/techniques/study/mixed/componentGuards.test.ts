@@ -181,7 +181,7 @@ describe("a job with random slopes or two levels", () => {
 		["y ~ (x | clinic) + cluster(region)", {}, "model-based standard errors only"],
 		["y ~ (x | clinic)", { errors: "robust" }, "Remove `errors`"],
 		["y ~ (x | clinic)", { ridge: 1 }, "Remove `ridge`"],
-		["y ~ (x | clinic)", { impute: true }, "cannot impute"],
+		["y ~ (x | clinic)", { impute: true }, "does not support imputation"],
 		["y ~ (x | clinic)", { clusterEffects: true }, "public names"],
 		["y ~ x", { clusterEffects: true }, "only to a model with random terms"],
 	])("is refused before approval: %s %j", (formula, keys, advice) => {

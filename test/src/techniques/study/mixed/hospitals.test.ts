@@ -123,7 +123,7 @@ describe("the guards of clusters", () => {
 		["y ~ x + (1 | h)", [...many(30, 1), 11], [...many(30, 1), 10], "more complete records than"],
 		["y ~ x + cluster(h)", [...many(9), 1], [...many(8), 9], "fewer than 10 clusters"],
 		["y ~ x + cluster(h)", [20, 20], [40], "two clusters"],
-		["died ~ x + cluster(site())", [60, 60, 60], [60, 60, 15], "some level or value"],
+		["died ~ x + cluster(site())", [60, 60, 60], [60, 60, 15], "a particular level or value"],
 		[`${SURVIVAL} + strata(h)`, [...many(30, 1), 10], [...many(30, 1), 9], "compares outcomes"],
 	])("pass %s at %j, and refuse %j before any fit", (formula, allowed, refused, reason) => {
 		expect(fitOn(makeHospitals(allowed), model(formula)).coefficients).not.toEqual([]);
@@ -148,12 +148,12 @@ describe("before approval, a study refuses", () => {
 		["y ~ x + h", {}, "stay at each organization"],
 		["y ~ x", { where: "h is null" }, "where"],
 		["y ~ x + (1 | h) + cluster(h)", {}, "Remove either"],
-		["y ~ x + cluster(h) + cluster(site())", {}, "in one way"],
+		["y ~ x + cluster(h) + cluster(site())", {}, "Only one cluster() term"],
 		["y ~ x:cluster(h)", {}, "interaction"],
-		["y ~ x + cluster(hh)", {}, 'no clusters "hh"'],
+		["y ~ x + cluster(hh)", {}, 'no cluster column "hh"'],
 		["y ~ site() + cluster(site())", {}, "Write strata(site())"],
-		["y ~ x + cluster(h)", { errors: "model" }, "makes the errors robust"],
-		[`${SURVIVAL} + strata(h)`, { impute: true }, "cannot impute"],
+		["y ~ x + cluster(h)", { errors: "model" }, "implies robust standard errors"],
+		[`${SURVIVAL} + strata(h)`, { impute: true }, "does not support imputation"],
 		[`${SURVIVAL} + strata(h)`, { baseline: "common" }, "its own baseline"],
 		["y ~ x + cluster(h)", { kind: "meta_analysis" }, "glm or cox"],
 		["died ~ x + cluster(h)", { kind: "propensity", name: "p" }, "glm or cox"],
@@ -180,7 +180,9 @@ describe("listed labels", () => {
 	});
 
 	it.each(["h", "factor(h)", "x:h"])("have no clustered error in %s", (term) => {
-		expect(() => jobOn(LISTED, model(`y ~ ${term} + cluster(h)`))).toThrow("has no clustered error");
+		expect(() => jobOn(LISTED, model(`y ~ ${term} + cluster(h)`))).toThrow(
+			"cannot be computed for the coefficients of the clusters",
+		);
 	});
 
 	it("may define an exposure", () => {
@@ -196,7 +198,7 @@ describe("clusters that strata leave without a score", () => {
 
 		const { errorClusters, warnings } = fitWith([...many(9), 8]);
 		expect(errorClusters?.clusters).toBe(35);
-		expect(warnings[0]?.message).toContain("With 10 clusters that");
+		expect(warnings[0]?.message).toContain("There are only 10 clusters that");
 	});
 
 	it.each([SURVIVAL, "died ~ x + strata(site())"])("give no error of 0 in %s", (start) => {

@@ -69,14 +69,14 @@ describe("before approval, a study refuses", () => {
 		["y ~ x + strata(site()) + (1 | person)", {}, "site() + (1 | person)"],
 		["y ~ x + (1 | ward)", {}, "Write (1 | site()) or (1 | id)"],
 		["y ~ x * (1 | site)", {}, "term of its own"],
-		["y ~ x + strata(ward)", {}, "only strata(site())"],
+		["y ~ x + strata(ward)", {}, "strata() accepts only site()"],
 		["y ~ site() + (1 | site)", {}, "twice"],
 		["y ~ strata(site())", {}, "Add a term"],
 		["y ~ 0 + x + strata(site())", {}, "Remove the 0"],
 		["y ~ (1 | site) + agee", {}, "At character 18"],
 		["y ~ x + (1 | site)", { errors: "robust" }, "Remove `errors`"],
 		["y ~ x + (1 | person)", { ridge: 1 }, "Remove `ridge`"],
-		["y ~ x + strata(site())", { impute: true }, "cannot impute"],
+		["y ~ x + strata(site())", { impute: true }, "does not support imputation"],
 		["y ~ x", { reml: true }, "`reml` applies only"],
 		["treated ~ x + (1 | site)", { reml: false }, "`reml` applies only"],
 	])("%s %j", (formula, keys, advice) => {
@@ -84,7 +84,7 @@ describe("before approval, a study refuses", () => {
 	});
 
 	it("persons that the schema does not name", () => {
-		expect(() => studyOf(jobOf({ formula: "y ~ (1 | person)" }))).toThrow("names no person");
+		expect(() => studyOf(jobOf({ formula: "y ~ (1 | person)" }))).toThrow("has no person column");
 	});
 
 	it("to take a column that is called site for the organization", () => {

@@ -52,7 +52,9 @@ describe("a refusal because of a small site names a model that works", () => {
 		["y ~ x + site() + cluster(h)", {}, "y ~ x + strata(site())"],
 		["y ~ x + site()", { impute: true }, "y ~ x"],
 	])("%s %j", (formula, keys, nearest) => {
-		const message = expect.toSatisfy((text: string) => text.endsWith(`is allowed is: ${nearest}`));
+		const message = expect.toSatisfy((text: string) =>
+			text.endsWith(`closest permitted model is: ${nearest}`),
+		);
 		expect(() => fitOn(TINY, model(formula, keys))).toThrow(
 			expect.objectContaining({ code: "study.disclosive", message }),
 		);

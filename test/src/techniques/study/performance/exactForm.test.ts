@@ -232,7 +232,7 @@ describe("small cells", () => {
 			{ ...RISK, by: "sex", where: "age > 2" },
 		]);
 		expect(text).toContain("891–899 records");
-		expect(text).toContain("Some counts, and the shares that would give them, are withheld");
+		expect(text).toContain("Some counts, and the proportions that would reveal them, are withheld");
 		expect(text).not.toMatch(/\b(897|448|449)\b|Mean observed/);
 		expect(csv).not.toMatch(/,(897|448|449),|calibrationRecords,\d+,,,,\d/);
 	});
@@ -298,7 +298,7 @@ describe("before it runs", () => {
 	});
 
 	it.each([
-		[{ ...NODES, thresholds: [3] }, "Only a classification has thresholds"],
+		[{ ...NODES, thresholds: [3] }, "Thresholds apply only to classification models"],
 		[{ ...NODES, outcome: "cens", scoreType: "probability", thresholds: [1] }, "above 0 and below 1"],
 		[{ ...NODES, by: "site()" }, "Write `sites: true`"],
 		[{ ...NODES, by: "age" }, "cannot form groups"],

@@ -69,7 +69,7 @@ it("measures a score overall, by subgroup and by site, and names what the noise 
 	]);
 	expect(result.bySite!.map((site) => "isTooSmall" in site)).toEqual([false, false, true]);
 	expect(result.warnings.map(({ message }) => message)).toEqual([
-		'These subgroups of "ward" are too small for the noise, and are not shown: c.',
+		'These subgroups of "ward" are too small relative to the privacy noise, and are not shown: c.',
 	]);
 });
 
@@ -91,7 +91,7 @@ it("moves a sum by at most its bound for one more person, however many rows they
 	expect(distance).toBeGreaterThan(0.2);
 	expect(distance).toBeLessThan(1.001);
 	expect(Math.abs(withOne.result.persons! - 3001)).toBeLessThan(100);
-	expect(withOne.result.warnings.at(-1)!.message).toContain("every count is of persons");
+	expect(withOne.result.warnings.at(-1)!.message).toContain("all counts refer to persons");
 });
 
 it("leaves out what a rare outcome or a late horizon does not determine, and says so", () => {
@@ -109,13 +109,13 @@ it("leaves out what a rare outcome or a late horizon does not determine, and say
 	expect(late.measures.concordance!.interval[0]).toBeGreaterThan(0.5);
 	expect([late.horizons, late.warnings[0]!.message]).toEqual([
 		[],
-		expect.stringContaining("no figures at time 80"),
+		expect.stringContaining("no metrics at time 80"),
 	]);
 });
 
 it("refuses from the noisy sums if no record has a prediction", () => {
 	const columns = listColumns(rows.outcomes.map(() => Number.NaN));
-	expect(() => validate({}, columns)).toThrow("too few to be told from the noise");
+	expect(() => validate({}, columns)).toThrow("for their number to be distinguished from the privacy noise");
 });
 
 it("warns of too few records before any budget is spent", () => {
@@ -125,7 +125,7 @@ it("warns of too few records before any budget is spent", () => {
 			({ message }) => message,
 		);
 	expect(foresee(200)).toEqual([
-		expect.stringContaining("200 records in all, the validation will probably have no figures"),
+		expect.stringContaining("200 records in all, the validation will probably produce no metrics"),
 	]);
 	expect(foresee(3000)).toEqual([]);
 	expect(foresee(3000, { by: "ward" })).toEqual([

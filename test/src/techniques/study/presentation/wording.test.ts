@@ -40,7 +40,7 @@ it("labels a term alike in all tables", () => {
 it("shows the same cohort flow once", () => {
 	expect(figures.flatMap(({ title, section }) => (title === "Cohort flow" ? [section] : []))).toEqual([0, 2]);
 	expect(tableOf(1, "Cohort flow")).toBeUndefined();
-	expect(sections[1]!.summary).toContain("The cohort flow is that of analysis 1.");
+	expect(sections[1]!.summary).toContain("The cohort flow is the same as in analysis 1.");
 });
 
 it("draws no forest plot of a spline's coefficients", () => {

@@ -84,7 +84,7 @@ describe("with a large epsilon, agrees with exact mode on", { tags: "slow" }, ()
 		const fit = expectAgreement(study) as CoxFit;
 		expect(Math.abs(fit.events - (study.exact() as CoxFit).events)).toBeLessThan(6);
 		expect(fit.warnings[0]!.message).toMatch(
-			/not Cox's partial likelihood.*one common baseline.*not stratified/,
+			/not use Cox's partial likelihood.*one common baseline.*not stratified/,
 		);
 	});
 
@@ -206,7 +206,7 @@ describe("withholds", () => {
 
 	it("the whole fit if noise hides the number of records", () => {
 		expect(() => studyOf(LOGISTIC, columnsOf("binomial, 2 columns", 6)).run(1)).toThrow(
-			/hides even the number/,
+			/obscures even the number/,
 		);
 	});
 });

@@ -76,7 +76,7 @@ describe("an overdispersed model", () => {
 		expect(before.text).toContain(remedy);
 		expect(errorOfArm(after)).toBeGreaterThan(1.5 * errorOfArm(before));
 		expect(after.text).not.toContain(WARNING);
-		expect(after.text).toContain("The robust errors allow for it");
+		expect(after.text).toContain("The robust standard errors allow for this dispersion");
 	});
 
 	it("has the same statistics with a column of clusters, and both of its remedies run", () => {

@@ -88,7 +88,7 @@ describe("the line that ends a refusal after approval runs", { tags: "slow" }, (
 		expect(showStudyAnswer(job, answer)).toEqual(answer);
 		expect(refusal.refused.nextStep).toMatchObject({
 			purpose:
-				"This line changes the analysis: its estimates are no longer adjusted for ward. To continue without ward",
+				"This suggestion changes the analysis: its estimates are no longer adjusted for ward. To continue without ward",
 			job: { data: { where: job.data.where }, labels: { old: "Old" } },
 		});
 		expect(runNextStep(refusal)).toMatchObject([{ formula: "died ~ old" }]);

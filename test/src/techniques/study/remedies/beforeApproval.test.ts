@@ -119,13 +119,13 @@ describe("the line that ends a refusal before approval passes the check", { tags
 			"cause-specific hazard ratios instead of those of a Fine-Gray model",
 		],
 		[glm("died ~ age", { subset: "age > 50" }), "does not apply `subset`"],
-		[glm("died ~ factor(age)"), "another model"],
-		[glm("died ~ bs(age)"), "another model"],
+		[glm("died ~ factor(age)"), "a different model"],
+		[glm("died ~ bs(age)"), "a different model"],
 		[glm("route ~ age"), "a different kind of model"],
 		[{ kind: "multinomial", formula: "route ~ age + offset(days)" }, "no longer adjusted for offset(days)"],
 	])("for %j, and first says how that changes the estimates", async (analysis, effect) => {
 		const [caution] = (await follow(writeJob([analysis]))).purpose.split(" To continue");
-		expect(caution).toMatch(/^This line changes the analysis: /);
+		expect(caution).toMatch(/^This suggestion changes the analysis: /);
 		expect(caution).toContain(effect);
 	});
 

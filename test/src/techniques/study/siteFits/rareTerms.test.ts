@@ -148,7 +148,7 @@ describe("a site that cannot join a validation's fits", () => {
 			site: "site-2",
 			excluded: expect.objectContaining({
 				code: "study.disclosive",
-				reason: expect.stringContaining("cannot test"),
+				reason: expect.stringContaining("cannot serve as an external test set"),
 			}),
 		});
 	});

@@ -120,7 +120,7 @@ describe("its intervals", () => {
 		const within = (bound: number) =>
 			cox(studyOf(columns.lung!, {}, bound), "Surv(time, event) ~ age + sex + ecog");
 		expectNearR(within(1e8), "lung", 0.15);
-		expect(() => within(1e12)).toThrow(/too small for their upper bound/);
+		expect(() => within(1e12)).toThrow(/so small relative to the time column's upper bound/);
 	});
 });
 

@@ -43,7 +43,7 @@ describe("the test of proportional hazards", () => {
 
 	test.each<[string, unknown, (time: number, row: number) => number]>([
 		["no logarithm", "log", (time, row) => (row === 0 ? 0 : time)],
-		["at one time", true, () => 100],
+		["at the same time", true, () => 100],
 	])("keeps the fit, and warns of: %s", (reason, proportionalHazardsTest, timeOf) => {
 		const change = ({ time }: Columns) => ({ time: time!.map(timeOf) });
 		const fit = fitOf(tableOf("lung", { change }), LUNG, { proportionalHazardsTest });
@@ -67,8 +67,12 @@ describe("the test of proportional hazards", () => {
 	test("is refused where it is not exact, and is disclosed", () => {
 		const table = tableOf("lung");
 		expect(() => fitOf(table, LUNG, { proportionalHazardsTest: "rank" })).toThrow("identity, log or km");
-		expect(() => fitOf(table, LUNG, { ...TESTED, ridge: 1 })).toThrow("no `ridge`");
-		expect(() => fitOf(table, LUNG, { ...TESTED, baseline: "common", step: 300 })).toThrow("own baseline");
+		expect(() => fitOf(table, LUNG, { ...TESTED, ridge: 1 })).toThrow(
+			"cannot be combined with `baseline: common` or `ridge`",
+		);
+		expect(() => fitOf(table, LUNG, { ...TESTED, baseline: "common", step: 300 })).toThrow(
+			"cannot be combined with `baseline: common`",
+		);
 
 		const spec = KINDS.cox.keys.parse({ kind: "cox", formula: LUNG, ...TESTED });
 		expect(() => KINDS.cox.private!(spec, table.setting, undefined)).toThrow("proportionalHazardsTest");

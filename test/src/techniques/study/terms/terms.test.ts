@@ -119,7 +119,7 @@ describe("ns(x, df)", () => {
 			return fitOf(splitStudy(columns), "y ~ ns(x, 2)");
 		};
 		expect(fitWith(29, (row) => row)).toThrow("Fewer than 30");
-		expect(fitWith(300, (row) => row % 2)).toThrow("Too few values differ");
+		expect(fitWith(300, (row) => row % 2)).toThrow("too few distinct values");
 		expect(allKnots(fitWith(300, (row) => 15 * (row % 3))())).toEqual([[0, 15, 30]]);
 	});
 

@@ -80,7 +80,7 @@ describe("findings", () => {
 	});
 
 	it("say what an approval covers, if it covers anything", async () => {
-		expect((await tried(pair("y ~ days"))).acceptanceNote).toContain("also in other columns");
+		expect((await tried(pair("y ~ days"))).acceptanceNote).toContain("including values in other columns");
 		expect((await tried([glm("y ~ c")])).acceptanceNote).toBeUndefined();
 		expect(
 			(await tryOn(TABLE, { ...studyOf(pair("y ~ days")), revision: 2 })).acceptanceNote,

@@ -205,7 +205,7 @@ test("with repeated records, only slopes and intercepts have intervals", () => {
 
 test.each([
 	[{ formula: "Surv(dtime, death) ~ age" }, /Set `horizon`/],
-	[{ formula: "Surv(dtime, death) ~ age + strata(size)", horizon: 900 }, /one baseline hazard/],
+	[{ formula: "Surv(dtime, death) ~ age + strata(size)", horizon: 900 }, /a single baseline hazard/],
 	[{ formula: "nodes ~ age", family: "poisson" }, /logistic, linear and Cox/],
 	[{ formula: "I(age / 100) ~ nodes", family: "binomial" }, /must be 0 or 1/],
 ] as const)("refuses %j", (keys, message) => {

@@ -166,7 +166,9 @@ describe("the job of an additive model", () => {
 	it("takes numbers up to its limit", () => {
 		const modelWith = (count: number) => modelOf(specOf(numbers(count, [0, 2]), NUMBER));
 		expect(modelWith(MAX_CURVES).inputs).toBe(MAX_CURVES);
-		expect(() => modelWith(MAX_CURVES + 1)).toThrow(/more than 128 numbers.*linear_regression/);
+		expect(() => modelWith(MAX_CURVES + 1)).toThrow(
+			/more than 128 numeric and date columns.*linear_regression/,
+		);
 	});
 
 	it("gives fractions only a line beyond that limit", () => {

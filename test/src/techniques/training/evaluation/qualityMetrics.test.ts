@@ -85,7 +85,7 @@ it("judges a classifier by its AUC, and not by its accuracy", () => {
 		/^The model is no better than chance: AUC 0.51/,
 	);
 	expect(verdictsOn({ ...RARE, auc: 0.65, aucInterval: [0.45, 0.85] })[0]).toMatch(
-		/^The test set cannot tell/,
+		/^The test results do not show whether/,
 	);
 	expect(verdictsOn({ ...RARE, auc: undefined, aucInterval: undefined })[0]).toMatch(/^The AUC is unknown/);
 });
@@ -100,7 +100,9 @@ it("judges a regression by its R²", () => {
 it("warns of a mean risk that is far from the true rate", () => {
 	const low = { ...RARE, meanPredicted: 0.01, meanPredictedInterval: [0.009, 0.011] } as const;
 	expect(verdictsOn(low, { kind: "class", classes: ["no", "yes"] })).toEqual([
-		expect.stringContaining('too low: the mean predicted risk of "yes" is 1.0 %, but the true rate is 5.7 %'),
+		expect.stringContaining(
+			'too low: the mean predicted risk of "yes" is 1.0 %, but the observed rate is 5.7 %',
+		),
 	]);
 	expect(verdictsOn({ ...RARE, meanPredicted: 0.054, observedRateInterval: [0.056, 0.058] })).toEqual([]);
 });

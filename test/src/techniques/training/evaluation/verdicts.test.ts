@@ -140,10 +140,10 @@ it("shows only the capped error of a regression that version 0.4.0 measured with
 	expect(released.r2).toBeDefined();
 	expect(measures(released)).toEqual(["mean absolute error, errors capped at 4"]);
 	expect(scoreText(released)).toMatch(/^off by [^R]*errors capped at 4$/);
-	expect(intervalNote(released, { hasNoise: true })).toMatch(/Each error counts as at most 4\.$/);
+	expect(intervalNote(released, { hasNoise: true })).toMatch(/Each error is capped at 4\.$/);
 	expect(verdictsOn(released)).toEqual([expect.stringContaining("as version 0.4.0 does")]);
 	expect(measures(current)).toEqual(["R²", "mean absolute error", "mean prediction"]);
-	expect(verdictsOn(current)[0]).toMatch(/^On ordinary records/);
+	expect(verdictsOn(current)[0]).toMatch(/^On typical records/);
 	expect(verdictsOn(shown(useless, { width: 16, multiplier: 0 }))[0]).toMatch(
 		/no better than predicting the mean/,
 	);
@@ -241,7 +241,7 @@ it.each([
 		random() < 0.8 ? 0 : 1 + Math.floor(random() * (classes - 1)),
 	];
 	const runs = Array.from({ length: 12 }, () => shown(drawn(classes, rows, draw)));
-	for (const metrics of runs) expect(verdictsOn(metrics, label)[0]).toMatch(/no better|cannot tell/);
+	for (const metrics of runs) expect(verdictsOn(metrics, label)[0]).toMatch(/no better|do not show whether/);
 	expect(Math.abs(mean(runs.map(({ majorityAccuracy }) => majorityAccuracy!)) - 0.8)).toBeLessThan(0.03);
 });
 
@@ -312,13 +312,13 @@ it("does not cap the log loss at 8 without noise", () => {
 	const mistaken = drawn(2, 100, () => [Math.exp(-20), 1]);
 	const metrics = shown(mistaken, { multiplier: 0, maxLogLoss: 36 });
 	expect(metrics.evaluationLoss).toBeCloseTo(20, 3);
-	expect(intervalNote(metrics, { hasNoise: false })).not.toContain("at most");
+	expect(intervalNote(metrics, { hasNoise: false })).not.toContain("capped");
 });
 
 it("caps the log loss of a certain mistake with noise, and says so", () => {
 	const metrics = shown(drawn(2, 20_000, () => [0, Number(random() < 0.5)]));
 	expect(metrics.evaluationLoss).toBeCloseTo(8 * metrics.observedRate!, 1);
-	expect(intervalNote(metrics, { hasNoise: true })).toContain("at most 8 to the log loss");
+	expect(intervalNote(metrics, { hasNoise: true })).toContain("log loss is capped at 8");
 });
 
 it("names the metrics that the noise hides, and states no cap for a hidden log loss", () => {
@@ -327,7 +327,7 @@ it("names the metrics that the noise hides, and states no cap for a hidden log l
 		...{ testRecords: 840, coversSampling: true, accuracy: 0.94, accuracyInterval: [0.9, 0.97] as const },
 		...{ auc: 0.9, evaluationLoss: 0.2, calibrationIntercept: 0, calibrationSlope: 1 },
 	};
-	expect(intervalNote(whole, setting)).toMatch(/at most 8 to the log loss\.$/);
+	expect(intervalNote(whole, setting)).toMatch(/log loss is capped at 8\.$/);
 
 	const hidden = {
 		...whole,
@@ -392,7 +392,7 @@ it("judges a model with two distinct scores by its log loss", () => {
 			const risk = random() < 0.5 ? 0.05 : 0.4;
 			return [risk, Number(random() < (isUseful ? risk : 0.225))];
 		});
-		return says(shown(predictions), /cannot tell|no better/);
+		return says(shown(predictions), /do not show whether|no better/);
 	};
 	expect(shareOf(20, isDoubted(true))).toBeLessThan(0.2);
 	expect(shareOf(20, isDoubted(false))).toBe(1);

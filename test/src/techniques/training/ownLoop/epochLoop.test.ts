@@ -53,7 +53,7 @@ it.each([
 	[{ privacy: { epsilon: 4 } }, {}, "no record-level privacy"],
 	[{ training: { ...FEDAVG, localLearningRate: 1 } }, {}, "training.localLearningRate has no effect"],
 	[{ training: { ...FEDAVG, keep: { best: { lowest: "error" } } } }, {}, "one of loss, accuracy"],
-	[{}, { arguments: { lr: 1 } }, "needs code that travels with the job"],
+	[{}, { arguments: { lr: 1 } }, "requires code that is distributed with the job"],
 	[{}, { loop: "flare" }, "averages all its arrays"],
 ])("refuses %j with the model's %j", (sections, model, message) => {
 	expect(() => epochJob(sections, model)).toThrow(message);

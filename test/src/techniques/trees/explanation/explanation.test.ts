@@ -84,7 +84,7 @@ describe("pictures and card", () => {
 		const { cells, column } = born.axes[0]!;
 		const scores = [cells.map((cell, i) => (captions.isMissing(column, cell) ? -9 : i))];
 		const card = cardSection({ baseline, effects: [{ ...born, scores }] }, captions, false);
-		expect(card).toContain("| Column | Importance | Lowest | Highest | If missing |");
+		expect(card).toContain("| Column | Importance | Lowest effect | Highest effect | If missing |");
 		expect(card.at(-3)).toMatch(/\| 0: under [^|]+\| \+\d+: from [^|]+\| -9 \|$/);
 	});
 
@@ -96,6 +96,6 @@ describe("pictures and card", () => {
 		expect([...wide.values()].at(-1)).toContain("Effects 109 to 120 of 500");
 		const none = explain({ ...model, terms: [] });
 		expect(picturesOf(none.effects, captions).size).toBe(0);
-		expect(cardSection(none, captions, true).join()).toContain("No column yet");
+		expect(cardSection(none, captions, true).join()).toContain("does not use any column yet");
 	});
 });

@@ -13,7 +13,7 @@ describe("a job for tables", () => {
 		[{ kind, pairs: [["age", "height"]] }, {}, /names column "height"/],
 		[{ kind, pairs: [["age", "age"]] }, {}, /two different columns/],
 		[{ kind, bins: { edges: { ward: [1] } } }, {}, /is a category/],
-		[{ kind, bins: { edges: { age: [18] } } }, {}, /above its lower bound/],
+		[{ kind, bins: { edges: { age: [18] } } }, {}, /greater than the column's lower bound/],
 		[{ kind: "boosted_trees", depth: 12, bins: { count: 256 } }, {}, /Lower depth/],
 		[{ kind }, { selection: { strategy: "utility", size: 3 } }, /needs privacy.mechanism/],
 		[

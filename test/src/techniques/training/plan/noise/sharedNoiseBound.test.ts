@@ -68,6 +68,6 @@ test("is refused where something would be carried from round to round, or be tol
 test("is refused where noise and batch leave no room in any ring", () => {
 	const training = { expectedBatch: 300_000 };
 	expect(() => planTraining(digitsJob({ training, robustness }), WHO)).toThrow(
-		/too long to distinguish from garbage/,
+		/too large to distinguish them from invalid vectors/,
 	);
 });
