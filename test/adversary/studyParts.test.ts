@@ -92,7 +92,7 @@ class Member {
 
 const [first, second, , last] = STUDY.analyses;
 const CHEATS: [string, number[], Cheat, RegExp][] = [
-	["a withheld analysis", [0, 3], {}, /we hold/],
+	["a withheld analysis", [0, 3], {}, /we are holding/],
 	["an added analysis", [0, 1], { keys: { analyses: [first, second, last] } }, /differs/],
 	["a swapped analysis", [0, 1], { keys: { analyses: [first, last] } }, /differs/],
 	[
@@ -103,12 +103,12 @@ const CHEATS: [string, number[], Cheat, RegExp][] = [
 	],
 	["a repeated index", [0], { keys: { partOf: { job: "study", analyses: [0, 0] } } }, /differs/],
 	["an index beyond the study", [0], { keys: { partOf: { job: "study", analyses: [0, 4] } } }, /differs/],
-	["an unknown study", [0], { keys: { partOf: { job: "none", analyses: [0] } } }, /no longer waits/],
+	["an unknown study", [0], { keys: { partOf: { job: "none", analyses: [0] } } }, /no longer waiting/],
 	[
 		"a part as its study",
 		[0],
 		{ keys: { partOf: { job: "part 1", analyses: [0] } } },
-		/differs|no longer waits/,
+		/differs|no longer waiting/,
 	],
 	["another dataset", [0, 1], { keys: { data: { ...STUDY.data, set: "other" } } }, /differs/],
 	["any quorum", [0, 1], { keys: { waitFor: "quorum" } }, /differs/],
@@ -184,7 +184,7 @@ describe.each([false, true])("after a first part, with restarts: %s", (restarts)
 			);
 		expect(start("part 2", MEMBERS)).not.toThrow();
 		expect(start("part 2", MEMBERS.slice(1))).toThrow("participants differ");
-		expect(start("study", MEMBERS)).toThrow("instead of it");
+		expect(start("study", MEMBERS)).toThrow("replaced by its last part");
 	});
 
 	it("uses no sums of other rows than the first part read", async () => {

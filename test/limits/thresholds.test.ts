@@ -72,8 +72,8 @@ describe("secure aggregation", () => {
 			requireSafeCohort({ contributors, minimumSurvivors, corruption: 20 });
 		expect(cohort(40, 40)).not.toThrow();
 		expect(cohort(39, 39)).toThrow(/ask for 40 or more/);
-		expect(cohort(40, 41)).toThrow(/41 have to survive/);
-		expect(cohort(40, 39)).toThrow(/at least 40 have to survive/);
+		expect(cohort(40, 41)).toThrow(/41 must remain after dropouts/);
+		expect(cohort(40, 39)).toThrow(/at least 40 must remain after dropouts/);
 	});
 
 	it("suggests assuming fewer corrupt members only if any are assumed", () => {

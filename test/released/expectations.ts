@@ -160,7 +160,7 @@ export async function expectReports(
 		const html = Buffer.from(base64, "base64").toString();
 		// A model's report has the disclosure statement as a table, and any other report has it as sentences.
 		expect(html, name).toMatch(
-			/The following was revealed|Revealed to |Appendix: What the training revealed<.*?To whom.*?<td.*?Status: /s,
+			/The following was revealed|Revealed to |Appendix: What the training revealed<.*?Revealed to.*?<td.*?Status: /s,
 		);
 		expect(html, name).not.toMatch(/undefined|NaN|\[object/);
 		await client.call("job.report", { job, format: "csv" });

@@ -16,7 +16,7 @@ it("explains an absent, an expelled and a restored member, with remedies that wo
 				/state: waiting.*not recognized as a member.*althing federation abandon/,
 			),
 			abandoned: "failed",
-			returning: expect.stringContaining("asks to return as Site 2"),
+			returning: expect.stringContaining("is asking to rejoin as Site 2"),
 			approval: expect.stringContaining("The node that it would replace is running"),
 		},
 	]);

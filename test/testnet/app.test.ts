@@ -108,7 +108,7 @@ it("shows a long traceback from its start, with a hint", async () => {
 	const failure = Promise.withResolvers<AlthingError>();
 	const text = `Traceback (most recent call last):\n${"  frame\n".repeat(60)}No module named 'flwr'`;
 	createScript(`console.error(${JSON.stringify(text)}); process.exitCode = 1`, failure.resolve).start(1);
-	expect((await failure.promise).message).toMatch(/Traceback[\s\S]*has no flwr.*--python/);
+	expect((await failure.promise).message).toMatch(/Traceback[\s\S]*flwr is not installed.*--python/);
 });
 
 it.for(["No module named 'flwr.client.typing'", "cannot import name 'UserConfig' from 'flwr.common.typing'"])(

@@ -209,7 +209,10 @@ describe("the trainer's script", () => {
 
 	it.each([
 		["throw new Error('No such patient')", /exit code 1[\s\S]*No such patient/],
-		["console.error(`ModuleNotFoundError: No module named 'xgboost'`); process.exit(1)", /has no xgboost/],
+		[
+			"console.error(`ModuleNotFoundError: No module named 'xgboost'`); process.exit(1)",
+			/xgboost is not installed/,
+		],
 		["console.log('done')", /never asked for a job[\s\S]*done/],
 	])("is quoted when it ends before its job: %s", async (code, message) => {
 		const organization = { name: "North Clinic", home: folder, dataDirectory: folder } as Organization;

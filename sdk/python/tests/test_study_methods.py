@@ -111,7 +111,7 @@ class TestFits(unittest.TestCase):
         assert_allclose(predict(["Y", "N", " True", "1", None]), [1, 0, 1, 1, float("nan")])
         self.assertEqual(predict([True, False]), [1, 0])
         self.assertEqual(predict(["Ja", "T", "yes"], yes=["ja"], no=["t"]), [1, 0, 1])
-        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, ["ja"])
+        self.assertRaisesRegex(ValueError, "level that is not in the fit", predict, ["ja"])
         self.assertRaisesRegex(ValueError, "codes no as 1", predict, ["1", "2"], yes=["2"], no=["1"])
         self.assertRaisesRegex(ValueError, "codes no as 1", predict, [1, 1], yes=["2"], no=["1"])
         self.assertEqual(predict([True, False], yes=["2"], no=["1"]), [1, 0])
@@ -119,7 +119,7 @@ class TestFits(unittest.TestCase):
     def test_refuses_what_it_cannot_predict(self) -> None:
         predict = STUDY["size"].predict
         self.assertRaisesRegex(ValueError, "no column 'tgrade'", predict, {"age": [50]})
-        self.assertRaisesRegex(ValueError, "level that the fit lacks", predict, {"age": [50], "tgrade": ["IV"]})
+        self.assertRaisesRegex(ValueError, "level that is not in the fit", predict, {"age": [50], "tgrade": ["IV"]})
         self.assertRaisesRegex(ValueError, "type must be", predict, NEW, "terms")
         self.assertRaisesRegex(althing.AlthingError, "revised-studies", quietly(STUDIES["exact"])[1].predict, NEW)
 

@@ -147,7 +147,9 @@ describe("the user's records", () => {
 			["north", [["dose", ["1.5", "2.25"]]]],
 			["south", [["dose", ["7.5"]]]],
 		]);
-		expect(notices).toContainEqual(expect.stringContaining("Left out, because some files lack them: only."));
+		expect(notices).toContainEqual(
+			expect.stringContaining("Columns left out because some files lack them: only."),
+		);
 	});
 
 	it.each([
@@ -348,8 +350,8 @@ describe("a given schema", () => {
 		);
 		const notices: string[] = [];
 		await readSites(parseOptions(["--data", ...paths]).own!, schema, (notice) => notices.push(notice));
-		expect(notices).toContain("Left out, because the schema lacks them: ward.");
-		expect((await readRows("1;0 3;1", "")).notices.join()).not.toContain("Left out");
+		expect(notices).toContain("Columns left out because the schema lacks them: ward.");
+		expect((await readRows("1;0 3;1", "")).notices.join()).not.toMatch(/Left out|Columns left out/);
 	});
 
 	it("points out a code within the bounds", async () => {

@@ -59,7 +59,7 @@ test_that("the fit of a finished job is read from the node", {
     bounds = list(radius_mean = c(5, 30), texture_mean = c(5, 40)), levels = list(diagnosis = c("benign", "malignant"))
   )
   expect_equal(unname(coef(glm_result(node, exact, model))), c(-19.8494, 1.05710, 0.218141), tolerance = 1e-5)
-  expect_error(glm_result(node, exact, glm_model(died ~ age, binomial(), bounds, levels)), "another model")
+  expect_error(glm_result(node, exact, glm_model(died ~ age, binomial(), bounds, levels)), "a different model")
 })
 
 test_that("aggregates have noise, and are paid for", {
@@ -72,7 +72,7 @@ test_that("aggregates have noise, and are paid for", {
   table <- ds.table("breast-cancer$diagnosis", type = "own", epsilon = 2)
   expect_identical(dimnames(table), list(diagnosis = c("benign", "malignant")))
   expect_gt(table[["benign"]], table[["malignant"]])
-  expect_error(ds.mean("breast-cancer$diagnosis", epsilon = 1), "no numbers")
+  expect_error(ds.mean("breast-cancer$diagnosis", epsilon = 1), "is not numeric")
   expect_error(ds.mean("breast-cancer$none", epsilon = 1), "no column")
   expect_error(ds.mean("breast-cancer$radius_mean"), "epsilon = 0.5")
   everybody <- ds.cor("breast-cancer$radius_mean", "breast-cancer$perimeter_mean", epsilon = 4)

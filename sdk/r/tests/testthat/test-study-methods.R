@@ -21,7 +21,7 @@ test_that("a prediction against a reference is the spline's curve", {
 test_that("predict() refuses what it cannot compute", {
   expect_error(predict(study$size), "`newdata` is required")
   expect_error(predict(study$size, new["age"]), "no column \"tgrade\"")
-  expect_error(predict(study$size, transform(new, tgrade = "IV")), "level that the fit lacks")
+  expect_error(predict(study$size, transform(new, tgrade = "IV")), "level that is not in the fit")
   expect_error(predict(study$size, transform(new, age = "old")), "must hold numbers")
   expect_error(predict(stored_study("exact")$odds, new), class = "study.unsupported")
   expect_error(value_of(list(call = "system", of = list(1)), new), "should be one of")

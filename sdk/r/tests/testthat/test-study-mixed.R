@@ -42,7 +42,7 @@ test_that("ranef gives the reported effects, and says why there are no others", 
   skip_if_not_installed("nlme")
   fit <- slopes(', "clusterEffects": [{"group": "site", "terms": ["(Intercept)", "x"], "clusters": [
     {"site": "Cork", "labels": [], "estimates": [1, 2]}, {"site": "Bergen", "labels": [], "estimates": [-1, -2]}]}]')
-  expect_warning(effects <- nlme::ranef(fit), "of id. They describe single persons")
+  expect_warning(effects <- nlme::ranef(fit), "of id. They describe individual people")
   expect_equal(as.matrix(effects$site), rbind(Bergen = c(`(Intercept)` = -1, x = -2), Cork = c(1, 2)))
 
   wards <- intercepts(', "clusterEffects": [{"group": "ward", "terms": ["(Intercept)"], "clusters": [

@@ -16,7 +16,7 @@ test_that("predictions read a yes-no column in the spellings that the node reads
 })
 
 test_that("predictions refuse other words, and numerals that would be ambiguous", {
-  expect_error(read_yes_no("ja"), "level that the fit lacks")
+  expect_error(read_yes_no("ja"), "level that is not in the fit")
   expect_error(read_yes_no(c("1", "2"), yes = list("2"), no = list("1")), "codes no as 1")
   expect_error(read_yes_no(c(1, 1), yes = list("2"), no = list("1")), "codes no as 1")
   expect_equal(read_yes_no(c("yes", "no"), yes = list("2"), no = list("1")), c(1, 0))

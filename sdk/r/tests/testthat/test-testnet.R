@@ -14,7 +14,7 @@ test_that("texts that a file would take for missing are declared, and empty ones
   dir.create(folder <- tempfile())
   frames <- list(frame = data.frame(region = c("NA", "EU", NA), ward = c("east", "", "west")))
   expect_identical(jsonlite::fromJSON(write_categories(frames, folder)), list(region = c("EU", "NA")))
-  expect_message(write_frames(frames, folder), '"ward", empty texts count as missing')
+  expect_message(write_frames(frames, folder), '"ward", empty strings are treated as missing')
 })
 
 test_that("advice names arguments instead of flags", {
