@@ -70,7 +70,7 @@ export async function reconstructSchemaOrigin(
 		// It was measured at another member, or here before the backup that this node was restored from.
 		sources: looksCopiedFromMeasurement(schema) ? [{ kind: "schema", gap: "unknown" }] : [],
 		notProtected: [
-			"the schema (the names and types of the columns, their bounds and categories, and the label's classes), which the job treats as public",
+			"the schema (the names and kinds of the columns, their bounds and categories, and the label's classes), which the job treats as public",
 			describePublicSize(schema),
 		],
 	};
@@ -107,7 +107,7 @@ function isFirstTraining(
 
 function listExactOfJoint(schema: DatasetSchema): string[] {
 	return [
-		"the names and types of the columns",
+		"the names and kinds of the columns",
 		"the label's classes",
 		"any bounds and categories that were declared",
 		`each file's number of ${privacyUnitOf(schema)}s rounded to two digits`,
