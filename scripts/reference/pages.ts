@@ -53,7 +53,6 @@ function checkTable(): string {
 }
 
 export const REFERENCE_PAGES: Readonly<Record<string, Parts>> = {
-	"README.md": {},
 	"SECURITY.md": { trusted: trustedTable },
 	"docs/reference/advisories.md": ADVISORY_TABLES,
 	"docs/reference/alert-rules.md": { rules: alertTable, "Prometheus rules": prometheusRuleTable },

@@ -267,7 +267,7 @@ export const SHARDS: readonly Shard[] = [
 	},
 	{
 		name: "readme",
-		minutes: 4,
+		minutes: 6,
 		tests: ["daemon/tutorials/readme"],
 		sources: ["README.md", "examples/letters-pytorch", "testnet"],
 		needs: ["python"],

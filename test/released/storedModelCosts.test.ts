@@ -45,7 +45,7 @@ it("counts the measurement in a later model, and nothing else", async () => {
 });
 
 it.each([
-	["html", /total cost.*epsilon 2 at delta.*names and types of the columns.*for this job alone/s],
+	["html", /total cost.*epsilon 2 at delta.*names and kinds of the columns.*for this job alone/s],
 	["csv", /,modelCost\.epsilon,2\r\n/],
 ] as const)("states the total in a job's %s report", { timeout: TEST_MS }, async (format, pattern) => {
 	const client = await organizations.client("north-clinic");

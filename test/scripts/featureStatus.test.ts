@@ -10,7 +10,7 @@ it("the lists are up to date (npm run docs)", () => {
 		expect(read("docs/reference/experimental.md")).toContain(`-->\n\n${list}\n\n<!--`);
 });
 
-it.each(["README.md", "SECURITY.md"])(
+it.each(["docs/reference/experimental.md", "SECURITY.md"])(
 	"every status in %s is generated and up to date (npm run docs)",
 	(file) => {
 		const page = read(file);
@@ -23,10 +23,10 @@ it.each(["README.md", "SECURITY.md"])(
 	},
 );
 
-it("each row of the README has one status", () => {
+it("each row of the overview has one status", () => {
 	const mixedCells = (page: string) => withStatusCells(page).match(/\| Stable[^|]*experimental/gi) ?? [];
 
-	expect(mixedCells(read("README.md"))).toEqual([]);
+	expect(mixedCells(read("docs/reference/experimental.md"))).toEqual([]);
 	expect(mixedCells("| a | Stable <!-- status: consensus fastRounds --> |")).toHaveLength(1);
 });
 

@@ -36,13 +36,22 @@ it("gives the median and the worst of all unseen tables", () => {
 	for (const page of [readme, method]) expect(page.replaceAll("*", "")).toMatch(claim);
 });
 
-it("gives the recorded times of a large round", () => {
+it("gives the recorded ratios of a large round", () => {
 	const page = read("docs/reference/benchmarks.md");
 	const round = "Round of 11 million parameters among 5 at 100 Mbit/s";
-	const [own, , equalLinks] = cellsAfter(page, round);
-	const [, , fastServer] = cellsAfter(page, `${round}, FLARE's server at 1 Gbit/s`);
-
-	expect(readme).toMatch(
-		new RegExp(`\\*${own}\\*.* ${equalLinks}, or ${fastServer} `.replaceAll("FLARE ", "")),
+	const [equalLinks, fastServer] = [round, `${round}, FLARE's server at 1 Gbit/s`].map((row) =>
+		Number(cellsAfter(page, row).at(-1)).toFixed(2),
 	);
+	const seconds = Number.parseFloat(cellsAfter(page, round)[0]!).toFixed(1);
+
+	expect(readme).toMatch(new RegExp(`\\*${equalLinks}\\*.*, or ${fastServer} .*\\(${seconds} s `));
+});
+
+it("gives the recorded ratios of the time to a model", () => {
+	const page = read("docs/reference/benchmarks.md");
+	const [small, large] = ["26,217", "1,000,000"].map((rows) =>
+		Number(cellsAfter(page, `One node, ${rows} rows`).at(-2)).toFixed(1),
+	);
+
+	expect(readme).toMatch(new RegExp(`\\*${small}\\*.* DP-EBM .*, and ${large} times at a million rows`));
 });

@@ -83,9 +83,13 @@ async function connect(directory: string): Promise<RpcClient> {
 }
 
 async function retakeReadmePicture(): Promise<void> {
-	const { pictureJob, withCrashModel } = await import("./readmePicture.ts");
+	const { pictureJob, withFlightModel } = await import("./readmePicture.ts");
 	await buildPackage();
-	await withCrashModel(async (directory) => pictureJob(await connect(directory)));
+	await withFlightModel(async (directory) => {
+		const admin = await connect(directory);
+		const { token } = await admin.call("token.create", { name: "analyst", role: "data_scientist" });
+		await pictureJob(createRpcClient({ endpoint: { socketPath: join(directory, SOCKET_NAME) }, token }));
+	});
 }
 
 async function pictures(directory: string): Promise<void> {

@@ -20,12 +20,24 @@ async function expectAsShown(index: number, tolerances: readonly [RegExp, number
 }
 
 describe("the README", { timeout: 600_000 }, () => {
-	it("has no untested example", () => expect(examples).toHaveLength(3));
+	it("has no untested example", () => expect(examples).toHaveLength(5));
 
-	it("trains a private model on a table", () => expectAsShown(0, [[/^AUC +([\d.]+)/m, 0.08]]));
+	// The test set is seeded, but each training draws its own validation rows.
+	it("beats each site's own model without noise", () =>
+		expectAsShown(0, [
+			[/^Federated .* none +([\d.]+)/m, 0.01],
+			[/^EWR alone .* none +([\d.]+)/m, 0.005],
+			[/^JFK alone .* none +([\d.]+)/m, 0.005],
+			[/^LGA alone .* none +([\d.]+)/m, 0.005],
+		]));
+
+	it("trains the same sites with noise", () =>
+		expectAsShown(1, [[/^Federated .* epsilon 3 +([\d.]+)/m, 0.03]]));
+
+	it("trains a private model on a table", () => expectAsShown(2, [[/^AUC +([\d.]+)/m, 0.08]]));
 
 	it("fits a Cox model", () =>
-		expectAsShown(1, [
+		expectAsShown(3, [
 			// The split is seeded. R's coxph gives the same hazard ratios on the pooled table.
 			[/^age +([\d.]+)/m, 0],
 			[/^ +yes +([\d.]+)/m, 0],
@@ -33,6 +45,6 @@ describe("the README", { timeout: 600_000 }, () => {
 		]));
 
 	it.runIf(hasPyTorch())("federates a PyTorch script", () =>
-		expectAsShown(2, [[/^ *accuracy +([\d.]+) %/m, 5]]),
+		expectAsShown(4, [[/^ *accuracy +([\d.]+) %/m, 5]]),
 	);
 });

@@ -280,7 +280,7 @@ describe("a schema that release 0.4.0 measured", () => {
 		expect(model.cost.parts).toMatchObject([{ epsilon: 1.6 }, { kind: "schema", epsilon: 0.6, delta: 1e-7 }]);
 		expect(await models.list()).toMatchObject([{ epsilon: 2, cost: model.cost }]);
 		expect(model.card).toMatch(
-			/\| 2\.000 \|.*epsilon 0\.6 at delta 1e-7.*- the names and types of the columns/s,
+			/\| 2\.000 \|.*epsilon 0\.6 at delta 1e-7.*- the names and kinds of the columns/s,
 		);
 		expect(await exportCard(model.job)).toMatchObject({ privacy: [{ epsilon: 2 }], cost: model.cost });
 	});
