@@ -498,7 +498,7 @@ class Testnet {
 			[
 				`\nTo act as ${first!.organization} with the CLI, althing dashboard, Python or R, run this in another terminal:`,
 				`\n  export ALTHING_DATA_DIR=${quoteForShell(first!.dataDirectory)}\n`,
-				`To stop all nodes, press Ctrl-C here or run althing stop there. The files in ${this.#root} ${this.#keepsDirectories ? "stay" : "are then removed"}.`,
+				`To stop all nodes, press Ctrl-C here or run althing stop in the other terminal. The files in ${this.#root} ${this.#keepsDirectories ? "stay" : "are then removed"}.`,
 			].join("\n"),
 			{ nodes },
 		);

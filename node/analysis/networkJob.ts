@@ -29,7 +29,7 @@ export function checkNetworkJob(
 	if (Object(spec.data).time !== undefined)
 		throw new AlthingError(
 			"job.invalid",
-			"Neither tuning nor the canary audit supports a survival model. It has no setting to tune, and `althing budget audit` checks that every release was charged.",
+			"Neither tuning nor the canary audit supports a survival model. Such a model has no setting to tune. To check that every release was charged, run `althing budget audit`.",
 		);
 	if (!isTreeJob(named)) return checkJobSpec(spec);
 	const { kind } = named.model;

@@ -118,7 +118,7 @@ function describeUnlisted(gaps: InputGaps): string {
 		.join(", ");
 	if (gaps.every(({ learned }) => learned !== undefined))
 		return `Some cells hold a category that the model has not learned (${columns}), because it was rare or absent in training. The model treats all such categories of a column in the same way. Check them for other spellings of a common category.`;
-	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model has learned the categories that were common in training. It cannot distinguish rare or new ones, so check whether the codes have changed since then.`;
+	return `Some cells hold a category that the schema does not list (${columns}). This is expected in such a column, and the model has learned the categories that were common in training. It cannot distinguish rare or new categories, so check whether the codes have changed since training.`;
 }
 
 function describeGaps(gaps: InputGaps, rows: number): string {

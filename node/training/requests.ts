@@ -94,7 +94,7 @@ export function requireShareable(flags: Readonly<Record<string, unknown>>): void
 	const [flag] = Object.entries(flags).find(([, given]) => given !== undefined) ?? [];
 	if (flag === "where" || flag === "derive")
 		throw misuse(
-			`In a federation, --${flag} needs --data NAME. Train on the file without it first, which registers that dataset at every member.`,
+			`In a federation, --${flag} needs --data NAME. First train on the file without --${flag}, which registers the dataset at every member.`,
 		);
 	if (flag !== undefined)
 		throw misuse(

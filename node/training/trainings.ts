@@ -171,7 +171,7 @@ export class Trainings implements TrainingService {
 		if (role !== "admin")
 			throw new AlthingError(
 				"rpc.forbidden",
-				"Only an admin may train on a file, because the node reads its path. Ask an admin to register the file, and train on the dataset.",
+				"Only an admin may train on a file, because this makes the node read from its own file system. Ask an admin to register the file, and train on the dataset.",
 				{ role },
 			);
 		requireConsistentFile(request);
@@ -188,7 +188,7 @@ export class Trainings implements TrainingService {
 		const { delta = DEFAULT_DELTA } = request;
 		const onDataset = { ...request, data, delta, features: undefined };
 		if (!(await this.#findSchemaCost(onDataset))?.isWithinLimit) return this.#files.start(request, context);
-		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. Each of them approves it without a file.`;
+		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. The members do not need to name a file when they approve it.`;
 		return this.#startOnDataset(onDataset, context, { earlierNotices: [notice] });
 	}
 

@@ -174,7 +174,7 @@ export class FederatedValidations implements FederatedValidationService {
 		if (!isFinished(loaded))
 			throw new AlthingError(
 				"evaluation.not_released",
-				`Model ${record.id} is not the final global model of its job. Wait until the job has completed, or choose one whose participants end with the same model.`,
+				`Model ${record.id} is not the final global model of its job. Wait until the job has completed, or choose a job whose participants end with the same model.`,
 				facts,
 			);
 		if (factsOf(record).participants === 1 && traitsOf(spec).promise === undefined && caller.role !== "admin")
@@ -267,7 +267,7 @@ function requireOwnFile(
 	if (role !== "admin")
 		throw new AlthingError(
 			"rpc.forbidden",
-			"Only an admin may name a file, because the node reads it. Ask an admin, or name a registered dataset.",
+			"Only an admin may name a file, because this makes the node read from its own file system. Ask an admin, or name a registered dataset.",
 			{ role },
 		);
 	if (job === undefined || dataset !== undefined)

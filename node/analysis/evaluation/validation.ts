@@ -128,7 +128,7 @@ export function requireAllowed(
 	if (path !== undefined && role !== "admin")
 		throw new AlthingError(
 			"rpc.forbidden",
-			"Only an admin may evaluate a model on a file, because the node reads its path. Ask an admin, or use --all-records with a dataset that is already registered.",
+			"Only an admin may evaluate a model on a file, because this makes the node read from its own file system. Ask an admin, or use --all-records with a dataset that is already registered.",
 			{ role },
 		);
 }

@@ -130,7 +130,7 @@ export function applyFit(
 		const row = outputs.findIndex(({ length }) => length === 0) + 1;
 		throw new AlthingError(
 			"model.bad_input",
-			`Row ${row} has no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite (${unpredicted} of ${rows.length} rows). Leave such rows out, or set allowMissing to get empty outputs for them.`,
+			`Row ${row} has no prediction, because a value that the formula needs is missing, is not among the fitted levels, or makes a term infinite. This affects ${unpredicted} of ${rows.length} rows. Leave such rows out, or set allowMissing to get empty outputs for them.`,
 			{ row },
 		);
 	}

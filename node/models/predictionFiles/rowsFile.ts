@@ -107,7 +107,7 @@ async function checked(
 		if (count > maxRows)
 			throw new AlthingError(
 				"usage.file_too_large",
-				`${path} has more than the limit of ${maxRows.toLocaleString("en")} rows for this model. Split it into smaller files.`,
+				`${path} exceeds the limit of ${maxRows.toLocaleString("en")} rows for this model. Split it into smaller files.`,
 				{ path, limit: maxRows },
 			);
 		counter.add(rows);

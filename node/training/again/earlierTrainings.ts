@@ -59,7 +59,7 @@ export class EarlierTrainings {
 		const advice =
 			datasets.get(name) === undefined
 				? `It knows ${known.length === 0 ? "none" : shortList(known)}.`
-				: `Train once with \`althing train --data ${name}\` and your flags, after adding new records with \`althing data extend ${name} FILE\`.`;
+				: `Add any new records with \`althing data extend ${name} FILE\`, and then train once with \`althing train --data ${name}\` and your flags.`;
 		throw new AlthingError(
 			"train.not_found",
 			`This node has not started a training named ${name} that it can repeat. ${advice}`,

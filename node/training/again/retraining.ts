@@ -28,7 +28,7 @@ export function requireOnlyDelivery(request: TrainStartRequest, { caller: { role
 	if (role !== "admin")
 		throw new AlthingError(
 			"rpc.forbidden",
-			"Only an admin may repeat a training, because the node reads new files for it. Train on the dataset instead.",
+			"Only an admin may repeat a training, because this makes the node read new files from its own file system. Train on the dataset instead.",
 			{ role },
 		);
 	const findOther = (given: object, allowed: readonly string[]) =>

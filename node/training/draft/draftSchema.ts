@@ -98,11 +98,14 @@ export async function inspectFile(
 	if (person !== undefined && person === label)
 		throw new AlthingError("usage.invalid", "--person and --label must name different columns.");
 	if (names.some((name) => name === label || name === person))
-		throw new AlthingError("usage.invalid", "A text or image column cannot be the label or the person.");
+		throw new AlthingError(
+			"usage.invalid",
+			"A text or image column cannot be the label or the person column.",
+		);
 	if (clusters.some((one) => [label, person, ...names, ...(options.ignore ?? [])].includes(one)))
 		throw new AlthingError(
 			"usage.invalid",
-			"A cluster column cannot be the label, the person, a text or an image, or be ignored.",
+			"A cluster column cannot be ignored, and cannot also be the label, the person column, or a text or image column.",
 		);
 
 	const listed = columns && new Set([label, person, ...clusters, ...columns]);

@@ -30,7 +30,7 @@ export function readNamedColumns(
 		if (answer !== "" && !header.includes(answer))
 			throw refuse(`The file has no column ${quoted([answer])}. It has ${quoted(header, MAX_LISTED)}.`);
 		if (answer !== "" && [...named.values()].includes(answer))
-			throw refuse(`Another answer names the column ${quoted([answer])} too.`);
+			throw refuse(`The column ${quoted([answer])} is already the answer to another question.`);
 		named.set(name, answer);
 	}
 	return named;

@@ -10,7 +10,7 @@ export function explainClosedJob({ id, state, decision }: Standing): string {
 	if (decision === "accepted" && !isEnd(state))
 		return `This organization has approved job ${job}, so its file and mapping cannot change until the job ends. If the job must not use them, run \`althing job abort ${job}\`, and have it proposed again.`;
 	const why = isEnd(state) ? `has ended as ${state}` : "has been decided on here";
-	return `Job ${job} ${why}, so it takes no file. Name the file when you approve the next proposal, which \`althing inbox\` will list.`;
+	return `Job ${job} ${why}, so you can no longer name a file for it. Name the file when you approve the next proposal, which \`althing inbox\` will list.`;
 }
 
 /**

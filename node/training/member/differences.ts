@@ -152,7 +152,7 @@ function describePeriodDifference(column: string, compared: Compared, sigma: num
 	const here = describeYears(compared.cells.map(({ own }) => own));
 	const there = describeYears(compared.cells.map(({ others }) => (others > 3 * sigma ? others : 0)));
 	return [
-		`Column "${column}" is mostly ${here} here, but ${there} at the other members. If the periods should agree, check the file's dates, and their order with --date-format.`,
+		`Column "${column}" is mostly ${here} here, but ${there} at the other members. If the periods should agree, check the file's dates, and specify the order of day, month and year with --date-format.`,
 	];
 }
 

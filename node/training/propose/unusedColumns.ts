@@ -43,7 +43,7 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 	if (number > text && numbersRows(tally)) return AS_IDENTIFIERS;
 	if (filled === 0)
 		return plan.isShared
-			? "Left out at all members, because they are empty in your file: @. To use one that others have, train again with its range in --bounds, or its values in --categories."
+			? "Left out at all members, because they are empty in your file: @. To use a column for which other members have values, train again with its range in --bounds, or its values in --categories."
 			: "Left out as empty: @.";
 	if (hasShortYears(name, tally))
 		return "Left out, because their dates have two-digit years: @. To use one, give --bounds that span less than 100 years, so that the century can be determined.";
@@ -106,8 +106,8 @@ function whyPartlyUsed(plan: MeasuringPlan, column: FeatureColumn, tally: Column
 		column.kind !== "number"
 	)
 		return plan.compared?.has(name)
-			? `Column "${name}" is compared with another, so it is read as dates and the model does not see its times of day. To use them, compare with cast("${name}" as date).`
-			: `The model does not see the times of day in column "${name}". To use them, write the part of the day into a column of its own.`;
+			? `Column "${name}" is compared with another column, so it is read as dates and the model does not see its times of day. To use them, compare with cast("${name}" as date).`
+			: `The model does not see the times of day in column "${name}". To use them, add a separate column for the part of the day, such as morning or night.`;
 	if (column.kind === "category" && hasShortYears(name, tally))
 		return `Column "${name}" is read as categories, because its dates have two-digit years. To use them as dates, ${START_OVER} with --bounds that span less than 100 years, so that the century can be determined.`;
 	if (column.kind !== "number") return undefined;

@@ -103,7 +103,7 @@ export function requireSamePersons(
 	if (other === undefined) return;
 	throw new AlthingError(
 		"usage.invalid",
-		`The file is registered as dataset ${other.name}, which identifies persons by column "${columnUnder(other.mapping)}" instead of "${columnUnder(mapping)}". Use the names of its schema in the flags, or pass --schema with a --mapping that keeps that column.`,
+		`The file is registered as dataset ${other.name}, which identifies persons by column "${columnUnder(other.mapping)}" instead of "${columnUnder(mapping)}". Use the column names from that dataset's schema in the flags, or pass --schema with a --mapping that keeps that column.`,
 	);
 }
 
@@ -232,7 +232,7 @@ export function measuredClassWarnings(schema: DatasetSchema, options: TrainOptio
 	if (declarationsOf(options, headerOf(schema)).has(feature.name)) return [];
 
 	return [
-		`Label "${label}" has the ${feature.values.length} classes of the file's earlier schema. Records with a rarer class or none are left out. To keep every class, list all of them with --categories.`,
+		`Label "${label}" has the ${feature.values.length} classes of the file's earlier schema. Records with a rarer class or without a label are left out. To keep every class, list all of them with --categories.`,
 	];
 }
 

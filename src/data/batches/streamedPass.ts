@@ -206,7 +206,10 @@ class PoissonChoice implements Choice {
 	enter({ file }: ColumnChunk, base: number): void {
 		if (this.#files === undefined) return;
 		if (file === undefined)
-			throw new AlthingError("data.bad_sampling", "Only a folder has coins for each file.");
+			throw new AlthingError(
+				"data.bad_sampling",
+				"Sampling with separate random numbers for each file requires a dataset that is a folder.",
+			);
 		if (file === this.#file) return;
 		this.#file = file;
 		this.#skips.drawFrom(wordsOfFile(this.#files, file));

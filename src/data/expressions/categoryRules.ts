@@ -55,7 +55,8 @@ function listedCode({ type, node }: Category, text: string, position: number): n
 }
 
 function choices(text: string, { values }: CategoryType): string {
-	if (values.length === 0) return "The column lists no value, so it can only be tested with `is null`.";
+	if (values.length === 0)
+		return "The schema lists no values for this column, so it can only be tested with `is null`.";
 	const { meant } = describeMisspelling(text, values).misspelling;
 	if (meant !== undefined) return `Did you mean ${quotedText(meant)}?`;
 	return `Use one of ${shortList(values.map(quotedText), CHOICES_SHOWN)}.`;

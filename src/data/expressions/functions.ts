@@ -131,7 +131,7 @@ function hour({ hour, node }: Operand): Typed {
 	if (hour !== undefined) return typed("number", hour);
 	throw invalid(
 		node.position,
-		`${excerpt(node)} has no time of day. Name a timestamp column with the part \`hour\`.`,
+		`${excerpt(node)} has no time of day. To extract \`hour\`, use a timestamp column.`,
 	);
 }
 

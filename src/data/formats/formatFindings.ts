@@ -67,15 +67,15 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "read as text":
 			return `Column "${column}" is read as text: it has ${cells} ${ambiguity} (${places}).`;
 		case "typed":
-			return `Column "${column}" is read with ${name} despite the stated comma: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
+			return `Column "${column}" is read with ${name} despite the stated comma as the decimal mark: none of its numbers has a comma, and this kind of file stores numbers with a point (${places}).`;
 		case "missing century":
-			return `Column "${column}" has ${records.count} dates that count as missing: its bounds allow no century for their two-digit years, or more than one (${places}).`;
+			return `Column "${column}" has ${records.count} dates that count as missing: their years have two digits, and either no century or more than one fits the column's bounds (${places}).`;
 		case "mixed":
 			return `Column "${column}" mixes formats: it has ${cells} with ${name}, and ${records.count} written otherwise (${places}).`;
 		case "not as stated":
 			return `Column "${column}" is stated to have ${cells} with ${name}, but has ${records.count} written otherwise (${places}).`;
 		case "no century":
-			return `Column "${column}" has two-digit years for which its bounds allow no century, or more than one (${places}).`;
+			return `Column "${column}" has two-digit years for which either no century or more than one fits the column's bounds (${places}).`;
 		case "unlike earlier":
 			return `Column "${column}" would be read with ${name}, unlike in earlier deliveries, and its cells do not prove that the format has changed (${places}).`;
 		case "changed":

@@ -102,6 +102,6 @@ function withMappingAdvice({ code, message, facts }: AlthingError, absent: reado
 		.map((name) => ` The mapping marks "${name}" as absent, but this file has it.`)
 		.join("");
 	const advice =
-		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. `model predict` takes --no-mapping.";
+		"The file was read through a mapping, so check the mapping's column names and its `ignore` list first. With `model predict`, you can pass --no-mapping to skip the mapping.";
 	return new AlthingError(code, `${message}${marked} ${advice}`, facts);
 }

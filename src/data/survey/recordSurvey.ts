@@ -226,7 +226,7 @@ export class RecordSurvey {
 }
 
 function centuryWarning({ name, bounds: [first, last] }: DatedColumn): string {
-	return `Column "${name}" has two-digit years, which its bounds put between ${first} and ${last}. A date outside them is read a century off. If there are such dates, export the years with four digits.`;
+	return `Column "${name}" has two-digit years, which are read as dates within its bounds, ${first} to ${last}. A date outside these bounds is assigned to the wrong century. If there are such dates, export the years with four digits.`;
 }
 
 function boundsOf(column: FeatureColumn): readonly [number, number] | undefined {

@@ -54,7 +54,7 @@ const CORRECTION = {
 	"yes-no": "List the column's words under `yes` and `no`.",
 } as const;
 const AS_MISSING =
-	"To count them as missing instead, pass their codes to --missing-values, or give the column `unreadable: missing`; both need a value under `missing`.";
+	"To count them as missing instead, pass their codes to --missing-values, or give the column `unreadable: missing`. In both cases, the column needs a replacement value under `missing`.";
 const AS_TEXTS = "Declare text columns as categories, or list them under `ignore`.";
 const NO_RECORDS = "The same rows are invalid in each column. If they repeat the header, remove them.";
 const FILL = "Fill in the missing cells, or give the column a public value for them with `missing`.";

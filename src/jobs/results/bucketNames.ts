@@ -11,7 +11,7 @@ export interface BucketName {
 }
 
 const MEANING =
-	"A # with four digits is the hash of a category's text, and categories too rare for the schema's list count as missing or other.";
+	"A # followed by four digits is the hash of a category's text. Categories that are too rare for the schema's list count as missing or other.";
 export const BUCKETS_NOTE = `${MEANING} An admin or privacy officer sees their organization's names with \`althing data show DATASET\`.`;
 const NAMED_NOTE = `${MEANING} The names are from this organization's file, and are not in reports or exports.`;
 const BUCKET = /#\d{4}(?!\d)/g;

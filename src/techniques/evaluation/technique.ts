@@ -81,7 +81,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true, followedBy
 		testedFit: z.literal(true).optional().meta({
 			readOnly: true,
 			description:
-				"The node sets it if a model was fitted to all records, so that a second fit without the test sets is evaluated in its place.",
+				"The node sets this key if a model was fitted to all records. A second model, fitted without the test sets, is then evaluated in its place.",
 		}),
 		privacy: evaluationPrivacySchema,
 		maximumRecordsPerSite: statedRecordCap(),

@@ -41,7 +41,7 @@ export function ExistingSchema({ file, dataset, peer, member }: Props) {
 		<>
 			<Section
 				title="Comparison with your file"
-				description="By registering the file, you accept this mapping, which stays on this node. The node detects a different unit of measurement only if it appears in the column’s name, so check the units of the other columns against the schema."
+				description="By registering the file, you accept this mapping, which stays on this node. The node detects a different unit of measurement only if the unit appears in the column’s name, so check the units of the other columns against the schema."
 			>
 				<FileFailure error={error} />
 				{mismatches.length === 0 ? (

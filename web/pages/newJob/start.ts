@@ -13,14 +13,14 @@ const HINTS: Readonly<Record<string, string>> = {
 	all: "The job starts once every member has approved or refused it.",
 	[NAMED]: "The job starts only if all of the selected members take part.",
 	quorum:
-		"The job starts with a quorum, or with the charter’s minimum number of members if that is higher. Members that decide later are left out.",
+		"The job starts with a quorum, or with the charter’s minimum number of members if that is higher. Members that respond later are left out.",
 };
 
 /** @param asksExpiry false for a request that takes no expiry */
 export function askStart(form: Form, members: readonly Member[], asksExpiry = true): void {
 	const outdated = tooOldFor("waiting", members);
 	if (outdated) {
-		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without the members that decide late, and it does not expire.`;
+		const description = `${outdated} must upgrade before a job can wait for all members or expire. This job can start without the members that respond late, and it does not expire.`;
 		form.group("Start", { description });
 		return;
 	}

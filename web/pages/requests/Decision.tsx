@@ -32,7 +32,8 @@ export const KINDS: Readonly<Record<Request["kind"], Kind>> = {
 		name: "Halted job",
 		effect:
 			"The job will continue despite the problem that halted it. Either a round’s aggregated sum was lost and another party may have seen it, or the job queries more keys than the yearly quota allows.",
-		reasonHint: "The job ends permanently on this node, and everywhere if this organization proposed it.",
+		reasonHint:
+			"The job ends permanently on this node. If this organization proposed the job, it ends at every organization.",
 		approve: (job) => call("job.continue", { job }),
 		refuse: (job, reason) => call("job.abort", { job, reason }),
 	},

@@ -150,7 +150,7 @@ function drawDecisions({ decisionCurve = [], comparison }: ShownPerformance): Fi
 	}));
 	if (points.length < 2) return [];
 	const caption =
-		"Net benefit is the share of true positives, less the share of false positives weighted by the odds of the threshold. The model is useful at thresholds where it lies above the other lines. The band is its 95% interval.";
+		"Net benefit is the share of true positives, less the share of false positives weighted by the odds of the threshold. The model is useful at thresholds where its curve is above the other lines. The band is the curve's 95% interval.";
 	return [{ title: "Decision curve", caption, svg: drawDecisionCurve(points) }];
 }
 

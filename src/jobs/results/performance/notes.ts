@@ -21,7 +21,7 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 		explainAccuracy(measures),
 		...withheld,
 		listSpreads(shown).length > 0 &&
-			"The mean over the sites comes from a random-effects meta-analysis. Tau is the standard deviation between sites, on the logit scale for the AUC and the concordance, and I squared is the share of their variation that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
+			"The mean over the sites comes from a random-effects meta-analysis. Tau is the standard deviation between sites, on the logit scale for the AUC and the concordance. I squared is the share of the variation between sites that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",
 		isNoised
 			? "The metrics are computed from noisy sums. Their 95% intervals cover both the sampling error and the noise. A metric is omitted if the noise is too large to determine it."
 			: "The intervals are 95% confidence intervals.",

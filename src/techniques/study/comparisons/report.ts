@@ -57,7 +57,7 @@ function drawSubgroups(
 	});
 	const caption =
 		"Squares are the estimates in subgroups, lines are 95% intervals, and the diamond is the estimate for all records. The dashed line marks no effect. A small p-value suggests that the effect differs between a variable's levels.";
-	const arms = armsTitle ? ['Counts with "vs" are by arm, with the reference last.'] : [];
+	const arms = armsTitle ? ['Counts with "vs" are shown for each arm, with the reference arm last.'] : [];
 	const notes = [caption, ...describeSubgroups(fit, context), ...arms, ...hiddenNotes(cells, context)];
 	return pagedFigures(title, notes.join(" "), pages);
 }

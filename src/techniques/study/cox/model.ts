@@ -20,7 +20,7 @@ export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 		if (competing !== undefined)
 			return "A Fine-Gray model cannot make predictions, because its baseline hazard is not estimated. For each group's risk, use a cumulative_incidence analysis.";
 		if (split === undefined) return undefined;
-		return "With `splitAt`, a record has a different risk score in each period. Fit the model without it, and put the terms that change in strata().";
+		return "With `splitAt`, a record has a different risk score in each period. Fit the model without `splitAt`, and use strata() for the terms whose effects change over time.";
 	},
 	describe(fit, spec, setting) {
 		const baseline = fit.baselineHazard?.strata.some(({ times }) => times.length > 0)

@@ -63,7 +63,7 @@ function assumesPowerOfTime({ warnings }: CoxFit): boolean {
 function diagnoseBaseline(fit: CoxFit): AnswerWarning[] {
 	if (!assumesPowerOfTime(fit)) return [];
 	const message =
-		"This fit used the private survival model of versions before 0.5.0, as a study does until every member has upgraded. " +
+		"This fit used the private survival model of versions before 0.5.0, which studies use until every member has upgraded. " +
 		"If most events occur early in a long follow-up, its hazard ratios can be far too large, and its intervals can miss the true values. " +
 		"Check the Kaplan-Meier curves for a plateau, and repeat the fit once every member has upgraded, or use exact mode.";
 	return [{ code: "study.baseline_bias", message }];

@@ -120,7 +120,7 @@ export function numericOf(node: Syntax, setting: StudySetting): Numeric {
 			if (Number.isFinite(Number(node.value))) return constant(Number(node.value));
 			throw invalid(
 				node,
-				`${textOf(node)} cannot be used in a calculation. Test for a missing value with is.na(), and put a column of this name in backticks.`,
+				`${textOf(node)} cannot be used in a calculation. To test for a missing value, use is.na(). If you mean a column with this name, put the name in backticks.`,
 			);
 		case "name": {
 			const column = columnAt(node, setting);

@@ -84,7 +84,7 @@ function contradictionOf(
 	if (!isRandom)
 		return design.terms.length > 1
 			? undefined
-			: `The model has no coefficient to estimate, because ${strata} has none. Add a term.`;
+			: `The model has no coefficient to estimate, because ${strata} does not produce coefficients. Add a term.`;
 
 	const instead =
 		cluster !== "person" ? `write ${strata}` : "remove the term: errors are clustered by person";

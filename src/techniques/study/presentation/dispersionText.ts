@@ -77,7 +77,7 @@ function checkDispersion(
 				: suggestFamilies(result);
 		const copies =
 			hasWeights && family === "poisson"
-				? " If each weight counts identical records, the weights inflate this estimate; divide it by their mean."
+				? " If each weight is a count of identical records, the weights inflate this estimate. In that case, divide it by the mean weight."
 				: "";
 		return {
 			code: OVERDISPERSED,

@@ -179,7 +179,7 @@ export function noInterceptNote(fit: Fit): string {
 		hasIntercept(fit)
 	)
 		return "";
-	return ` The model has no intercept, so each level of a factor without a reference gives its baseline ${fit.ratio}, not a ratio.`;
+	return ` The model has no intercept, so for a factor without a reference level, each estimate is that level's baseline ${fit.ratio}, not a ratio.`;
 }
 
 function withheldNotes({ coefficients }: Fit, context: Context): string[] {

@@ -29,7 +29,7 @@ function tooFewUnits(design: Design, { mu, units }: Prospect): AnswerWarning | u
 	const affordable = Math.floor(pow((units * mu) / UNITS_PER_PARAMETER, 2 / 3)) - extra;
 	const fewer = affordable > Number(design.hasIntercept) ? `at most ${affordable} coefficients, ` : "";
 	const message =
-		`With this budget, "${design.formula}" needs about ${rounded(needed)} records or persons for intervals, ` +
+		`With this budget, "${design.formula}" needs about ${rounded(needed)} records or persons to estimate confidence intervals, ` +
 		`and more if events or levels are rare. There are about ${Math.round(units)}, so some or all intervals will probably be withheld. ` +
 		`Use exact mode, ${fewer}fewer analyses or an epsilon about ${Math.ceil((10 * needed) / units) / 10} times as large.`;
 	return { code: "study.intervals_unlikely", message };
@@ -40,7 +40,7 @@ function manyEventsNeeded(design: Design, { mu, units }: Prospect): AnswerWarnin
 	const needed = parameters * Math.sqrt(EVENTS_PER_PARAMETER ** 2 + (EVENTS_FOR_NOISE / mu) ** 2);
 	if (needed <= USUAL_EVENT_SHARE * units) return undefined;
 	const message =
-		`With this budget, "${design.formula}" needs about ${rounded(needed)} events for intervals, among about ${Math.round(units)} records or persons. ` +
-		"If you expect fewer, use exact mode, fewer terms or analyses, or a larger epsilon.";
+		`With this budget and about ${Math.round(units)} records or persons, "${design.formula}" needs about ${rounded(needed)} events to estimate confidence intervals. ` +
+		"If you expect fewer events, use exact mode, fewer terms or analyses, or a larger epsilon.";
 	return { code: "study.events_needed", message };
 }

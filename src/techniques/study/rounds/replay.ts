@@ -63,6 +63,6 @@ export class Replay {
 export function disagreement(): AlthingError {
 	return new AlthingError(
 		"study.disagreement",
-		"This node derives other sums from the study's state than the other participants do, so it does not contribute. Run the same version of Althing at every participant.",
+		"This node derives different sums from the study's state than the other participants do, so it does not contribute. Run the same version of Althing at every participant.",
 	);
 }

@@ -134,7 +134,7 @@ function commonOf(
 		);
 	if (count > MAX_COMMON_STRATA)
 		throw refuseJob(
-			`A common baseline allows ${MAX_COMMON_STRATA} strata, and this has ${count}. Stratify by fewer columns.`,
+			`A common baseline allows at most ${MAX_COMMON_STRATA} strata, and this model has ${count}. Stratify by fewer columns.`,
 		);
 	return {
 		maxSums: MAX_INTERVAL_SUMS + (competing ? 2 : 1),

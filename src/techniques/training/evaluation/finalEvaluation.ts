@@ -248,7 +248,7 @@ export function planFinalEvaluation(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		"The noise of the final evaluation does not fit its sums. Raise privacy.epsilon or training.finalEvaluationShare.",
+		"The noise of the final evaluation is too large for the numeric range of its sums. Raise privacy.epsilon or training.finalEvaluationShare.",
 		{ noiseMultiplier },
 	);
 }

@@ -156,7 +156,7 @@ export function personalizationContradiction(
 			return undefined;
 		case "pfedme":
 			if (protectsRecords)
-				return `${prefix} does not protect records, because its shared steps follow a personal model that is trained without noise. Use privacy.unit client or personalization.method ditto.`;
+				return `${prefix} does not protect records, because its updates to the shared model depend on a personal model that is trained without noise. Use privacy.unit client or personalization.method ditto.`;
 			if (training.algorithm !== "fedavg")
 				return `${prefix} defines its own local steps, so training.algorithm must be fedavg.`;
 			if (training.localLearningRate * personalization.weight > 1)

@@ -33,8 +33,8 @@ export function serverStepContradiction(training: Training, isForApp: boolean): 
 	if (!isForApp) return "training.serverStep needs a Flower app or a FLARE script. Remove it.";
 	if (rounds % 2 !== 0) return "training.serverStep needs an even number of training.rounds.";
 	if (optimizer !== "sgd" || serverLearningRate !== 1 || momentum !== 0)
-		return "The app's server code takes its own step. Remove training.optimizer, training.serverLearningRate and training.momentum.";
+		return "The app's server code updates the global model itself. Remove training.optimizer, training.serverLearningRate and training.momentum.";
 	if (patience !== undefined)
-		return "The app's server code takes its own step, and decides when to stop. Remove training.patience.";
+		return "The app's server code updates the global model itself, and decides when to stop. Remove training.patience.";
 	return undefined;
 }

@@ -12,7 +12,7 @@ function countRecords(records: number | undefined): string {
 }
 
 const WIDEN_ADVICE =
-	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, widen the schema.";
+	"If they are codes for a missing value, such as -99, list them under `missingValues`. If they are real values, extend the schema to include them.";
 const KEPT_ADVICE =
 	"If they are real values, nothing needs to change. If they are codes for a missing value, such as -99, list them under `missingValues`. If they are errors, correct them, or exclude their records with `where`.";
 

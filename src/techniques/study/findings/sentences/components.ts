@@ -17,7 +17,7 @@ export const COMPONENT_SENTENCES = {
 	"study.too_few_records/level_residuals": ({ group, effects, hasPerson, smallestCell }) => {
 		const records = effects === 1 ? "one complete record" : `${effects} complete records`;
 		const requirement = hasPerson
-			? `At least ${smallestCell} persons must have more than ${records} in a cluster.`
+			? `At least ${smallestCell} persons in total must each have more than ${records} within a single cluster.`
 			: `At least ${smallestCell} records must remain in total after subtracting ${records} per cluster for the random effects.`;
 		return `With random effects for ${group}, too few records are left to estimate the residual variance. ${requirement}`;
 	},

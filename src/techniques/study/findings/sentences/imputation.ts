@@ -15,7 +15,7 @@ export const IMPUTATION_SENTENCES = {
 	"study.imputed_curve": ({ columns }) =>
 		`The model has an interaction, spline, threshold or other nonlinear term in ${listText(columns.map(quote))}, which the imputation model does not include. The estimates for such terms and for the imputed columns can be biased, usually toward 0. Compare them with a complete-case analysis.`,
 	"study.imputed_skew": ({ columns }) =>
-		`The values of ${listText(columns.map(quote))} are skewed, and the records in which they are missing differ from the others, so estimates can be off by a tenth or more, and intervals too narrow. If it suits your research question, use a logarithm or square root that makes the values symmetric.`,
+		`The values of ${listText(columns.map(quote))} are skewed, and the records in which they are missing differ from the others, so estimates can be off by a tenth or more, and the intervals can be too narrow. If it suits your research question, use a logarithm or square root that makes the values symmetric.`,
 	"study.imputed_strong_effect": ({ columns }) =>
 		`The model's effects are strong, and the imputation of ${listText(columns.map(quote))} only approximates them, so estimates can be biased toward 0 by more than their intervals allow for. Compare them with a complete-case analysis.`,
 	"study.imputed_outside": () =>

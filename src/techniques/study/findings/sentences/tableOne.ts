@@ -21,7 +21,7 @@ export const TABLE_ONE_SENTENCES = {
 	"study.fisher_too_large": ({ column }) =>
 		`The counts of "${column}" are too large for Fisher's exact test, so the chi-squared test is used instead. Merge levels in a derived column, or remove the column from \`fisher\`.`,
 	"study.sites_joined": ({ smallestCell }) =>
-		`Organizations with fewer than ${smallestCell} records or persons do not get their own column in the table. They are combined in one column, together with the next larger organizations where needed, because each organization in that column can subtract its own records.`,
+		`Organizations with fewer than ${smallestCell} records or persons do not get their own column in the table. They are combined in one column, together with the next larger organizations where needed. This is because each organization in that column can subtract its own records to learn about the others.`,
 	"study.repeated_persons/table": () =>
 		"Some persons have several records. The table counts records, and its tests treat them as independent, so p-values may be too small. Select one record per person with `onePerPerson`.",
 } satisfies Partial<SharedSentences>;

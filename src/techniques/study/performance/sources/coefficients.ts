@@ -147,7 +147,7 @@ function matchCoefficients({ terms, intercept, family }: Coefficients, design: D
 		unused.size > 0 && `The formula has no term ${listTerms([...unused.keys()])}.`,
 		`Its terms are ${listTerms(expected)}. Give each a coefficient, and write 0 if the model has none.`,
 		references.length > 0 &&
-			`The reference levels are {${references.join(", ")}}, and \`reference\` chooses others.`,
+			`The reference levels are {${references.join(", ")}}. To choose different ones, set \`reference\`.`,
 	];
 	throw refuse(sentences.filter(Boolean).join(" "));
 }
