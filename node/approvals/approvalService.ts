@@ -200,7 +200,7 @@ export class Approvals implements ApprovalService {
 		const other = techniques.find((name) => !allowed.includes(name));
 		if (other === undefined) return [...new Set(techniques)];
 		throw invalid(
-			`The policy does not allow a technique "${other}" in the federation. It allows ${allowed.join(", ")}.`,
+			`The policy does not allow the technique "${other}" in the federation. It allows ${allowed.join(", ")}.`,
 		);
 	}
 

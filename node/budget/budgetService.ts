@@ -157,7 +157,7 @@ export class LocalBudgetService implements BudgetService {
 		this.#audits ??= new LedgerAudits({ budgets, store, self: key.peer });
 		const { differences, overdrawn, uncheckedRefunds = 0, ...counted } = await this.#audits.auditAll(signal);
 
-		const unchecked = `Refunds that cannot be checked: ${uncheckedRefunds}. They were made before a restore that did not keep the decisions of their rounds. To audit them, restore the same backup into another directory with this release.`;
+		const unchecked = `Refunds that cannot be checked: ${uncheckedRefunds}. They were made before the node was restored, and the restore did not keep the decisions of their rounds. To audit them, restore the same backup into another directory with this release.`;
 		const notices = [...(uncheckedRefunds === 0 ? [] : [unchecked]), ...(await this.#excesses())];
 		return {
 			...counted,

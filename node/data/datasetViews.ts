@@ -215,6 +215,6 @@ function budgetWarning(dataset: RegisteredDataset): string[] {
 function nameWarning({ name }: RegisteredDataset): string[] {
 	if (jobName.safeParse(name).success) return [];
 	return [
-		`No job can name a dataset with a dot or an underscore. For jobs, add it as ${name.replace(/[._]/g, "-")} instead.`,
+		`Jobs cannot use a dataset whose name contains a dot or an underscore. To use it in jobs, add it as ${name.replace(/[._]/g, "-")} instead.`,
 	];
 }

@@ -108,7 +108,7 @@ export function splitWarnings(
 	const warnings: string[] = [];
 	if (hasIdenticalRows(sketch, dataset.trainingRows + dataset.heldOutRows))
 		warnings.push(
-			`The dataset has identical rows, and ${cause}, so all copies of a row are on the same side of the split. If many rows repeat, test metrics are biased. To split them, add a column with a unique id for each row and list it under \`ignore\`.`,
+			`The dataset has identical rows, and ${cause}, so all copies of a row are on the same side of the split. If many rows repeat, test metrics are biased. To split the copies independently, add a column with a unique id for each row and list it under \`ignore\`.`,
 		);
 	if (kind === "raw" && dataset.revision !== earlier?.revision)
 		warnings.push(

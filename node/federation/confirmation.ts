@@ -105,7 +105,7 @@ export function requireSameCharter(chain: CharterChain, self: PeerId, hash: stri
 	if (charter === undefined)
 		throw new AlthingError(
 			"federation.charter_mismatch",
-			`No version of this node's charter has that hash. Check that it is the whole charter hash, of version ${chain.head.version}. If it is, one of you has a forged charter: approve no job, and tell the other members.`,
+			`No version of this node's charter has that hash. Check that it is the whole charter hash, of version ${chain.head.version}. If it is, either you or the member who gave you the hash has a forged charter: approve no job, and tell the other members.`,
 		);
 
 	// A forged chain shares its beginning with the true one.

@@ -4,7 +4,8 @@ import { TURNED_AWAY } from "../network/diagnosis/findings.ts";
 import type { PeerState } from "../network/port.ts";
 import type { CandidacyReport } from "./candidacyReport.ts";
 
-const MOVED = "If the members have moved, list one with its peer ID in network.bootstrap, and restart.";
+const MOVED =
+	"If the members' addresses have changed, add one member's address and peer ID to network.bootstrap, and restart the node.";
 const JOIN = "Otherwise ask a member for a ticket, and run `althing federation join`.";
 
 /**

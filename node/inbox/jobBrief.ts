@@ -176,7 +176,7 @@ function ownNamesText(names: readonly string[], ownColumns: readonly string[]): 
 	return listText(more === 0 ? named : [...named, counted]);
 }
 
-const ASKED_FILE = "A file with these columns, which you name.";
+const ASKED_FILE = "A file that you choose, containing these columns.";
 
 function dataText(spec: ResolvedSpecification, columns: string | undefined): string {
 	const chosen = dataChoicesOf(spec);
@@ -234,7 +234,7 @@ function costText(spec: ResolvedSpecification, setting: BriefSetting): string {
 	const share = `${Math.max(1, percentOf(epsilonAfter - epsilonBefore))}% of the dataset's privacy budget`;
 	const rest = `leaving ${left}% before other jobs.${uncovered}`;
 	if (origin !== "measured") return `${share} (job epsilon ${epsilon}), ${rest}`;
-	const whose = `These percentages apply to the records that have spent the most, ${percentOf(epsilonBefore)}% so far. The combined privacy cost is less than the sum of the separate costs, so a repeated training adds less than the first.`;
+	const whose = `These percentages apply to the records with the most budget spent, ${percentOf(epsilonBefore)}% so far. The combined privacy cost is less than the sum of the separate costs, so a repeated training adds less than the first.`;
 	if (limit !== undefined)
 		return `${share}, ${rest} ${whose} The model's epsilon is ${epsilon}. It includes the measurement of the columns, which is already paid.`;
 	return `${share}, ${rest} ${whose} This training's part of the model's epsilon is ${epsilon}. The total also includes the measurement of the columns, which is already paid.`;

@@ -453,7 +453,7 @@ export class JobDecisions {
 		if (claim !== undefined)
 			throw new AlthingError(
 				"job.decided",
-				`This job is a part of study ${claim.job}. Decide on that study.`,
+				`This job is part of study ${claim.job}. Approve or reject that study instead.`,
 				facts,
 			);
 		if (this.#isDeclined(job))

@@ -156,7 +156,7 @@ async function sealAgain(options: PassphraseChange): Promise<void> {
 	if ((await lstat(join(directory, KEYSTORE_FILE))).isSymbolicLink())
 		throw new AlthingError(
 			"keystore.linked",
-			`The keystore in ${directory} is a link, and its target would keep the old passphrase. Run the command with --data-dir set to the folder that holds the file.`,
+			`The keystore in ${directory} is a link, and its target would keep the old passphrase. Run the command with --data-dir set to the folder that holds the link's target.`,
 		);
 	if (options.newPassphrase === options.passphrase)
 		throw new AlthingError(

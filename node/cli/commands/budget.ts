@@ -102,7 +102,7 @@ async function listUnattributed(node: RpcClient, accounts: readonly BudgetAccoun
 
 	const text = await node.call("budget.missed", {}).then(unattributedText, (error: unknown) => {
 		if (!hasCode(error, "rpc.forbidden")) throw error;
-		return `Because this node was restored from a backup, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them.`;
+		return `Because this node was restored from a backup, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them to the right datasets.`;
 	});
 	return ["", text];
 }
@@ -263,7 +263,7 @@ function registerAccounts(budget: Command, bind: Bind): void {
 				throw new AlthingError("usage.invalid", "Give exactly one of --to, --gone and --token.");
 
 			const view = await (await client()).call("budget.attribute", { missed, to, gone, token });
-			const done = `The spending of ${printable(missed)} is attributed. \`althing budget tree\` shows what is left.`;
+			const done = `The spending on ${printable(missed)} has been attributed. \`althing budget tree\` shows what is left.`;
 			out.result(view, () => [done, unattributedText(view)].filter(Boolean).join("\n\n"));
 		},
 	);

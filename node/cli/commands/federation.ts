@@ -25,7 +25,7 @@ import { registerFederationRules } from "./federationRules.ts";
 import { reviewRequests } from "./inbox.ts";
 
 const REQUEST_NAMES =
-	'\nA request is an ID, the name of an organization that asks to join, "expel NAME", or "amendment".';
+	'\nSpecify a request by its ID, by the name of an organization that asks to join, as "expel NAME",\nor as "amendment".';
 
 export function registerFederation(program: Command, bind: Bind): void {
 	const federation = program.command("federation").description("create, join and govern a federation");

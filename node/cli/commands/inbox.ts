@@ -145,7 +145,7 @@ function trialText({ state, summary, findings, withheld }: LocalTrial, { colors 
 	const lines = findings.map((finding) => `  - ${printable(finding)}`);
 	if (withheld)
 		lines.push(
-			`To approve only the rest, add --without ${withheld.map((index) => index + 1).join()} to \`althing job approve\`.`,
+			`To approve only the other analyses, add --without ${withheld.map((index) => index + 1).join()} to \`althing job approve\`.`,
 		);
 	return [state === "clear" ? printable(summary) : colors.bold(printable(summary)), ...lines].join("\n");
 }

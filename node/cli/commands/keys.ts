@@ -61,7 +61,7 @@ export function registerKeys(program: Command, bind: Bind): void {
 			out.result(status, () =>
 				has
 					? "This node has its share, so there is nothing to recover."
-					: `Asked the other holders; ${status.key?.threshold} of them must be connected, and may have to run \`althing keys approve\`. \`althing keys show\` reports when the share is back.`,
+					: `Asked the other holders to recover this node's share; ${status.key?.threshold} of them must be connected, and may have to run \`althing keys approve\`. \`althing keys show\` reports when the share is back.`,
 			);
 		},
 	);
@@ -77,7 +77,7 @@ export function registerKeys(program: Command, bind: Bind): void {
 			out.result(
 				status,
 				({ key }) =>
-					`Approved for 24 hours, or until the member has its share. The repair needs ${key?.threshold} holders.`,
+					`Approved for 24 hours, or until the member has its share. Recovering the share requires ${key?.threshold} holders.`,
 			);
 		},
 	);

@@ -50,7 +50,7 @@ export function registerNode(program: Command, bind: Bind): void {
 					"",
 					"Keep the passphrase safe. The keys cannot be recovered without it.",
 					"Once the node runs, give each person a token with althing token create NAME --role ROLE.",
-					"Without one, decisions are recorded under ALTHING_USER or the login name, as unverified.",
+					"Without a personal token, decisions are recorded under ALTHING_USER or the login name, as unverified.",
 					"Next: review the configuration, then run althing start.",
 				].join("\n"),
 			);

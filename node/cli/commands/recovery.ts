@@ -74,9 +74,9 @@ export function registerRecovery(program: Command, bind: Bind): void {
 			const isStored = options.passphraseFile === undefined && findPassphraseFile(directory) !== undefined;
 			const stored = isStored && (await storePassphrase(directory, newPassphrase).catch(() => undefined));
 			const advice = stored
-				? [`The passphrase is changed, also in ${stored}. Back it up again.`]
+				? [`The passphrase has been changed, and ${stored} has been updated. Back up the new passphrase.`]
 				: [
-						"The passphrase is changed. A running node continues, but its next start needs the new passphrase:",
+						"The passphrase has been changed. A running node continues, but its next start needs the new passphrase:",
 						`put it in ${file ?? "the file or variable that the node starts with"} now.`,
 					];
 			out.result({ changed: true, ...(stored && { passphraseFile: stored }) }, () =>

@@ -87,7 +87,7 @@ function scheduleText(view: ScheduleView, out: Output): string {
 	const { committed, yearlyLimit: limit, problem, missed } = view;
 	return [
 		`${view.name} submits a job every ${view.every}. The next is due ${timeText(view.nextAt)}.`,
-		`The year ending ${timeText(view.yearEndsAt)} has used epsilon ${committed.epsilon} of ${limit.epsilon}, and delta ${committed.delta} of ${limit.delta}.`,
+		`In the year ending ${timeText(view.yearEndsAt)}, the schedule has used epsilon ${committed.epsilon} of ${limit.epsilon}, and delta ${committed.delta} of ${limit.delta}.`,
 		...(problem ? [`Blocked (${problem.code}): ${problem.message}`] : []),
 		...(missed > 0 ? [`Periods without a job: ${missed}.`] : []),
 		"",

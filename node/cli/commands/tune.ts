@@ -54,7 +54,9 @@ async function run(session: Session, [job = "", tuning = ""]: string[]): Promise
 	const client = await session.client();
 	let view = await client.call("tuning.start", request);
 	if (!out.json)
-		out.note(`Charged and started as ${view.id}. Tuning continues if you interrupt this command.`);
+		out.note(
+			`Charged the budget and started tuning as ${view.id}. It continues if you interrupt this command.`,
+		);
 	let told = out.json;
 	while (view.state === "running") {
 		if (!told && view.toldAt !== undefined) {

@@ -177,7 +177,7 @@ function registerErasure(compliance: Command, bind: Bind): void {
 			for (const notice of retrained.job.notices ?? []) out.note(`warning: ${notice}`);
 			out.result(retrained, ({ job: { id }, withOwnRecords }) =>
 				withOwnRecords
-					? `Proposed, with the records that are registered now: \`althing job watch ${shortId(id)}\`.`
+					? `Proposed a job on the records that are registered now. Follow it with \`althing job watch ${shortId(id)}\`.`
 					: `Proposed as job ${shortId(id)}. This organization no longer has such records. If enough other members remain, they train and hold the new model.`,
 			);
 		},

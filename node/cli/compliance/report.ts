@@ -139,9 +139,9 @@ async function verify(
 	out.result({ holds, ...verified, output }, ({ recipe, log, recomputed }) =>
 		[
 			holds
-				? `Verified: every byte of the report follows from entries 0 to ${recipe.logSize - 1}.`
+				? `Verified: every byte of the report follows from audit log entries 0 to ${recipe.logSize - 1}.`
 				: printable(
-						`The text of ${reportPath} is not verified. Read ${output} instead: every byte of it follows from entries 0 to ${recipe.logSize - 1}.`,
+						`The text of ${reportPath} is not verified. Read ${output} instead: every byte of it follows from audit log entries 0 to ${recipe.logSize - 1}.`,
 					),
 			fields([
 				...CHECKED[recomputed],

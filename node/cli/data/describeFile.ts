@@ -31,7 +31,7 @@ export interface DescribeOptions extends DraftOptions, FormatFlags {
 const READING_KEYS = ["credentials", "sheet", ...FORMAT_KEYS] as const;
 
 const NO_LABEL =
-	"The draft has no label, so each training job names the column to predict. To draft one, pass --label COLUMN.";
+	"The draft has no label, so each training job must name the column to predict. To include a label, pass --label COLUMN.";
 
 /**
  * Returns the draft schema and the paths in it that are left to fill. Also writes it to `output`, if given. On a terminal, it then

@@ -66,7 +66,7 @@ export function keyReportText(report: KeyReport): string {
 	return [
 		`Keys of ${records} records here: ${readable} readable, ${missing} missing, ${shortened} shortened, ${unreadable} unreadable.`,
 		table(["FIELD", "RECORDS", "WRITTEN LIKE", "READ AS"], rows, ""),
-		`Distinct keys that normalization merges with another: ${merged}${among}${pairs.join("")}.`,
+		`Distinct keys that become equal to another key after normalization: ${merged}${among}${pairs.join("")}.`,
 		shortened > 0 && "Shortened keys have lost digits and cannot match. Export the column as text.",
 		...report.warnings.map(({ code, message }) => `Warning: ${printable(message)} (${code})`),
 		!report.isUsable && "Warning: nearly all keys, or nearly all values of one field, cannot be read.",

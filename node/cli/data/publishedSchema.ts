@@ -71,7 +71,10 @@ export async function publishedSchema(
 			: `${member} to send its list of schemas`;
 		return new Awaited(
 			what,
-			new AlthingError("data.not_found", `This node is waiting for ${what}. To wait, pass --wait SECONDS.`),
+			new AlthingError(
+				"data.not_found",
+				`This node is waiting for ${what}. To make the command wait too, pass --wait SECONDS.`,
+			),
 		);
 	});
 

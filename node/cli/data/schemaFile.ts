@@ -32,7 +32,7 @@ function completed(value: unknown, path: string): unknown {
 	if (open.length === 0) return value;
 	throw new AlthingError(
 		"usage.open_description",
-		`${path} still has the placeholder ${FILL} for:\n${openText(open)}\nFill these in from what is publicly known, or draft it again with these flags of \`althing data describe\`.`,
+		`${path} still has the placeholder ${FILL} for:\n${openText(open)}\nFill these in from what is publicly known, or draft the schema again by passing the flags above to \`althing data describe\`.`,
 		{ path, open },
 	);
 }

@@ -154,7 +154,7 @@ function curveNotes(job: JobDetail): string[] {
 			history.length > 0 &&
 			(job.limit === undefined
 				? `EPSILON is the job's total so far, at its delta ${promise.delta}.`
-				: `EPSILON is this job's part so far. The whole training stays within epsilon ${job.limit.epsilon}.`),
+				: `EPSILON is what this job has spent so far. The whole training stays within epsilon ${job.limit.epsilon}.`),
 		hasNoise &&
 			history.some(lacksInterval) &&
 			"These metrics contain noise and may be far off. The version that started this job recorded no intervals.",

@@ -50,7 +50,9 @@ function derivationWarnings(schema: DatasetSchema, format: ModelFormat, job: str
 	const warnings: string[] = [];
 	const where = schema.derivation?.where;
 	if (where !== undefined)
-		warnings.push(`The model was trained on rows where ${where}. The export predicts for other rows too.`);
+		warnings.push(
+			`The model was trained on rows where ${where}. The exported model also returns predictions for other rows.`,
+		);
 	if (format === "tfjs" && hasRichColumns(schema.features))
 		warnings.push(
 			`TensorFlow.js cannot encode timestamps, codes or logarithms, so the model takes encoded inputs. The encoding rules are in its metadata. Export as onnx, or compute them in Python with ${APPLIED_BY.tfjs}`,
@@ -74,7 +76,7 @@ async function localFormatWarnings(node: RpcClient, job: string): Promise<string
 		absent.length === 0
 			? []
 			: [
-					`The export also takes ${shortList(absent, 10)}, which this organization's file lacks. Pass missing values there.`,
+					`The exported model also expects ${shortList(absent, 10)}, which this organization's file lacks. Pass missing values for those inputs.`,
 				];
 	if (convertsFile({ mapped, mapping }) && (converts || mapping === undefined))
 		return [

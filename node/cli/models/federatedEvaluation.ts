@@ -74,7 +74,7 @@ export async function inStudy(
 	if (trainedOn !== undefined && (data ?? trainedOn) === trainedOn)
 		throw new AlthingError(
 			"usage.invalid",
-			`The model was trained on dataset ${trainedOn}, so --all-records would measure it on its training records. Leave it out, or name another dataset with --data.`,
+			`The model was trained on dataset ${trainedOn}, so --all-records would measure it on its training records. Omit that option, or name another dataset with --data.`,
 		);
 	if (!exact && epsilon === undefined)
 		throw new AlthingError(

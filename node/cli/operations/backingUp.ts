@@ -80,7 +80,7 @@ function describeBackup(made: BackupMade): string {
 	const lines = [
 		`${directory} holds ${isVerified ? "a" : "an unverified"} backup as of ${timeText(takenAt)} (${bytesText(sizeBytes)}).`,
 		isVerified && describeVerified(journalRecords),
-		"The backup does not contain the node's passphrase, which you need to restore it with althing restore.",
+		"The backup does not contain the node's passphrase, which althing restore requires.",
 		otherFiles.length > 0 &&
 			`It omits your own files in the data directory: ${printable(otherFiles.join(", "))}.`,
 		isVerified &&

@@ -130,7 +130,7 @@ export class RayDriver implements Driver {
 		this.#end(
 			new AlthingError(
 				"cluster.unreachable",
-				`Cannot use the Ray cluster at ${this.#address}: ${reason}. Check the cluster and \`data.ray\` in node.yaml, or remove that setting to read on this machine.`,
+				`Cannot use the Ray cluster at ${this.#address}: ${reason}. Check the cluster and \`data.ray\` in node.yaml, or remove that setting to read the data on this machine.`,
 			),
 		);
 	}

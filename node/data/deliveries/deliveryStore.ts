@@ -95,7 +95,7 @@ export class DeliveryStore {
 		if (dataset !== undefined && versionOf(dataset) === version) return dataset;
 		throw new AlthingError(
 			"data.changed",
-			`The deliveries of dataset ${registration.name} that this job was accepted for have been replaced. Abort the job and submit a new one.`,
+			`This job was accepted for deliveries of dataset ${registration.name} that have since been replaced. Abort the job and submit a new one.`,
 		);
 	}
 

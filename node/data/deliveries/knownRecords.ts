@@ -32,7 +32,7 @@ interface Compared {
 	readonly isVouched: boolean;
 }
 
-const VOUCH = "If the match is false, repeat the command with `--reason TEXT`.";
+const VOUCH = "If these are actually different records, repeat the command with `--reason TEXT`.";
 
 /** @throws AlthingError `data.known_records`, `data.several_budgets`, `data.not_disjoint` */
 export function knownRecords(added: Delivery, compared: Compared): KnownRecords {
@@ -59,7 +59,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.persons !== "none");
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const doubts = related.filter((one) => one.rows === "contains");
-	const doubt = `The delivery contains all rows of earlier data of ${namesOf(doubts)}. This may be a coincidence, because those rows are few or have common values. If they are the same records, they now count twice and against two budgets.`;
+	const doubt = `The delivery contains all the rows of data that was added earlier to ${namesOf(doubts)}. This may be a coincidence, because those rows are few or have common values. If they are the same records, they now count twice and against two budgets.`;
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,
@@ -139,7 +139,7 @@ export function requireExactSuccession(
 	if (lacked === undefined) return;
 	throw new AlthingError(
 		"data.lacks_records",
-		`Too few records of ${deliveriesText(lacked)} appear unchanged in the file. Nothing was added. To replace them anyway, run \`${command} --replace NUMBER\`.`,
+		`Too few records of ${deliveriesText(lacked)} appear unchanged in the file. Nothing was added. To replace the earlier records anyway, run \`${command} --replace NUMBER\`.`,
 	);
 }
 
@@ -244,7 +244,7 @@ export function sharedByHand(dataset: RegisteredDataset, registered: readonly Re
 	const others = sharing.map(({ name }) => name).filter((name) => name !== dataset.name);
 	if (others.length === 0 || !sharing.some(({ budgetChosen, account }) => budgetChosen && account)) return [];
 	return [
-		`The delivery has no budget of its own, because its records may be in ${others.join(", ")}, which --budget-of joined with ${dataset.name}. For records that are in none of these, pass --reason TEXT.`,
+		`The delivery has no budget of its own, because its records may be in ${others.join(", ")}, with which ${dataset.name} shares a budget because of --budget-of. If the records are in none of these datasets, pass --reason TEXT.`,
 	];
 }
 
@@ -279,7 +279,7 @@ function unmatchedColumns({ location: { columns = [] } }: Delivery): string[] {
 export function notDisjoint({ name }: RegisteredDataset): AlthingError {
 	return new AlthingError(
 		"data.not_disjoint",
-		`The new files have persons who already have another budget in dataset ${name}. Nothing was added. Deliver their rows without --disjoint and --replace, so that they keep that budget.`,
+		`The new files contain persons who are already covered by another budget in dataset ${name}. Nothing was added. Add their rows without --disjoint and --replace, so that they keep that budget.`,
 		{ name },
 	);
 }
@@ -323,7 +323,7 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	if (doubted === undefined) return;
 	throw new AlthingError(
 		"data.known_records",
-		`The new files may have records of ${deliveriesText(doubted)} of dataset ${dataset.name}: only one of the two has ids, and many rows are otherwise equal. Nothing was added. Export the records with their ids. If they are all new, repeat the command with \`--reason TEXT\`.`,
+		`The new files may contain records from ${deliveriesText(doubted)} of dataset ${dataset.name}: either the new or the earlier files lack ids, and many rows are otherwise equal. Nothing was added. Export the records with their ids. If they are all new, repeat the command with \`--reason TEXT\`.`,
 		{ first: doubted.first, last: doubted.last },
 	);
 }

@@ -122,7 +122,7 @@ export function proposalText({
 		...(hasCodes ? [ABOUT_CODES] : []),
 		...(isTooLong
 			? [
-					` The file's ${ignored.length} other columns are ignored. With this many, they do not have to be listed.`,
+					` The file's ${ignored.length} other columns are ignored. There are so many that the schema need not list them.`,
 				]
 			: []),
 		...(copied.length > 0 ? [` ${copiedNote(copied)}`] : []),
@@ -158,7 +158,7 @@ export function labelChoice(choice: ColumnChoice | undefined): SchemaChoice["lab
 }
 
 export function copiedNote(columns: readonly string[]): string {
-	return `The values of ${columns.map((name) => JSON.stringify(name)).join(", ")} were copied from the records, and no epsilon covers that. Read them before you share the schema.`;
+	return `The values of ${columns.map((name) => JSON.stringify(name)).join(", ")} were copied from the records, without differential privacy. Review them before you share the schema.`;
 }
 
 const OPEN_PLACE = /^(?:features\.columns\.(?<column>.+)|label)\.(?<key>bounds|values|classes|missing)$/s;

@@ -102,7 +102,7 @@ export function isRepeatedId(name: string, texts: ReadonlyMap<string, number>): 
 }
 
 const ROW_ONLY =
-	"Epsilon covers one row, not one person, and the guarantee for a person weakens quickly with their number of rows.";
+	"Epsilon covers one row, not one person, and the guarantee for a person weakens quickly as their number of rows grows.";
 
 /** Returns the line of a schema that names a column as the person. */
 export function formatPersonKey(column: string): string {

@@ -24,7 +24,7 @@ export function textWarnings(format: TextFormat): string[] {
 			"The records end with a separator that the header lacks. If their first cell is a row name instead, the columns are shifted: pass --layout row-names.",
 		literalQuotes && "The file's quotes are read as ordinary characters, and every line as one record.",
 		doubtfulLines !== undefined &&
-			`Quoted cells span several lines that each have a record's number of cells (first in line ${doubtfulLines.join(", ")}). Each is read as one cell. If these are stray quotes, records are being lost, so remove the quotes.`,
+			`Some quoted cells span several lines, each with as many cells as a full record (first in line ${doubtfulLines.join(", ")}). Each quoted text is read as one cell. If these are stray quotes, records are being lost, so remove the quotes.`,
 	].filter((warning) => typeof warning === "string");
 }
 
@@ -33,9 +33,9 @@ function assumedEncodingWarning({ encoding }: TextFormat): string {
 }
 
 function totalsWarning(rows: readonly number[]): string {
-	return `Rows that the workbook marks as totals, by a table or by their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${shortList(rows, MAX_NAMED)}). If one is a record, replace its formulas with their values.`;
+	return `Rows that the workbook marks as totals, through an Excel table or their formulas, are left out (row${rows.length > 1 ? "s" : ""} ${shortList(rows, MAX_NAMED)}). If one of these rows is a record, replace its formulas with their values.`;
 }
 
 export function headerlessWarning({ columns, headerRow }: TextFormat): string {
-	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns in this order: ${shortList(columns, MAX_NAMED)}. If it holds the column names, use them in the schema, or without a schema pass --header-line ${headerRow + 1}. To change the order, list the columns under \`columnOrder\` in the schema.`;
+	return `The file has no header. Line ${headerRow + 1} is read as a record, and the columns are read in this order: ${shortList(columns, MAX_NAMED)}. If that line holds the column names, use them in the schema or, if you have no schema, pass --header-line ${headerRow + 1}. To change the order, list the columns under \`columnOrder\` in the schema.`;
 }

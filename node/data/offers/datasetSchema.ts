@@ -111,7 +111,7 @@ function refuseDifferent(name: string, [usual, ...others]: readonly Publisher[][
 	});
 	return new AlthingError(
 		"job.schemas_differ",
-		`The members publish different schemas of dataset ${name}. Compared with the schema of ${listNames(usual!)}, ${shortList(differences, 5)}. See the differences with \`althing data ls --federation\`, and ask the members to agree on one schema. To continue without some of them, name each of the others with --wait-for (\`wait_for\` in R and Python, \`waitFor\` in a job file).`,
+		`The members publish different schemas of dataset ${name}. Compared with the schema of ${listNames(usual!)}, ${shortList(differences, 5)}. See the differences with \`althing data ls --federation\`, and ask the members to agree on one schema. To continue without some members, name each member that should take part with --wait-for (\`wait_for\` in R and Python, \`waitFor\` in a job file).`,
 		{ name },
 	);
 }

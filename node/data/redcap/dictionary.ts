@@ -77,7 +77,7 @@ export function parseDictionary(text: string, file: string): Dictionary {
 	if (!fields[0]?.name)
 		throw new AlthingError(
 			"data.bad_description",
-			`The REDCap dictionary ${file} does not begin with a named field, which identifies the records. Download it again.`,
+			`The REDCap dictionary ${file} does not begin with a named field. The first field must identify the records. Download it again.`,
 			{ path: file },
 		);
 
@@ -147,7 +147,7 @@ function leaveOut(
 
 function describeDoubt(name: string, choices: readonly Choice[]): string {
 	const read = choices.map(({ code, shown }) => `${code} = "${shown}"`);
-	return `In field "${name}", a bar may separate choices or belong to a label. The choices are read as ${read.join(", ")}. If that is wrong, give each choice a code in the dictionary, and remove the bars from its label.`;
+	return `In field "${name}", it is unclear whether a vertical bar separates choices or is part of a label. The choices are read as ${read.join(", ")}. If that is wrong, give each choice a code in the dictionary, and remove the bars from its label.`;
 }
 
 function answers(yes: string, no: string): Pick<DictionaryColumn, "kind" | "choices"> {

@@ -19,7 +19,7 @@ export const MAX_DAYS = 1e6;
 /** Arrow's units, the most common first, and Parquet's own type. */
 const STORED_FORMS = ["nanoseconds", "microseconds", "seconds", "milliseconds", "interval"] as const;
 const AS_STORED =
-	"An earlier release registered the dataset with the numbers that its files store, which may differ from other organizations'. To convert them, give the column a `unit` and bounds in that unit, register the dataset again, and train its models again.";
+	"An earlier release registered the dataset with the raw numbers stored in its files, whose unit may differ between organizations. To convert them, give the column a `unit` and bounds in that unit, register the dataset again, and train its models again.";
 
 type Declared = FeatureColumn | DatasetSchema["label"];
 

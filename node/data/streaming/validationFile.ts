@@ -83,7 +83,7 @@ async function examineFile(
 		signal,
 	});
 
-	const uncheckedCohort = `The model was trained on rows where ${needed.cohort?.text}. The file lacks the columns needed to check this condition, so it is not used to filter the rows.`;
+	const uncheckedCohort = `The model was trained on rows where ${needed.cohort?.text}. The file lacks the columns needed to check this condition, so its rows are not filtered.`;
 	return {
 		location,
 		description,

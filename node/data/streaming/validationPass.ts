@@ -20,7 +20,7 @@ import { refuseChange, type ScoredSource, scoreSource } from "./validationReadin
 import type { ModelOnRecords, ValidationResult, ValidationTask } from "./validationTask.ts";
 
 const NO_COMMON_HORIZONS =
-	"The other model cannot predict risks at these horizons, so only the concordance is compared. To compare more, choose --horizons within the follow-up of both.";
+	"The other model cannot predict risks at these horizons, so only the concordance is compared. To compare more, choose --horizons within the follow-up period of both models.";
 
 /** @throws AlthingError `data.*`, `evaluation.*`, `expression.*`, `model.*`, `query.*` */
 export async function validateModel(task: ValidationTask, signal: AbortSignal): Promise<ValidationResult> {

@@ -78,13 +78,13 @@ export function describeBrokenLink(
 	const source = isHearsay ? `, according to ${nameOf(reportedBy[0] as PeerId)}` : "";
 	const other = nameOf(pair[0] === self ? pair[1] : pair[0]);
 	const evidence = witness === undefined ? "" : ` According to ${nameOf(witness)}, ${other} is running.`;
-	const repair = `The route checks of \`althing doctor\` at ${first} or ${second} show what blocks the link. Run it again after the repair to restore the link.`;
+	const repair = `Run \`althing doctor\` at ${first} or ${second}: its route checks show what blocks the link. After fixing the problem, run it again to restore the link.`;
 	const facts = { code: "link_broken" as const, pair: pair.map(name), reportedBy: [...reportedBy] };
 	if (via === undefined)
 		return {
 			...facts,
 			message: `${first} and ${second} have no link to each other${source}, and no member relays between them.${evidence}`,
-			remedy: `${repair} Until then, a member that reaches both can relay, if it runs version 0.5.0 or later without \`network.relay.forward: false\`.`,
+			remedy: `${repair} Until then, a member that reaches both can relay their traffic, if it runs version 0.5.0 or later without \`network.relay.forward: false\`.`,
 		};
 	return {
 		...facts,

@@ -93,7 +93,7 @@ function flawsOf(charter: Charter): Map<string, string> {
 	if (privacyFloor.techniques.every((one) => one === "none" && privacyFloor.requireDifferentialPrivacy))
 		flaws.set(
 			"techniques",
-			"No job can start: privacyFloor.techniques has no mechanism that the floor allows.",
+			"No job can start: privacyFloor.techniques lists no mechanism that the other privacyFloor rules allow.",
 		);
 	return flaws;
 }

@@ -140,7 +140,7 @@ export function withCohortRule(
 		`${reason.replace(/[.: ]*$/, "")}. The charter requires ${minimumCohort} participants.`,
 		members.length < minimumCohort
 			? "Add members with `althing federation invite`."
-			: "Change the job to what the refusing members allow, or ask them to remove the cause, and submit it again.",
+			: "Change the job so that the members who refused it can accept it, or ask them to remove the cause of their refusal. Then submit it again.",
 		...(canAskAlone
 			? ["Without --federation, `althing query` answers from this organization's records."]
 			: []),

@@ -29,7 +29,7 @@ export function requireProposalRoom(spec: Specification): void {
 	if (sizeBytes <= MAX_SPEC_BYTES) return;
 	throw new AlthingError(
 		"job.too_large",
-		`The job and its schema take ${sizeBytes} bytes, and a job has at most ${MAX_SPEC_BYTES}. Use fewer columns, categories or edges. If the schema has a long \`ignore\` list, move it to a mapping.`,
+		`The job and its schema take ${sizeBytes} bytes, but the limit is ${MAX_SPEC_BYTES}. Use fewer columns, categories or bin edges. If the schema has a long \`ignore\` list, move it to a mapping.`,
 		{ sizeBytes, maxBytes: MAX_SPEC_BYTES },
 	);
 }

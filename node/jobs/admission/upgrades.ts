@@ -97,7 +97,7 @@ export function requireEnoughUpgraded(spec: Specification, charter: Charter, net
 		// A member that cannot read the job never learns of its start, and so gives no share of its beacon.
 		thresholdOf(charter),
 	);
-	if (able >= needed) return messages.map((message) => `${message} The job can start without it.`);
+	if (able >= needed) return messages.map((message) => `${message} The job can start without that member.`);
 	const count = `The job needs ${needed} members, and only ${able} can run it.`;
 	const linkable = outdated.filter(({ lacks }) => lacks.length > 0);
 	const ways = able + linkable.length >= needed ? avoidance(spec, linkable) : [];

@@ -192,7 +192,7 @@ export class Departures {
 		const isRemoved =
 			job.isRecipient && lacked.some((peer) => this.#absences.of(job).get(peer) === "removed");
 		const advice = isRemoved
-			? "No participant can send the result any more. If the job completed there, they still have its report, so ask for that before you propose it again."
+			? "No participant can send the result any more. If the job completed at their nodes, they still have its report. Ask them for the report before you propose the job again."
 			: "The job cannot continue with the remaining members. Propose it again.";
 		return new AlthingError("job.member_gone", this.#explain(job, lacked, advice), { job: job.jobId });
 	}

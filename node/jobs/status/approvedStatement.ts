@@ -8,7 +8,7 @@ import type { AuditLog } from "../../api/compliance/auditLog.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 
 const NOT_RECORDED =
-	"This node has no record of the disclosure statement that the job was decided under. The one shown was computed later.";
+	"This node has no record of the disclosure statement under which the job was approved or rejected. The one shown was computed later.";
 
 /** What the audit log has of a job's statement. */
 export interface RecordedStatement {

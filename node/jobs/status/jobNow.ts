@@ -47,7 +47,7 @@ const HELD_HERE =
 	"Its privacy officer or admin can find the job under Requests in the dashboard, or with `althing inbox`.";
 
 const START_NOW =
-	"To start with those that have approved, abort the job and submit it with `--wait-for quorum`, or with `waitFor: quorum` in its job file.";
+	"To start with only the members that have approved, abort the job and submit it with `--wait-for quorum`, or with `waitFor: quorum` in its job file.";
 
 /** Completes the sentence "Waiting for NAME to ...". */
 const OWED: Readonly<Record<Step, string>> = {
@@ -266,7 +266,7 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 function whileReceiving(wait: Wait | undefined): Finding {
 	if (wait?.step === "computation") {
 		const message =
-			"Waiting for the participants to complete their rounds. This organization contributes no records, and then receives the result.";
+			"Waiting for the participants to complete their rounds. This organization contributes no records, and will receive the result when they finish.";
 		return { step: "computation", awaited: [], message };
 	}
 	const message = "The participants have finished. This node is fetching the result.";

@@ -173,7 +173,7 @@ export function detailWithResult(job: JobRuntime, known: Known): Detail {
 }
 
 const IF_LATE =
-	"A round continues without any participant that is offline, fails or is late. To wait longer for its training, set aggregation.contributionTimeoutMs.";
+	"If a participant is offline, fails or is late, the round continues without it. To allow more time for training, set aggregation.contributionTimeoutMs.";
 
 /** Returns undefined for a job of one organization. */
 function coverageView(

@@ -114,5 +114,5 @@ function describeRemedy(job: Job, view: SplitView, state: JobState): string {
 	if (state === "aborted") return `Before you submit the job again, ${install}.`;
 
 	const who = traitsOf(job.spec).fixedSet ? "any participant" : "the submitter";
-	return `The job cannot continue unless enough participants have the same result, and a restart does not compute it again. If the job stays in this round, have ${who} run \`althing job abort ${job.jobId}\`, ${install}, and submit the job again.`;
+	return `The job cannot continue unless enough participants have the same result, and restarting a node does not recompute the result. If the job stays in this round, have ${who} run \`althing job abort ${job.jobId}\`, ${install}, and submit the job again.`;
 }

@@ -64,7 +64,7 @@ function proxyAdvice(error: OutboundError, target: string): string {
 	if (status === undefined) return proxyAccessAdvice(error, target);
 	// The URL is shown without a scheme, because http:// would expose the login of an https:// proxy.
 	if (status === 407 || status === 401)
-		return `Ask your network team for a Basic login at the proxy ${proxy}, or for an exemption from its login (NTLM and Kerberos are not supported). Add it to the proxy's URL, percent-encoded, as in USER:PASSWORD@${proxy}, and ${RESTART_THE_NODE}.`;
+		return `Ask your network team for a Basic login at the proxy ${proxy}, or for an exemption from its login (NTLM and Kerberos are not supported). Add the login to the proxy's URL, percent-encoded, as in USER:PASSWORD@${proxy}, and ${RESTART_THE_NODE}.`;
 	if (status >= 500)
 		return `Ask the other operator whether ${target} is up, and your network team whether the proxy ${proxy} can resolve and reach it.`;
 	return `Ask your network team to allow CONNECT to ${target} at the proxy ${proxy}.`;

@@ -11,14 +11,14 @@ export const NO_ADDRESS: Finding = {
 	obstacle: { code: "no_address" },
 	reason: "no address that this node can dial is known",
 	advice:
-		"Ask the other operator to set network.announce to a TCP or WebSocket address, or to use a relay. You can add its address to network.bootstrap.",
+		"Ask the other operator to set network.announce to a TCP or WebSocket address, or to use a relay. You can also add the other node's address to network.bootstrap.",
 };
 
 export const BANNED: Finding = {
 	step: "handshake",
 	obstacle: { code: "hello" },
 	reason: "this node has banned the peer for a short time",
-	advice: "Look for the peer's faults in this node's log.",
+	advice: "Check this node's log to see why the peer was banned.",
 };
 
 export const TURNED_AWAY: Finding = {

@@ -52,7 +52,7 @@ function formatCostLines(trained: PrivatelyTrained): string[] {
 	return [
 		`Privacy: ${describeTotal(cost)}${unit === "person" ? ", per person" : ""}. The model card has the breakdown.`,
 		...(exceedsCommand
-			? ["That is more than --epsilon, because the model also contains earlier releases."]
+			? ["That is more than --epsilon, because the model also depends on results that were released earlier."]
 			: []),
 		budget === undefined
 			? `Each participant has charged the training to its own budget for dataset ${dataset}.`

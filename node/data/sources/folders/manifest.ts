@@ -204,7 +204,7 @@ function asDocument(error: unknown, path: string): unknown {
 	if (!(error instanceof AlthingError) || !DOCUMENT.test(basename(path))) return error;
 	return new AlthingError(
 		error.code,
-		`${error.message} If it holds no records, move it out of the folder.`,
+		`${error.message} If the file holds no records, move it out of the folder.`,
 		error.facts,
 	);
 }

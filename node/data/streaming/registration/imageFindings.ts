@@ -85,7 +85,10 @@ export class ImageFindings {
 			const finding = `Records whose DICOM file has the PatientID of an earlier one: ${textOf(this.#patients)}.`;
 			// Unlike a column that looks like an id, this is certain, so a training asks before it goes on.
 			const warning = warnOfPersons("repeatedRecords", finding, "PatientID");
-			warnings.push({ ...warning, message: `${warning.message} The table of a folder has that column.` });
+			warnings.push({
+				...warning,
+				message: `${warning.message} A dataset that is read from an image folder already has that column.`,
+			});
 		}
 		return warnings;
 	}

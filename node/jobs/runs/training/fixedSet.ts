@@ -17,7 +17,7 @@ export function failureOf(
 	if (breakdown === "excluded")
 		return new AlthingError(
 			"job.participant_excluded",
-			`${namesOf(charter, lastRound?.excluded ?? [])} provably violated the protocol in round ${round}. A sum over the other participants would reveal its contribution, so the job has ended. Find the cause before you submit the job again.`,
+			`${namesOf(charter, lastRound?.excluded ?? [])} provably violated the protocol in round ${round}. A sum over the other participants would reveal what the excluded participants contributed, so the job has ended. Find the cause before you submit the job again.`,
 		);
 	if (breakdown === "noised_sum_lost")
 		return new AlthingError(

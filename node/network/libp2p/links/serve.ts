@@ -274,7 +274,7 @@ export class ControlServer {
 				wire,
 				frame.id,
 				"network.refused",
-				`${answering} requests of this peer are still being answered.`,
+				`${answering} requests from this peer are still being answered.`,
 			);
 			return;
 		}
