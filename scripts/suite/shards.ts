@@ -280,6 +280,13 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python"],
 	},
 	{
+		name: "remedies",
+		minutes: 4,
+		tests: ["daemon/remedies/*"],
+		sources: ["node/{cli,federation,models,trainers,training}", "src/techniques/study"],
+		needs: ["python", "bubblewrap"],
+	},
+	{
 		name: "validation",
 		minutes: 6,
 		tests: [
