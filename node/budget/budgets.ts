@@ -156,7 +156,7 @@ export class Budgets {
 		if (named === dataset && shared !== undefined && shared !== dataset)
 			throw new AlthingError(
 				"data.several_budgets",
-				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if these are actually different records, add the dataset with \`--budget-of ${dataset} --reason TEXT\`.`,
+				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if this match is a coincidence, add the dataset with \`--budget-of ${dataset} --reason TEXT\`.`,
 				{ accounts: [dataset, shared] },
 			);
 		const isAbsent = this.missed.isAbsent(dataset);

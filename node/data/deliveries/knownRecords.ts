@@ -32,7 +32,7 @@ interface Compared {
 	readonly isVouched: boolean;
 }
 
-const VOUCH = "If these are actually different records, repeat the command with `--reason TEXT`.";
+const VOUCH = "If this match is a coincidence, repeat the command with `--reason TEXT`.";
 
 /** @throws AlthingError `data.known_records`, `data.several_budgets`, `data.not_disjoint` */
 export function knownRecords(added: Delivery, compared: Compared): KnownRecords {

@@ -131,7 +131,7 @@ function hour({ hour, node }: Operand): Typed {
 	if (hour !== undefined) return typed("number", hour);
 	throw invalid(
 		node.position,
-		`${excerpt(node)} has no time of day. To extract \`hour\`, use a timestamp column.`,
+		`${excerpt(node)} has no time of day. Use a timestamp column whose \`parts\` in the schema include \`hour\`.`,
 	);
 }
 
