@@ -183,7 +183,7 @@ describe.skipIf(CHROMIUM === undefined)(
 			await page.getByLabel("Copy from the file for sex").check();
 			await field(page, "Purpose of processing").fill("Predict mortality");
 			await button(page, "Check the schema").click();
-			await page.getByText("no epsilon covers that").first().waitFor();
+			await page.getByText("copied from the records, without differential privacy").first().waitFor();
 			await auditPage(page, "register-file");
 			await setLook(page, "phone");
 			await auditPage(page, "register-file-phone");

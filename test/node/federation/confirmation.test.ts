@@ -24,7 +24,9 @@ it("exposes a chain in which the founder poses as the other members", () => {
 	const forged = founded.extend(decided(founded, founded.next(joins, at), [founder.key]));
 	const confirm = (hash: string) => () => requireSameCharter(forged, keyFor("another C").peer, hash);
 
-	expect(confirm(charterHashText(real.head))).toThrow("one of you has a forged charter");
+	expect(confirm(charterHashText(real.head))).toThrow(
+		"either you or the member who gave you the hash has a forged charter",
+	);
 	expect(confirm(real.federationId)).toThrow("proves nothing");
 });
 

@@ -143,7 +143,7 @@ describe("a brief", () => {
 	it("states only the model's epsilon for a training whose limit is verified", () => {
 		const { Cost } = briefOf(job("digits-8x8"), { origin: "measured", limit: { epsilon: 2.5, delta: 1e-6 } });
 		expect(Cost?.match(/epsilon\D*[\d.]*\d/g)).toEqual(["epsilon is 2.5"]);
-		expect(Cost).toMatch(/records that have spent the most, \d+% so far/);
+		expect(Cost).toMatch(/records with the most budget spent, \d+% so far/);
 	});
 
 	it("says that the epsilon of a training without a verified limit is a part of the model's", () => {

@@ -173,7 +173,7 @@ describe("jobs", () => {
 	it("a job starts without an outdated member only if enough remain", () => {
 		expect(requireEnoughUpgraded(jobWith({}), charter, among(OLDER, OLDER, OLDER))).toEqual([]);
 		expect(requireEnoughUpgraded(automatic, charter, among(OLDER, NEWER))).toEqual([
-			`${organizationOf(charter, others[0]!)} must upgrade to take part: its althing 0.9.0 does not support the automatic optimizer. The job can start without it.`,
+			`${organizationOf(charter, others[0]!)} must upgrade to take part: its althing 0.9.0 does not support the automatic optimizer. The job can start without that member.`,
 		]);
 		expect(() => requireEnoughUpgraded(automatic, charter, among(OLDER, OLDER, SAME))).toThrow(
 			/needs 3 members, and only 2 can.*set another training.optimizer/,

@@ -144,7 +144,9 @@ describe("credentials", () => {
 		expect(refusals).toEqual(["trainer_unknown", "trainer_unknown"]);
 
 		trainers.jobs.requireGranted("ward", "wards");
-		expect(() => trainers.jobs.requireGranted("ward", "labs")).toThrow("no access to dataset labs");
+		expect(() => trainers.jobs.requireGranted("ward", "labs")).toThrow(
+			"must not give access to dataset labs",
+		);
 		datasets = ["wards", "labs"];
 		await expect(grant()).rejects.toMatchObject({ code: "trainer.other_dataset" });
 		expect((await createProcess().attach()).status).toBe(204);

@@ -63,7 +63,9 @@ describe("the draft of a schema", () => {
 				],
 			},
 		});
-		expect(warnings).toEqual([expect.stringContaining("no epsilon covers that")]);
+		expect(warnings).toEqual([
+			expect.stringContaining("copied from the records, without differential privacy"),
+		]);
 	});
 
 	it.each<Answer>([{ min: "0" }, { min: "9", max: "1" }, { kind: "category" }, { kind: "date" }])(

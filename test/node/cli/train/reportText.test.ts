@@ -35,7 +35,7 @@ it.each([
 ])("states only the epsilon that was typed for a job %s", (_, trained) => {
 	const text = reportText(trained);
 	expect(text).toContain("Privacy: epsilon 2 at delta 0.000001.");
-	expect(text).not.toMatch(/1\.7|0\.46|earlier releases/);
+	expect(text).not.toMatch(/1\.7|0\.46|released earlier/);
 	expect(text).toContain("Not protected: the schema; the size.");
 	expect(text).toContain("plan: cdcdcdcdcdcd\n");
 });

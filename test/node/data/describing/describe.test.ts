@@ -239,7 +239,7 @@ describe("althing data describe", () => {
 			["none", "west"],
 		]);
 		expect(open).toEqual(["features.columns.remark.values", "features.columns.zip.values"]);
-		expect(text).toContain('"ward", "outcome" were copied from the records, and no epsilon covers that');
+		expect(text).toContain('"ward", "outcome" were copied from the records, without differential privacy');
 		expect(text).not.toContain("secret");
 	});
 

@@ -129,7 +129,7 @@ describe("cells made missing, merged and converted", { tags: "slow" }, () => {
 		const path = saved(csv(["17.03.16", "17-MAR-31", "18.03.1931"]));
 		const { summary, warnings } = await datasets.add({ name: "births", path, description });
 		expect(summary!.columns[0]!.converted).toBe(2);
-		expect(warnings).toContainEqual(expect.stringMatching(/two-digit years.* 1930-01-01 and 2029-12-31/));
+		expect(warnings).toContainEqual(expect.stringMatching(/two-digit years.* 1930-01-01 to 2029-12-31/));
 	});
 
 	it.each([
