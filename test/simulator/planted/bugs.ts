@@ -122,7 +122,18 @@ export const BUGS: Readonly<Record<string, PlantedBug>> = {
 			hasInOrder(scenario, ["limit"], hasRounds, (step) => step.kind === "train" && !step.afterQuiet),
 	},
 	"full-disk-untold": {
-		edits: [{ file: "node/jobs/jobMessages.ts", right: 'return "disk_full";', wrong: "return undefined;" }],
+		edits: [
+			{
+				file: "node/jobs/jobMessages.ts",
+				right: "store.space.isStalled && isProposedTo(asker, jobId, parts)",
+				wrong: "false",
+			},
+			{
+				file: "node/jobs/jobMessages.ts",
+				right: 'lacksDisk(jobId)) return "disk_full";',
+				wrong: "lacksDisk(jobId)) return undefined;",
+			},
+		],
 		canShow: (scenario) =>
 			hasInOrder(
 				scenario,

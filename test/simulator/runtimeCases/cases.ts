@@ -203,7 +203,8 @@ export const CASES: Record<(typeof CASE_NAMES)[number], () => Promise<unknown>> 
 			await simulate({ seed: 1, members: 3, hasTables: true, config }, async (simulation) => {
 				const [first, second, third] = simulation.sites as Three;
 				const job = await submit(first);
-				await awaitPacket(simulation, second, "training/");
+				// Once it has started, this job would complete without the link, with the third member as coordinator.
+				await awaitPacket(simulation, second, "agreement");
 				simulation.network.cut(first, second);
 				await simulation.sleep(120_000);
 				for (const site of simulation.sites) {
