@@ -59,7 +59,7 @@ export function knownRecords(added: Delivery, compared: Compared): KnownRecords 
 	const withSamePersons = related.filter((one) => isOwn(one) && isSingle(one) && one.persons !== "none");
 	if (!withSamePersons.every((one) => areNested(accounts, paidBy(one).accounts))) throw notDisjoint(dataset);
 	const doubts = related.filter((one) => one.rows === "contains");
-	const doubt = `The delivery contains all the rows of data that was added earlier to ${namesOf(doubts)}. This may be a coincidence, because those rows are few or have common values. If they are the same records, they now count twice and against two budgets.`;
+	const doubt = `Every row of an earlier delivery to ${namesOf(doubts)} also appears in this delivery. This may be a coincidence, because the earlier delivery is small or its values are common. If the rows are duplicates, those records are now counted twice and are charged to two separate privacy budgets.`;
 	return {
 		accounts,
 		mayChangeSides: own.length > 0,

@@ -81,7 +81,7 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "changed":
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":
-			return `Column "${column}" is read as ${cells} with ${name}, based only on ${places}.`;
+			return `Column "${column}" is read as ${cells} with ${name}, but only one of its values confirms this format (${places}).`;
 		case "inherited":
 			return `Column "${column}" is read as ${cells} with ${name}, as in the dataset's earlier files; its own cells do not show it (${places}).`;
 		case "other files":

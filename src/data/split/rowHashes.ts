@@ -77,6 +77,10 @@ function featuresOf({ columns, cellDigests }: ColumnChunk): readonly Float64Arra
 }
 
 function cellsOf({ cells }: ColumnChunk): readonly Float64Array[] {
-	if (cells === undefined) throw new AlthingError("data.bad_split", "The source has no canonical cells.");
+	if (cells === undefined)
+		throw new AlthingError(
+			"data.bad_split",
+			"The records cannot be split into training and test sets, because they were read without the cell values that the split is computed from.",
+		);
 	return cells;
 }

@@ -81,7 +81,7 @@ function reportLeftOut(
 	const { summary, shown, notes } = describePooled(pooled, method, wording);
 	if (sites.every(({ withheld }) => withheld === "small_site")) {
 		const { smallestCell, units } = wording;
-		const reason = `No site was left out, because a participant has fewer than ${smallestCell} ${units}, and the sums computed without that participant would reveal them. Train without that participant to validate across sites.`;
+		const reason = `Leave-one-site-out validation was skipped, because a site has fewer than ${smallestCell} ${units}. Comparing the sums with and without that site would reveal its data. To run this validation, train again without that site.`;
 		return { ...heading, summary: [reason], notes: [] };
 	}
 

@@ -98,7 +98,7 @@ export function compileForcats(call: Call, operands: Operands): Factor {
 }
 
 function lumpOthers(call: Call, { factor: compile, setting }: Operands): Factor {
-	const usage = 'Write fct_other(x, keep = c("a", "b")), or with drop = in place of keep =.';
+	const usage = 'Write either fct_other(x, keep = c("a", "b")) or fct_other(x, drop = c("a", "b")).';
 	const [operand, keep, drop, name] = matchArguments(call, ["f", "keep", "drop", "other_level"], 1, usage);
 	if ((keep === undefined) === (drop === undefined)) throw invalid(call, usage);
 

@@ -49,7 +49,7 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 			return `The rows of ${part(one)} and of ${second} differ by ${units}, ${which} not because of missing values.`;
 		}
 		case "overlapping_sets":
-			return `Adding and subtracting the rows of ${listText(facts.parts.map(part))} leaves ${units}.`;
+			return `Adding and subtracting the sums of ${listText(facts.parts.map(part))} could single out ${units}, because they cover overlapping sets of rows.`;
 		case "near_copy":
 			return `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
 		case "near_constant":

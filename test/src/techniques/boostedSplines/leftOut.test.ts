@@ -215,7 +215,7 @@ describe("a site that cannot be left out", () => {
 		const run = runJob(spec, await loadSites(spec, [150, 150, rows]));
 		expect(readFolds(run).filter(Boolean)).toHaveLength(folds);
 		expect(run.answer.fitted.records).toBe(300 + rows);
-		expect(printAnswer(spec, run).includes("No site was left out")).toBe(folds === 0);
+		expect(printAnswer(spec, run).includes("Leave-one-site-out validation was skipped")).toBe(folds === 0);
 	});
 });
 

@@ -7,7 +7,7 @@ export const COMPONENT_SENTENCES = {
 	"study.disclosive/level_small_clusters": ({ group, smallestCell, minClusters }) =>
 		`The random effects of ${group} can reveal a cluster's own totals, and some cluster has fewer than ${smallestCell} complete records or persons. Small clusters are allowed only if the model has at least ${minClusters} clusters, and the small clusters have at least ${smallestCell} records or persons in total.`,
 	"study.disclosive/slope_small_cells": ({ group, smallestCell, minClusters }) =>
-		`The random slopes of ${group} can reveal a cluster's own totals. In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in a variable that has a random slope. That is allowed only if at least ${minClusters} clusters contribute to the estimate of each slope, and there are at least ${smallestCell} such records or persons in total.`,
+		`The random slopes of ${group} could reveal the totals of a small group of records. A group is small if it has fewer than ${smallestCell} complete records or persons. It can be a whole cluster, or the part of a cluster that differs from the rest in a variable with a random slope. A model with small groups is allowed only if each slope is estimated from at least ${minClusters} clusters, and the small groups together have at least ${smallestCell} records or persons.`,
 	"study.disclosive/slope_few_persons": ({ group, slope, smallestCell }) =>
 		`${slope} varies within ${group} for fewer than ${smallestCell} persons, so its random slope would reveal them.`,
 	"study.disclosive/levels_nearly_equal": ({ inner, outer, minShared }) =>

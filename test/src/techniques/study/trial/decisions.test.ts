@@ -76,7 +76,7 @@ describe("findings", () => {
 			[...pair("y ~ days", "rank < 50"), glm("y ~ days", "rank > 50")],
 			[decoy],
 		);
-		expect(findings.at(-1)).toContain("leaves 1 of your records");
+		expect(findings.at(-1)).toContain("could single out 1 of your records, because");
 	});
 
 	it("say what an approval covers, if it covers anything", async () => {

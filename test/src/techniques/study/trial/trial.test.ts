@@ -175,7 +175,7 @@ describe("sums that differ by one patient", () => {
 		],
 		"three wheres": [
 			{ analyses: [PLAIN, { ...PLAIN, where: `age < ${AGE}` }, { ...PLAIN, where: `age > ${AGE}` }] },
-			/Adding and subtracting .* leaves 1 of your records/,
+			/Adding and subtracting .* could single out 1 of your records/,
 		],
 		"an added incomplete patient": [
 			{
@@ -307,20 +307,24 @@ describe("sums that differ by one patient", () => {
 		expect(await findingsOf({ analyses })).toBe("");
 		expect(await findingsOf({ analyses: [...analyses, glm("bili ~ chol")] })).toMatch(ROWS);
 		expect(await findingsOf({ analyses: [...analyses, { ...PLAIN, where: "chol is null" }] })).toBe(
-			`Adding and subtracting the rows of analysis 1 (glm), analysis 2 (glm, where \`not (${IS_TARGET})\`) and analysis 3 (glm, where \`chol is null\`) leaves 1 of your records.`,
+			`Adding and subtracting the sums of analysis 1 (glm), analysis 2 (glm, where \`not (${IS_TARGET})\`) and analysis 3 (glm, where \`chol is null\`) could single out 1 of your records, because they cover overlapping sets of rows.`,
 		);
 	});
 
 	it("are flagged if tables of different columns have the same groups", async () => {
 		const wheres = { bili: undefined, albumin: `age < ${AGE}`, time: `age > ${AGE}` };
 		const analyses = Object.entries(wheres).map(([name, where]) => table([name], { by: "hepato", where }));
-		expect(await findingsOf({ analyses })).toMatch(/Adding and subtracting .* leaves 1 of your records/);
+		expect(await findingsOf({ analyses })).toMatch(
+			/Adding and subtracting .* could single out 1 of your records/,
+		);
 	});
 
 	it("are flagged if another analysis has only one of two who are left", async () => {
 		const others = [`age < ${AGE}`, `age > ${AGE}`].map((side) => `${side} and not age = ${INCOMPLETE_AGE}`);
 		const analyses = [PLAIN, ...others.map((where) => ({ ...PLAIN, where })), glm("bili ~ chol")];
-		expect(await findingsOf({ analyses })).toMatch(/Adding and subtracting .* leaves 2 of your records/);
+		expect(await findingsOf({ analyses })).toMatch(
+			/Adding and subtracting .* could single out 2 of your records/,
+		);
 	});
 
 	describe("after the last event but one", () => {
