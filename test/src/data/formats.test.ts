@@ -87,7 +87,7 @@ describe("the decimal mark", () => {
 
 	it("comes with a warning where one record or another column shows it", async () => {
 		expect((await read(NUMBER, [["1,200", "401.9"]])).warnings).toEqual([
-			expect.stringMatching(/"c0" .* decimal point, which only record 2 shows.*--decimal/),
+			expect.stringMatching(/"c0" .* decimal point, but only one of its values .*\(record 2\).*--decimal/),
 		]);
 		expect((await read(NUMBER, [["1,200"], ["0,5"]])).warnings).toEqual([
 			expect.stringMatching(/"c0" .* decimal comma, as other columns are/),
@@ -215,7 +215,7 @@ describe("a column without a schema", () => {
 	it("takes the order that one record shows, with a warning", async () => {
 		expect(await read(undefined, [["03/04/1980", "03/04/1980", "25/12/1980"]])).toEqual({
 			values: [[3745, 3745, 4011]],
-			warnings: [expect.stringMatching(/day first, which only record 3 shows/)],
+			warnings: [expect.stringMatching(/day first, but only one of its values .*\(record 3\)/)],
 		});
 	});
 

@@ -68,7 +68,7 @@ describe("random slopes are refused", () => {
 			return { ...table, treated: table.treated!.map((value, row) => (row < 12 * count ? value : 1)) };
 		};
 		expect(findRefusal(varyingIn(9), "y ~ (treated | clinic)")).toContain(
-			"10 clusters contribute to the estimate",
+			"each slope is estimated from at least 10 clusters",
 		);
 		expect(findRefusal(varyingIn(10), "y ~ (treated | clinic)")).toBeUndefined();
 	});
