@@ -34,7 +34,7 @@ it("shows the amendment as weaker, and refuses the way back", () => {
 	});
 	const review = (file: object) =>
 		reviewAmendment({ ...head, rules: LARGE }, amendedRules(LARGE, file), false);
-	expect(review({ maximumMembers: 256 }).refusal).toContain("cannot be restored");
+	expect(review({ maximumMembers: 256 }).refusal).toContain("cannot return");
 	expect(review({ thresholdKey: { refreshDays: 3 } }).refusal).toContain("no effect");
 	expect(review({ maximumMembers: 257 }).refusal).toBeUndefined();
 });
