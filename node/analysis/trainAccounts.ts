@@ -27,6 +27,7 @@ import type {
 } from "../../src/techniques/training/job/plannedJob.ts";
 import type { TrainService } from "../api/jobs/train.ts";
 import type { TrainStartRequest } from "../api/jobs/trainings.ts";
+import { RESTART_THE_NODE } from "../api/restartText.ts";
 import { localReleaseEntry } from "../budget/auditEntries.ts";
 import type { Budgets } from "../budget/budgets.ts";
 import { jobPayloadBytes } from "../config/payloads.ts";
@@ -276,7 +277,7 @@ export class TrainAccounts implements TrainService {
 	): { partition: (typeof PARTITIONS)[number]; event: PrivacyEvent; extraDelta: number }[] {
 		const { maximumQueryEpsilon: limit = Number.POSITIVE_INFINITY } = this.#options.config.policy;
 		if (epsilon > limit) {
-			const reason = `counting the records costs epsilon ${epsilon}, and policy.maximumQueryEpsilon allows ${limit}`;
+			const reason = `counting the records costs epsilon ${epsilon}, and policy.maximumQueryEpsilon allows ${limit}. Raise that limit in node.yaml and ${RESTART_THE_NODE}`;
 			throw refused({ code: "policy.epsilon", reason });
 		}
 		const event = sizeQueryEvent(kind, epsilon);

@@ -95,7 +95,8 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			bringsRecords && refusalByBudget(ledger, { ...job, at: input.at, accepted: input.accepted?.() });
 		if (refusal) return refuse(refusal.code, refusal.reason);
 	} catch (error) {
-		return refuse("budget.no_account", refusalBy(error).reason);
+		const refusal = refusalBy(error);
+		return refusal.code === "budget.not_found" ? refuse("budget.no_account", refusal.reason) : refusal;
 	}
 	if (!needsApproval(input)) return { decision: "accept", planned };
 	return { decision: "ask", planned, ...(!isUnforeseeable(input) && { isRoutine: true }) };

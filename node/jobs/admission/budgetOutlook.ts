@@ -49,6 +49,9 @@ export function plannedJob(
 const ABOVE_STATED =
 	". The job's cost per record is higher than its stated epsilon, which is per organization or per recipient. Lower privacy.epsilon, or raise the limit";
 
+const HOW_TO_FIT =
+	". Use a smaller epsilon, or ask this organization's privacy officer to raise the limit with `althing budget set`";
+
 interface BudgetRefusal {
 	readonly code: string;
 	/** Names the blocking limit and how much of it remains. */
@@ -97,7 +100,7 @@ export function refusalByBudget(
 	const includes = ledger.unattributed.length === 0 ? "" : `. ${INCLUDES_UNATTRIBUTED}`;
 	return {
 		code: "budget.exceeded",
-		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : ""}${includes}`,
+		reason: `this job would exceed ${nameOf(scarcest.account)}, which has epsilon ${figure(scarcest.epsilon)} left of ${limits.epsilon} at delta ${limits.delta}${costs[0]!.stated ? ABOVE_STATED : HOW_TO_FIT}${includes}`,
 	};
 }
 

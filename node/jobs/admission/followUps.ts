@@ -13,6 +13,7 @@ import type { PlannedJob } from "../../../src/privacy/budget/plans.ts";
 import { isMeasuring, type Measuring } from "../../../src/techniques/queries/followedBy.ts";
 import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
+import { refuseEpsilon } from "./policyChecks.ts";
 
 export interface Follower extends Pick<Judgement, "jobId" | "spec" | "charter"> {
 	readonly proposal: { readonly submitter: string };
@@ -55,8 +56,7 @@ export function refusalByTraining({
 		);
 
 	const { epsilon, delta } = spec.followedBy;
-	if (epsilon > policy.maximumEpsilon)
-		return refuse("policy.epsilon", `our policy allows epsilon up to ${policy.maximumEpsilon}`);
+	if (epsilon > policy.maximumEpsilon) return refuseEpsilon(policy);
 	if (delta > policy.maximumDelta)
 		return refuse("policy.delta", `our policy allows delta up to ${policy.maximumDelta}`);
 	return refusalByFloor(spec, charter) ?? refusalByFloor(spec, currentCharter);

@@ -8,12 +8,18 @@ import { RESTART_THE_NODE } from "../../api/restartText.ts";
 import { exactDisclosureOf } from "./charterFloor.ts";
 import { type JobPolicy, type Judgement, type Refusal, refuse } from "./judgement.ts";
 
+export function refuseEpsilon({ maximumEpsilon }: JobPolicy): Refusal {
+	return refuse(
+		"policy.epsilon",
+		`our policy allows epsilon up to ${maximumEpsilon}. Use a smaller epsilon, or raise policy.maximumEpsilon in node.yaml and ${RESTART_THE_NODE}`,
+	);
+}
+
 /** @throws AlthingError `job.model_mismatch` */
 export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy): Refusal | undefined {
 	const { promise } = traitsOf(spec);
 	if (promise !== undefined) {
-		if (promise.epsilon > policy.maximumEpsilon)
-			return refuse("policy.epsilon", `our policy allows epsilon up to ${policy.maximumEpsilon}`);
+		if (promise.epsilon > policy.maximumEpsilon) return refuseEpsilon(policy);
 		if (promise.delta > policy.maximumDelta)
 			return refuse("policy.delta", `our policy allows delta up to ${policy.maximumDelta}`);
 	}
@@ -29,7 +35,7 @@ export function refusalByPolicy(spec: ResolvedSpecification, policy: JobPolicy):
 	if ((queryEpsilonOf(spec) ?? 0) > maximumQueryEpsilon)
 		return refuse(
 			"policy.epsilon",
-			`our policy allows epsilon up to ${maximumQueryEpsilon} for one query (policy.maximumQueryEpsilon)`,
+			`our policy allows epsilon up to ${maximumQueryEpsilon} for one query (policy.maximumQueryEpsilon). Use a smaller epsilon, or raise that limit in node.yaml and ${RESTART_THE_NODE}`,
 		);
 	const exact = policy.exactDisclosures === "refuse" ? exactDisclosureOf(spec) : undefined;
 	if (exact !== undefined)

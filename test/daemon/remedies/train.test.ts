@@ -112,6 +112,13 @@ const TRAINING: readonly Case[] = [
 		remedy: (message) => [message.line.replace("--epsilon 1", `--epsilon ${message.match(/\b0\.[45]\d*/)}`)],
 	},
 	{
+		name: "an exhausted budget, then a higher limit",
+		before: [`${ADD} --schema schema.yaml`, 'althing budget set "$NAME" --epsilon 0.5'],
+		mistake: 'althing train --data "$NAME" --epsilon 1 --model logistic_regression',
+		code: "budget.exceeded",
+		remedy: (message) => [`${message.findCommand("budget set")} "$NAME" --epsilon 2`, message.line],
+	},
+	{
 		name: "an identifier that repeats, without --person",
 		before: [`awk '{ print (NR == 1 ? "patient_id" : int(NR / 2)) "," $0 }' patients.csv > visits.csv`],
 		mistake:

@@ -78,6 +78,8 @@ export async function judge(
 		description?: ReturnType<typeof spec>["data"]["description"];
 		submitter?: string;
 		exactResults?: number;
+		/** Replaces the ledger that has an account for the digits. */
+		ledger?: BudgetLedger;
 	} = {},
 ) {
 	const ledger = new BudgetLedger();
@@ -100,7 +102,7 @@ export async function judge(
 		currentCharter: charter(overrides.amended ?? overrides.rules, keys.slice(0, grown)),
 		policy: { ...POLICY, ...overrides.policy },
 		messageBytes: overrides.messageBytes ?? 2 ** 26,
-		ledger,
+		ledger: overrides.ledger ?? ledger,
 		plan: async (spec, who) => planJob(spec, who),
 		dataset: () => {
 			const rows = "rows" in overrides ? overrides.rows : 300;

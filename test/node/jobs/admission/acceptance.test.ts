@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
+import { AlthingError } from "../../../../crypto/error.ts";
 import { outlookOf, refusalByBudget } from "../../../../node/jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../../../../node/jobs/admission/charterFloor.ts";
 import { cohortSecurityOf } from "../../../../node/jobs/admission/cohortSecurity.ts";
@@ -169,7 +170,11 @@ describe("an organization's answer to a proposed job", () => {
 			{ spec: spec({ aggregation: { minimumSurvivors: 6 } }) },
 			/6 survivors of 5/,
 		],
-		["epsilon above our policy", { policy: { maximumEpsilon: 2 } }, /our policy allows epsilon up to 2/],
+		[
+			"epsilon above our policy",
+			{ policy: { maximumEpsilon: 2 } },
+			/our policy allows epsilon up to 2\. .* raise policy\.maximumEpsilon/,
+		],
 		["delta above our policy", { policy: { maximumDelta: 1e-7 } }, /delta up to/],
 		[
 			"a technique we do not take part in",
@@ -206,6 +211,20 @@ describe("an organization's answer to a proposed job", () => {
 		const answer = await judge(overrides);
 		expect(answer.decision).toBe("refuse");
 		expect(answer).toHaveProperty("reason", expect.stringMatching(reason));
+	});
+});
+
+it("reports only a missing budget account as budget.no_account", async () => {
+	expect(await judge({ ledger: new BudgetLedger() })).toMatchObject({ code: "budget.no_account" });
+
+	const ledger = new BudgetLedger();
+	vi.spyOn(ledger, "account").mockImplementation(() => {
+		throw new AlthingError("privacy.unsupported_event", "This event is not supported.");
+	});
+	expect(await judge({ ledger })).toEqual({
+		decision: "refuse",
+		code: "privacy.unsupported_event",
+		reason: "This event is not supported.",
 	});
 });
 
