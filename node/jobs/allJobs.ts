@@ -306,7 +306,7 @@ export class AllJobs implements JobService {
 		if (federated !== undefined) return federated;
 		throw new AlthingError(
 			"federation.not_member",
-			"this job needs a federation, and this node is not a member of one. Check with `althing federation show`, or train locally with `technique: differential_privacy`",
+			"this job needs a federation, and this node is not a member of one. Create one with `althing federation create`, or join one with `althing federation join`",
 		);
 	}
 }

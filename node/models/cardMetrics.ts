@@ -64,7 +64,7 @@ export function cardMetrics(
 	if (shown.evaluatedRounds !== undefined) metrics["rounds of the evaluated model"] = shown.evaluatedRounds;
 
 	const rows = shown.testRecords === undefined ? [] : qualityRows(shown, label);
-	const quality = { rows, warnings: verdictsOn(shown, label) };
+	const quality = { rows, warnings: verdictsOn(shown, label, privacy.mechanism !== "none") };
 	return {
 		metrics,
 		...(Object.keys(intervals).length > 0 && { intervals }),

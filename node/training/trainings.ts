@@ -227,6 +227,10 @@ export class Trainings implements TrainingService {
 		const found = await this.#findSchema(request);
 		const registered = found.schema;
 		const label = findPredicted(request) ?? labelName(registered);
+		if (label === undefined && "heldBy" in registered.features)
+			throw misuse(
+				`Only your own trainer can read the records of dataset ${dataset}, so \`althing train\` cannot use them. Write a job file whose model has \`kind: trainer\`, and run \`althing job submit FILE\`.`,
+			);
 		if (label === undefined) throw refuseWithoutLabel(dataset, await this.#earlier.findLatestOn(dataset));
 
 		const schema = applyRequest(request, registered, label);

@@ -202,7 +202,7 @@ async function onAllRows(
 	requireNone(options, FEDERATION_KEYS, "requires --federation");
 	if (!isFile) requireNone(options, [...FORMAT_KEYS, "sheet", "mapping"], "applies only to a file in --data");
 
-	const format = options.out === undefined ? undefined : formatOf(options.out);
+	const format = options.out === undefined ? undefined : formatOf(options.out, { hasFormatFlag: false });
 	const asked = format && chooseRequestedFormat(format, options);
 	requireNew(options.out, options.force);
 

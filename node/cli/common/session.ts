@@ -153,9 +153,11 @@ async function readToken(path: string, dataDirectory: string): Promise<string> {
 				{ cause },
 			);
 		}
+		const howToStart = existsSync(join(dataDirectory, CONFIG_FILE))
+			? "Run `althing setup` or `althing start`, or select"
+			: "To create it, run `althing setup`, or `althing init` and then `althing start`. You can also select";
 		const remedy =
-			suggestService(dataDirectory) ??
-			"Run `althing setup` or `althing start`, or select another node with --data-dir or --token-file.";
+			suggestService(dataDirectory) ?? `${howToStart} another node with --data-dir or --token-file.`;
 		if (isOwn && remedy === HOW_TO_USE_SERVICE)
 			throw new AlthingError("rpc.not_running", remedy, { path }, { cause });
 		const message = isOwn

@@ -96,13 +96,13 @@ async function typesetWithFonts(made: ReportFile, format: Typesetting["format"],
 	return { base64: Buffer.from(bytes).toString("base64"), warning };
 }
 
-export function formatOf(path = ""): JobReportFormat {
+export function formatOf(path = "", { hasFormatFlag = true } = {}): JobReportFormat {
 	const extension = extname(path).slice(1).toLowerCase();
 	if (extension === "" || extension === "htm") return "html";
 	const format = JOB_REPORT_FORMATS.find((one) => one === extension);
 	if (format !== undefined) return format;
 	throw new AlthingError(
 		"usage.unknown_format",
-		`A report cannot be a .${extension} file. Name it .html, .pdf, .docx or .csv, or pass --format.`,
+		`A report cannot be a .${extension} file. Name it .html, .pdf, .docx or .csv${hasFormatFlag ? ", or pass --format" : ""}.`,
 	);
 }

@@ -172,7 +172,9 @@ function finalQuality(job: JobDetail, evaluation: RoundView): string[] {
 	if (rows.length === 0) return [finalEvaluationText(evaluation)];
 	const notes = [
 		intervalNote(evaluation, { hasNoise: job.promise !== undefined, unit: job.promise?.unit, label }),
-		...verdictsOn(evaluation, label).map((verdict) => `warning: ${printable(verdict)}`),
+		...verdictsOn(evaluation, label, job.promise !== undefined).map(
+			(verdict) => `warning: ${printable(verdict)}`,
+		),
 	];
 	return [`${finalHeading(evaluation)}:\n${qualityTable(rows)}`, notes.join("\n")];
 }

@@ -1,5 +1,6 @@
 /** Streams a model's predictions, or its normalized inputs, for a file of records. */
 
+import { AlthingError } from "../../../crypto/error.ts";
 import { featureComputation } from "../../../src/data/derivation/modelInputs.ts";
 import { listOpenCategories } from "../../../src/data/features/codeNames.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
@@ -133,6 +134,12 @@ async function withModelRows(
 	const shown = await node.call("model.show", { job });
 	warnAboutModel(out, shown);
 	const schema = datasetSchemaShape.parse(shown.records);
+	if ("heldBy" in schema.features)
+		throw new AlthingError(
+			"model.cannot_predict",
+			`The node has only the weights of model ${shown.id}, so it cannot prepare its inputs or make its predictions. Export the weights with \`althing model export ${shown.id} --format safetensors --output FOLDER\`, and use them in the model's trainer.`,
+			{ model: shown.id },
+		);
 	const warn = (warning: string) => out.note(`warning: ${warning}`);
 	const images = await rowsOfImages(file, schema, out);
 	if (images !== undefined) return use({ ...images, modelId: shown.id, schema });

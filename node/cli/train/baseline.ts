@@ -29,9 +29,10 @@ export async function qualityWarnings(
 	client: RpcClient,
 	metrics: ShownMetrics & { readonly job: string },
 	schema: DatasetSchema,
+	hasNoise = true,
 ): Promise<string[]> {
 	const isJudged = metrics.testRecords !== undefined && !metrics.tooNoisy;
-	const verdicts = verdictsOn(metrics, schema.label);
+	const verdicts = verdictsOn(metrics, schema.label, hasNoise);
 	// A useful model of a rare class may never predict it.
 	const mayRank = !hasManyClasses(schema.label) || (metrics.aucInterval?.[0] ?? 0) > 0.5;
 	if (schema.label.kind !== "class" || (isJudged && mayRank)) return verdicts;

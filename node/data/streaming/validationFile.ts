@@ -1,8 +1,9 @@
 /** Finds out how to read an unregistered file for a validation. */
-import { hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { Scoring } from "../../../src/analysis/validation/scoreRecords.ts";
 import { readableColumns } from "../../../src/data/derivation/compile.ts";
 import { formatsFor, readingSchema } from "../../../src/data/derivation/inputSchemas.ts";
+import { omitIgnoreAdvice } from "../../../src/data/features/sourceColumns.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { fileNamer } from "../../../src/data/mapping/keys.ts";
@@ -45,10 +46,31 @@ export async function prepareFile(
 			return await examineFile(file, wanted, departures, signal);
 		} catch (error) {
 			const further = acceptDepartures(error, departures, file, wanted);
-			if (JSON.stringify(further) === JSON.stringify(departures)) throw error;
+			if (JSON.stringify(further) === JSON.stringify(departures)) throw explainFailure(error, file, wanted);
 			departures = further;
 		}
 	}
+}
+
+/** Rewords an error about columns, whose usual remedy is to edit the schema. */
+function explainFailure(error: unknown, { mapping }: UnregisteredFile, { subgroups }: Wanted): unknown {
+	if (!hasCode(error, "data.wrong_columns")) return error;
+
+	const missing = listNames(error.facts.missing);
+	const lacksOnlyGroups =
+		subgroups?.isExtra &&
+		missing.length === 1 &&
+		caseless(missing[0]!) === caseless(fileNamer(mapping)(subgroups.column.name));
+	if (!lacksOnlyGroups) return omitIgnoreAdvice(error);
+	return new AlthingError(
+		error.code,
+		`The file has no column "${missing[0]}" to form subgroups from. Pass one of its columns to --by.`,
+		error.facts,
+	);
+}
+
+function listNames(names: unknown): string[] {
+	return Array.isArray(names) ? names.map(String) : [];
 }
 
 async function examineFile(
@@ -107,7 +129,6 @@ function acceptDepartures(
 		return { ...known, unused: [scoreColumn] };
 	if (!hasCode(error, "data.wrong_columns")) return known;
 
-	const listNames = (names: unknown) => (Array.isArray(names) ? names.map(String) : []);
 	const absent = new Set(listNames(error.facts.missing).map(caseless));
 	const isAbsent = (name: string) => absent.has(caseless(fileNamer(mapping)(name)));
 	const { cohort, derivation, all } = needed;

@@ -199,7 +199,9 @@ function resultBlocks(job: JobDetail): Block[] {
 	);
 	const covered = { hasNoise: job.promise !== undefined, unit: job.promise?.unit, label: labelOfJob(job) };
 	const judged =
-		quality.length === 0 ? [] : [intervalNote(measured!, covered), ...verdictsOn(measured!, covered.label)];
+		quality.length === 0
+			? []
+			: [intervalNote(measured!, covered), ...verdictsOn(measured!, covered.label, covered.hasNoise)];
 	const facts = [...labeled(values), ...trained, ...against];
 	return [
 		...warnings.map(warningBlock),

@@ -114,7 +114,10 @@ export const evaluationMethods = [
 					"A report describes the global model, so it cannot include the validation of a personalized model. Leave out --personal or --out.",
 				);
 			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services, asked.personal);
-			const other = asked.against === undefined ? undefined : await pinModel(asked.against, services);
+			const other =
+				asked.against === undefined || asked.against === OWN_MODEL
+					? undefined
+					: await pinModel(asked.against, services);
 			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.evaluations.validate(params, context);
 			const result = { ...found, ...warnings, ...(other && { against: other.warnings }) };

@@ -15,7 +15,7 @@ import {
 import { bytes, peerId, signatureBytes } from "../../wire.ts";
 import { addresses, federationIdText, federationName, organizationName } from "./declaration.ts";
 
-const PREFIX = "althing1:";
+export const TICKET_PREFIX = "althing1:";
 const DOMAIN = "althing/ticket/1";
 /** The maximum length of text that is parsed, far above that of a ticket with four addresses. */
 const MAX_TEXT = 8192;
@@ -85,7 +85,7 @@ export function ticketKey(ticket: Ticket): string {
 
 /** Formats a ticket for sharing: `althing1:` followed by base64url. */
 export function formatTicket(ticket: Ticket): string {
-	return PREFIX + Buffer.from(encodeCanonical(ticket)).toString("base64url");
+	return TICKET_PREFIX + Buffer.from(encodeCanonical(ticket)).toString("base64url");
 }
 
 /**
@@ -95,8 +95,8 @@ export function formatTicket(ticket: Ticket): string {
 export function parseTicket(text: string): Ticket {
 	if (text.length > MAX_TEXT) throw badTicket("it is too long");
 	const compact = text.replace(/\s+/g, "");
-	if (!compact.startsWith(PREFIX)) throw badTicket(`it does not begin with "${PREFIX}"`);
-	const body = compact.slice(PREFIX.length);
+	if (!compact.startsWith(TICKET_PREFIX)) throw badTicket(`it does not begin with "${TICKET_PREFIX}"`);
+	const body = compact.slice(TICKET_PREFIX.length);
 	const raw = Uint8Array.from(Buffer.from(body, "base64url"));
 	if (body === "" || Buffer.from(raw).toString("base64url") !== body) {
 		throw badTicket("it is cut off or contains invalid characters");

@@ -32,18 +32,19 @@ export function derivedFeature({ name, bounds, missing }: DerivedColumn, type: V
 		throw refuse("the expression is a condition, so `missing` must be yes or no.");
 	}
 	const [least, largest] = bounds ?? [];
+	const refuseUnbounded = (min: string, max: string) =>
+		refuse(
+			`the expression gives a ${type.kind}, which needs public bounds, such as \`bounds: [${min}, ${max}]\` in a file, or \`--derive ${name}:${min}..${max}=EXPRESSION\` on the command line.`,
+		);
 	if (type.kind === "number") {
-		if (typeof least !== "number" || typeof largest !== "number")
-			throw refuse("the expression gives a number, which needs public bounds, such as `bounds: [0, 100]`.");
+		if (typeof least !== "number" || typeof largest !== "number") throw refuseUnbounded("0", "100");
 		const fill = missing ?? (least + largest) / 2;
 		if (typeof fill !== "number" || fill < least || fill > largest)
 			throw refuse("`missing` must be a number within the bounds.");
 		return { name, kind: "number", bounds: [least, largest], missing: fill };
 	}
 	if (typeof least !== "string" || typeof largest !== "string")
-		throw refuse(
-			"the expression gives a date, which needs public bounds, such as `bounds: [1920-01-01, 2030-12-31]`.",
-		);
+		throw refuseUnbounded("1920-01-01", "2030-12-31");
 	const fill = missing ?? middleDate(least, largest);
 	if (typeof fill !== "string" || fill < least || fill > largest)
 		throw refuse("`missing` must be a date within the bounds.");

@@ -23,7 +23,7 @@ const BLANKS = /[ \t\r\n]+/y;
 const WORD = /[\p{L}_][\p{L}\p{M}\p{N}_]*/uy;
 const NUMBER = /(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?/iy;
 const QUOTED = /'(?:[^']|'')*'(?!')|"(?:[^"]|"")*"(?!")/y;
-const UNSUPPORTED = /--|\/\*|\/\/|\*\*|\^|&&|\|\||!(?!=)|['"]/y;
+const UNSUPPORTED = /--|\/\*|\/\/|\*\*|\^|&&?|\|\|?|!(?!=)|['"]/y;
 const SYMBOL = /<=|>=|<>|!=|==|::|[-+*/%=<>(),]/y;
 
 const SYNONYMS = new Map([
@@ -37,6 +37,8 @@ const ADVICE = new Map([
 	["//", "// is not an operator. Write floor(a / b)."],
 	["**", "** is not an operator. Write power(a, b)."],
 	["^", "^ is not an operator. Write power(a, b)."],
+	["&", "& is not an operator. Write `and`."],
+	["|", "| is not an operator. Write `or`."],
 	["&&", "&& is not an operator. Write `and`."],
 	["||", "|| is not an operator. Write `or`; texts cannot be joined."],
 	["!", "! is not an operator. Write `not`."],

@@ -10,6 +10,8 @@ import { caseless, normalText } from "./text.ts";
 /** The maximum number of columns of each kind that an error lists. */
 const MAX_LISTED = 100;
 
+const IGNORE_ADVICE = ", and list unused columns under `ignore`";
+
 /**
  * If a file has more columns than this outside its schema, they need not be listed under `ignore`. A job holds its
  * schema, and has no room for the names of 20,000 genes.
@@ -216,9 +218,14 @@ function wrongColumns(
 	];
 	return new AlthingError(
 		"data.wrong_columns",
-		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns or map them with --mapping, and list unused columns under \`ignore\`.`,
+		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns or map them with --mapping${IGNORE_ADVICE}.`,
 		{ missing, extra },
 	);
+}
+
+/** Rewords `data.wrong_columns` for a model's schema, which cannot be edited and needs no list of unused columns. */
+export function omitIgnoreAdvice({ code, message, facts }: AlthingError): AlthingError {
+	return new AlthingError(code, message.replace(IGNORE_ADVICE, ""), facts);
 }
 
 /** Whether two names are equal apart from case, marks, whitespace and units. */

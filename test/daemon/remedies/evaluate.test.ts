@@ -1,10 +1,11 @@
 /** Mistakes in evaluating and using a model. The cases share the federation's model `risk` and the study `fitted`. */
 import { join } from "node:path";
-import { afterAll, beforeAll } from "vitest";
+import { afterAll, beforeAll, expect } from "vitest";
 import type { Fleet, FleetNode } from "../fleet.ts";
 import { althing } from "../visits.ts";
 import { startMembers } from "./members.ts";
-import { openWithPatients } from "./patients.ts";
+import type { Message } from "./message.ts";
+import { generatePatients, openWithPatients } from "./patients.ts";
 import { type Case, followRemedies, type Step } from "./remedy.ts";
 
 /** Enough for noisy metrics on the test sets. */
@@ -14,6 +15,12 @@ const ON_FILE = `${EVALUATE} --data patients.csv`;
 const RENAME_AGE = "sed -i 1s/age/Alter/ patients.csv";
 const atOthers = (line: string) => `${line} --data-dir "$SECOND"; ${line} --data-dir "$THIRD"`;
 const MAP_AGE = "echo 'age: Alter' > mapping.yaml";
+
+/** A model's schema cannot be edited, so the message must not name its key `ignore`. */
+function mapAge(message: Message): Step[] {
+	expect(message.text).not.toContain("`ignore`");
+	return [MAP_AGE, message.addFlag("--mapping", "mapping.yaml")];
+}
 
 /** An exact validation needs a person's approval at each other member. */
 function awaitRequests(): Promise<string[]> {
@@ -62,7 +69,7 @@ const CASES: readonly Case[] = [
 		before: [RENAME_AGE],
 		mistake: ON_FILE,
 		code: "data.wrong_columns",
-		remedy: (message) => [MAP_AGE, message.addFlag("--mapping", "mapping.yaml")],
+		remedy: mapAge,
 	},
 	{
 		name: "a file that lacks a column, then a new header",
@@ -76,7 +83,7 @@ const CASES: readonly Case[] = [
 		before: [RENAME_AGE],
 		mistake: "althing model predict risk patients.csv",
 		code: "data.wrong_columns",
-		remedy: (message) => [MAP_AGE, message.addFlag("--mapping", "mapping.yaml")],
+		remedy: mapAge,
 	},
 	{
 		name: "a mapping for a registered dataset",
@@ -90,6 +97,22 @@ const CASES: readonly Case[] = [
 		mistake: `${ON_FILE} --by age`,
 		code: "evaluation.bad_groups",
 		remedy: (message) => [message.addFlag("--by", `${message.match(/(?<=--by )age:/)}30,60,90`)],
+	},
+	{
+		name: "subgroups by a misspelled column",
+		mistake: `${ON_FILE} --by wrd`,
+		code: "data.wrong_columns",
+		remedy: (message) => [message.addFlag("--by", "ward")],
+	},
+	{
+		name: "--against own on a file",
+		mistake: `${ON_FILE} --against own`,
+		code: "rpc.invalid_params",
+		remedy: (message) => [
+			(shell) => shell.write("own.csv", generatePatients()),
+			`${message.findCommand("train", { FILE: "own.csv" })} --label died --schema schema.yaml --json > trained.json`,
+			(shell) => shell.run(message.addFlag("--against", JSON.parse(shell.read("trained.json")).job)),
+		],
 	},
 	{
 		name: "horizons for a classifier",
@@ -113,7 +136,10 @@ const CASES: readonly Case[] = [
 		name: "a report in an unknown format",
 		mistake: `${ON_FILE} --out report.txt`,
 		code: "usage.unknown_format",
-		remedy: (message) => [message.correct(".txt", ".html")],
+		remedy: (message) => {
+			expect(message.text).not.toContain("--format");
+			return [message.correct(".txt", ".html")];
+		},
 		check: "test -s report.html",
 	},
 	{

@@ -33,6 +33,16 @@ const CASES: readonly Case[] = [
 		remedy: (message) => [`${message.findCommand("start")} --detach`, message.line],
 	},
 	{
+		name: "a node that was never created",
+		mistake: STATUS,
+		code: "rpc.not_running",
+		remedy: (message) => [
+			`${message.findCommand("init")} ${ANSWERS}`,
+			`${message.findCommand("start")} --detach`,
+			message.line,
+		],
+	},
+	{
 		name: "a node that was stopped",
 		before: [INIT, START, "althing stop"],
 		mistake: STATUS,

@@ -6,6 +6,7 @@ import { openKeystore } from "../../../node/keystore/keystore.ts";
 import { formatTicket, issueTicket, parseTicket } from "../../../protocols/federation/charter/ticket.ts";
 import { killNodesIn } from "../../backgroundNodes.ts";
 import { Fleet } from "../fleet.ts";
+import { generatePatients, SCHEMA } from "./patients.ts";
 import { type Case, followRemedies, type Step } from "./remedy.ts";
 import { Shell } from "./shell.ts";
 
@@ -35,6 +36,18 @@ const FOUNDING: readonly Case[] = [
 		code: "federation.none",
 		remedy: (message) => [`${message.findCommand("federation create")} liver`, message.line],
 		check: "test -f harbor.ticket",
+	},
+	{
+		name: "fitting without a federation",
+		before: [
+			(shell) => shell.write("patients.csv", generatePatients()),
+			(shell) => shell.write("schema.yaml", SCHEMA),
+			"althing data add patients patients.csv --schema schema.yaml",
+		],
+		mistake: "althing fit 'died ~ age' --data patients",
+		code: "federation.not_member",
+		remedy: (message) => [`${message.findCommand("federation create")} liver`],
+		check: SHOW,
 	},
 	{
 		name: "an unknown preset",
@@ -87,6 +100,14 @@ const JOINING: readonly Case[] = [
 		mistake: `${HARBOR} althing federation join`,
 		code: "usage.missing_ticket",
 		remedy: (message) => [message.addFlag("--ticket-file", "harbor.ticket")],
+		check: APPROVE,
+	},
+	{
+		name: "a file in place of the ticket",
+		before: [CREATE, INVITE],
+		mistake: `${HARBOR} althing federation join harbor.ticket`,
+		code: "federation.bad_ticket",
+		remedy: (message) => [message.line.replace("join", `join ${message.find("--ticket-file")}`)],
 		check: APPROVE,
 	},
 	{

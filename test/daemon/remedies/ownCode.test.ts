@@ -98,6 +98,21 @@ const ATTACHED: readonly Case[] = [
 		remedy: () => ["althing trainer rm digits-trainer", ADD_TRAINER, START_SCRIPT, AWAIT_SCRIPT, SUBMIT],
 	},
 	{
+		name: "althing train on a trainer's dataset",
+		before: [ADD_TRAINER, START_SCRIPT, ADD_DATASET],
+		mistake: "althing train --data digits --epsilon 1",
+		code: "usage.invalid",
+		remedy: (message) => [`${message.findCommand("job submit", { FILE: "job.yaml" })} --wait`],
+	},
+	{
+		name: "predicting with a trainer's model",
+		before: [ADD_TRAINER, START_SCRIPT, ADD_DATASET, SUBMIT],
+		mistake: 'althing model predict own "$ALTHING_RECORDS"',
+		code: "model.cannot_predict",
+		remedy: (message) => [message.findCommand("model export", { FOLDER: "model" })],
+		check: "test -s model/model.safetensors",
+	},
+	{
 		name: "exporting a trainer's model as ONNX",
 		before: [ADD_TRAINER, START_SCRIPT, ADD_DATASET, SUBMIT],
 		mistake: "althing model export own --output model --format onnx",

@@ -53,6 +53,12 @@ const FITTING: readonly Case[] = [
 		remedy: (message) => [message.findCommand("data show"), formatFit(message.match(/died ~ \w+/))],
 	},
 	{
+		name: "an equals sign in place of the tilde",
+		mistake: formatFit("died=age"),
+		code: "job.invalid",
+		remedy: (message) => [formatFit(message.match(/died ~ \w+/))],
+	},
+	{
 		name: "an unknown family",
 		mistake: formatFit("died ~ age", "--family logistic"),
 		code: "usage.invalid",
@@ -82,6 +88,18 @@ const FITTING: readonly Case[] = [
 		mistake: formatFit("died ~ age", "--where sex=F"),
 		code: "expression.invalid",
 		remedy: (message) => [message.line.replace("sex=F", `"sex = 'F'"`)],
+	},
+	{
+		name: "an ampersand in a condition",
+		mistake: formatFit("died ~ age", `--where "age>40 & sex='F'"`),
+		code: "expression.invalid",
+		remedy: (message) => [message.line.replace("&", message.match(/(?<=`)and(?=`)/))],
+	},
+	{
+		name: "a derived number without bounds",
+		mistake: formatFit("died ~ ratio", "--derive ratio=bmi/age"),
+		code: "data.bad_derivation",
+		remedy: (message) => [message.addFlag("--derive", `${message.match(/(?<=--derive )ratio:\S+=/)}bmi/age`)],
 	},
 	{
 		name: "a derived column without a name",

@@ -26,7 +26,7 @@ export function Quality({
 			title="Quality on the test set"
 			description={intervalNote(metrics, { hasNoise: guarantee !== undefined, unit: guarantee?.unit, label })}
 		>
-			{verdictsOn(metrics, label).map((verdict) => (
+			{verdictsOn(metrics, label, guarantee !== undefined).map((verdict) => (
 				<Notice key={verdict} tone="warning">
 					{verdict}
 				</Notice>

@@ -107,7 +107,12 @@ export async function reportModel(
 		...(coverage?.warnings ?? []).map(({ message }) => message),
 		...refusalsIn(detail),
 		...(detail.notices ?? []),
-		...(await qualityWarnings(client, model, plan.schema as unknown as DatasetSchema)),
+		...(await qualityWarnings(
+			client,
+			model,
+			plan.schema as unknown as DatasetSchema,
+			detail.promise !== undefined,
+		)),
 		...(isUnsigned
 			? ["The federation has not signed the model. A later `althing model export` may include its signature."]
 			: []),

@@ -26,11 +26,13 @@ const levelOf = (operator: string) => BINARY.findIndex((level) => level.includes
 
 /** @throws AlthingError `job.invalid` */
 export function parseFormula(text: string): { response: Syntax; predictors: Syntax } {
-	const parser = new Parser(tokensOf(text, "formula"));
+	const tokens = tokensOf(text, "formula");
+	const parser = new Parser(tokens);
 	const usage = "Write the response, ~ and the terms, as in died ~ age + sex.";
 	if (parser.take("~")) throw invalid({ key: "formula", position: 1 }, `The response is missing. ${usage}`);
 	const response = parser.expression();
-	parser.expect("~", usage);
+	const hasTilde = tokens.some(({ kind, value }) => kind === "symbol" && value === "~");
+	parser.expect("~", usage, hasTilde ? undefined : usage);
 	return { response, predictors: parser.terms() };
 }
 
@@ -39,10 +41,10 @@ export function parseExpression(text: string, key: Place["key"]): Syntax {
 	return new Parser(tokensOf(text, key)).rest();
 }
 
-function unexpected(token: Token, advice: string): Error {
+function unexpected(token: Token, advice: string, equalsAdvice = "Compare with ==."): Error {
 	if (token.kind === "end") return invalid(token, `The text ends too early. ${advice}`);
 	const isEquals = token.kind === "symbol" && token.value === "=";
-	return invalid(token, `${token.value} is not expected. ${isEquals ? "Compare with ==." : advice}`);
+	return invalid(token, `${token.value} is not expected. ${isEquals ? equalsAdvice : advice}`);
 }
 
 class Parser {
@@ -63,8 +65,8 @@ class Parser {
 		return isNext;
 	}
 
-	expect(symbol: string, advice: string): void {
-		if (!this.take(symbol)) throw unexpected(this.#token, advice);
+	expect(symbol: string, advice: string, equalsAdvice?: string): void {
+		if (!this.take(symbol)) throw unexpected(this.#token, advice, equalsAdvice);
 	}
 
 	/** Parses the right side of a formula. */

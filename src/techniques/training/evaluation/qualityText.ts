@@ -250,7 +250,10 @@ function describeTail({ meanError, errorCap }: ShownMetrics): string {
 
 const EVALUATE =
 	"An organization that has records can measure the model on its own test set, without noise or privacy budget, by running `althing model evaluate JOB` with this job's ID.";
-const ADVICE = "More records, fewer columns, tighter bounds or a larger epsilon may help.";
+const ADVICE = {
+	noisy: "More records, fewer columns, tighter bounds or a larger epsilon may help.",
+	exact: "More records, fewer columns or tighter bounds may help.",
+};
 /** A model whose interval ends below this lead over its baseline is of no use. */
 const USEFUL_LEAD = { auc: 0.1, concordance: 0.05, r2: 0.05, accuracy: 0.05 };
 /**
@@ -266,18 +269,24 @@ const MAX_RISK_FACTOR = 1.15;
 const MAX_BIAS = 0.25;
 
 /** Returns warnings unless the model clearly beats its baseline, and if its predictions are clearly off. */
-export function verdictsOn(given: ShownMetrics, label?: ShownLabel): string[] {
+export function verdictsOn(given: ShownMetrics, label?: ShownLabel, hasNoise = true): string[] {
 	const metrics = informative(given);
 	if (metrics.testRecords === undefined || metrics.tooNoisy) return [];
+	const advice = hasNoise ? ADVICE.noisy : ADVICE.exact;
 	const verdicts =
 		metrics.meanError === undefined
-			? [skillVerdict(metrics, label), lossVerdict(metrics), calibrationVerdict(metrics, label)]
-			: [regressionVerdict(metrics), biasVerdict(metrics)];
+			? [skillVerdict(metrics, label, advice), lossVerdict(metrics), calibrationVerdict(metrics, label)]
+			: [regressionVerdict(metrics, advice), biasVerdict(metrics)];
 	return verdicts.filter((one) => one !== undefined);
 }
 
-function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): string | undefined {
-	if (label?.kind === "survival" || metrics.concordance !== undefined) return judgeConcordance(metrics);
+function skillVerdict(
+	metrics: ShownMetrics,
+	label: ShownLabel | undefined,
+	advice: string,
+): string | undefined {
+	if (label?.kind === "survival" || metrics.concordance !== undefined)
+		return judgeConcordance(metrics, advice);
 	// A model may rank well and never predict a rare class. Accuracy therefore decides only what the AUC leaves open.
 	const { auc, aucInterval, accuracyInterval, majorityAccuracy = 1 } = metrics;
 	const byAccuracy =
@@ -286,20 +295,23 @@ function skillVerdict(metrics: ShownMetrics, label: ShownLabel | undefined): str
 		const standing = standingOf(aucInterval, 0.5, USEFUL_LEAD.auc);
 		// Few distinct scores leave the AUC wide open, but not the log loss.
 		if (standing === "unknown" && (byAccuracy === "better" || hasLowerLoss(metrics))) return undefined;
-		return verdict(standing, "chance", `AUC ${formatAuc(auc, aucInterval)}`);
+		return verdict(standing, "chance", `AUC ${formatAuc(auc, aucInterval)}`, advice);
 	}
 	if (byAccuracy === "better" || (hasManyClasses(label) && hasLowerLoss(metrics))) return undefined;
 	if (!hasManyClasses(label) || byAccuracy === undefined)
 		return `The AUC is unknown, because the test set has too few records of one class. ${EVALUATE}`;
 	const figure = `accuracy ${accuracyText(metrics)} against ${percentText(majorityAccuracy)}`;
-	return verdict(byAccuracy, "predicting the majority class", figure);
+	return verdict(byAccuracy, "predicting the majority class", figure, advice);
 }
 
-function judgeConcordance({ concordance, concordanceInterval: interval }: ShownMetrics): string | undefined {
+function judgeConcordance(
+	{ concordance, concordanceInterval: interval }: ShownMetrics,
+	advice: string,
+): string | undefined {
 	if (interval === undefined)
 		return `The concordance is unknown, because the test set has too few events. ${EVALUATE}`;
 	const standing = standingOf(interval, 0.5, USEFUL_LEAD.concordance);
-	return verdict(standing, "chance", `concordance ${formatAuc(concordance, interval)}`);
+	return verdict(standing, "chance", `concordance ${formatAuc(concordance, interval)}`, advice);
 }
 
 function hasLowerLoss({ evaluationLossInterval, baselineLoss = 0 }: ShownMetrics): boolean {
@@ -324,14 +336,14 @@ function widened([low, high]: Interval): Interval {
 	return [low - reach, high + reach];
 }
 
-function regressionVerdict(metrics: ShownMetrics): string | undefined {
+function regressionVerdict(metrics: ShownMetrics, advice: string): string | undefined {
 	const { r2, r2Interval, errorCap, extremeError } = metrics;
 	if (r2Interval !== undefined) {
 		const standing = standingOf(r2Interval, 0, USEFUL_LEAD.r2);
 		const [rival, figure] = ["predicting the mean label", `R² ${estimateText(r2, r2Interval)}`];
 		if (metrics.meanErrorMargin !== undefined && (standing === "no better" || standing === "barely better"))
-			return `On typical records, the model gains little or nothing over ${rival}: ${figure}. Because of the privacy noise, it is not known how well the model predicts rare extreme labels. ${ADVICE}`;
-		return verdict(standing, rival, figure);
+			return `On typical records, the model gains little or nothing over ${rival}: ${figure}. Because of the privacy noise, it is not known how well the model predicts rare extreme labels. ${advice}`;
+		return verdict(standing, rival, figure, advice);
 	}
 
 	const comparison = (errorCap ?? extremeError) === undefined ? compareErrors(metrics) : "";
@@ -368,9 +380,9 @@ function standingOf([low, high]: Interval, baseline: number, usefulLead: number)
 	return low > baseline ? "better" : "unknown";
 }
 
-function verdict(standing: Standing, rival: string, figure: string): string | undefined {
+function verdict(standing: Standing, rival: string, figure: string, advice: string): string | undefined {
 	if (standing === "better") return undefined;
-	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${ADVICE}`;
+	if (standing !== "unknown") return `The model is ${standing} than ${rival}: ${figure}. ${advice}`;
 	return `The test results do not show whether the model is better than ${rival}: ${figure}. ${EVALUATE}`;
 }
 

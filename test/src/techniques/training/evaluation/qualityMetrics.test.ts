@@ -81,6 +81,9 @@ const RARE = {
 
 it("judges a classifier by its AUC, and not by its accuracy", () => {
 	expect(verdictsOn(RARE)).toEqual([]);
+	const useless = { ...RARE, auc: 0.51, aucInterval: [0.47, 0.55] as [number, number] };
+	expect(verdictsOn(useless, undefined, true)[0]).toContain("epsilon");
+	expect(verdictsOn(useless, undefined, false)[0]).toMatch(/or tighter bounds may help\.$/);
 	expect(verdictsOn({ ...RARE, auc: 0.51, aucInterval: [0.47, 0.55] })[0]).toMatch(
 		/^The model is no better than chance: AUC 0.51/,
 	);
