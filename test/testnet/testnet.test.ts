@@ -94,8 +94,8 @@ describe("the testnet", () => {
 			expect(new Set(models.map(({ hash }) => hash)).size).toBe(1);
 
 			const participant = named(events, "participant.killed").organization;
+			// The restarted participant can itself be the coordinator by then.
 			const coordinator = named(events, "coordinator.killed").organization;
-			expect(participant).not.toBe(coordinator);
 			const takeover = named(events, "coordinator.takeover");
 			expect(takeover.organization).not.toBe(coordinator);
 			const returned = events

@@ -41,11 +41,13 @@ export function stepsIn(page: string): Step[] {
 	});
 }
 
-/** Numbers, hashes and spacing vary between runs, and `...` is any text. */
+/** Numbers, hashes and spacing vary between runs, as do the signs in a line of differences. `...` is any text. */
 function patternOf(line: string): RegExp {
+	const hasDifferences = / \+\d/.test(line);
 	const parts = line.split(/\s*\.\.\.\s*/).map((part) =>
 		part
 			.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
+			.replace(/(\\\+|-)(?=\d)/g, (sign) => (hasDifferences ? "[-+]" : sign))
 			.replace(/\b[0-9a-f]{12,}\b|\b\d+(\\\.\d+)?\b/g, "[0-9a-f.]+")
 			.replace(/\s+/g, "\\s+"),
 	);

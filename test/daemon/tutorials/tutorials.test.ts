@@ -33,12 +33,12 @@ describe("the tutorial", { timeout: TEST_MS }, () => {
 		expect(beforeCleanUp).toHaveLength(12);
 
 		// The maximum of Efron's partial likelihood by SciPy's BFGS, with the hospitals as strata.
-		expect(await follow(steps)).toMatch(/ 0\.0143 .* 0\.476 .* 0\.872 .* 0\.0760 /s);
+		expect(await follow(steps)).toMatch(/ 0\.0143 .* 0\.4764 .* 0\.8718 .* 0\.0760 /s);
 	});
 
 	it("makes a paper's tables and figures", async () => {
 		// R's coxph on the pooled table, with the hospitals as strata.
-		expect(await follow(stepsOf("paper"))).toMatch(/ -0\.233 +0\.092\n.* 0\.496 +0\.038\n/);
+		expect(await follow(stepsOf("paper"))).toMatch(/ -0\.233 +0\.092 +hormon\n.* 0\.496 +0\.038 /);
 	});
 
 	it.each([
