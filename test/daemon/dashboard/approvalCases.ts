@@ -85,7 +85,7 @@ export function approvalCases(stage: Stage): void {
 		expect(await violations(page)).toEqual([]);
 		await page.getByRole("button", { name: "Check the file" }).click();
 		await page.getByRole("combobox", { name: 'lacks "weight"' }).selectOption("mass");
-		await page.getByText(`Your column "mass" is the job's "weight"`).waitFor();
+		await page.getByText(`Your column "mass" corresponds to the job's "weight"`).waitFor();
 		expect(await violations(page)).toEqual([]);
 		await page.getByRole("button", { name: "Accept the mapping" }).click();
 		await page.getByText("The file is registered.").waitFor();

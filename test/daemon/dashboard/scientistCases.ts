@@ -90,7 +90,10 @@ function jobCases(stage: Stage): void {
 		await field(page, "A dataset’s test set").check();
 		await field(page, "Compare with").selectOption("A model fitted here");
 		await button(page, "Evaluate").click();
-		await page.getByRole("status").getByText("than your own model").waitFor();
+		await page
+			.getByRole("status")
+			.getByText(/this model.* your own model/i)
+			.waitFor();
 		await rowsOf(page, "Comparison on the same records").filter({ hasText: "Log loss" }).waitFor();
 		await page.getByRole("table", { name: "Each class against the others" }).waitFor();
 		expect(await violations(page)).toEqual([]);

@@ -48,8 +48,8 @@ describe("lookInto", () => {
 		const { columns, warnings } = await lookInto({ path });
 		expect(columns.map(({ kind }) => kind)).toEqual(["date", "number"]);
 		expect(warnings).toEqual([
-			expect.stringMatching(/"day" holds dates/),
-			expect.stringMatching(/"cost" holds/),
+			expect.stringMatching(/"day" contains dates/),
+			expect.stringMatching(/"cost" contains numbers/),
 		]);
 	});
 

@@ -216,7 +216,7 @@ describe("a delivery", () => {
 		};
 		await extend(name, "ward,crp_dl,age,bed\nS,2,40,7\n", { mapping });
 		const { warnings } = await extend(name, "id,ward,crp_dl,age\nd,I,3,50\n");
-		expect(warnings.join()).toContain("as delivery 2 is, through its mapping");
+		expect(warnings.join()).toContain("as delivery 2, with its mapping");
 		await extend(name, "id,age,crp,ward\ne,60,4,surgery\n", { mapping: {} });
 		await expect(extend(name, "age,crp,ward\n1,2,icu\n", { mapping: { pulse: "p" } })).rejects.toMatchObject({
 			code: "data.bad_mapping",
@@ -317,7 +317,7 @@ describe("a delivery", () => {
 		const path = await folder("age,cost\n2,2\n");
 		await expect(site.extend(name, { path })).rejects.toMatchObject({
 			code: "data.wrong_columns",
-			message: expect.stringMatching(/"fee" is missing.*as delivery 1 is, through its mapping.*--no-mapping/),
+			message: expect.stringMatching(/"fee" is missing.*as delivery 1, with its mapping.*--no-mapping/),
 		});
 		await expect(site.extend(name, { path, mapping })).rejects.toThrow(/under `ignore`\.$/);
 		await site.extend(name, { path, mapping: {} });

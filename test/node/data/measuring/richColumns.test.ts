@@ -162,7 +162,7 @@ describe("codes", () => {
 
 		expect(kinds).toEqual({ procedure: "left out", zip: "number" });
 		expect(warnings()).toEqual([
-			expect.stringMatching(/privately: procedure\..*--model additive/),
+			expect.stringMatching(/under differential privacy: procedure\..*--model additive/),
 			expect.stringMatching(/"zip" is read as a quantity/),
 		]);
 	});
