@@ -12,10 +12,9 @@ import { appendAnalysis } from "../../api/jobs/fitNames.ts";
 import { jobReportFile, reportFormat } from "../../api/jobs/jobReports.ts";
 import { jobSummary } from "../../api/jobs/jobs.ts";
 import { modelWarnings } from "../../api/jobs/models.ts";
-import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { validation, validationRequest } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
-import { pinModel } from "./modelWarnings.ts";
+import { pinComparedModel, pinModel } from "./modelWarnings.ts";
 
 const errors = [
 	"model.not_found",
@@ -64,10 +63,7 @@ export const evaluationMethods = [
 		handler: async (context, { analysis, ...asked }) => {
 			const { services } = context;
 			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services);
-			const other =
-				asked.against === undefined || asked.against === OWN_MODEL
-					? undefined
-					: await pinModel(asked.against, services);
+			const other = await pinComparedModel(asked.against, services);
 			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.evaluations.evaluate(params, context);
 			return { ...found, ...warnings, ...(other && { against: other.warnings }) };
@@ -114,10 +110,7 @@ export const evaluationMethods = [
 					"A report describes the global model, so it cannot include the validation of a personalized model. Leave out --personal or --out.",
 				);
 			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services, asked.personal);
-			const other =
-				asked.against === undefined || asked.against === OWN_MODEL
-					? undefined
-					: await pinModel(asked.against, services);
+			const other = await pinComparedModel(asked.against, services);
 			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.evaluations.validate(params, context);
 			const result = { ...found, ...warnings, ...(other && { against: other.warnings }) };

@@ -1,5 +1,6 @@
 /** The warnings that accompany every use of a model. */
 import type { ModelWarnings } from "../../api/jobs/models.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { Services } from "../../api/services.ts";
 
 /**
@@ -19,4 +20,16 @@ export async function pinModel(
 		job: unfinishedWarning === undefined || isPersonal ? name : id,
 		warnings: { ...(erasureWarning && { erasureWarning }), ...(unfinishedWarning && { unfinishedWarning }) },
 	};
+}
+
+/**
+ * Pins the model that an evaluation is compared against. Returns undefined if there is none, or if it is the
+ * organization's own model, which is not stored.
+ * @throws AlthingError `model.not_found`
+ */
+export async function pinComparedModel(
+	name: string | undefined,
+	services: Pick<Services, "models" | "registers">,
+): Promise<{ job: string; warnings: ModelWarnings } | undefined> {
+	return name === undefined || name === OWN_MODEL ? undefined : pinModel(name, services);
 }

@@ -8,7 +8,7 @@ import { MAX_UPLOAD_REQUEST_BYTES } from "../../api/jobs/uploadLimits.ts";
 import { predictedFile, uploadPredictionRequest, uploadValidationRequest } from "../../api/jobs/uploads.ts";
 import { validation } from "../../api/jobs/validation.ts";
 import { defineMethod } from "../registry.ts";
-import { pinModel } from "./modelWarnings.ts";
+import { pinComparedModel, pinModel } from "./modelWarnings.ts";
 
 const common = {
 	roles: ["data_scientist"],
@@ -49,7 +49,7 @@ export const uploadMethods = [
 		handler: async (context, { analysis, report: format, ...asked }) => {
 			const { services } = context;
 			const { job, warnings } = await pinModel(appendAnalysis(asked.job, analysis), services);
-			const other = asked.against === undefined ? undefined : await pinModel(asked.against, services);
+			const other = await pinComparedModel(asked.against, services);
 			const params = { ...asked, job, ...(other && { against: other.job }) };
 			const found = await services.uploads.validate(params, context);
 			const result = { ...found, ...warnings, ...(other && { against: other.warnings }) };

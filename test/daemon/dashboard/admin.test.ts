@@ -215,7 +215,7 @@ describe.skipIf(CHROMIUM === undefined)(
 				await button(page, "patients.csv").click();
 				await choose(page, { "Take the schema from": `patients, as published by ${ORGANIZATIONS[0]}` });
 				await page
-					.getByText(node === 1 ? `Your column "Gender" is the schema's "sex".` : "The file fits")
+					.getByText(node === 1 ? `Your column "Gender" corresponds to the schema's "sex".` : "The file fits")
 					.waitFor();
 				await auditPage(page, `published-schema-${node}`);
 				if (node === 1) {
