@@ -9,7 +9,7 @@ import { type MethodName, methods } from "../../node/rpc/methods/index.ts";
 const READS =
 	"audit charter checkpoint checks clock curve doctor entries exhaustion expiries figures forecast leaves list log missed offers passes paths pending policy progress prove records report resources rounds rules schema show state status tree verify witnesses";
 const ACTS_OR_COMPUTES =
-	"abort add agreement amend applicability approve ask attest attribute charge check choices close confirm confirmClock continue cost create delegate draft evaluate expel expire export extend file free freeze grant import invite join keys leave limit link match open optimize order outline place plan predict preview profile propose proposeEvaluation proposeValidation publish recover refresh reject release remove renew request reshare resolve resume retrain retry review revoke rotate set start stop submit test transfer try unfreeze unpublish validate validateExternal withdraw";
+	"abort add agreement amend applicability approve ask attest attribute charge check choices close confirm confirmClock continue cost create delegate draft evaluate expel expire export extend file free freeze grant import invite join keys leave limit link match open optimize order outline place plan predict preview profile propose proposeEvaluation proposeValidation publish recover refresh reject release remove renew request reshare resolve resume retrain retry review revoke rotate set start stop submit test transfer trial try unfreeze unpublish validate validateExternal withdraw";
 const MISNAMED = ["privacy.audit", "processing.state"];
 
 /** Matches the {@link differences} that `restore` prints under this name. */

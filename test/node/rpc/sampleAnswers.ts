@@ -229,7 +229,7 @@ export function sampleAnswers(state: SampleState): {
 			create: async () => federation,
 			invite: async () => ({ ticket: "ticket-text", expiresAt: at }),
 			join: async (params) => {
-				if (params.ticket === "bad")
+				if (params.ticket?.endsWith("bad"))
 					throw new AlthingError("federation.invalid_ticket", "The ticket is damaged.");
 				return { requestId: "request-2" };
 			},

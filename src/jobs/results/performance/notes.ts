@@ -77,6 +77,6 @@ function explainAccuracy({ accuracy, meanObserved }: ShownMeasures): string | un
 
 function explainWithheld(parts: readonly ShownPart[]): string[] {
 	return parts.flatMap(({ name, withheld }) =>
-		withheld === undefined ? [] : [`Figures for ${name} are withheld: ${withheld.replace(/\.$/, "")}.`],
+		withheld === undefined ? [] : [`Metrics for ${name} are withheld: ${withheld.replace(/\.$/, "")}.`],
 	);
 }

@@ -306,7 +306,9 @@ it("names the label of a written schema if another label leaves it out", () => {
 	const written = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
 	const warningsWith = (flags: { label: string } & Pick<TrainOptions, "features" | "where">) =>
 		omittedLabelWarnings(reusedSchema(written, flags), flags);
-	expect(warningsWith({ label: "age" })).toEqual([expect.stringContaining("schema: y.")]);
+	expect(warningsWith({ label: "age" })).toEqual([
+		expect.stringContaining("Column y is not used as a feature"),
+	]);
 	expect(warningsWith({ label: "age", features: ["weight"] })).toEqual([]);
 	expect(warningsWith({ label: "y", where: ["age > 1"] })).toEqual([]);
 });

@@ -147,7 +147,7 @@ describe("a classifier at four sites", () => {
 			one.lastTotals.subarray(site * words, (site + 1) * words).some(Boolean),
 		);
 		expect(isSent).toEqual([false, true, false, true]);
-		expect(printAnswer(spec, one)).toContain("Figures for site2 are withheld: its policy");
+		expect(printAnswer(spec, one)).toContain("Metrics for site2 are withheld: its policy");
 	});
 
 	it.each([

@@ -193,7 +193,7 @@ describe("small cells", () => {
 		);
 		expect(result.bySite![2]).toEqual({ site: "site-2", isTooSmall: true });
 		expect(result.bySite![0]).not.toHaveProperty("events");
-		expect(text).toContain("Figures for site-2 are withheld: it has fewer than 10 records or persons");
+		expect(text).toContain("Metrics for site-2 are withheld: it has fewer than 10 records or persons");
 		expect(text).toContain("The sites' counts are withheld");
 	});
 
