@@ -1,5 +1,5 @@
 /** The concordance from a test set's rows, and from its sums with and without noise. */
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { encodeSurvival } from "../../../../src/data/survivalLabel.ts";
 import type { Estimated } from "../../../../src/learning/measures/shares.ts";
 import { Z_95 } from "../../../../src/learning/measures/shares.ts";
@@ -56,13 +56,17 @@ const DESIGNS: [string, Design, Pick<SurvivalGrid, "timeBins" | "scoreBins">][] 
 ];
 
 describe.each(DESIGNS)("from sums, where %s", (_, design, bins) => {
-	const { uniform, normal } = createDraws(1);
+	let { uniform, normal } = createDraws(1);
+	// The tests run in different shards, so none may depend on the draws of another.
+	beforeEach(() => {
+		({ uniform, normal } = createDraws(1));
+	});
 	const draw = (rows: number) => {
 		const outputs = Array.from({ length: rows }, normal);
 		return { classes: 0, outputs, labels: outputs.map((score) => drawLabel(score, design, uniform)) };
 	};
-	function setUp() {
-		const population = draw(20_000);
+	function setUp(populationRows = 20_000) {
+		const population = draw(populationRows);
 		const events = population.labels.filter((label) => label > 0).sort((a, b) => a - b);
 		const times = [
 			...new Set(
@@ -104,8 +108,9 @@ describe.each(DESIGNS)("from sums, where %s", (_, design, bins) => {
 		["exact", 0],
 		["noised", 3.5],
 	] as const)("the %s intervals cover the truth", { tags: "slow" }, (size, sigma) => {
-		const { grids, concordance, risk } = setUp();
-		const trials = Array.from({ length: 100 }, () => measure(size, grids[size], draw(1000), sigma));
+		// The truth is itself estimated, and its error would lower the coverage.
+		const { grids, concordance, risk } = setUp(100_000);
+		const trials = Array.from({ length: 200 }, () => measure(size, grids[size], draw(1000), sigma));
 		const countCovered = (estimates: (Estimated | undefined)[], truth: number) =>
 			estimates.filter((one) => one && one.interval[0] <= truth && truth <= one.interval[1]).length;
 		expect(
@@ -113,12 +118,12 @@ describe.each(DESIGNS)("from sums, where %s", (_, design, bins) => {
 				trials.map((one) => one.concordance),
 				concordance,
 			),
-		).toBeGreaterThanOrEqual(88);
+		).toBeGreaterThanOrEqual(180);
 		expect(
 			countCovered(
 				trials.map((one) => one.observedRisk),
 				risk,
 			),
-		).toBeGreaterThanOrEqual(88);
+		).toBeGreaterThanOrEqual(180);
 	});
 });
