@@ -321,7 +321,7 @@ describe("a delivery", () => {
 		});
 		await expect(site.extend(name, { path, mapping })).rejects.toThrow(/under `ignore`\.$/);
 		await site.extend(name, { path, mapping: {} });
-		await expect(extend(name, "age,fee\n3,3\n")).rejects.toThrow("as delivery 2 is, without a mapping");
+		await expect(extend(name, "age,fee\n3,3\n")).rejects.toThrow("as delivery 2, without a mapping");
 	});
 
 	it("warns only of row names that it has", async () => {
