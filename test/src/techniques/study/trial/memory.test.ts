@@ -106,7 +106,7 @@ it("finds three selections that leave one record among many sets with gaps", asy
 	const { run } = siteWith(table);
 	expect((await run(model("days", "rank >= 50"), others)).findings).toEqual([]);
 	expect((await run(model("days", "rank > 50"), others)).findings.join()).toMatch(
-		/subtracting .* leaves 1 of/,
+		/subtracting .* could single out 1 of/,
 	);
 });
 
