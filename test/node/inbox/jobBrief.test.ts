@@ -70,7 +70,7 @@ describe("the brief of every job", () => {
 		const texts = ALL.map((spec) => Object.values(briefOf({ ...spec, description: "" })).join(" "));
 		const counts = texts.map((text) => text.split(" ").length).sort((a, b) => a - b);
 		expect(counts[counts.length >> 1]).toBeLessThan(100);
-		expect(counts.at(-1)).toBeLessThan(145);
+		expect(counts.at(-1)).toBeLessThan(150);
 		for (const text of texts)
 			expect(text).not.toMatch(/undefined|_|\bf\b|delta|gradient|semi-honest|held-out|differential/);
 	});

@@ -127,7 +127,7 @@ describe("a study", () => {
 
 	it("refuses a column of nothing but codes", () => {
 		expect(() => jobOf({ kind: "table_one", columns: ["code"] }, schemaOf(ONLY_CODES))).toThrow(
-			'"code" holds codes',
+			'"code" is a column of codes',
 		);
 	});
 });
