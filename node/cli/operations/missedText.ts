@@ -8,7 +8,7 @@ import type { Output } from "../common/output.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
 const NO_SUCCESSOR =
-	"This node has not rejoined a federation after a restore, so no member reports missed jobs to it.";
+	"Members report missed jobs only to a node that was restored from a backup and has rejoined its federation. This is not such a node.";
 
 export const NEW_BACKUP =
 	"Make a new backup now, because an earlier backup cannot be used to rejoin the federation a second time.";

@@ -57,7 +57,7 @@ export function readScoresOfOwnRows(
 export const MAY_HAVE_SEEN =
 	"If the model behind the scores was trained on these records, it looks better than it is.";
 const MAY_HAVE_OTHER_UNIT =
-	"The scores predict worse than the mean label. They are used without conversion, so check that they are in the label's unit.";
+	"The scores are less accurate than always predicting the label's mean. They were used as given, so check that they are in the same unit as the label.";
 
 function asRisks(classes: readonly string[], train: ScoredRows, test: Float64Array): ReadScores {
 	const holdsForAll = (holds: (score: number) => boolean) => train.scores.every(holds) && test.every(holds);
@@ -110,7 +110,7 @@ function asValues(train: ScoredRows, test: Float64Array): ReadScores {
 		outputs: test.map((value) => label + slope * (value - score)),
 		onlyRanks: false,
 		notes: [
-			"Without conversion, the scores predict worse than the mean label. They are therefore converted to the label's unit by a linear regression fitted to the training rows.",
+			"As given, the scores are less accurate than always predicting the label's mean. They are therefore converted to the label's unit by a linear regression fitted to the training rows.",
 		],
 	};
 }

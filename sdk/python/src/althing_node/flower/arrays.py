@@ -29,7 +29,8 @@ class ArrayLayout:
                 raise unsupported(f"The array {name}", "Every array must hold one or more finite real numbers.")
             if one.dtype.kind != "f" and numpy.abs(one.astype(float)).max() > MAX_INTEGER:
                 raise unsupported(
-                    f"The array {name}", f"The model is stored in float32, so integers may be at most {MAX_INTEGER}."
+                    f"The array {name}",
+                    f"The model is stored as float32, so an integer's absolute value must not exceed {MAX_INTEGER}.",
                 )
         self.shapes = {name: one.shape for name, one in arrays.items()}
         self.types = {name: one.dtype for name, one in arrays.items()}
