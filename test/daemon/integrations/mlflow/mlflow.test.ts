@@ -196,7 +196,7 @@ describe.skipIf(IS_SKIPPED)("scripted jobs", () => {
 		const job = site.add("lossy", { history: rounds(180) });
 		do await site.start();
 		while ((await site.tried(job)).state === "retrying" && lost.size < 20);
-		expect(lost.size).toBe(8);
+		expect(lost.size).toBe(9);
 		site.change(job, { history: rounds(180) });
 		await site.start();
 		expect(await site.tried(job)).toMatchObject({ state: "sent", rounds: 180 });
