@@ -122,7 +122,8 @@ const FITTING: readonly Case[] = [
 	},
 	{
 		name: "a rare level",
-		before: register("11,$s/icu/surgery/"),
+		// Each member keeps one patient in intensive care.
+		before: register("3,$s/icu/surgery/; 2s/cardiology\\|surgery/icu/"),
 		mistake: ON_OWN_DATASET,
 		code: "study.disclosive",
 		remedy: (message) => [message.findCommand("fit")],
