@@ -19,13 +19,19 @@ export const TOKENS_FILE = defineDataFile("rpc-tokens.json", {
 		"None of the tokens is valid, because any of them may have been revoked in the meantime. Run `althing token create` with the same names. The limits for those names still apply.",
 });
 
-/** @throws AlthingError `rpc.socket_path_too_long` if the path exceeds the system's limit for Unix sockets */
-export function checkSocketPath(path: string): void {
+/**
+ * @param options.isNewNode whether the node has no node.yaml yet in which to set another path
+ * @throws AlthingError `rpc.socket_path_too_long` if the path exceeds the system's limit for Unix sockets
+ */
+export function checkSocketPath(path: string, { isNewNode = false } = {}): void {
 	const lengthBytes = Buffer.byteLength(path);
 	if (lengthBytes <= MAX_SOCKET_PATH_BYTES) return;
+	const remedy = isNewNode
+		? "Set --data-dir to a shorter path."
+		: "Use a data directory with a shorter path, or set rpc.socket in node.yaml.";
 	throw new AlthingError(
 		"rpc.socket_path_too_long",
-		`The path of the admin socket, ${path}, has ${lengthBytes} bytes; the system allows ${MAX_SOCKET_PATH_BYTES}. Use a data directory with a shorter path, or set rpc.socket in node.yaml.`,
+		`The path of the admin socket, ${path}, has ${lengthBytes} bytes; the system allows ${MAX_SOCKET_PATH_BYTES}. ${remedy}`,
 		{ path, limitBytes: MAX_SOCKET_PATH_BYTES },
 	);
 }

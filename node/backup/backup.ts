@@ -68,7 +68,7 @@ export async function backUp(
 	if (!(await exists(join(store, "journal"))) || !(await exists(join(dataDirectory, KEYSTORE_FILE)))) {
 		throw new AlthingError(
 			"backup.nothing_there",
-			`There is nothing to back up in ${dataDirectory}: no node has run there. Specify the node's directory with --data-dir.`,
+			`There is nothing to back up in ${dataDirectory}: no node has run there. If this is the node's directory, run \`althing start\` first. Otherwise, specify its directory with --data-dir.`,
 			{ directory: dataDirectory },
 		);
 	}

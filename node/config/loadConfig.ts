@@ -22,7 +22,7 @@ export async function loadConfig(file: string): Promise<NodeConfig> {
 	} catch (cause) {
 		throw new AlthingError(
 			"config.unreadable",
-			`Cannot read the configuration ${file}: ${cause instanceof Error ? cause.message : cause}. Create one with \`althing init\`.`,
+			`Cannot read the configuration ${file}: ${cause instanceof Error ? cause.message : cause}. For a new node, create one with \`althing init\`. If the node already has keys, put the file back, write a new one, or pass the correct path to \`althing start --config FILE\`.`,
 			{ file },
 			{ cause },
 		);

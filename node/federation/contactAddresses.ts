@@ -3,6 +3,7 @@ import { AlthingError } from "../../crypto/error.ts";
 import type { PeerId } from "../../crypto/primitives/identity.ts";
 import { MAX_ADDRESSES } from "../../protocols/federation/charter/declaration.ts";
 import type { Ticket } from "../../protocols/federation/index.ts";
+import { RESTART_THE_NODE } from "../api/restartText.ts";
 import { byRelay, circuitTo, isRelayed, relaysIn } from "../network/libp2p/wire/circuits.ts";
 
 const LOOPBACK = /^\/(?:ip4\/127\.|ip6\/::1\/)/;
@@ -39,6 +40,6 @@ export function requireContact(addresses: string[]): string[] {
 	if (addresses.length > 0) return addresses;
 	throw new AlthingError(
 		"federation.no_address",
-		"a candidate could not reach this node, because it has no listen address and no relay. Set network.listen or network.relay.use in node.yaml, or ask another member to invite",
+		`a candidate could not reach this node, because it has no listen address and no relay. Set network.listen or network.relay.use in node.yaml, ${RESTART_THE_NODE}, and run \`althing federation invite\`. You can also ask another member to send the invitation`,
 	);
 }

@@ -492,10 +492,12 @@ export class Federation {
 
 	#requireNone(): void {
 		if (this.#chain === undefined && this.#network === undefined && !this.#isStartingJoin) return;
-		throw new AlthingError(
-			"federation.already_member",
-			"this data directory already belongs to a federation or has asked to join one. Use a separate data directory for each federation, or end this membership with `althing federation abandon`",
-		);
+		// A request to join cannot be abandoned.
+		const message =
+			this.#chain === undefined
+				? "this node has already asked to join a federation, and cannot withdraw that request. Use a separate data directory (--data-dir) for each federation. This node can ask with another ticket only if its request fails, for example because its ticket expires"
+				: "this data directory already belongs to a federation. Use a separate data directory for each federation, or stop the node and end this membership with `althing federation abandon`. After that, the node cannot rejoin the same federation with its current identity";
+		throw new AlthingError("federation.already_member", message);
 	}
 }
 

@@ -18,6 +18,7 @@ import {
 } from "../../crypto/primitives/passphraseEncryption.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import { quotePath } from "../../src/shell.ts";
+import { CONFIG_FILE } from "../api/paths.ts";
 import { defineDataFile } from "../api/restoreRules.ts";
 import { hasRunBefore } from "../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../lifecycle/directoryOwner.ts";
@@ -67,7 +68,7 @@ export async function createKeystore(options: {
 	if (await exists(path)) {
 		throw new AlthingError(
 			"keystore.exists",
-			`${options.directory} already contains a keystore. Replacing it would destroy the node's identity. Choose another data directory, or move the keystore away.`,
+			`${options.directory} already contains a keystore. Replacing it would destroy the node's identity. For a new node, choose another directory with --data-dir. To keep this node, put back its ${CONFIG_FILE} or write a new one, and run \`althing start\`.`,
 			{ file: path },
 		);
 	}
@@ -91,12 +92,9 @@ export async function openKeystore(options: { directory: string; passphrase: str
 		sealed = await readFile(path);
 	} catch (cause) {
 		if ((cause as NodeJS.ErrnoException).code !== "ENOENT") throw unreadable(path, cause);
-		const remedy = (await hasRunBefore(options.directory))
-			? 'This node has run before, so put back your copy of the keystore. Without a copy, the organization\'s identity is lost: follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.'
-			: `Create one with: althing init --data-dir ${quotePath(options.directory)}`;
 		throw new AlthingError(
 			"keystore.missing",
-			`There is no keystore in ${options.directory}. ${remedy}`,
+			`There is no keystore in ${options.directory}. ${await suggestKeystore(options.directory)}`,
 			{ file: path },
 			{ cause },
 		);
@@ -104,6 +102,15 @@ export async function openKeystore(options: { directory: string; passphrase: str
 	await refuseOpenToOthers(options.directory);
 	await refuseOpenToOthers(path);
 	return unsealed(path, sealed, options.passphrase);
+}
+
+async function suggestKeystore(directory: string): Promise<string> {
+	if (await hasRunBefore(directory))
+		return 'This node has run before, so put back your copy of the keystore. Without a copy, the organization\'s identity is lost: follow "Restore after losing a disk" in docs/how-to/backup-and-upgrade.md.';
+	// `althing init` refuses a directory that already has a configuration.
+	return (await exists(join(directory, CONFIG_FILE)))
+		? `Create one and start the node with: althing start --init --data-dir ${quotePath(directory)}`
+		: `Create one with: althing init --data-dir ${quotePath(directory)}`;
 }
 
 /**

@@ -73,7 +73,7 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
 	try {
 		await node.start();
 	} catch (error) {
-		throw listenError(error, options.listen, "--listen");
+		throw listenError(error, options.listen, { listen: "--listen", announce: "--announce" });
 	}
 	const timers = [
 		setInterval(() => shedLaggards(node, limits.bufferBytes, options.log), BUFFER_CHECK_MS),

@@ -282,7 +282,7 @@ async function readRecords(path: string): Promise<TokenRecord[]> {
 	} catch (cause) {
 		throw new AlthingError(
 			"token.corrupt_store",
-			`${path} is not a token store this version can read. Restore it from a backup, or remove it to start over with a new admin token.`,
+			`${path} is not a token store this version can read. Remove it to start over with a new admin token, and issue the other tokens again with \`althing token create\`.`,
 			{ path },
 			{ cause },
 		);

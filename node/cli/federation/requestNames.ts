@@ -46,7 +46,7 @@ export async function requestIds(
 		const unknown = absent.find((text) => !looksLikeId(text));
 		if (unknown !== undefined && (texts.length > 1 || SHORT_HEX.test(unknown)))
 			throw notPending(
-				`No request named ${unknown} is pending, so none was approved. To wait for it, pass --wait SECONDS.`,
+				`No request named ${unknown} is pending, so no request was approved or rejected. \`althing federation pending\` lists the requests. To wait for one and approve it, pass --wait SECONDS to \`althing federation approve\`.`,
 			);
 		// The node explains why a request is not pending, and checks a short id against earlier requests.
 		return texts.map((text, place) => (looksLikeId(text) ? text : (ids[place] ?? text)));

@@ -54,7 +54,7 @@ export async function initialize(
 		cost?: PassphraseCost;
 	},
 ): Promise<Initialized> {
-	checkSocketPath(join(resolve(options.directory), SOCKET_NAME));
+	checkSocketPath(join(resolve(options.directory), SOCKET_NAME), { isNewNode: true });
 	const { organization, text } = await composeConfiguration({
 		usesFreeHealthPort: isSecondNode(options.directory),
 		usesFreePeerPort: isBesideService(options.directory),

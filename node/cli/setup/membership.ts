@@ -47,9 +47,13 @@ export function requireSameFederation({ view, standing }: Membership, invitation
 	const { federationId, federation } = parseTicket(invitation.ticket);
 	if (view === undefined || (view.id === federationId && standing !== "former")) return;
 	const relation = standing === "former" ? "is a former member of" : "belongs to another federation,";
+	const toRejoin =
+		view.id === federationId
+			? " To rejoin the same federation after that, back the node up and restore it, which gives it a new identity."
+			: "";
 	throw createConflictError(
 		"federation",
-		`This ticket is for ${federation}, but the node ${relation} ${view.name}. Use another --data-dir, or end that membership with \`althing federation abandon\`.`,
+		`This ticket is for ${federation}, but the node ${relation} ${view.name}. Use another --data-dir, or stop the node and end that membership with \`althing federation abandon\`.${toRejoin}`,
 	);
 }
 

@@ -10,6 +10,8 @@ import { createConflictError, createInvalidError, type NetworkFlags } from "./fl
 
 export const DEFAULT_PORT = 4001;
 export const HTTPS_PORT = 443;
+/** Errors name these flags for a new node, which has no node.yaml to edit. */
+export const ADDRESS_FLAGS = { listen: "--listen", announce: "--public-address" };
 const FIRST_UNPRIVILEGED_PORT = 1024;
 const HOST_NAME = /^(?=.{1,253}$)(?:[a-z\d](?:[a-z\d-]{0,61}[a-z\d])?\.)*[a-z](?:[a-z\d-]{0,61}[a-z\d])?$/i;
 

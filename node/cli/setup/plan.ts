@@ -35,6 +35,7 @@ import { isBesideService, isSecondNode } from "../operations/usualPorts.ts";
 import { createInvalidError, type NetworkFlags, type SetupFlags } from "./flags.ts";
 import { findMembership, requireSameFederation } from "./membership.ts";
 import {
+	ADDRESS_FLAGS,
 	buildNetworkSection,
 	chooseOwnPort,
 	findPeerPort,
@@ -177,7 +178,7 @@ async function planConfiguration(
 		);
 	const [issue] = organizationName.safeParse(organization).error?.issues ?? [];
 	if (issue !== undefined) throw createInvalidError(`The organization's name ${issue.message}.`);
-	checkSocketPath(join(dataDirectory, SOCKET_NAME));
+	checkSocketPath(join(dataDirectory, SOCKET_NAME), { isNewNode: true });
 	const compose = async (usesFreeHealthPort: boolean) => {
 		const { text } = await composeConfiguration({
 			organization,
@@ -189,7 +190,7 @@ async function planConfiguration(
 		return { config: parseConfig(text, configFile), configText: text };
 	};
 	const usual = await compose(isSecondNode(dataDirectory));
-	await requireListenable(listListenAddresses(usual.config));
+	await requireListenable(listListenAddresses(usual.config), ADDRESS_FLAGS);
 
 	const { host, port } = usual.config.health;
 	const isHealthPortFree = await requireListenable([`/ip4/${host}/tcp/${port}`]).then(

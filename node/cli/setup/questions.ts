@@ -10,6 +10,7 @@ import { type Invitation, readInvitation } from "../federation/invitation.ts";
 import { checkOrganizationName } from "../operations/initialize.ts";
 import { createInvalidError, type NetworkFlags } from "./flags.ts";
 import {
+	ADDRESS_FLAGS,
 	buildNetworkSection,
 	DEFAULT_PORT,
 	HTTPS_PORT,
@@ -91,7 +92,7 @@ function askListenAddress(usualPort: number): Promise<string | false> {
 		if (answer === "none") return false;
 		const { host, port } = parseListenAddress(answer || String(usualPort), usualPort);
 		const listen = `[${host}]:${port}`;
-		await requireListenable(buildNetworkSection({ listen }, false).listen ?? []);
+		await requireListenable(buildNetworkSection({ listen }, false).listen ?? [], ADDRESS_FLAGS);
 		return listen;
 	});
 }

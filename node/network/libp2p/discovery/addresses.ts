@@ -22,29 +22,36 @@ export function withPeer(address: string, peer: PeerId): string {
 	return address.endsWith(`/p2p/${peer}`) ? address : `${address}/p2p/${peer}`;
 }
 
+/** The options that set the addresses to listen on and to announce, for a command that does not read them from node.yaml. */
+interface AddressFlags {
+	readonly listen: string;
+	readonly announce: string;
+}
+
 /**
  * Converts a libp2p startup error to `network.port_taken` or `network.cannot_listen`.
- * @param flag the option that gave the addresses, if node.yaml did not
  */
-export function listenError(error: unknown, listen: readonly string[], flag?: string): unknown {
+export function listenError(error: unknown, listen: readonly string[], flags?: AddressFlags): unknown {
 	const text = String((error as Error).message);
 	const taken = /EADDRINUSE[^\n]*?(\d+)\s*$/m.exec(text);
 	if (taken === null) {
 		// Each address that failed begins a paragraph: "ADDRESS: Error: listen CODE: ...", and a stack.
 		const [, address = listen.join(", "), failure = text] = /^\s*(\/\S+): (?:\w+: )?(.+)$/m.exec(text) ?? [];
 		const code = /\bE[A-Z]{3,}\b/.exec(failure)?.[0];
-		const reason = whyNotListening(code) ?? `${failure}. Choose an address with /tcp/ and a port`;
+		const reason =
+			whyNotListening(code, flags?.announce) ?? `${failure}. Choose an address with /tcp/ and a port`;
 		return new AlthingError(
 			"network.cannot_listen",
-			`Cannot listen on ${address}, from ${flag ?? "network.listen"}: ${reason}.`,
+			`Cannot listen on ${address}, from ${flags?.listen ?? "network.listen"}: ${reason}.`,
 			{ listen, address, reason: code },
 			{ cause: error },
 		);
 	}
 	const port = Number(taken[1]);
+	const where = flags === undefined ? "under network.listen in node.yaml" : `with ${flags.listen}`;
 	return new AlthingError(
 		"network.port_taken",
-		`Port ${port} is already in use on this machine; stop the other program, or choose another port under ${flag ?? "network.listen in node.yaml"}.`,
+		`Port ${port} is already in use on this machine; stop the other program, or choose another port ${where}.`,
 		{ port, listen },
 		{ cause: error },
 	);
@@ -54,7 +61,7 @@ export function listenError(error: unknown, listen: readonly string[], flag?: st
  * Checks that the listen addresses can be bound, for a node whose network has not started.
  * @throws AlthingError `network.port_taken`, `network.cannot_listen`
  */
-export async function requireListenable(listen: readonly string[]): Promise<void> {
+export async function requireListenable(listen: readonly string[], flags?: AddressFlags): Promise<void> {
 	for (const address of listen) {
 		const [, host, port] = /^\/ip[46]\/([^/]+)\/tcp\/(\d+)/.exec(address) ?? [];
 		if (host === undefined || port === "0") continue;
@@ -63,7 +70,7 @@ export async function requireListenable(listen: readonly string[]): Promise<void
 		try {
 			await once(server, "listening");
 		} catch (error) {
-			throw listenError(new Error(`${address}: ${error}`), listen);
+			throw listenError(new Error(`${address}: ${error}`), listen, flags);
 		}
 		server.close();
 		await once(server, "close");
