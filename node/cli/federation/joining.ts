@@ -1,7 +1,7 @@
 /** `althing federation join`. */
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import { parseTicket, requireUsable, TICKET_PREFIX } from "../../../protocols/federation/charter/ticket.ts";
+import { extractTicketBody, parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
 import type { JoinOutcome } from "../../api/federation/membership.ts";
 import { changedRules } from "../../federation/changedRules.ts";
 import { HOW_TO_CONFIRM } from "../../federation/confirmation.ts";
@@ -115,12 +115,10 @@ async function reportAdmission(
 
 async function invitationIn(ticket: string | undefined, file: string | undefined): Promise<Invitation> {
 	if (file !== undefined) return readInvitation(file);
-	if (ticket !== undefined && !ticket.replace(/\s+/g, "").startsWith(TICKET_PREFIX))
-		throw new AlthingError(
-			"federation.bad_ticket",
-			`This is not a usable ticket: it does not begin with "${TICKET_PREFIX}". If it is the name of a file, pass it with --ticket-file.`,
-		);
-	if (ticket !== undefined) return { ticket };
+	if (ticket !== undefined) {
+		extractTicketBody(ticket, "If it is the name of a file, pass it with --ticket-file");
+		return { ticket };
+	}
 	throw new AlthingError(
 		"usage.missing_ticket",
 		"Pass the ticket as an argument or with --ticket-file FILE.",

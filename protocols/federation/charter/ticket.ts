@@ -15,7 +15,7 @@ import {
 import { bytes, peerId, signatureBytes } from "../../wire.ts";
 import { addresses, federationIdText, federationName, organizationName } from "./declaration.ts";
 
-export const TICKET_PREFIX = "althing1:";
+const TICKET_PREFIX = "althing1:";
 const DOMAIN = "althing/ticket/1";
 /** The maximum length of text that is parsed, far above that of a ticket with four addresses. */
 const MAX_TEXT = 8192;
@@ -89,14 +89,23 @@ export function formatTicket(ticket: Ticket): string {
 }
 
 /**
+ * Returns the text after a ticket's prefix, without whitespace.
+ * @param hint a sentence to add to the error, without its final period
+ * @throws AlthingError `federation.bad_ticket` if the prefix is missing
+ */
+export function extractTicketBody(text: string, hint?: string): string {
+	const compact = text.replace(/\s+/g, "");
+	if (compact.startsWith(TICKET_PREFIX)) return compact.slice(TICKET_PREFIX.length);
+	throw badTicket(`it does not begin with "${TICKET_PREFIX}"${hint === undefined ? "" : `. ${hint}`}`);
+}
+
+/**
  * Parses a ticket, ignoring surrounding whitespace and line breaks.
  * @throws AlthingError `federation.bad_ticket` with the reason
  */
 export function parseTicket(text: string): Ticket {
 	if (text.length > MAX_TEXT) throw badTicket("it is too long");
-	const compact = text.replace(/\s+/g, "");
-	if (!compact.startsWith(TICKET_PREFIX)) throw badTicket(`it does not begin with "${TICKET_PREFIX}"`);
-	const body = compact.slice(TICKET_PREFIX.length);
+	const body = extractTicketBody(text);
 	const raw = Uint8Array.from(Buffer.from(body, "base64url"));
 	if (body === "" || Buffer.from(raw).toString("base64url") !== body) {
 		throw badTicket("it is cut off or contains invalid characters");

@@ -106,6 +106,7 @@ describe("exit codes", () => {
 		["plain HTTP to afar", ["status", "--url", "http://example.org"], exitCodes.usage, "usage.url"],
 		["not found", ["job", "show", "none"], exitCodes.notFound, "job.not_found"],
 		["budget spent", ["job", "resume", "job-0001"], exitCodes.refused, "budget.exceeded"],
+		["file as a ticket", ["federation", "join", "b.ticket"], exitCodes.failed, "federation.bad_ticket"],
 		["refused ticket", ["federation", "join", "althing1:bad"], exitCodes.failed, "federation.invalid_ticket"],
 	] as [string, string[], number, string][])("%s", { tags: "slow" }, async (_, args, code, problem) => {
 		const asJson = await here(...args, "--json");
