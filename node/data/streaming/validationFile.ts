@@ -3,7 +3,7 @@ import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { Scoring } from "../../../src/analysis/validation/scoreRecords.ts";
 import { readableColumns } from "../../../src/data/derivation/compile.ts";
 import { formatsFor, readingSchema } from "../../../src/data/derivation/inputSchemas.ts";
-import { omitIgnoreAdvice } from "../../../src/data/features/sourceColumns.ts";
+import { explainForModel } from "../../../src/data/mapping/mappedSource.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { fileSchema } from "../../../src/data/mapping/fileSchema.ts";
 import { fileNamer } from "../../../src/data/mapping/keys.ts";
@@ -61,7 +61,7 @@ function explainFailure(error: unknown, { mapping }: UnregisteredFile, { subgrou
 		subgroups?.isExtra &&
 		missing.length === 1 &&
 		caseless(missing[0]!) === caseless(fileNamer(mapping)(subgroups.column.name));
-	if (!lacksOnlyGroups) return omitIgnoreAdvice(error);
+	if (!lacksOnlyGroups) return explainForModel(error, mapping);
 	return new AlthingError(
 		error.code,
 		`The file has no column "${missing[0]}" to form subgroups from. Pass one of its columns to --by.`,

@@ -10,7 +10,7 @@ import type { StatedFormats } from "../../../src/data/features/columnFormat.ts";
 import { EmbeddedCells } from "../../../src/data/features/embeddedCells.ts";
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf } from "../../../src/data/features/featureColumns.ts";
-import { omitIgnoreAdvice } from "../../../src/data/features/sourceColumns.ts";
+import { explainForModel } from "../../../src/data/mapping/mappedSource.ts";
 import { caseless } from "../../../src/data/features/text.ts";
 import { formatsByColumn } from "../../../src/data/formats/statedFormats.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
@@ -142,7 +142,7 @@ async function openDespiteFurtherColumns(
 			if (!hasCode(error, "data.wrong_columns")) throw error;
 			const { missing = [], extra = [] } = error.facts as { missing?: string[]; extra?: string[] };
 			const added = extra.filter((name) => !excluded.has(caseless(name)));
-			if (missing.length > 0 || added.length === 0) throw omitIgnoreAdvice(error);
+			if (missing.length > 0 || added.length === 0) throw explainForModel(error, options.mapping);
 			further.push(...added);
 			for (const name of added) excluded.add(caseless(name));
 		}

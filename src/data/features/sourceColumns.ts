@@ -10,8 +10,6 @@ import { caseless, normalText } from "./text.ts";
 /** The maximum number of columns of each kind that an error lists. */
 const MAX_LISTED = 100;
 
-const IGNORE_ADVICE = ", and list unused columns under `ignore`";
-
 /**
  * If a file has more columns than this outside its schema, they need not be listed under `ignore`. A job holds its
  * schema, and has no room for the names of 20,000 genes.
@@ -97,7 +95,8 @@ export function sourceColumns(
 		if (missing.length === wanted.size) throw noColumns(source, description.name);
 		const isWide = extra.length > MAX_STRICT_EXTRA_COLUMNS;
 		const refused = isWide ? [] : extra;
-		if (missing.length + refused.length > 0) throw wrongColumns(source, description.name, missing, refused);
+		if (missing.length + refused.length > 0)
+			throw wrongColumns({ source, description: description.name, missing, extra: refused });
 		return {
 			...(isWide && { unlistedCount: extra.length }),
 			features: features.columns.map((column) => ({
@@ -192,12 +191,18 @@ function noColumns(source: string, description: string): AlthingError {
 	);
 }
 
-function wrongColumns(
-	source: string,
-	description: string,
-	missing: readonly string[],
-	extra: readonly string[],
-): AlthingError {
+/** The facts of a `data.wrong_columns` error that lists columns. */
+export type ColumnMismatch = {
+	readonly source: string;
+	/** The schema's name. */
+	readonly description: string;
+	readonly missing: readonly string[];
+	readonly extra: readonly string[];
+};
+
+/** @param isEditable false for a model's schema, which cannot be edited and needs no list of unused columns */
+export function wrongColumns(mismatch: ColumnMismatch, isEditable = true): AlthingError {
+	const { source, description, missing, extra } = mismatch;
 	const renamed = missing.slice(0, MAX_LISTED).flatMap((name) => {
 		const other = extra.slice(0, MAX_LISTED).find((candidate) => alike(name, candidate));
 		return other === undefined ? [] : [{ name, other }];
@@ -216,16 +221,12 @@ function wrongColumns(
 			? []
 			: [`${quoted(added)} ${added.length === 1 ? "is" : "are"} not in the schema`]),
 	];
+	const ignoreAdvice = isEditable ? ", and list unused columns under `ignore`" : "";
 	return new AlthingError(
 		"data.wrong_columns",
-		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns or map them with --mapping${IGNORE_ADVICE}.`,
-		{ missing, extra },
+		`${source} does not match schema "${description}": ${problems.join("; ")}. Rename the columns or map them with --mapping${ignoreAdvice}.`,
+		mismatch,
 	);
-}
-
-/** Rewords `data.wrong_columns` for a model's schema, which cannot be edited and needs no list of unused columns. */
-export function omitIgnoreAdvice({ code, message, facts }: AlthingError): AlthingError {
-	return new AlthingError(code, message.replace(IGNORE_ADVICE, ""), facts);
 }
 
 /** Whether two names are equal apart from case, marks, whitespace and units. */

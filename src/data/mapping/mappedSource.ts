@@ -5,6 +5,7 @@
  */
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import { type ColumnChunk, delegatingTo, type PassHints, type RecordSource } from "../columns.ts";
+import { type ColumnMismatch, wrongColumns } from "../features/sourceColumns.ts";
 import type { DatasetSchema } from "../schema.ts";
 import { type Conversion, restated } from "./fileSchema.ts";
 import { listAbsentColumns, type Mapping } from "./keys.ts";
@@ -94,6 +95,15 @@ function converted(
 			convertRows(row, row + 1);
 		},
 	};
+}
+
+/** Rebuilds a `data.wrong_columns` error from its facts for a model's schema, which cannot be edited. */
+export function explainForModel(error: AlthingError, mapping: Mapping | undefined): AlthingError {
+	// An error that lists no columns does not advise editing the schema.
+	if (error.facts.missing === undefined) return error;
+
+	const rebuilt = wrongColumns(error.facts as ColumnMismatch, false);
+	return mapping === undefined ? rebuilt : withMappingAdvice(rebuilt, listAbsentColumns(mapping));
 }
 
 function withMappingAdvice({ code, message, facts }: AlthingError, absent: readonly string[]): AlthingError {

@@ -1,5 +1,7 @@
 import { describe, expect, it } from "vitest";
+import type { AlthingError } from "../../../../crypto/error.ts";
 import { sourceColumns } from "../../../../src/data/features/sourceColumns.ts";
+import { explainForModel } from "../../../../src/data/mapping/mappedSource.ts";
 import { columnOrderWarning, datasetSchemaShape } from "../../../../src/data/schema.ts";
 
 const label = { kind: "class", column: "outcome", classes: [0, 1] };
@@ -22,11 +24,11 @@ function placesIn(header: string[], description = named) {
 	return [...features.map(({ place }) => place), found?.place];
 }
 
-function refusal(header: string[], description = named): { code: string; message: string } {
+function refusal(header: string[], description = named): AlthingError {
 	try {
 		sourceColumns(description, header, "Data file /srv/a.csv");
 	} catch (error) {
-		return error as { code: string; message: string };
+		return error as AlthingError;
 	}
 	throw new Error("nothing was thrown");
 }
@@ -45,6 +47,18 @@ describe("sourceColumns", () => {
 		expect(message).toContain('"Größe" is missing');
 		expect(message).toContain('"nurse" is not in the schema');
 		expect(refusal(["weight kg", "Größe"]).message).toContain('"outcome" is missing');
+	});
+
+	it("advises `ignore` only for a schema that can be edited", () => {
+		const error = refusal(["weight kg", "Größe", "nurse"]);
+		const common =
+			'Data file /srv/a.csv does not match schema "ab": "outcome" is missing; "nurse" is not in the schema. Rename the columns or map them with --mapping';
+		expect(error.message).toBe(`${common}, and list unused columns under \`ignore\`.`);
+		expect(explainForModel(error, undefined).message).toBe(`${common}.`);
+		expect(explainForModel(error, {}).message).toContain(`${common}. The file was read through a mapping`);
+
+		const withoutColumns = refusal(["nurse"]);
+		expect(explainForModel(withoutColumns, undefined)).toBe(withoutColumns);
 	});
 
 	it("refuses a column named twice, unless nobody reads it", () => {
