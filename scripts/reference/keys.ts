@@ -15,6 +15,8 @@ export interface JsonSchema {
 	readonly default?: unknown;
 	readonly const?: unknown;
 	readonly enum?: readonly unknown[];
+	/** Values of `enum` that a later check always refuses, and that are therefore not documented. */
+	readonly refusedValues?: readonly unknown[];
 	readonly properties?: Readonly<Record<string, JsonSchema>>;
 	readonly additionalProperties?: JsonSchema | boolean;
 	readonly required?: readonly string[];
@@ -81,7 +83,7 @@ function allowedValues(schema: JsonSchema): string {
 
 function allowedByAlternative(schema: JsonSchema): string {
 	if (schema.const !== undefined) return code(String(schema.const));
-	if (schema.enum !== undefined) return codes(schema.enum.map(String));
+	if (schema.enum !== undefined) return codes(schema.enum.filter((value) => !schema.refusedValues?.includes(value)).map(String));
 	if (schema.prefixItems !== undefined) return `[${schema.prefixItems.map(allowedValues).join("; ")}]`;
 	if (schema.type === "array") return schema.items ? `list of ${allowedValues(schema.items)}` : "list";
 	if (schema.type === "object" || schema.$ref !== undefined) {

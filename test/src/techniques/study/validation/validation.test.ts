@@ -1,4 +1,6 @@
 import { describe, expect, test } from "vitest";
+import { jsonSchemaOf, keyRows } from "../../../../../scripts/reference/keys.ts";
+import { validationKeys } from "../../../../../src/techniques/study/validation/keys.ts";
 import type {
 	Estimate,
 	Performance,
@@ -210,4 +212,9 @@ test.each([
 	[{ formula: "I(age / 100) ~ nodes", family: "binomial" }, /must be 0 or 1/],
 ] as const)("refuses %j", (keys, message) => {
 	expect(() => run(keys)).toThrow(message);
+});
+
+test("the reference lists only the families that a validation accepts", () => {
+	const family = keyRows(jsonSchemaOf(validationKeys), "").find(({ key }) => key === "family");
+	expect(family?.values).toBe("`gaussian`, `binomial`");
 });
