@@ -39,8 +39,16 @@ const ENDED_TEXTS: Readonly<Record<Exclude<ApprovalState, "active">, string>> = 
 	node_restored: "the approval ended when this node was restored from a backup",
 };
 
-const NEEDS_PERSON =
-	"A standing approval never covers a flagged job, new code, a chosen starting model without noise, keys compared within a cohort or beyond the quota, or any job under an unconfirmed charter.";
+/** The cases come from `isUnforeseeable` and `JobDecisions`. Keep them in step with approval-requests.md. */
+const NEEDS_PERSON = [
+	"A standing approval does not cover a study that was flagged on your records, or a training or model validation without noise that reads an identifying column.",
+	"It does not cover a job without noise that starts from or validates a model of the submitter's choice.",
+	"It does not cover code that your organization has not approved, or that this node could not fetch or start.",
+	"It does not cover a comparison of record keys that is limited to a cohort, exceeds the key quota, or is held for a review of your keys.",
+	"It does not cover a proposal that asks you for a file, or a training that you chose to review with --review.",
+	"It does not cover a job that asks only two members for their records, if the charter sets `sumsOfTwo` and lists more members with records.",
+	"While the charter is unconfirmed and your node holds jobs, it covers no job.",
+].join(" ");
 
 export class StandingApprovals implements Standing {
 	readonly book = new ApprovalBook();
