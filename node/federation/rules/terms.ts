@@ -31,7 +31,7 @@ export function termsOf(rules: Rules): Terms {
 		),
 		givesUp: sentences(
 			isExact
-				? "Exact results have no differential privacy. They can reveal individual records, and no budget limits that."
+				? "Exact results have no differential privacy. They can reveal individual records, and the privacy budget does not protect against this."
 				: "Exact results are refused. Noise costs accuracy, and private regressions usually need thousands of records.",
 			isPrivate && "Each private job permanently spends part of its dataset's privacy budget.",
 			isForTwo &&
