@@ -58,7 +58,7 @@ export function withStatementFlags(
 export function withGroundsFlags(command: Command): Command {
 	return withStatementFlags(command, GROUNDS).option(
 		"--no-prompt",
-		"do not ask for a missing purpose or legal basis on a terminal",
+		"do not ask on a terminal for a missing purpose, legal basis, special categories or special condition; in commands that suggest a mapping for your file, also skip the questions about it and, unless you pass --accept-mapping, continue without the suggested corrections if the file has all required columns and label classes",
 	);
 }
 
