@@ -473,10 +473,12 @@ async function personalView(
 }
 
 /** Returns the model as its cost is after this round. The record of a running job can be older or newer. */
-function moveToRound(model: LoadedModel, { round, epsilonSpent }: SpentRound): LoadedModel {
+function moveToRound(model: LoadedModel, { round, epsilonSpent, isRunning }: SpentRound): LoadedModel {
 	const facts = factsOf(model.record);
 	const isFixed = facts.epsilonSpent === undefined || facts.uncertified !== undefined;
 	if (isFixed || model.record.round === round + 1) return model;
+	// The history omits damaged rounds, so a stopped job's history can end before its model.
+	if (!isRunning && model.record.round > round + 1) return model;
 
 	const metrics = recordedFacts({ ...facts, epsilonSpent });
 	return { ...model, record: { ...model.record, round: round + 1, metrics } };

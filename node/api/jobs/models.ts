@@ -231,6 +231,8 @@ export interface ModelFile extends ModelArtifact {
 export interface SpentRound {
 	readonly round: number;
 	readonly epsilonSpent: number;
+	/** Whether the job was running, and so may have finished later rounds since. */
+	readonly isRunning: boolean;
 }
 
 /** Imports, shows and exports models, and predicts with them. */

@@ -37,7 +37,8 @@ const oneWithReason = z.strictObject({ job, reason: z.string().min(1).max(500).o
 /** Returns a job as `job.show` returns it to the caller's role. */
 async function visibleJob(job: string, context: CallContext & { readonly services: Services }) {
 	const detail = await context.services.jobs.show({ job }, context);
-	const lastRound = detail.state === "completed" ? undefined : detail.history.at(-1);
+	const last = detail.state === "completed" ? undefined : detail.history.at(-1);
+	const lastRound = last && { ...last, isRunning: detail.state === "running" };
 	const modelCost = await context.services.models.computeCost(detail.id, lastRound);
 	const spec = detail.spec as unknown as Specification;
 	const terms = isMeasuring(spec) ? spec.followedBy : await context.services.models.findLimit(detail.id);

@@ -244,6 +244,16 @@ test("a model warns of its unfinished job, also as a starting model, and has no 
 	expect(await startWarnings()).toEqual([]);
 });
 
+test("a stopped job's cost is that of its latest model, even if its history lacks the last round", async () => {
+	await finish(4);
+	const costAfter = async (round: number, isRunning: boolean) =>
+		await models.computeCost(jobId, { round, epsilonSpent: 0.1 * (round + 1), isRunning });
+	expect(await costAfter(3, false)).toMatchObject({ epsilon: 0.5 });
+	// A running job may have finished a round since its history was read.
+	expect(await costAfter(3, true)).toMatchObject({ epsilon: 0.4 });
+	expect(await costAfter(7, false)).toMatchObject({ epsilon: 0.8 });
+});
+
 test("an export has the federation's signature, though the last one came before it", {
 	tags: "core",
 }, async () => {
