@@ -36,7 +36,7 @@ export function checkEarlierThreshold({
 	if (earlierThreshold === undefined) return [];
 	const detail = `the threshold is ${threshold}, but ${earlierThreshold} earlier holders who kept their old shares could still reconstruct the key`;
 	const remedy =
-		"once all members have joined, decrypt the files that you need, and run `althing keys reshare --new-key`";
+		"once all members have joined, decrypt the files that you need, and run `althing keys reshare --new-key` at one member. A quorum must then approve that request with `althing federation approve`";
 	return [{ name, state: "warning", detail, remedy }];
 }
 

@@ -69,6 +69,23 @@ export class Consortium {
 		}
 	}
 
+	/** Replaces the key after the threshold has risen, which `doctor` asks for but one operator cannot do alone. */
+	async replaceKey(proposer: Member, approvers: readonly Member[]): Promise<void> {
+		await this.untilKeyIsFresh();
+		const { checks } = await proposer.call("node.doctor", {});
+		const remedies = checks.map(({ remedy }) => remedy).join();
+		expect(remedies).toMatch(/`althing keys reshare --new-key`.*`althing federation approve`/);
+
+		const { requestId } = await proposer.call("keys.reshare", { newKey: true });
+		for (const member of approvers) await member.althing("federation", "approve", requestId, "--wait", "60");
+		await this.everyone((member) =>
+			eventually(async () => {
+				expect((await member.call("keys.show", {})).key?.earlierThreshold).toBeUndefined();
+			}),
+		);
+		this.remedies.push("keys reshare --new-key");
+	}
+
 	/** Grants the standing approval that lets the scheduled jobs start without a person. */
 	async approveCensus(member: Member): Promise<void> {
 		await member.call("approval.grant", {

@@ -134,6 +134,7 @@ event("a member joins", COUNT, async () => {
 	await summit.register();
 	await consortium.admit([summit], [lakeside, north]);
 	await consortium.approveCensus(summit);
+	await consortium.replaceKey(north, [harbor, lakeside]);
 });
 
 event("the founder leaves", COUNT, async () => {
