@@ -1,7 +1,7 @@
 /** Refuses a training request whose options contradict each other, or would have no effect. */
 import { AlthingError } from "../../crypto/error.ts";
 import { quoteForShell } from "../../src/shell.ts";
-import { fittingFormat, networkFormats, treeFormats } from "../api/jobs/modelFormats.ts";
+import { fittingFormat, networkFormats, survivalFormats, treeFormats } from "../api/jobs/modelFormats.ts";
 import { isTreeKind, requireOneModel, statedModel } from "./models.ts";
 import type { CommonOptions } from "./options.ts";
 import type { FileRequest } from "./run.ts";
@@ -32,7 +32,9 @@ export function requireConsistent(
 		throw misuse("--expected-records needs --data, --federation and --epsilon.");
 	requirePrivacyChoice(options);
 	requireOneModel(options);
-	if (format !== undefined && statedModel(options) !== undefined)
+	if (format === undefined) return;
+	if (time !== undefined) fittingFormat(format, survivalFormats);
+	if (statedModel(options) !== undefined)
 		fittingFormat(format, isTreeKind(model) ? treeFormats : networkFormats);
 }
 

@@ -210,6 +210,7 @@ it.each([
 	["usage.invalid", { waitFor: "all" }],
 	["usage.invalid", { hidden: 4, model: "additive" }],
 	["model.wrong_format", { format: "xgboost", model: "additive" }],
+	["model.wrong_format", { format: "tfjs", time: "days", event: "ill" }],
 ] as const)("refuses a plan with %s for %j", TEST, async (code, asked) => {
 	await expect(node.call("train.plan", { ...ALONE, ...asked })).rejects.toMatchObject({ code });
 });

@@ -169,3 +169,12 @@ it("althing train makes boosted trees of one organization's file", async () => {
 	const { classes } = await fleet.node(1).call("model.predict", { job: alone, rows: [[10], [50], [90]] });
 	expect(classes).toEqual(["worse", "better", "worse"]);
 });
+
+it("althing train chooses trees for a file if the format needs them", async () => {
+	const file = join(folder, "ages.csv");
+	const lines = Array.from({ length: 2000 }, (_, i) => `${i / 20},${i > 1000 ? "old" : "young"}\n`);
+	await writeFile(file, `age,group\n${lines.join("")}`);
+	const options = "--label group --epsilon 6 --format xgboost".split(" ");
+	const { files } = await answerOf("train", file, ...options, "--output", join(folder, "ages"));
+	expect(files[0].path).toMatch(/model\.xgboost\.json$/);
+});

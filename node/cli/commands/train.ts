@@ -1,9 +1,7 @@
 /** `althing train`: checks the combination of its options, and trains on a file or a registered dataset. */
 
 import type { Command } from "commander";
-import { fittingFormat, networkFormats, treeFormats } from "../../api/jobs/modelFormats.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { isTreeKind } from "../../training/models.ts";
 import { misuse, requireConsistent, requireShareable } from "../../training/requests.ts";
 import type { Bind, Session } from "../common/session.ts";
 import type { EmbeddingFlags } from "../data/embeddingFlags.ts";
@@ -101,8 +99,6 @@ async function runTraining(
 	const { train } = await import("../train/train.ts");
 	const isAloneOnFile = file !== undefined && !options.federation;
 	try {
-		if (isAloneOnFile)
-			fittingFormat(options.format, isTreeKind(options.model) ? treeFormats : networkFormats);
 		await requireOutputFolder(options);
 		if (options.format === "tfjs" && (options.text?.length || options.image?.length))
 			throw misuse("A text or image model cannot be exported in TensorFlow.js format. Omit --format.");
