@@ -39,12 +39,15 @@ it("gives the median and the worst of all unseen tables", () => {
 it("gives the recorded ratios of a large round", () => {
 	const page = read("docs/reference/benchmarks.md");
 	const round = "Round of 11 million parameters among 5 at 100 Mbit/s";
-	const [equalLinks, fastServer] = [round, `${round}, FLARE's server at 1 Gbit/s`].map((row) =>
-		Number(cellsAfter(page, row).at(-1)).toFixed(2),
+	const variants = ["", ", FLARE with its own 16-bit quantization", ", FLARE's server at 1 Gbit/s"];
+	const [equalLinks, quantized, fastServer] = variants.map((variant) =>
+		Number(cellsAfter(page, round + variant).at(-1)).toFixed(2),
 	);
 	const seconds = Number.parseFloat(cellsAfter(page, round)[0]!).toFixed(1);
 
-	expect(readme).toMatch(new RegExp(`\\*${equalLinks}\\*.*, or ${fastServer} .*\\(${seconds} s `));
+	expect(readme).toMatch(
+		new RegExp(`\\*${equalLinks}\\*.*, ${quantized} if .*, or ${fastServer} .*\\(${seconds} s `),
+	);
 });
 
 it("gives the recorded ratios of the time to a model", () => {
