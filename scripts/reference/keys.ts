@@ -83,7 +83,8 @@ function allowedValues(schema: JsonSchema): string {
 
 function allowedByAlternative(schema: JsonSchema): string {
 	if (schema.const !== undefined) return code(String(schema.const));
-	if (schema.enum !== undefined) return codes(schema.enum.filter((value) => !schema.refusedValues?.includes(value)).map(String));
+	if (schema.enum !== undefined)
+		return codes(schema.enum.filter((value) => !schema.refusedValues?.includes(value)).map(String));
 	if (schema.prefixItems !== undefined) return `[${schema.prefixItems.map(allowedValues).join("; ")}]`;
 	if (schema.type === "array") return schema.items ? `list of ${allowedValues(schema.items)}` : "list";
 	if (schema.type === "object" || schema.$ref !== undefined) {

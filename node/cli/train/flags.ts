@@ -58,7 +58,7 @@ function addMainOptions(command: Command): void {
 		)
 		.option(
 			"--person <column>",
-			"column that identifies the person of each row, so that epsilon covers all rows of a person",
+			"column of the file that identifies the person of each row, so that epsilon covers all rows of a person",
 		)
 		.option(
 			"--federation",
@@ -80,7 +80,7 @@ function addSelectionOptions(command: Command): void {
 			"columns to use as features; repeatable (default: all except the label and the columns that it is derived from)",
 			repeated,
 		)
-		.addOption(declaring("--ignore <column>", "column to leave out; repeatable"))
+		.addOption(declaring("--ignore <column>", "column of the file to leave out; repeatable"))
 		.option(...WHERE_OPTION, repeated)
 		.option(...DERIVE_OPTION, repeated);
 }
@@ -90,12 +90,15 @@ function addModelOptions(command: Command): void {
 		.addOption(
 			new Option(
 				"--model <kind>",
-				"kind of model to train (default: additive, or a linear model if an additive one would be refused)",
+				"with --epsilon, the kind of model to train (default: additive, or a linear model if an additive one would be refused)",
 			).choices(MODEL_KINDS),
 		)
 		.option("--hidden <units>", "train a neural network with one hidden layer of this many units", positive)
 		.addOption(
-			new Option("--format <format>", "file format of the exported model")
+			new Option(
+				"--format <format>",
+				"file format of the exported model; xgboost trains explainable boosting unless you pass --model",
+			)
 				.choices(modelFormats)
 				.default("onnx"),
 		);
@@ -208,7 +211,7 @@ function addOtherOptions(command: Command): void {
 		.option("--force", "overwrite existing files in the output directory")
 		.option(
 			"--passphrase-file <file>",
-			"file with the node's passphrase, which is used if the node is not running",
+			"file with the node's passphrase, which is used if you train on a file without --federation and the node is not running",
 		)
 		.helpOption("-h, --help", "show this help");
 }
