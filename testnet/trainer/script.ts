@@ -67,13 +67,14 @@ const HINTS: readonly Hint[] = [
 		MISSING_MODULE,
 		"$<module> is not installed in this Python environment. Start the testnet with your environment active, or name its Python after --: -- venv/bin/python train.py",
 	],
-	[
-		/FileNotFoundError.*?'(?<file>[^']+)'/,
-		'The script runs in its organization\'s own folder, which has its share of the records. Read other files relative to the script: Path(__file__).parent / "$<file>"',
-	],
+	// This comes before the next hint, because its traceback also has a FileNotFoundError, for the token.
 	[
 		/There is no trainer (?<name>\S+) at the node/,
 		"The testnet gave this trainer another name. Set the right one in the folder's job.yaml: model: { kind: trainer, name: $<name> }",
+	],
+	[
+		/FileNotFoundError.*?'(?<file>[^']+)'/,
+		'The script runs in its organization\'s own folder, which has its share of the records. Read other files relative to the script: Path(__file__).parent / "$<file>"',
 	],
 ];
 
