@@ -233,7 +233,9 @@ export class AttachedJobs {
 			const attached = this.#attachments.of(name).attached;
 			return attached && (otherKindError(spec, attached) ?? this.#findOtherModel(name, spec, attached));
 		}
-		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run \`althing trainer add\``;
+		const exists = (this.#approvals.get(name) ?? this.bundles.versions.latest(name)) !== undefined;
+		const remove = exists ? `\`althing trainer rm ${name}\` and ` : "";
+		const message = `trainer ${name} was approved on this node with different code than the job's (${model.code.slice(0, 12)}); review the code that the submitter published, then run ${remove}\`althing trainer add ${name} FOLDER\``;
 		return new AlthingError("trainer.not_approved", message, { code: model.code });
 	}
 
@@ -260,7 +262,7 @@ export class AttachedJobs {
 	 * @throws AlthingError `trainer.away`, `trainer.cannot_start`, `trainer.not_found`; `trainer.keeps_failing`
 	 */
 	async untilAttached(name: string, job: RoundOfJob & JobWithCode, onAway?: () => void): Promise<void> {
-		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name);
+		if ((this.#failures.get(job.jobId) ?? 0) >= MAX_FAILURES) throw keepsFailing(name, job.jobId);
 		const attachments = this.#attachmentsOf(job);
 		attachments.of(name).beginRound(job.jobId, job.round);
 		await attachments.forRound(name, job, (cause) => {
@@ -496,7 +498,7 @@ export class AttachedJobs {
 	}
 }
 
-function keepsFailing(name: string): AlthingError {
-	const message = `trainer ${name} has failed ${MAX_FAILURES} times in a row; see why with \`althing trainer log ${name}\` or in its own output, then run \`althing job resume\``;
+function keepsFailing(name: string, jobId: string): AlthingError {
+	const message = `trainer ${name} has failed ${MAX_FAILURES} times in a row; see why with \`althing trainer log ${name}\` or in its own output, then run \`althing job resume ${jobId}\``;
 	return new AlthingError("trainer.keeps_failing", message, { trainer: name });
 }

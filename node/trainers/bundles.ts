@@ -326,7 +326,7 @@ function unfinished({ name }: JobCode, limitMs: number): AlthingError {
 }
 
 export function notWanted({ name }: JobCode): AlthingError {
-	const message = `the job was decided or has ended while the code of trainer ${name} was loading. \`althing job show\` gives its state`;
+	const message = `the job was decided or has ended while the code of trainer ${name} was loading. \`althing job show JOB\` gives its state`;
 	return new AlthingError("job.decided", message);
 }
 

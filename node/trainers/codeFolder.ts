@@ -80,8 +80,10 @@ function whyNotListed({ code, message }: NodeJS.ErrnoException): string {
 }
 
 function unreadable(folder: string, why: string, cause?: unknown): AlthingError {
+	const isMissing = (cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT";
 	const advice =
-		explainHiddenPath(folder) ?? "Keep the code in its own folder, separate from data and environments.";
+		explainHiddenPath(folder) ??
+		(isMissing ? "Check the path." : "Keep the code in its own folder, separate from data and environments.");
 	const message = `The trainer's folder ${folder} cannot be used: ${why}. ${advice}`;
 	return new AlthingError("trainer.unreadable_code", message, { folder }, { cause });
 }

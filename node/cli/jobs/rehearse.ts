@@ -165,7 +165,7 @@ async function withSchema(
 
 function requireBuiltInModel({ model }: OpenJob): void {
 	if (isMapping(model) && model.kind === "trainer")
-		throw cannotRehearse("a trainer reads its own records. Use `althing testnet --trainer`");
+		throw cannotRehearse("a trainer reads its own records. Use `althing testnet --trainer FOLDER`");
 }
 
 /** The mock node plans the job itself, and nothing that is checked here depends on its choice. */
