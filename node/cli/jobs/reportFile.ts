@@ -59,13 +59,13 @@ export function createFontOption(): Option {
  * The node cannot read the caller's fonts, so with any it sends the document for this process to typeset.
  * @throws AlthingError `usage.bad_font`
  */
-export function chooseRequestedFormat(format: JobReportFormat, { font }: ReportOptions): ReportFormat {
-	if (font === undefined) return format;
+export function chooseRequestedFormat(format: JobReportFormat, options: ReportOptions): ReportFormat {
+	if (options.font === undefined) return format;
 	if (format === "pdf" || format === "docx") return "json";
-	throw new AlthingError(
-		"usage.bad_font",
-		"--font applies to PDF and Word only. Remove it, or name the file .pdf or .docx.",
-	);
+	// --format overrides the file's extension.
+	const remedy =
+		options.format === undefined ? "name the file .pdf or .docx" : "pass --format pdf or --format docx";
+	throw new AlthingError("usage.bad_font", `--font applies to PDF and Word only. Remove it, or ${remedy}.`);
 }
 
 /** @param made in the format of {@link chooseRequestedFormat} */

@@ -72,7 +72,7 @@ export class JobReports implements JobReportService {
 		if (job.state !== "completed")
 			throw new AlthingError(
 				"job.not_finished",
-				`Only a completed job has a report, and the state of this one is ${job.state}. See \`althing job status\`.`,
+				`Only a completed job has a report, and the state of this one is ${job.state}. See \`althing job status ${job.id}\`.`,
 				{ job: job.id, state: job.state },
 			);
 		const content =
