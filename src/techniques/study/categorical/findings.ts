@@ -30,7 +30,7 @@ export const categoricalFindings = defineFindings(
 	},
 	{
 		"study.disclosive/outcome_levels": ({ subject, levels, smallestCell }) =>
-			`The outcome "${subject}" has fewer than ${smallestCell} records or persons in its ${nameLevels(levels)}. Merge levels in a derived column, or exclude the rare ones with \`where\`.`,
+			`The outcome "${subject}" has fewer than ${smallestCell} records or persons in its ${nameLevels(levels)}. Merge levels in a derived column, or exclude the rare ones with \`where\`. If only two levels remain, use logistic regression.`,
 		"study.disclosive/outcome_cells": ({ subject, outcome, levels, smallestCell }) =>
 			`In the ${nameLevels(levels)} of the outcome "${outcome}", a level or value of "${subject}" has fewer than ${smallestCell} records or persons, so the sums would reveal them. Merge levels of the outcome or of the term in a derived column, or remove the term.`,
 		"study.disclosive/outcome_parameters": ({ outcome, parameters }) =>
