@@ -8,7 +8,7 @@ import {
 	featureComputation,
 } from "../../src/data/derivation/modelInputs.ts";
 import { type Embeddings, isEmbedded } from "../../src/data/features/embeddedColumns.ts";
-import { columnsOf, type FeatureColumn } from "../../src/data/features/featureColumns.ts";
+import { columnsOf, type FeatureColumn, mayBeMissing } from "../../src/data/features/featureColumns.ts";
 import { FeatureEncoder } from "../../src/data/features/featureEncoder.ts";
 import type { DatasetSchema } from "../../src/data/schema.ts";
 import { labelNamesOf } from "../../src/data/schema.ts";
@@ -149,11 +149,15 @@ function cellsByName(
 ): Cell[] {
 	const missing = columns.filter(({ name }) => !Object.hasOwn(given, name));
 	if (missing.length === 0) return columns.map(({ name }) => given[name]!);
-	throw new AlthingError(
-		"model.bad_input",
-		`Row ${row + 1} lacks ${quotedNames(missing)}. Use null for a missing value.`,
-		{ row: row + 1, column: columns.indexOf(missing[0]!) + 1 },
-	);
+	const required = missing.filter((column) => !mayBeMissing(column));
+	const remedy =
+		required.length === 0
+			? "Use null for a missing value."
+			: `Add the values. The schema does not allow a missing value for ${quotedNames(required)}.`;
+	throw new AlthingError("model.bad_input", `Row ${row + 1} lacks ${quotedNames(missing)}. ${remedy}`, {
+		row: row + 1,
+		column: columns.indexOf(missing[0]!) + 1,
+	});
 }
 
 function quotedNames(columns: readonly FeatureColumn[]): string {

@@ -30,6 +30,11 @@ export function findPredicted({ label, event }: Pick<CommonOptions, "label" | "e
 	return event === undefined ? label : normalText(event.split("=")[0]!);
 }
 
+/** Returns the flag that names the predicted column. A survival model refuses `--label`. */
+export function choosePredictedFlag({ time }: Pick<CohortFlags, "time">): string {
+	return time === undefined ? "--label" : "--event";
+}
+
 /** Returns the label if it is a column of the file, and undefined if it is derived. */
 export function fileLabel({ label, derive = [] }: CohortFlags): string | undefined {
 	return derive.some((text) => caseless(derivedColumnOf(text).name) === caseless(label)) ? undefined : label;

@@ -57,7 +57,7 @@ export function chooseBudget(
 		// An exact copy cannot be a false match, unless the original's account was chosen by an estimate.
 		if (twin !== undefined && !isEstimated && (budgetOf === name || !mayJoin))
 			throw badChoice(
-				`Dataset ${name} has exactly the records of dataset ${twin.name}, so it must share that budget. Add it without --budget-of.`,
+				`Dataset ${name} has exactly the records of dataset ${twin.name}, so it must share that budget. Add it without --budget-of and --reason.`,
 			);
 		return budgetOf === name ? undefined : budgetOf;
 	}

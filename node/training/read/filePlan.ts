@@ -18,7 +18,14 @@ import {
 	planMeasuring,
 	undeclaredFeatures,
 } from "../../data/measuring/measuringPlan.ts";
-import { excludesNullLabel, fileLabel, isCohortError, namedColumns, trainedSchema } from "../cohort.ts";
+import {
+	choosePredictedFlag,
+	excludesNullLabel,
+	fileLabel,
+	isCohortError,
+	namedColumns,
+	trainedSchema,
+} from "../cohort.ts";
 import { badDeclaration, declarationsOf, noColumn } from "../declarations.ts";
 import { derivedColumnOf } from "../derivationArguments.ts";
 import { labelKindFor, statedModel } from "../models.ts";
@@ -121,7 +128,12 @@ export async function planFile(
 	const tallies = await file.tally(plan);
 	// Any member's labels may be missing, so a proposal does not tell whether the proposer's are.
 	const isAlwaysOptional = isShared || options.exact || time !== undefined || excludesNullLabel(options);
-	requireUsable(plan, tallies, isShared || options.exact ? MAX_STRAY_LABEL_SHARE : 0);
+	requireUsable(
+		plan,
+		tallies,
+		isShared || options.exact ? MAX_STRAY_LABEL_SHARE : 0,
+		choosePredictedFlag(options),
+	);
 	const isLabelOptional = isAlwaysOptional || tallies.missingLabels > 0;
 	const cautious = rehearseColumns(plan, tallies, CAUTION_SIGMAS);
 	const findings = isLabelOptional ? withNamedClassesOnly(cautious) : cautious;
@@ -215,9 +227,15 @@ function noFeatures(): AlthingError {
 /**
  * Rejects, before the charge, a file that would later fail registration.
  * @param strayShare the share of the labels that may be unreadable
+ * @param labelFlag the flag that named the label
  * @throws AlthingError `train.bad_declaration`, `data.*`
  */
-function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: number): void {
+function requireUsable(
+	plan: MeasuringPlan,
+	tallies: FileTallies,
+	strayShare: number,
+	labelFlag: string,
+): void {
 	const { label } = plan;
 	const { allRows, missingLabels, readable, filled, wholeLabel } = tallies;
 	const kinds = wholeLabel?.kinds;
@@ -226,7 +244,7 @@ function requireUsable(plan: MeasuringPlan, tallies: FileTallies, strayShare: nu
 	if (label !== undefined && rows + (wholeLabel?.doubtfulCells ?? 0) === 0)
 		throw new AlthingError(
 			"data.missing_label",
-			`Label "${label}" is missing in every record. Choose another --label. If a word such as NA is a class, list all classes with --categories.`,
+			`Label "${label}" is missing in every record. Choose another ${labelFlag}. If a word such as NA is a class, list all classes with --categories.`,
 			{ column: label },
 		);
 	for (const [column, count] of readable) {

@@ -18,7 +18,7 @@ import type { FileFormat } from "../../api/data/fileFormat.ts";
 import { schemaFrom } from "../../data/declarations.ts";
 import { withUndescribedFile } from "../../data/measuring/fileTallies.ts";
 import type { ParamsOf } from "../../rpc/methods/index.ts";
-import { fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
+import { choosePredictedFlag, fileLabel, findPredicted, trainedSchema } from "../cohort.ts";
 import { sketchDeclaredSchema } from "../declarations.ts";
 import type { TrainOptions } from "../options.ts";
 import type { Caller, FileRequest, Run } from "../run.ts";
@@ -210,7 +210,7 @@ function requireFlagsFit(schema: DatasetSchema, options: TrainOptions): void {
 	if (label !== undefined && !readableColumns(schema).some(({ name }) => name === normalText(label)))
 		throw new AlthingError(
 			"train.no_column",
-			`The schema ${options.description} has no label or feature "${label}". Name one with --label.`,
+			`The schema ${options.description} has no label or feature "${label}". Name one with ${choosePredictedFlag(options)}.`,
 			{ label },
 		);
 	trainedSchema(schema, options);
