@@ -6,6 +6,8 @@ import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
 
+export const ACCEPT_ADVICE = "To register the dataset anyway, pass --accept.";
+
 /** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
 export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	if ("count" in description.features) return;
@@ -13,7 +15,7 @@ export function requireLikely(description: DatasetSchema, summary: DataSummary):
 	if (doubts.length === 0) return;
 	throw new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. To register the dataset anyway, pass --accept.`,
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. ${ACCEPT_ADVICE}`,
 		{ doubts },
 	);
 }

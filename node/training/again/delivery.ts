@@ -18,6 +18,7 @@ import type { GuardedExtension } from "../../data/deliveries/extension.ts";
 import { deliveriesIn, joined } from "../../data/deliveries/joined.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
+import { ACCEPT_ADVICE } from "../../data/report.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
@@ -120,7 +121,9 @@ export async function deliverFile(
 	const file = { ...given, ...overriding(dataset.stated ?? {}, given) };
 	const names =
 		run?.isExact && verdict ? await readSharedNames(parts, file, dataset.description, verdict.mapping) : [];
-	const extended = await placeFile(parts, dataset, extension, context);
+	const extended = await placeFile(parts, dataset, extension, context).catch((error: unknown) =>
+		explainUnlikelyValues(error, `${name} FILE`),
+	);
 	// The stored warnings are about the first file, which has now been compared again.
 	if (verdict && findHolder(deliveriesIn(dataset), given)?.first === 1)
 		await parts.runs.update(name, { fitWarnings: summarizeUnresolved(verdict.unresolved) });
@@ -169,8 +172,25 @@ export async function deliverNewFiles(
 
 	const hasFolder = listDeliveries(dataset).some(({ location }) => location.kind === "folder");
 	const automatic: GuardedExtension = { name, isAutomatic: true };
-	const extended = hasFolder ? await datasets.extend(automatic, context).catch(ignoreNothingNew) : undefined;
+	const extended = hasFolder
+		? await datasets
+				.extend(automatic, context)
+				.catch(ignoreNothingNew)
+				.catch((error: unknown) => explainUnlikelyValues(error, name))
+		: undefined;
 	return { warnings: extended?.warnings ?? [], ...(extended && { delivery: summarize(extended, dataset) }) };
+}
+
+/**
+ * Throws the error of a delivery. The commands that train or approve a job do not have `--accept`.
+ * @param operands those of `althing data extend`
+ */
+function explainUnlikelyValues(error: unknown, operands: string): never {
+	if (!hasCode(error, "data.unlikely_values")) throw error;
+	const advice = `To add the records anyway, run \`althing data extend ${operands} --accept\`. Then train, or approve the job, without naming a file.`;
+	throw new AlthingError(error.code, error.message.replace(ACCEPT_ADVICE, advice), error.facts, {
+		cause: error,
+	});
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */
