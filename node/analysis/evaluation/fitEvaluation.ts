@@ -4,6 +4,7 @@ import { describeTask } from "../../../src/analysis/validation/scorer.ts";
 import { selectMeasures } from "../../../src/analysis/validation/testBlocks.ts";
 import type { CallContext } from "../../api/call.ts";
 import type { LocalEvaluation, LocalEvaluationRequest } from "../../api/jobs/evaluation.ts";
+import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import { ownsData } from "../../api/roles.ts";
 import { accountOf } from "../../data/registered.ts";
 import type { FoundFit } from "../../models/fits/studyFits.ts";
@@ -28,11 +29,11 @@ export async function evaluateFit(
 			`The role ${role} may not evaluate a study's fit, because exact metrics can reveal single records. Ask a privacy officer, or run \`althing model show ${fit.id}\` for what the study released.`,
 			{ role },
 		);
-	const unsupported = (["by", "against", "againstColumn", "personal"] as const).find((key) => request[key]);
+	const unsupported = (["personal", "by", "against", "againstColumn"] as const).find((key) => request[key]);
 	if (unsupported !== undefined)
 		throw new AlthingError(
 			"evaluation.not_for_fits",
-			`A study's fit cannot be evaluated with \`${unsupported}\`. For subgroups and comparisons, add --all-records or pass a file to --data. You can also select each group with \`where\`.`,
+			`A study's fit cannot be evaluated with \`${unsupported}\`. ${adviseOnUnsupported(request)}`,
 		);
 
 	const { datasets } = parts;
@@ -69,4 +70,11 @@ export function refuseFederatedFit({ id }: FoundFit): AlthingError {
 		`Model ${id} was fitted by a study that also used the members' test sets. To evaluate it across the federation, run a study with a \`validation\` analysis of its formula.`,
 		{ model: id },
 	);
+}
+
+function adviseOnUnsupported({ personal, against }: LocalEvaluationRequest): string {
+	if (personal) return "A study fits one model for all organizations, so omit --personal.";
+	if (against === OWN_MODEL)
+		return "To compare it with your own model, train one with `althing train FILE --exact`, name its job in --against, and pass a file of other records to --data.";
+	return "For subgroups and comparisons, add --all-records or pass a file to --data. You can also select each group with `where`.";
 }
