@@ -6,16 +6,18 @@ import { nonRecordWarning } from "../../src/data/survey/nonRecords.ts";
 import { type DataSummary, doubtful } from "../../src/data/survey/recordSurvey.ts";
 import type { Summary } from "../api/data/summary.ts";
 
-export const ACCEPT_ADVICE = "To register the dataset anyway, pass --accept.";
-
 /** @throws AlthingError `data.unlikely_values` if a named column's values are inconsistent with the schema */
 export function requireLikely(description: DatasetSchema, summary: DataSummary): void {
 	if ("count" in description.features) return;
 	const doubts = doubtful(summary);
-	if (doubts.length === 0) return;
-	throw new AlthingError(
+	if (doubts.length > 0) throw refuseUnlikely(doubts, "To register the dataset anyway, pass --accept.");
+}
+
+/** @param howToAccept the sentence that says how the caller's command keeps the records anyway */
+export function refuseUnlikely(doubts: readonly string[], howToAccept: string): AlthingError {
+	return new AlthingError(
 		"data.unlikely_values",
-		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. ${ACCEPT_ADVICE}`,
+		`Nothing could be learned from these columns: ${doubts.join("; ")}. Check the schema, or convert their units and codes with --mapping. ${howToAccept}`,
 		{ doubts },
 	);
 }

@@ -18,7 +18,7 @@ import type { GuardedExtension } from "../../data/deliveries/extension.ts";
 import { deliveriesIn, joined } from "../../data/deliveries/joined.ts";
 import { accountsOfAll, type Delivery, type DeliveryRange } from "../../data/delivery.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
-import { ACCEPT_ADVICE } from "../../data/report.ts";
+import { refuseUnlikely } from "../../data/report.ts";
 import { isFolder } from "../../data/sources/folders/listing.ts";
 import { textFormatsOf } from "../../data/sources/location.ts";
 import type { HeldCategory } from "../match/unlistedCategories.ts";
@@ -188,9 +188,7 @@ export async function deliverNewFiles(
 function explainUnlikelyValues(error: unknown, operands: string): never {
 	if (!hasCode(error, "data.unlikely_values")) throw error;
 	const advice = `To add the records anyway, run \`althing data extend ${operands} --accept\`. Then train, or approve the job, without naming a file.`;
-	throw new AlthingError(error.code, error.message.replace(ACCEPT_ADVICE, advice), error.facts, {
-		cause: error,
-	});
+	throw refuseUnlikely(error.facts.doubts as string[], advice);
 }
 
 /** Returns the path of a dataset's only file that has changed since it was read. */
