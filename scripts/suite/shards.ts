@@ -280,10 +280,16 @@ export const SHARDS: readonly Shard[] = [
 		needs: ["python"],
 	},
 	{
+		name: "onboarding",
+		minutes: 3.5,
+		tests: ["daemon/remedies/{install,configure,setup,join,membership}"],
+		sources: ["node/{cli,config,federation,keystore}"],
+	},
+	{
 		name: "remedies",
-		minutes: 4,
+		minutes: 8,
 		tests: ["daemon/remedies/*"],
-		sources: ["node/{cli,federation,models,trainers,training}", "src/techniques/study"],
+		sources: ["node/{cli,models,trainers,training}", "src/techniques/study"],
 		needs: ["python", "bubblewrap"],
 	},
 	{
