@@ -21,17 +21,19 @@ export const TOKENS_FILE = defineDataFile("rpc-tokens.json", {
 
 /**
  * @param options.isNewNode whether the node has no node.yaml yet in which to set another path
+ * @param options.isForTrainers whether this is a trainer socket, whose path rpc.socket does not change
  * @throws AlthingError `rpc.socket_path_too_long` if the path exceeds the system's limit for Unix sockets
  */
-export function checkSocketPath(path: string, { isNewNode = false } = {}): void {
+export function checkSocketPath(path: string, { isNewNode = false, isForTrainers = false } = {}): void {
 	const lengthBytes = Buffer.byteLength(path);
 	if (lengthBytes <= MAX_SOCKET_PATH_BYTES) return;
+	const alternative = isForTrainers ? "" : ", or set rpc.socket in node.yaml";
 	const remedy = isNewNode
 		? "Set --data-dir to a shorter path."
-		: "Use a data directory with a shorter path, or set rpc.socket in node.yaml.";
+		: `Use a data directory with a shorter path${alternative}.`;
 	throw new AlthingError(
 		"rpc.socket_path_too_long",
-		`The path of the admin socket, ${path}, has ${lengthBytes} bytes; the system allows ${MAX_SOCKET_PATH_BYTES}. ${remedy}`,
+		`The path of the ${isForTrainers ? "trainer" : "admin"} socket, ${path}, has ${lengthBytes} bytes; the system allows ${MAX_SOCKET_PATH_BYTES}. ${remedy}`,
 		{ path, limitBytes: MAX_SOCKET_PATH_BYTES },
 	);
 }

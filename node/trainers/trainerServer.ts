@@ -43,7 +43,7 @@ export class TrainerServer {
 	}
 
 	async #listen(): Promise<Server> {
-		checkSocketPath(this.#path);
+		checkSocketPath(this.#path, { isForTrainers: true });
 		// Remove a socket left by a killed node. Only one node runs per data directory.
 		await rm(this.#path, { force: true });
 		// Only the uploads of isolated code have a time limit, which excludes the wait for their turn.
