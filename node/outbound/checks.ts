@@ -60,7 +60,7 @@ export async function certificateChecks(certificate: ServerCertificate | undefin
 	}
 	if (!certificate.isAdvertised) {
 		const detail = "the node advertises no secure WebSocket address that the certificate covers";
-		const remedy = "add /dns4/NAME/tcp/443/wss to network.announce, with a name in the certificate";
+		const remedy = `add /dns4/NAME/tcp/443/wss to network.announce, with a name in the certificate, and ${RESTART_THE_NODE}`;
 		return [{ name, state: "warning", detail, remedy }];
 	}
 	return [{ name, state: "ok", detail: `valid until ${certificate.leaf.validToDate.toISOString()}` }];

@@ -80,7 +80,7 @@ export function noteMissingQuorum({ members, quorum }: FederationView, out: Outp
 	if (connected >= quorum) return;
 
 	out.note(
-		`The request needs the votes of ${quorum} members, and ${connected} ${connected === 1 ? "is" : "are"} connected. A member that has lost its disk can rejoin with \`althing restore\`. If that member has no backup, run \`althing federation abandon\`.`,
+		`The request needs the votes of ${quorum} members, and ${connected} ${connected === 1 ? "is" : "are"} connected. A member that has lost its disk can rejoin with \`althing restore\`. If that member has no backup, stop this node and run \`althing federation abandon\`.`,
 	);
 }
 

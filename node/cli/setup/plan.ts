@@ -124,7 +124,7 @@ async function inspectNode(session: Session, invitation: Invitation | undefined)
 	if (node !== undefined && isService && !(await readUnitState()).isActive)
 		throw new AlthingError(
 			"lifecycle.already_running",
-			`The node in ${dataDirectory} is running outside systemd. Stop it with \`sudo althing stop\`, and run this command again.`,
+			`The node in ${dataDirectory} is running outside systemd. Stop it with \`sudo althing stop --data-dir ${dataDirectory}\`, and run this command again.`,
 		);
 	if (node !== undefined && invitation !== undefined)
 		requireSameFederation(await findMembership(node), invitation);

@@ -146,7 +146,7 @@ function findAmbiguousMark(before: Charter, after: Charter): string | undefined 
 	const shared = added.find((name, place) => added.indexOf(name) !== place);
 	return (
 		shared &&
-		`membersWithoutRecords cannot list ${shared}, because several members have that name. One of them must first leave, and join again under another name.`
+		`membersWithoutRecords cannot list ${shared}, because several members have that name. One of them must first leave, and join again under another name with a new node identity.`
 	);
 }
 

@@ -8,6 +8,7 @@ import { classifyError, UNTRUSTED } from "./obstacles.ts";
 export type Finding = Omit<LinkFailure, "address">;
 
 const LOOPBACK = /^(?:127\.|::1$|localhost$)/;
+const APPLY_PROXY = "Restart the node after changing its proxy settings.";
 const ADD_AUTHORITY = `Add the file to outbound.certificateAuthorities, and ${RESTART_THE_NODE}.`;
 
 /** Returns the step, the reason and the advice for a connection that never opened. */
@@ -29,7 +30,7 @@ function describeCertificate({ code, issuer, validFrom, validTo }: Finding["obst
 
 const ADVICE = {
 	dns: ({ host }: OutboundError) =>
-		`Check the name, and ask your network team to let this machine resolve ${host}. If only a web proxy resolves outside names, set HTTPS_PROXY and use a wss address.`,
+		`Check the name, and ask your network team to let this machine resolve ${host}. If only a web proxy resolves outside names, set HTTPS_PROXY and use a wss address. ${APPLY_PROXY}`,
 	tcp: tcpAdvice,
 	proxy: proxyAdvice,
 	tls: tlsAdvice,
@@ -40,7 +41,7 @@ function tcpAdvice({ host, systemCode }: OutboundError, target: string): string 
 	if (LOOPBACK.test(host))
 		return `${target} is on this machine. If the other node or the relay runs here, start it. Otherwise, ask its operator to announce a reachable address, with network.announce or the relay's --announce.`;
 	// A firewall can refuse as well as drop, so both cases mention the proxy.
-	const proxy = `This connection used no proxy. If only a web proxy is allowed, use a wss address or relay, set HTTPS_PROXY, and keep ${host} out of NO_PROXY.`;
+	const proxy = `This connection used no proxy. If only a web proxy is allowed, use a wss address or relay, set HTTPS_PROXY, and keep ${host} out of NO_PROXY. ${APPLY_PROXY}`;
 	if (systemCode === "ECONNREFUSED")
 		return `Ask the other operator whether the node is running and accepts TCP at ${target}. If it is, ask your network team to allow outbound TCP to ${target}. ${proxy}`;
 	return `Ask your network team to allow outbound TCP to ${target}, and the other operator to allow it inbound. ${proxy}`;
@@ -49,14 +50,14 @@ function tcpAdvice({ host, systemCode }: OutboundError, target: string): string 
 /** Advises on a proxy that gave no HTTP answer. */
 function proxyAccessAdvice({ proxy, systemCode = "" }: OutboundError, target: string): string {
 	if (/^ENOTFOUND$|^EAI_/.test(systemCode))
-		return `Check the name in HTTPS_PROXY, and ask your network team to let this machine resolve the proxy ${proxy}.`;
+		return `Check the name in HTTPS_PROXY, and ask your network team to let this machine resolve the proxy ${proxy}. ${APPLY_PROXY}`;
 	if (UNTRUSTED.test(systemCode))
 		return `Ask your network team for the certificate of the authority behind the proxy ${proxy}. ${ADD_AUTHORITY}`;
 	if (/^ERR_SSL_|^HPE_/.test(systemCode))
-		return `Check the scheme and port in HTTPS_PROXY. Ask your network team whether ${proxy} is a web proxy, and whether its own URL starts with http:// or https://.`;
+		return `Check the scheme and port in HTTPS_PROXY. Ask your network team whether ${proxy} is a web proxy, and whether its own URL starts with http:// or https://. ${APPLY_PROXY}`;
 	if (/CERT/.test(systemCode))
-		return `Check the name in HTTPS_PROXY and this machine's clock. If they are right, ask your network team for a valid certificate at the proxy ${proxy}.`;
-	return `Check HTTPS_PROXY. Ask your network team whether this machine may open TCP connections to the proxy ${proxy}, and whether that proxy answers CONNECT to ${target}.`;
+		return `Check the name in HTTPS_PROXY and this machine's clock. If they are right, ask your network team for a valid certificate at the proxy ${proxy}. ${APPLY_PROXY}`;
+	return `Check HTTPS_PROXY. Ask your network team whether this machine may open TCP connections to the proxy ${proxy}, and whether that proxy answers CONNECT to ${target}. ${APPLY_PROXY}`;
 }
 
 function proxyAdvice(error: OutboundError, target: string): string {

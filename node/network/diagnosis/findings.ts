@@ -11,7 +11,7 @@ export const NO_ADDRESS: Finding = {
 	obstacle: { code: "no_address" },
 	reason: "no address that this node can dial is known",
 	advice:
-		"Ask the other operator to set network.announce to a TCP or WebSocket address, or to use a relay. You can also add the other node's address to network.bootstrap.",
+		"Ask the other operator to set network.announce to a TCP or WebSocket address, or to use a relay. You can also add the other node's address, ending in /p2p/PEER_ID, to network.bootstrap. Restart the node whose settings changed.",
 };
 
 export const BANNED: Finding = {

@@ -187,7 +187,10 @@ function without(members: readonly Member[], peer: PeerId, joinedVersion: number
 	const rest = members.filter((member) => member.peer !== peer || member.joinedVersion !== joinedVersion);
 	if (rest.length === members.length)
 		throw invalidChange(`${peer} has no membership that began in version ${joinedVersion}`);
-	if (rest.length === 0) throw invalidChange("the last member cannot leave; stop the node instead");
+	if (rest.length === 0)
+		throw invalidChange(
+			"the last member cannot leave; stop the node and run `althing federation abandon` instead",
+		);
 	return rest;
 }
 
