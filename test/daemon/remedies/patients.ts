@@ -1,4 +1,7 @@
 /** Generated patients, and their schema. */
+import { basename } from "node:path";
+import { crc32 } from "node:zlib";
+import { expect } from "vitest";
 import { seededRandomForTests } from "../../../testnet/simulate/seededRandom.ts";
 import { Shell } from "./shell.ts";
 
@@ -16,11 +19,19 @@ features:
     days: { kind: number, bounds: [0, 365] }
 `;
 
-let lastSeed = 0;
+const tablesByFile = new Map<string, number>();
+
+/** Test files share this module, so each file counts its own tables. Its seeds then do not depend on the other files. */
+function chooseNextSeed(): number {
+	const file = basename(expect.getState().testPath!);
+	const count = (tablesByFile.get(file) ?? 0) + 1;
+	tablesByFile.set(file, count);
+	return crc32(`${file} ${count}`);
+}
 
 /** Returns a CSV table with other patients than every earlier one, so that it gets a privacy budget of its own. */
 export function generatePatients(count = 600): string {
-	const random = seededRandomForTests(++lastSeed);
+	const random = seededRandomForTests(chooseNextSeed());
 	const draw = (min: number, max: number) => min + Math.floor((max - min + 1) * random());
 	const rows = Array.from({ length: count }, () => {
 		const age = draw(30, 89);

@@ -12,7 +12,6 @@ import { openWithPatients } from "./patients.ts";
 import { type Case, followRemedies, type Step } from "./remedy.ts";
 
 const PATIENTS_PER_MEMBER = 150;
-/** Far from the seeds of `generatePatients`. */
 const FIRST_SEED = 100_000;
 const FONT = createRequire(import.meta.url).resolve("dejavu-fonts-ttf/ttf/DejaVuSansCondensed.ttf");
 
