@@ -49,7 +49,7 @@ export function parseValue<T>(schema: z.ZodType<T>, collection: string, name: st
 function corruptRecord(collection: string, name: string, what: string, cause: unknown): AlthingError {
 	return new AlthingError(
 		"store.corrupt_record",
-		`The record ${name} in ${collection} cannot be used: ${what}. Restore a backup into a new data directory with \`althing restore\`, or delete this record if it can be recreated.`,
+		`The record ${name} in ${collection} cannot be used: ${what}. Restore a backup into a new data directory with \`althing restore\`.`,
 		{ collection, record: name },
 		{ cause },
 	);
