@@ -1,4 +1,5 @@
 /** Runs a node in the background, for `althing start --detach` and for the commands that take `--start`. */
+
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { open } from "node:fs/promises";
@@ -9,6 +10,7 @@ import { CONFIG_FILE, LOG_FILE } from "../../api/paths.ts";
 import { prepareDataDirectory } from "../../lifecycle/dataDirectory.ts";
 import { asOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { explainDiskFailure } from "../../lifecycle/diskFailure.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { controlsService } from "../common/service.ts";
 import { runningNode, type Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -74,7 +76,7 @@ export function serviceText({ organization, peer }: NodeStatus): string {
 }
 
 export function backgroundText({ organization, peer, dataDirectory }: NodeStatus): string {
-	return `${printable(organization)} is running in the background as peer ${peer}.\nIt logs to ${join(dataDirectory, LOG_FILE)}. Stop it with \`althing stop\`.`;
+	return `${printable(organization)} is running in the background as peer ${peer}.\nIt logs to ${join(dataDirectory, LOG_FILE)}. Stop it with \`${formatCommand(["stop"])}\`.`;
 }
 
 /**

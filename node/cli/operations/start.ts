@@ -9,6 +9,7 @@ import { LOG_FILE } from "../../api/paths.ts";
 import { currentUser } from "../../api/user.ts";
 import { becomeOwnerOf } from "../../lifecycle/directoryOwner.ts";
 import { exitCodeOf } from "../../lifecycle/exitCodes.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Session } from "../common/session.ts";
 import { fields, printable } from "../common/text.ts";
 import {
@@ -48,7 +49,7 @@ function greeting({ organization, version, peer, federation, addresses }: NodeSt
 			["  federation", next],
 			...(addresses.length === 0 ? [] : [["  addresses", addresses.join(" ")] as const]),
 		]),
-		"  Stop it with Ctrl-C or `althing stop`. Check it with `althing doctor`.",
+		`  Stop it with Ctrl-C or \`${formatCommand(["stop"])}\`. Check it with \`${formatCommand(["doctor"])}\`.`,
 		"",
 	].join("\n");
 }

@@ -19,7 +19,7 @@ export function beyondQuorumNotes(job: Job, needed = countNeededToStart(job.spec
 	const members = electorate.members.length;
 	const who = needed === members ? `all ${members}` : `${needed} of the ${members}`;
 	return [
-		`A quorum of ${quorum} is not enough: ${who} ${members === job.charter.members.length ? "members" : "members with records"} must take part, because ${causeOf(job, needed)}.`,
+		`The job needs ${who} ${members === job.charter.members.length ? "members" : "members with records"}, which is more than the quorum of ${quorum}, because ${causeOf(job, needed)}.`,
 	];
 }
 

@@ -20,7 +20,7 @@ function checkWithoutData(members: number) {
 
 it("says why a quorum is not enough, and nothing if it is", () => {
 	expect(beyondQuorumNotes(jobAmong(3, 3))).toEqual([
-		"A quorum of 2 is not enough: all 3 members must take part, because the charter's minimumCohort is 3.",
+		"The job needs all 3 members, which is more than the quorum of 2, because the charter's minimumCohort is 3.",
 	]);
 	expect(beyondQuorumNotes(jobAmong(7, 6))[0]).toContain("6 of the 7 members");
 	expect(beyondQuorumNotes(jobAmong(4, 3))).toEqual([]);

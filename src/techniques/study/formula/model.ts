@@ -126,9 +126,14 @@ function checkTerm(term: readonly Syntax[], response: Syntax, { survival }: Desi
 
 function predictorOf(node: Syntax, setting: StudySetting): Variable {
 	const variable = variableOf(node, setting);
-	if ("levels" in variable && variable.levels.length < 2)
-		throw invalid(node, `${variable.name} has fewer than two levels. Remove it.`);
-	return variable;
+	if (!("levels" in variable) || variable.levels.length >= 2) return variable;
+
+	// The schema of a proposed training names only the proposer's own categories.
+	const problem =
+		node.kind === "name"
+			? `The schema lists fewer than two levels of ${variable.name}. Remove the term. If the records have more levels, list them all with \`althing data describe --categories\`, and have every member register its file with that schema.`
+			: `${variable.name} has fewer than two levels. Remove it.`;
+	throw invalid(node, problem);
 }
 
 /** A removed category may have any number of levels. */

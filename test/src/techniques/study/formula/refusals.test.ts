@@ -128,7 +128,9 @@ describe("the limits of a formula", () => {
 		expect(designOf("y ~ g", withLevels(MAX_LEVELS)).terms).toHaveLength(MAX_LEVELS);
 		expect(() => designOf("y ~ g", withLevels(MAX_LEVELS + 1))).toThrow("41 levels");
 		expect(designOf("y ~ . - g", withLevels(MAX_LEVELS + 1)).terms).toHaveLength(1);
-		expect(() => designOf("y ~ g", withLevels(1))).toThrow("fewer than two levels");
+		expect(() => designOf("y ~ g", withLevels(1))).toThrow(
+			/schema lists fewer than two levels.*--categories/,
+		);
 	});
 
 	it("hold for coefficients and strata", () => {
