@@ -53,12 +53,23 @@ function describeUnusedColumns({ mismatches, mapping }: FileFit): string[] {
 	];
 }
 
-function formatAnswers({ id, code, choices }: Mismatch): string[] {
+/** Whether a question is about a value that may simply be one that the job does not list. */
+export function mayStayUnchanged({ code, status, countsAsMissing }: Mismatch): boolean {
+	return code === "unknown_values" && status === "question" && !countsAsMissing;
+}
+
+function formatAnswers(mismatch: Mismatch): string[] {
+	const { id, code, choices } = mismatch;
 	const format = (choice: string) => printable(formatOption("--answer", `${id}=${choice}`));
 	if (code === "other_range") return [`  If the unit is correct, confirm it with ${format("")}`];
 	if (choices === undefined) return [];
 	const shown = choices.slice(0, MAX_SHOWN_CHOICES).map(format).join(" or ");
 	const more = choices.length > MAX_SHOWN_CHOICES ? " and so on" : "";
+	if (mayStayUnchanged(mismatch))
+		return [
+			`  If it has a different meaning, leave it unchanged with ${format("")}`,
+			`  Only if it means the same, replace it with ${shown}${more}`,
+		];
 	const refusal = DECLINED[code] ?? "If it means none of these";
 	return [`  Answer with ${shown}${more}`, `  ${refusal}, leave the answer empty: ${format("")}`];
 }

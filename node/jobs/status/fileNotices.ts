@@ -12,7 +12,7 @@ import type { JobRuntime } from "../runtime/jobRuntime.ts";
 const MISFITS: Readonly<Record<Misfit, string>> = {
 	columns: "its columns differ from the proposal's",
 	label: "its label is missing or has other values",
-	values: "its units or spellings differ",
+	values: "some of its values or units need to be confirmed or mapped",
 };
 
 /** Returns a sentence for each member that has yet to decide, and whose file did not fit. */

@@ -48,6 +48,8 @@ export function describeFinding(
 		case "empty_label":
 			return `Column ${ownName} is the label that the model predicts, but it is missing in every record.`;
 		case "unknown_values":
+			if (offer && !isTarget && !finding.countsAsMissing)
+				return `In ${ownName}, the ${owner} does not list ${quoted(values)} (${percent(share)}). It may be a different category, or another spelling of ${choices!.length > 1 ? "one of " : ""}${offer}.`;
 			if (offer)
 				return `In ${ownName}, the meaning of ${quoted(values)} (${percent(share)}) is not clear. The choices are ${offer}.${finding.countsAsMissing ? " If you decline them, such cells count as missing." : ""}`;
 			if (!isTarget && columnsOf(features).some((one) => one.name === column && "codes" in one))

@@ -77,7 +77,10 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 				questions: new Map<string, string[]>(),
 				isRecoded: false,
 			};
-	if (answers.get(facts.id) === "") translated.clear();
+	const isDeclined = answers.get(facts.id) === "";
+	if (isDeclined) translated.clear();
+	// A label's classes and shifted codes still need their own answers, because declining them loses records or cells.
+	const defaultAnswer = isDeclined && !isTarget && !isRecoded ? "" : undefined;
 	const isOpen = column.kind === "category" && column.codes === true;
 	const kept: [string, string][] = [];
 	const findings: Finding[] = [];
@@ -87,7 +90,7 @@ export function matchValues(pair: Pair, answers: Answers, isEvent = false): Outc
 	const left = new Set([...unknown.keys(), ...questions.keys()].filter((value) => !translated.has(value)));
 	for (const [value, choices] of questions) {
 		const id = `value:${JSON.stringify([column.name, value])}`;
-		const answer = findAnswer(answers, id, choices);
+		const answer = findAnswer(answers, id, choices) ?? defaultAnswer;
 		if (answer) translated.set(value, answer);
 		if (answer !== "") left.delete(value);
 		// The mapping records a category of the file's own, so that the next delivery does not raise the question again.

@@ -129,7 +129,7 @@ export function summarizeUnresolved(unresolved: readonly Mismatch[]): string[] {
 			return `Column ${name} may have a different unit from the proposer's, and no mapping converts it.`;
 		const isSpelling = code === "other_spelling" || (code === "unknown_values" && status === "question");
 		return isSpelling
-			? `Column ${name} has values that the proposer may spell differently, and no mapping translates them.`
+			? `Column ${name} has values that the proposer may spell differently, and no mapping translates them. If they are different categories, they need no translation.`
 			: [];
 	});
 	return [...new Set(sentences)];

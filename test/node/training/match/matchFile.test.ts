@@ -14,7 +14,7 @@ import {
 import { addCounts } from "../../../../node/data/describing/columnLook.ts";
 import { type MatchOptions, matchFile } from "../../../../node/training/match/matchFile.ts";
 import { describeCoarseRange, findCoarseRange, readNumbers } from "../../../../node/training/match/ranges.ts";
-import { judgeMatch } from "../../../../node/training/member/fileCheck.ts";
+import { judgeMatch, summarizeUnresolved } from "../../../../node/training/member/fileCheck.ts";
 import { mappingShapeFor } from "../../../../src/data/mapping/check.ts";
 import { datasetSchemaShape } from "../../../../src/data/schema.ts";
 
@@ -618,4 +618,38 @@ it.each<[string, object[], boolean]>([
 ])("decides whether a script without the new flags goes on with %s", (_, found, expected) => {
 	const mismatches = found.map((one) => ({ id: "other", status: "question", ...one }));
 	expect(hasOnlyDoubts({ mismatches, mapping: {} } as never)).toBe(expected);
+});
+
+describe("a category that the proposer lacks", () => {
+	const proposer = { region: cycle("west"), ...ILL };
+	const file = { region: cycle("south"), ...ILL };
+
+	it("is offered unchanged before any replacement", () => {
+		expect(
+			formatFit(match(proposer, file) as never, true)
+				.split("\n")
+				.slice(-3),
+		).toEqual([
+			expect.stringContaining('may be a different category, or another spelling of "west".'),
+			expect.stringContaining(`unchanged with --answer 'value:["region","south"]='`),
+			expect.stringContaining(`replace it with --answer 'value:["region","south"]=west'`),
+		]);
+	});
+
+	it.each(['value:["region","south"]=', "values:region="])("is kept by the answer %s", async (text) => {
+		const node = { call: async (_: string, { answers }: MatchOptions) => match(proposer, file, { answers }) };
+		const { fit } = await applyAnswers({ node, request: {} } as never, [text]);
+		const verdict = judgeMatch(fit as never, { acceptMapping: true, strict: true }, ["ill"]);
+		expect(verdict).toMatchObject({ mapping: { region: { values: { south: "south" } } } });
+		expect(summarizeUnresolved(fit.mismatches)).toEqual([]);
+	});
+
+	it("still needs its own answer among shifted codes", () => {
+		const shifted = [
+			{ smoker: cycle("0", "1"), ...ILL },
+			{ smoker: cycle("1", "2"), ...ILL },
+		] as const;
+		const { summary } = match(...shifted, { answers: { "values:smoker": "" } });
+		expect(summary).toContain("smoker unknown_values question");
+	});
 });
