@@ -328,7 +328,9 @@ export function registerJob(program: Command, bind: Bind): void {
 				.option("--reason <text>", "reason to send to the other organizations"),
 			async ({ client, out }, [id = ""], { reason }) => {
 				const node = await client();
-				const ended = await node.call(`job.${verb}`, { job: id, reason });
+				const ended = await node.call(`job.${verb}`, { job: id, reason }).catch(async (error: unknown) => {
+					throw verb === "abort" ? await pointToTraining(node, id, error) : error;
+				});
 				out.result(ended, jobLine);
 				if (verb !== "abort") return;
 				// The abort has succeeded, even if the job cannot be read.
@@ -358,6 +360,17 @@ export function registerJob(program: Command, bind: Bind): void {
 			out.result(await (await client()).call("job.continue", { job: id }), jobLine);
 		},
 	);
+}
+
+/** Adds the training's ID to the refusal to abort a completed measurement, whose ID is the one that members approved. */
+async function pointToTraining(node: RpcClient, job: string, error: unknown): Promise<unknown> {
+	if (!(error instanceof AlthingError) || error.code !== "job.ended") return error;
+	const shown = await node.call("job.show", { job }).catch(() => undefined);
+	if (shown?.state !== "completed" || shown.spec.followedBy === undefined) return error;
+
+	const { explainCompletedMeasurement } = await import("../../training/member/closedJob.ts");
+	const message = explainCompletedMeasurement(shown, (await node.call("job.list", {})).jobs);
+	return message === undefined ? error : new AlthingError(error.code, message, error.facts);
 }
 
 /** People count analyses from 1, and the RPC from 0. */

@@ -6,12 +6,13 @@ import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { listLikelyAnswers } from "../../training/match/likelyAnswers.ts";
+import { describeLateRemedy } from "../../training/member/closedJob.ts";
 import { formatCorrectedCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { writeInPlace } from "../common/outputFiles.ts";
 import { type Ask, askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import { printable } from "../common/text.ts";
-import { formatFit, formatMappingFile } from "./fitText.ts";
+import { formatFit, formatMappingFile, mayStayUnchanged } from "./fitText.ts";
 import { READING } from "./passProgress.ts";
 
 const MISFITS = ["data.wrong_columns", "data.unknown_label", "data.mapping_needed"];
@@ -61,13 +62,18 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 		throw isMisfit ? await addRemedies(error, offer, fit, choices.answers) : error;
 	}
 	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
+	const { job } = offer.request;
+	const late =
+		job === undefined
+			? "If the file is misread, stop the job with `althing job abort JOB`, and propose it again."
+			: describeLateRemedy(job.slice(0, 12));
 	if (hasSuggestions && !choices.acceptMapping)
 		out.alwaysNote(
-			"warning: The file is read as it is. To apply the suggested mapping, pass --accept-mapping.",
+			`warning: The file is read as it is. The suggested mapping is applied only with --accept-mapping. ${late}`,
 		);
 	if (!choices.strict && !choices.acceptMapping && hasOnlyDoubts(fit))
 		out.alwaysNote(
-			"warning: The questions were not answered, so the file is read as it is. If that is wrong, run `althing job abort`, and approve the next proposal with --accept-mapping.",
+			`warning: The questions were not answered, so the file is read as it is. Answers are given with --accept-mapping and --answer. ${late}`,
 		);
 	for (const warning of result.warnings)
 		if (!fit.mismatches.some(({ message }) => warning.startsWith(message)))
@@ -142,10 +148,12 @@ export async function askAboutFit(
 	return { fit, answers: Object.fromEntries(answers), acceptMapping, strict: true };
 }
 
-function askForChoice(ask: Ask, { message, choices = [] }: Mismatch): Promise<string> {
+function askForChoice(ask: Ask, mismatch: Mismatch): Promise<string> {
+	const { message, choices = [] } = mismatch;
+	const none = mayStayUnchanged(mismatch) ? "none of these (leave the value unchanged)" : "none of these";
 	const offered = ["", ...choices];
 	const lines = choices.map((choice, index) => `  ${index + 1}  ${printable(choice)}`);
-	const question = [printable(message), ...lines, "  0  none of these", "Which number? "].join("\n");
+	const question = [printable(message), ...lines, `  0  ${none}`, "Which number? "].join("\n");
 	return until(ask, question, (answer) => (/^\d+$/.test(answer) ? offered[Number(answer)] : undefined));
 }
 
