@@ -16,7 +16,10 @@ import { MAX_NUMERIC_CLASSES } from "../../data/measuring/labelFinding.ts";
 import { labelFeatureOf } from "../../data/measuring/measuredSchema.ts";
 import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 import { inspectFirstCells } from "../read/kindCheck.ts";
-import { leftOutWarnings, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
+import { leftOutWarnings, MAX_LISTED, partlyUsedWarnings, unnamedValuesOf } from "./unusedColumns.ts";
+
+/** A column in which this share of the records has an unlisted category is always named. */
+const LARGE_SHARE = 0.1;
 
 interface Estimate {
 	readonly plan: MeasuringPlan;
@@ -32,6 +35,7 @@ export function lossWarnings(estimate: Estimate, registered: Pick<DatasetDetail,
 		...leftOutWarnings(estimate),
 		...partlyUsedWarnings(estimate),
 		...outside(estimate, registered),
+		...describeUnlistedCodes(estimate),
 		...(registered.summary?.fileWarnings ?? []),
 		...misread(estimate),
 		...notOnlyFlags(estimate),
@@ -78,7 +82,7 @@ function outside(
 			? `${count} in "${column.name}" (${sidesText(column.bounds, count, counts.get(column.name)!.below)})`
 			: [],
 	);
-	// With codes, nothing is merged: the training decides which unnamed values get a weight of their own.
+	// Columns with codes have no count here. See `describeUnlistedCodes`.
 	const merged = lossy.flatMap(({ column, count }) => {
 		if (!("values" in column) || column.codes) return [];
 		const tally = tallies.columns.get(column.name);
@@ -87,6 +91,7 @@ function outside(
 	});
 	const mergedIf = (isListable: boolean) =>
 		merged.flatMap((one) => (one.isListable === isListable ? one.text : []));
+	const maxListed = Math.max(10, lossy.filter(({ count }) => count >= LARGE_SHARE * summary!.rows).length);
 	const toOther = 'are merged into the category "other"';
 	const findings = [
 		[
@@ -104,8 +109,29 @@ function outside(
 	return findings.flatMap(([items, what, advice]) =>
 		items.length === 0
 			? []
-			: `In ${summary!.rows} records, some values ${what}: ${shortList(items)}. ${advice}.`,
+			: `In ${summary!.rows} records, some values ${what}: ${shortList(items, maxListed)}. ${advice}.`,
 	);
+}
+
+/**
+ * Reports the columns with codes in which many records have an unlisted category. The training decides whether such
+ * categories get their own weights, and may merge them all. Columns with too many categories to list are left out.
+ */
+function describeUnlistedCodes({ plan, tallies, schema }: Estimate): string[] {
+	const items = columnsOf(schema.features).flatMap((column) => {
+		const tally = tallies.columns.get(column.name);
+		if (column.kind !== "category" || !column.codes || tally === undefined) return [];
+		const { name, values } = column;
+		const count = tallies.rows - tally.missingBeside(values) - tally.countOf(values);
+		const isListable = unnamedValuesOf(plan, tally, values).distinct <= MAX_LISTED;
+		return isListable && count >= LARGE_SHARE * tallies.rows
+			? `${atLeastIn(plan)}${count} in "${name}" (${values.length} listed)`
+			: [];
+	});
+	if (items.length === 0) return [];
+	return [
+		`Many records have a category that the schema does not list: ${items.join(", ")}. The model may merge these categories into "other". To keep them apart, list all of a column's categories with --categories.`,
+	];
 }
 
 /** @param below is unknown if an older version registered the dataset */

@@ -22,7 +22,7 @@ interface Estimate {
 }
 
 /** Nobody lists more categories in a flag. */
-const MAX_LISTED = 50;
+export const MAX_LISTED = 50;
 const AS_IDENTIFIERS = "Left out as identifiers or row numbers: @.";
 const START_OVER = "run `althing data rm`, and train";
 

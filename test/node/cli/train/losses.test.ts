@@ -76,3 +76,27 @@ it("passes on the warnings about single files", () => {
 	const summary = { columns: [], fileWarnings: ["Many cells of single files are empty."] };
 	expect(lossWarnings({ ...estimate, schema } as never, { summary } as never)).toEqual(summary.fileWarnings);
 });
+
+it.each([
+	[{ highschool: 771, none: 273, bachelor: 288, other: 95, master: 73, ged: 59, phd: 25, "": 9 }, 540],
+	[{ highschool: 771, none: 273, phd: 25, "": 500 }, undefined],
+])("names a column with codes if many of its records are unlisted: %j", (counts, unlisted) => {
+	const cells = Object.entries(counts).flatMap(([value, count]) => new Array<string>(count).fill(value));
+	const tally = new ColumnTally({ format: {}, publicRows: cells.length, asValues: true });
+	for (const cell of cells) tally.add(cell);
+	const columns = { education: { kind: "category", values: ["highschool", "none"], codes: true } };
+	const estimate = {
+		plan: { declared: new Map(), columns: [], repeatFloor: 50 },
+		tallies: {
+			formats: [],
+			rows: cells.length,
+			readable: new Map(),
+			timedDates: new Set(),
+			columns: new Map([["education", tally]]),
+		},
+		schema: datasetSchemaShape.parse({ name: "people", features: { scale: "unit", columns } }),
+	};
+	expect(lossWarnings(estimate as never, {}).filter((text) => text.includes("does not list"))).toEqual(
+		unlisted ? [expect.stringMatching(`: ${unlisted} in "education" \\(2 listed\\).*--categories`)] : [],
+	);
+});
