@@ -210,6 +210,7 @@ describe("codes", () => {
 		expect(Math.max(...coded)).toBe(2);
 		expect(lossWarnings({ plan, tallies, schema, isLabelOptional: false }, {})).toEqual([
 			expect.stringMatching(/listed under differential privacy: [abc]\..*--categories/),
+			expect.stringMatching(/does not list: 1000 in "[abc]" \(0 listed\).*--categories/),
 		]);
 	});
 });
