@@ -235,7 +235,8 @@ export class Trainings implements TrainingService {
 
 		const schema = applyRequest(request, registered, label);
 		const shares = cost?.shares;
-		const options = shares === undefined ? request : { ...request, ...this.#findLimit(request) };
+		const name = request.name ?? (await this.#earlier.chooseDefaultName(dataset, request));
+		const options = { ...request, name, ...(shares !== undefined && this.#findLimit(request)) };
 		const training = { dataset, schema, options, waitFor, shares };
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
 		return {
@@ -298,6 +299,7 @@ export class Trainings implements TrainingService {
 			findReading: (dataset) => readings.get(dataset),
 			// The store takes no undefined values.
 			saveReading: (reading) => readings.put(reading.dataset, JSON.parse(JSON.stringify(reading))),
+			chooseLocalName: (dataset, exact) => this.#earlier.chooseDefaultName(dataset, { exact }),
 			publish: (publication) => joint.publish(publication, context),
 			planJob: (job, wishes) => parts.jobs.planTraining(job, wishes, context.caller),
 			recordTerms: (training) => fileTrainings.record(training),

@@ -16,6 +16,11 @@ const trainingSchema = z.strictObject({
 });
 type Training = z.infer<typeof trainingSchema>;
 
+interface TrainingKind {
+	readonly federation?: boolean | undefined;
+	readonly exact?: boolean | undefined;
+}
+
 /** By `DATASET/NAME`. Only the latest training of each name is kept. */
 const EARLIER_TRAININGS = defineCollection("earlier-trainings", trainingSchema, "keep");
 
@@ -32,7 +37,7 @@ export class EarlierTrainings {
 		request: Omit<TrainPlanRequest, "data">,
 		{ dataset: data, plan }: StartedTraining,
 	): Promise<void> {
-		const name = request.name ?? data;
+		const name = request.name ?? String(plan.job.name ?? data);
 		// A training on a file measures this number unless it is given.
 		const { rowsPerPerson } = (plan.job.privacy ?? {}) as Pick<TrainPlanRequest, "rowsPerPerson">;
 		const given = { ...request, data, name, rowsPerPerson: request.rowsPerPerson ?? rowsPerPerson };
@@ -67,6 +72,28 @@ export class EarlierTrainings {
 		);
 	}
 
+	/**
+	 * Returns the name of a job for which none was given. It is the dataset's name, unless a user gave that name to
+	 * another kind of training, because commands read a name as the newest job that has it.
+	 */
+	async chooseDefaultName(dataset: string, wanted: TrainingKind): Promise<string> {
+		// A proposal's dataset has the name of its job only if that name was given.
+		const proposed = this.#parts.runs
+			.all()
+			.filter((run) => run.name === run.dataset)
+			.map(({ name, isExact }) => ({ name, federation: true, exact: isExact }));
+		const named = (await this.#listLatestFirst()).filter(({ name, data }) => name !== data);
+		const others = [...proposed, ...named].filter((one) => describeDifference(wanted, one) !== undefined);
+
+		const namesake = others.find(({ name }) => name === dataset);
+		if (namesake === undefined) return dataset;
+		const base = `${dataset.slice(0, 48)}-${describeDifference(wanted, namesake)}`;
+		for (let number = 1; ; number++) {
+			const name = number === 1 ? base : `${base}-${number}`;
+			if (!others.some((one) => one.name === name)) return name;
+		}
+	}
+
 	/** Returns the choices of the latest training that this node has started on a dataset. */
 	async findLatestOn(dataset: string): Promise<TrainPlanRequest | undefined> {
 		return (await this.#listLatestFirst()).find(({ data }) => data === dataset);
@@ -83,6 +110,13 @@ export class EarlierTrainings {
 			.sort((one, other) => other.startedAt.localeCompare(one.startedAt))
 			.map(({ choices }) => choices);
 	}
+}
+
+/** Returns the word that distinguishes a training from another, or undefined if they are of the same kind. */
+function describeDifference(one: TrainingKind, other: TrainingKind): string | undefined {
+	if (Boolean(one.federation) !== Boolean(other.federation)) return one.federation ? "federated" : "local";
+	if (Boolean(one.exact) !== Boolean(other.exact)) return one.exact ? "exact" : "private";
+	return undefined;
 }
 
 /** A run that this node has proposed on the members' files holds its own choices, also if version 0.4.0 stored it. */

@@ -13,10 +13,12 @@ import { planTraining, type Training } from "./trainingJob.ts";
 export async function trainAlone(
 	run: Run,
 	{ shares, publicTrainingRows }: Prepared,
-	training: Training & { readonly cohortSize?: number | undefined },
+	unnamed: Training & { readonly cohortSize?: number | undefined },
 ): Promise<StartedTraining> {
 	const { client, node, options, warnings } = run;
-	const { dataset, schema, countedRows, cohortSize } = training;
+	const { dataset, schema, countedRows, cohortSize } = unnamed;
+	const name = await node.chooseLocalName(dataset, options.exact);
+	const training = { ...unnamed, options: { ...unnamed.options, name } };
 	const planned = await planTraining(node.planJob, training).catch((error: unknown) => {
 		// One person's rows can decide a refusal for memory, which other settings would publish.
 		const isRevealing =

@@ -63,3 +63,37 @@ it("names the flags of the last training if a dataset's schema has no label", as
 		"add `--time days --event died`",
 	);
 });
+
+it("does not give a default name that a user gave to another kind of training", async () => {
+	const runs = [
+		{ dataset: "joint", name: "joint", isExact: true },
+		{ dataset: "died-0a1b2c", name: "died" },
+	];
+	const stored = [
+		{ data: "visits", name: "visits", epsilon: 1 },
+		{ data: "visits", name: "wards", epsilon: 1 },
+		{ data: "visits", name: "wards-exact", epsilon: 1 },
+	].map((choices) => ({ startedAt: "", choices }));
+	const put = async (_: string, training: (typeof stored)[number]) => stored.push(training);
+	const earlier = new EarlierTrainings(
+		{ collection: () => ({ list: async () => stored, put }) } as never,
+		{ runs: { all: () => runs }, datasets: { get: () => ({}) } } as never,
+	);
+	const choose = earlier.chooseDefaultName.bind(earlier);
+
+	expect(await choose("joint", { exact: true })).toBe("joint-local");
+	expect(await choose("joint", { federation: true })).toBe("joint-private");
+	expect(await choose("joint", { federation: true, exact: true })).toBe("joint");
+	expect(await choose("wards", { federation: true })).toBe("wards-federated");
+	expect(await choose("wards", { exact: true })).toBe("wards-exact-2");
+	// Nobody gave these names to a training.
+	expect(await choose("visits", { exact: true })).toBe("visits");
+	expect(await choose("died-0a1b2c", { exact: true })).toBe("died-0a1b2c");
+
+	await earlier.record({ exact: true }, {
+		dataset: "joint",
+		plan: { job: { name: "joint-local" } },
+	} as never);
+	expect(await earlier.find("joint-local")).toMatchObject({ data: "joint", exact: true });
+	expect(await choose("joint", { exact: true })).toBe("joint-local");
+});
