@@ -37,6 +37,7 @@ import { evaluateFit, refuseFederatedFit } from "./fitEvaluation.ts";
 import { releasedEvaluation } from "./releasedEvaluation.ts";
 import { unseenRecords } from "./trainedSplit.ts";
 import { sortThresholds, type ValidationParts, validate } from "./validation.ts";
+import { describeSelfComparison } from "./validationNotes.ts";
 
 interface EvaluationParts extends ValidationParts {
 	readonly budgets: Pick<Budgets, "ledger">;
@@ -94,13 +95,18 @@ export class Evaluations implements EvaluationService {
 				...split,
 			}));
 		const testMetrics = await datasets.streams.testMetrics(set, { models, by, thresholds, horizons });
+		const isSameModel = reference?.record.id === measured.record.id && !request.personal;
 		return {
 			model: measured.record.id,
 			dataset,
 			...(registered.description.person !== undefined && { unit: "person" }),
 			...testMetrics,
 			...markTestedFit([measured, reference]),
-			comparison: compared && { ...compared, notes: [...compared.notes, ...notes] },
+			comparison: compared && {
+				...compared,
+				...(isSameModel && { summary: describeSelfComparison(measured.record.id) }),
+				notes: [...compared.notes, ...notes],
+			},
 			...(rival === undefined && notes.length > 0 && { notes }),
 		};
 	}

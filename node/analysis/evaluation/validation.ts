@@ -26,7 +26,12 @@ import { requireHorizons } from "../../models/horizons.ts";
 import { chooseInputFormats } from "../../models/inputFormats.ts";
 import { noPersonalModel } from "../../models/jobModel.ts";
 import { requireEvaluatedDataset } from "./evaluatedDataset.ts";
-import { describeComparison, describeValidation } from "./validationNotes.ts";
+import {
+	describeComparison,
+	describeSelfComparison,
+	describeValidation,
+	SAME_MODEL,
+} from "./validationNotes.ts";
 
 export interface ValidationParts {
 	readonly audit: Pick<AuditLog, "append">;
@@ -99,14 +104,30 @@ export async function validateRecords(
 
 	const { predicts, rows, excluded } = result;
 	const { comparison, ...performance } = result.performance;
+	const described = describeValidation(
+		{ ...result, warnings: [...warnings, ...result.warnings] },
+		validated,
+		other,
+	);
+	const isSameModel = other?.id === validated.id && !request.personal;
+	if (isSameModel)
+		described.warnings.unshift({
+			code: "evaluation.same_model",
+			message: describeSelfComparison(validated.id),
+		});
 	return {
 		model: validated.id,
 		...describeTask(predicts),
 		rows,
 		excluded,
 		...performance,
-		...(comparison && { comparison: describeComparison(comparison, result, other?.id, againstColumn) }),
-		...describeValidation({ ...result, warnings: [...warnings, ...result.warnings] }, validated, other),
+		...(comparison && {
+			comparison: {
+				...describeComparison(comparison, result, other?.id, againstColumn),
+				...(isSameModel && { summary: SAME_MODEL }),
+			},
+		}),
+		...described,
 	};
 }
 

@@ -16,10 +16,18 @@ const MIN_EVENTS = 100;
 /** With fewer independent units than this, the large-sample intervals are too narrow. */
 const MIN_UNITS = 50;
 
+/** Replaces the verdict of a comparison. */
+export const SAME_MODEL = "Both sides of this comparison are the same model.";
+
 interface Described {
 	readonly id: string;
 	readonly model: ValidationTask["model"];
 	readonly data: { readonly set: string; readonly description: DatasetSchema };
+}
+
+/** Returns the warning for a model that is compared with itself. */
+export function describeSelfComparison(id: string): string {
+	return `Model ${id} is being compared with itself, so the comparison cannot show a difference. If several jobs share a name, the name refers to the newest. Run \`althing job ls\`, and give the IDs of two different jobs.`;
 }
 
 /** @param validated undefined for a model that no job has made, whose training data the node cannot know */

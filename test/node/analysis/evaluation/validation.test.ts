@@ -252,6 +252,13 @@ describe("a trained model", () => {
 		await expect(onText(text, { against: "own" })).rejects.toThrow("only on a dataset's test set");
 	});
 
+	it("warns if it is compared with itself", async () => {
+		expect(await onText(visits(numbers(9000, 200)), { against: "m-r1" })).toMatchObject({
+			warnings: [{ code: "evaluation.same_model", message: expect.stringContaining("compared with itself") }],
+			comparison: { summary: "Both sides of this comparison are the same model." },
+		});
+	});
+
 	it("is compared with a model of other columns, but not of another outcome", async () => {
 		const ofZ = { ...PLAIN, features: { scale: "unit", columns: { z: { kind: "number", bounds: [0, 1] } } } };
 		const compare = withModels({
