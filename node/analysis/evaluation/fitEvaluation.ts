@@ -75,6 +75,6 @@ export function refuseFederatedFit({ id }: FoundFit): AlthingError {
 function adviseOnUnsupported({ personal, against }: LocalEvaluationRequest): string {
 	if (personal) return "A study fits one model for all organizations, so omit --personal.";
 	if (against === OWN_MODEL)
-		return "To compare it with your own model, train one with `althing train FILE --exact`, name its job in --against, and pass a file of other records to --data.";
+		return "To compare it with your own model, train one with `althing train FILE --exact`, pass the ID of that job to --against, and pass a file of other records to --data.";
 	return "For subgroups and comparisons, add --all-records or pass a file to --data. You can also select each group with `where`.";
 }

@@ -168,7 +168,7 @@ function requireConsistent(request: ValidationRequest): void {
 	if (against === OWN_MODEL)
 		throw new AlthingError(
 			"rpc.invalid_params",
-			"`--against own` works only on a dataset's test set, because it fits a model to the other records. To compare on these records, train your own model with `althing train FILE --exact`, and name its job.",
+			"`--against own` works only on a dataset's test set, because it fits a model to the other records. To compare on these records, train your own model with `althing train FILE --exact`, and pass the ID of that job to --against.",
 		);
 }
 
