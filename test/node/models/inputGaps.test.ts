@@ -75,6 +75,7 @@ test("only the unlisted categories that the model has not learned get a warning"
 		await warnAbout("east", "north", "North", `#${String(bucketOfText("north")).padStart(4, "0")}`),
 	).toBe("");
 	expect(await warnAbout("north", "north", "west")).toContain('the model has not learned (1 in "town")');
+	expect(await warnAbout("west")).toMatch(/hidden by privacy noise.*--categories/);
 });
 
 test("values in a column that this organization lacked in training get a warning", () => {
