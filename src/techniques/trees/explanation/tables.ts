@@ -8,6 +8,9 @@ import { type Captions, percentText, signedText } from "./captions.ts";
 import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
+const RANGE_NOTE =
+	"If a numeric column's range was declared or was estimated with noise, it can extend far beyond the data, so the lowest or highest effect may be at a value that no record has.";
+
 export const EFFECTS_FILE = "effects.json";
 export const SECTION_TITLE = "### What the model depends on";
 const MAX_ROWS = 20;
@@ -57,6 +60,7 @@ export function cardSection(
 	const sentences = [
 		`A column's importance is the average amount by which it raises or lowers ${captions.score}.`,
 		...readingNotes(captions),
+		...(captions.columns.some(({ kind }) => kind === "number") ? [RANGE_NOTE] : []),
 		...(baseline.length === 1
 			? [`The effects are added to the average record's score, which is ${numberText(baseline[0]!, 4)}.`]
 			: []),
