@@ -119,7 +119,7 @@ it("reports a model with its validations, and keeps one on own records out of ev
 	await althing("model", "export", job, "--output", at("exported"));
 	const card = await readFile(at("exported/model-card.md"), "utf8");
 	expect(card).toMatch(
-		/misleading for an outcome this rare.*Federated validation on later.*validation-2\.svg/s,
+		/misleading for classes this imbalanced.*Federated validation on later.*validation-2\.svg/s,
 	);
 	await althing("job", "report", job, "--out", at("job.html"));
 	expect(card + (await readFile(at("job.html"), "utf8"))).not.toContain("newest-0");

@@ -92,6 +92,7 @@ function presentValidation(validation: ReportedValidation, source: string): Card
 			].flat(),
 			notes: comparison?.notes ?? [],
 			shown: validation,
+			positiveClass: validation.positiveClass,
 		},
 		"report",
 	);

@@ -32,6 +32,8 @@ interface Measurement
 			>
 		> {
 	readonly shown?: ShownPerformance | undefined;
+	/** With two classes, the one whose probability is measured. */
+	readonly positiveClass?: string | undefined;
 }
 
 /** A table or a figure may be copied out of the document, so its title says which evaluation it shows. */
@@ -51,7 +53,7 @@ function drawFigures(shown: ShownPerformance, caption: string): CardEvaluation["
 
 /** A card has the spread between sites, but does not say how each one fared. */
 export function presentMeasurement(
-	{ shown, warnings = [], notes = [], hasNoise = false, ...measurement }: Measurement,
+	{ shown, warnings = [], notes = [], hasNoise = false, positiveClass, ...measurement }: Measurement,
 	audience: Audience,
 ): CardEvaluation {
 	const { caption = CAPTIONS[measurement.kind] } = measurement;
@@ -65,7 +67,7 @@ export function presentMeasurement(
 		caption,
 		hasNoise,
 		warnings,
-		headline: writeHeadline(shown),
+		headline: writeHeadline(shown, positiveClass),
 		tables: printPerformance(shown, { isBrief: true, hidesSites }),
 		notes: [...notes, ...explainPerformance(hidesSites ? { ...shown, sites: unnamed } : shown)],
 		figures: drawFigures(visible, caption),
@@ -74,10 +76,19 @@ export function presentMeasurement(
 	};
 }
 
-function writeHeadline({ measures, horizons = [] }: ShownPerformance): string | undefined {
+/** The intercept of the other class has the opposite sign, so its label names the class. */
+function nameInterceptClass(measure: string, className: string | undefined): string {
+	const needsClass = measure === MEASURE_LABELS.calibrationIntercept && className !== undefined;
+	return needsClass ? `${measure} for "${className}"` : measure;
+}
+
+function writeHeadline(
+	{ measures, horizons = [] }: ShownPerformance,
+	positiveClass: string | undefined,
+): string | undefined {
 	const list = (own: ShownPerformance["measures"]) =>
 		listLeadingMeasures([{ name: "", measures: own }]).map(
-			(name) => `${MEASURE_LABELS[name]} ${formatEstimate(own[name]!)}`,
+			(name) => `${nameInterceptClass(MEASURE_LABELS[name], positiveClass)} ${formatEstimate(own[name]!)}`,
 		);
 	const last = horizons.findLast((horizon) => list(horizon.measures).length > 0);
 	const parts = [listText(list(measures)), last && `at time ${last.time}, ${listText(list(last.measures))}`];
@@ -95,20 +106,27 @@ export function presentTestMetrics(
 	const thresholds = metrics.tooNoisy ? [] : (metrics.thresholds ?? []);
 	const decisions = { measures: {}, thresholds, decisionCurve: thresholds };
 	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics, label)];
+	const positiveClass = label.classes?.length === 2 ? label.classes[1] : undefined;
 	const figure = qualityFigure(metrics, label);
 	return [
 		{
 			kind: "test",
 			title: "Performance on the test set",
 			caption: CAPTIONS.test,
-			headline: listText(leading.map(({ measure, model }) => `${measure} ${model}`)),
+			headline: listText(
+				leading.map(({ measure, model }) => `${nameInterceptClass(measure, positiveClass)} ${model}`),
+			),
 			summary: metricNotes,
 			warnings,
 			tables: [
 				{
 					title: "Performance",
 					columns: ["Metric", "Value (95 % interval)", "Baseline"],
-					rows: rows.map(({ measure, model, baseline = "none" }) => [capitalized(measure), model, baseline]),
+					rows: rows.map(({ measure, model, baseline = "none" }) => [
+						capitalized(nameInterceptClass(measure, positiveClass)),
+						model,
+						baseline,
+					]),
 				},
 				...printPerformance(decisions, { isBrief: true }),
 			],

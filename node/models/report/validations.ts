@@ -53,7 +53,7 @@ function presentStudy(
 	const { sections = [], earlier } = presentation?.result ?? {};
 	const nameOf = (peer: string) => distinctName(participants, peer);
 	const results = listStoredModelResults(spec, { answer, nameOf, earlier });
-	return results.map(({ index, shown }) => {
+	return results.map(({ index, shown, positiveClass }) => {
 		const { summary = [], warnings = [] } = sections[index] ?? {};
 		const name = makeDistinct(`${spec.data.set}, ${promise === undefined ? "without" : "with"} noise`);
 		const protection = describeProtection(job, cost);
@@ -77,6 +77,7 @@ function presentStudy(
 					({ message }) => message,
 				),
 				shown,
+				positiveClass,
 			},
 			audience,
 		);

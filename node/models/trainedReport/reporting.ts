@@ -45,13 +45,15 @@ export async function buildReporting(
 	const nameOf = (peer: string) =>
 		audience === "card" ? UNNAMED_SITE : distinctName(job?.participants ?? [], peer);
 	const reports = answer && listSplineReports(spec as ResolvedSplineJob, answer, nameOf);
+	const { label } = spec.data.description;
+	const positiveClass = label.kind === "class" && label.classes.length === 2 ? label.classes[1] : undefined;
 	const own =
-		reports?.map((report) => presentSplineReport(report, facts, audience)) ??
-		presentTestMetrics(facts, metrics, spec.data.description.label);
+		reports?.map((report) => presentSplineReport(report, facts, audience, positiveClass)) ??
+		presentTestMetrics(facts, metrics, label);
 	const { evaluations, omitted } = presentValidations(validations, facts.cost!, audience);
 	return {
 		...describeDevelopment(spec, stored.participants),
-		size: describeSize(metrics, hasNoise, answer, reports),
+		size: describeSize(metrics, hasNoise, answer, positiveClass, reports),
 		evaluations: [...own, ...evaluations],
 		omitted,
 	};
@@ -68,17 +70,22 @@ function presentSplineReport(
 	report: PerformanceReport,
 	{ quality }: ModelCardFacts,
 	audience: Audience,
+	positiveClass: string | undefined,
 ): CardEvaluation {
 	const events = report.shown?.events;
-	const ofEvents = typeof events === "number" ? [`There were ${formatCount(events)} events.`] : [];
+	const ofEvents = typeof events === "number" ? [`There were ${formatEvents(events, positiveClass)}.`] : [];
 	const warnings = report.kind === "test" ? (quality?.warnings ?? []) : [];
-	return presentMeasurement({ ...report, summary: [...report.summary, ...ofEvents], warnings }, audience);
+	return presentMeasurement(
+		{ ...report, summary: [...report.summary, ...ofEvents], warnings, positiveClass },
+		audience,
+	);
 }
 
 function describeSize(
 	{ testRecords, countsPersons, tooNoisy }: ModelMetrics,
 	hasNoise: boolean,
 	answer: SplineAnswer | undefined,
+	positiveClass: string | undefined,
 	reports: readonly PerformanceReport[] = [],
 ): string | undefined {
 	const { records, persons } = answer?.fitted ?? {};
@@ -89,17 +96,22 @@ function describeSize(
 	const sentences = [
 		records !== undefined &&
 			`The final model was fitted to ${formatCount(records)} records${persons === undefined ? "" : ` from ${formatCount(persons)} persons`}.`,
-		typeof events === "number" && `They include ${formatCount(events)} events.`,
+		typeof events === "number" && `They include ${formatEvents(events, positiveClass)}.`,
 		testRecords !== undefined &&
 			!tooNoisy &&
 			(hasNoise
 				? `The test set had about ${formatCount(Number(testRecords.toPrecision(2)))} ${units}. Under differential privacy, exact counts of records and events were not released.`
 				: `The test set had ${formatCount(testRecords)} ${units}.`),
-		typeof test?.events === "number" && `There were ${formatCount(test.events)} events in the test set.`,
+		typeof test?.events === "number" &&
+			`There were ${formatEvents(test.events, positiveClass)} in the test set.`,
 	].filter(Boolean);
 	return sentences.length === 0
 		? undefined
 		: `Althing did not calculate a required sample size. ${sentences.join(" ")}`;
+}
+
+function formatEvents(count: number, positiveClass: string | undefined): string {
+	return `${formatCount(count)} events${positiveClass === undefined ? "" : ` (outcome "${positiveClass}")`}`;
 }
 
 function formatCount(count: number): string {

@@ -15,5 +15,5 @@ export function isRareOutcome(share: number): boolean {
 export function remarkOnAccuracy(share: number): string | undefined {
 	if (!isRareOutcome(share)) return undefined;
 	const percent = Number((100 * Math.min(1, Math.max(share, 1 - share))).toFixed(1));
-	return `Accuracy is misleading for an outcome this rare: always predicting the common class scores ${percent}%. Judge the model by its discrimination and calibration.`;
+	return `Accuracy is misleading for classes this imbalanced: always predicting the common class scores ${percent}%. Judge the model by its discrimination and calibration.`;
 }

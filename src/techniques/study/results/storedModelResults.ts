@@ -10,11 +10,17 @@ import { contextsOf, inOrderOfNames } from "./contexts.ts";
 export function listStoredModelResults(
 	job: ResolvedStudyJob,
 	{ answer, ...outcome }: Answered,
-): { readonly index: number; readonly shown: ShownPerformance }[] {
+): {
+	readonly index: number;
+	readonly shown: ShownPerformance;
+	readonly positiveClass?: string | undefined;
+}[] {
 	const contexts = contextsOf(job, answer as StudyAnswer, outcome);
 	return (answer as StudyAnswer).analyses.flatMap((one, index) => {
 		const context = contexts[index]!;
 		const shown = showStoredModel(inOrderOfNames(one, context), context);
-		return shown === undefined ? [] : [{ index, shown }];
+		const positiveClass =
+			"refused" in one || one.kind !== "model_performance" ? undefined : one.positiveClass;
+		return shown === undefined ? [] : [{ index, shown, positiveClass }];
 	});
 }

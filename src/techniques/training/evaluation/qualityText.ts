@@ -90,7 +90,7 @@ export function qualityRows(given: ShownMetrics, label?: ShownLabel): QualityRow
 			"accuracy",
 			accuracyText(metrics),
 			percentText(majorityAccuracy),
-			isRare ? "the majority class; misleading for a rare outcome" : "the majority class",
+			isRare ? "the majority class; misleading for imbalanced classes" : "the majority class",
 		),
 	];
 	const calibration = [

@@ -158,7 +158,7 @@ it("leads with discrimination and calibration if one class has more than 80 % of
 		"log loss",
 		"accuracy",
 	]);
-	expect(qualityRows(rare).at(-1)!.baseline).toContain("misleading for a rare outcome");
+	expect(qualityRows(rare).at(-1)!.baseline).toContain("misleading for imbalanced classes");
 	expect(metricsText(rare)).toBe("AUC 0.7  predicted 21.0 %, observed 19.9 %  loss 0.4");
 	expect(metricsText({ ...rare, majorityAccuracy: 0.799 })).toBe("AUC 0.7  accuracy 81.0 %  loss 0.4");
 });
