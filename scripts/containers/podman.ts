@@ -60,6 +60,8 @@ export class Podman {
 
 	/** Removes all containers, so that the folder can be deleted. */
 	async close(): Promise<void> {
+		// Removing a running container races with the clean-up process that unmounts its shared memory.
+		await this.call("stop", "--all", "--time=0");
 		await this.call("rm", "--all", "--force", "--time=0");
 	}
 }
