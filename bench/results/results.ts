@@ -74,6 +74,8 @@ const PAGES = {
 	"docs/reference/model-accuracy.md": ["goals", "tables", "survival"],
 } as const satisfies Record<string, readonly (keyof typeof SECTIONS)[]>;
 
+const MIXED_RUNS = "Each table names the build and the machine that it was measured with.";
+
 type Page = keyof typeof PAGES;
 export type Sustained = (typeof SECTIONS.sustained)[number];
 type Results = Partial<Record<(typeof SECTIONS)[keyof typeof SECTIONS][number], Recording>>;
@@ -109,11 +111,12 @@ export async function record(name: keyof Results, recording: Recording): Promise
 /** Returns the text of each page with these results in its tables, by path. */
 export async function pagesWith(results: Results): Promise<Record<Page, string>> {
 	const pages = Object.entries(PAGES).map(async ([path, sections]) => {
-		let text = await readPage(path);
-		for (const section of sections) {
-			const recordings = SECTIONS[section].flatMap((name) => results[name] ?? []);
-			text = withSection(text, section, sectionOf(recordings));
-		}
+		const listRecordings = (section: keyof typeof SECTIONS) =>
+			SECTIONS[section].flatMap((name) => results[name] ?? []);
+		const common = describeCommonRun(sections.flatMap(listRecordings).map(({ run }) => run));
+		let text = withSection(await readPage(path), "conditions", common ?? MIXED_RUNS);
+		for (const section of sections)
+			text = withSection(text, section, formatSection(listRecordings(section), common === undefined));
 		return [path, text];
 	});
 	return Object.fromEntries(await Promise.all(pages));
@@ -127,28 +130,49 @@ export async function writePages(pages: Readonly<Record<string, string>>): Promi
 	for (const [path, text] of Object.entries(pages)) await writeFile(new URL(path, ROOT), text);
 }
 
-/** Recordings share a table only if they come from the same run. */
-function sectionOf(recordings: readonly Recording[]): string {
-	const byRun = Map.groupBy(recordings, ({ run, setting }) => JSON.stringify([run, setting]));
-	const tables = [...byRun.values()].map((same) =>
-		tableOf({ ...same[0]!, rows: same.flatMap(({ rows }) => rows) }),
+/** Returns the conditions of a whole page, or undefined unless all its runs are of one commit on one machine. */
+function describeCommonRun(runs: readonly Run[]): string | undefined {
+	const [first] = runs;
+	const conditions = new Set(runs.map((run) => describeBuild(run) + describePlatform(run)));
+	// Two unpublished builds of one version may differ.
+	if (first?.commit === undefined || conditions.size > 1) return undefined;
+
+	const dates = [...new Set(runs.map(({ date }) => date))].sort().join(" and ");
+	const load = Math.max(...runs.map((run) => run.load));
+	return `The tables were measured with ${describeBuild(first)} on ${dates}. Machine: ${describePlatform(first)}. The load average before a benchmark was at most ${load}.`;
+}
+
+function describeBuild({ version, commit }: Run): string {
+	return commit === undefined
+		? `an unpublished development build of **version ${version}**`
+		: `**version ${version}** (commit ${commit})`;
+}
+
+function describePlatform({ machine, node }: Run): string {
+	return `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGiB} GiB, ${machine.system}, Node.js ${node}`;
+}
+
+/**
+ * Recordings share a table only if they have the same setting and conditions.
+ * @param namesRuns whether each table states its own conditions
+ */
+function formatSection(recordings: readonly Recording[], namesRuns: boolean): string {
+	const groups = Map.groupBy(recordings, ({ run, setting }) => JSON.stringify([namesRuns && run, setting]));
+	const tables = [...groups.values()].map((same) =>
+		formatTable({ ...same[0]!, rows: same.flatMap(({ rows }) => rows) }, namesRuns),
 	);
 	return tables.join("\n\n") || "No results are recorded.";
 }
 
-function tableOf(recording: Recording): string {
-	const { version, commit, date, machine, node, load } = recording.run;
-	const build =
-		commit === undefined
-			? `an unpublished development build of **version ${version}**`
-			: `**version ${version}** (commit ${commit})`;
-
+function formatTable({ run, setting, caveat, rows }: Recording, namesRun: boolean): string {
 	return [
-		`Measured with ${build} on ${date}: ${recording.setting}.`,
-		...(recording.caveat === undefined ? [] : [recording.caveat]),
-		markdownTable(recording.rows),
-		`Machine: ${machine.cpu}, ${machine.cores} cores, ${machine.memoryGiB} GiB, ${machine.system}, Node.js ${node}, load average ${load}.`,
-	].join("\n\n");
+		namesRun ? `Measured with ${describeBuild(run)} on ${run.date}: ${setting}.` : `Setup: ${setting}.`,
+		caveat,
+		markdownTable(rows),
+		namesRun && `Machine: ${describePlatform(run)}, load average ${run.load}.`,
+	]
+		.filter(Boolean)
+		.join("\n\n");
 }
 
 export function markdownTable(rows: readonly Cells[]): string {

@@ -21,11 +21,24 @@ it("the benchmark pages are up to date (npx node bench/page.ts)", { tags: "slow"
 	for (const [path, text] of Object.entries(await generatePages())) expect(await readPage(path)).toBe(text);
 });
 
-it("states the version that a table was measured with", async () => {
-	expect(await mainPage({ defaults: recording("2 s") })).toMatch(
-		/with \*\*version 9\.9\*\* \(commit a\).*3 nodes\.\n\n\| Result \|\n\| --- \|\n\| 2 s \|\n\nMachine: /,
-	);
+it("states the conditions once if all tables of a page share them", async () => {
+	const page = await mainPage({
+		defaults: recording("2 s", { load: 0.5 }),
+		steady: recording("3 s", { load: 0.25 }),
+	});
+	expect(page.match(/\*\*version 9\.9\*\* \(commit a\).*Machine: .* at most 0\.5\./g)).toHaveLength(1);
+	expect(page.match(/Machine: /g)).toHaveLength(1);
+	expect(page).toContain("Setup: 3 nodes.\n\n| Result |\n| --- |\n| 2 s |");
 });
+
+it.each([{ commit: "b" }, { machine: { ...run.machine, cores: 99 } }])(
+	"states each table's conditions if another has %j",
+	async (other) => {
+		expect(await mainPage({ defaults: recording("2 s"), steady: recording("3 s", other) })).toMatch(
+			/with \*\*version 9\.9\*\* \(commit a\).*3 nodes\.\n\n\| Result \|\n\| --- \|\n\| 2 s \|\n\nMachine: /,
+		);
+	},
+);
 
 it("says when the measured build is unpublished", async () => {
 	const page = await mainPage({ defaults: recording("2 s", { commit: undefined }) });
