@@ -1,5 +1,6 @@
 /** Builds the files of a release, and tries its archives and its Python and R packages. Needs Python with venv, and R with httr2. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
 import { VERSION } from "../../node/version.ts";
@@ -31,7 +32,10 @@ export async function buildArtifacts(folder: string, scratch: string): Promise<s
 	await buildForms(folder, EVERYTHING, console.log);
 
 	const python = await installForPython(PYTHON_BUILDER, scratch);
-	await run(python, ["-I", "-m", "build", "--outdir", folder, join(ROOT, "sdk/python")]);
+	// The builder explains a failure on its standard output, which `run` would hide.
+	execFileSync(python, ["-I", "-m", "build", "--outdir", folder, join(ROOT, "sdk/python")], {
+		stdio: "inherit",
+	});
 	await run("R", ["CMD", "build", join(ROOT, "sdk/r")], folder);
 
 	return writeChecksums(folder);
