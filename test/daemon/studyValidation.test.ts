@@ -86,9 +86,16 @@ const onPooledFile = (...args: string[]) =>
 type Measures = Record<string, { value: number; interval: [number, number] }>;
 
 /** The federation's AUC and concordance come from bins, and all else from the same sums. */
-function expectSame(federated: { measures: Measures }, local: { measures: Measures }): void {
-	expect(Object.keys(local.measures).length).toBeGreaterThan(0);
-	for (const [name, { value }] of Object.entries(local.measures))
+function expectSame(
+	federated: { measures: Measures; suppressed?: { accuracy?: boolean } },
+	local: { measures: Measures },
+): void {
+	// A model that was trained with noise may predict one class for only a few records. Its accuracy is then withheld.
+	const compared = Object.entries(local.measures).filter(
+		([name]) => name !== "accuracy" || !federated.suppressed?.accuracy,
+	);
+	expect(compared.length).toBeGreaterThan(0);
+	for (const [name, { value }] of compared)
 		expect
 			.soft(federated.measures[name]?.value, name)
 			.toBeCloseTo(value, /auc|concordance|calibration/.test(name) ? 2 : 5);
