@@ -1,4 +1,21 @@
-/** The studies that scripts/record-studies.ts pins. A recording has its own copy, so a change affects only later ones. */
+/**
+ * The studies that scripts/record-studies.ts pins. It records those of a release's newest revision. A recording has its own
+ * copy, so a change affects only later ones.
+ */
+import {
+	cox,
+	curves,
+	glm,
+	IMPUTE,
+	incidence,
+	meta,
+	POISSON,
+	propensity,
+	SURVIVAL,
+	tableOne,
+	validation,
+} from "./analyses.ts";
+import * as added5 from "./revision5.ts";
 import type { Layout } from "./tables.ts";
 
 export interface StudyCase extends Layout {
@@ -18,25 +35,6 @@ const EXACT = { privacy: { mechanism: "none" }, aggregation: { sumBits: 64 } };
 const withEpsilon = (epsilon: number, keys: object = {}) => ({
 	privacy: { mechanism: "distributed_gaussian", epsilon, ...keys },
 });
-
-const model =
-	(kind: string) =>
-	(formula: string, keys: object = {}) => ({ kind, formula, ...keys });
-const [glm, cox, meta, validation] = [
-	model("glm"),
-	model("cox"),
-	model("meta_analysis"),
-	model("validation"),
-];
-const propensity = (name: string, formula: string, keys: object = {}) =>
-	model("propensity")(formula, { name, ...keys });
-const tableOne = (columns: string[], keys: object = {}) => ({ kind: "table_one", columns, ...keys });
-const curves = (keys: object = {}) => ({ kind: "kaplan_meier", time: "days", event: "died", ...keys });
-const incidence = (keys: object = {}) => curves({ kind: "cumulative_incidence", event: "cause", ...keys });
-
-const SURVIVAL = "Surv(days, died)";
-const POISSON = { family: "poisson" };
-const IMPUTE = { impute: { copies: 2, maxSweeps: 5 } };
 
 /** The kinds that also have a differentially private form. */
 const COMMON_KINDS = [
@@ -258,21 +256,35 @@ function inRevisions(
 
 const PER_PERSON = withEpsilon(10, { unit: "person", rowsPerPerson: 2 });
 
-/** Revision 3 changed only imputation, and revision 4 only exact studies. */
+/**
+ * Revision 3 changed only imputation, and revision 4 only exact studies. Cases with the same name must have the same job,
+ * because scripts/releases/mixedStudies.ts selects a job by its name, and runs it together with the previous release.
+ */
 export const CASES: readonly StudyCase[] = [
-	...inRevisions([1, 2, 3, 4], "every exact kind", RECORDS, EXACT, EVERY_KIND),
+	...inRevisions([1, 2, 3, 4, 5], "every exact kind", RECORDS, EXACT, EVERY_KIND),
 	...inRevisions([1], "exact sums of 32 bits", RECORDS, { ...EXACT, aggregation: {} }, COMMON_KINDS),
-	...inRevisions([2, 4], "exact options", RECORDS, EXACT, OPTIONS),
-	...inRevisions([1, 2, 4], "exact warnings", RECORDS, EXACT, WARNINGS),
-	...inRevisions([1, 2, 4], "exact refusals", RECORDS, EXACT, REFUSALS),
-	...inRevisions([1, 2, 4], "exact guards", RECORDS, EXACT, GUARDS),
-	...inRevisions([1, 2, 4], "exact persons", PERSONS, EXACT, REPEATED_PERSONS),
-	...inRevisions([1, 2, 4], "a small site", SMALL_SITE, EXACT, AT_A_SMALL_SITE),
-	...inRevisions([4], "clustered errors", RECORDS, EXACT, CLUSTERED_ERRORS),
-	...inRevisions([3, 4], "imputation", RECORDS, EXACT, IMPUTATIONS),
-	...inRevisions([1, 2, 3, 4], "every private kind", MANY_RECORDS, withEpsilon(10), COMMON_KINDS),
-	...inRevisions([1, 2], "private warnings", MANY_RECORDS, withEpsilon(10), PRIVATE_WARNINGS),
-	...inRevisions([1, 2], "private persons", PERSONS, PER_PERSON, COMMON_KINDS),
-	...inRevisions([1, 2], "much noise", RECORDS, withEpsilon(2), PRIVATE_WARNINGS),
-	...inRevisions([1, 2], "too much noise", RECORDS, withEpsilon(0.05), COMMON_KINDS),
+	...inRevisions([2, 4, 5], "exact options", RECORDS, EXACT, OPTIONS),
+	...inRevisions([1, 2, 4, 5], "exact warnings", RECORDS, EXACT, WARNINGS),
+	...inRevisions([1, 2, 4, 5], "exact refusals", RECORDS, EXACT, REFUSALS),
+	...inRevisions([1, 2, 4, 5], "exact guards", RECORDS, EXACT, GUARDS),
+	...inRevisions([1, 2, 4, 5], "exact persons", PERSONS, EXACT, REPEATED_PERSONS),
+	...inRevisions([1, 2, 4, 5], "a small site", SMALL_SITE, EXACT, AT_A_SMALL_SITE),
+	...inRevisions([4, 5], "clustered errors", RECORDS, EXACT, CLUSTERED_ERRORS),
+	...inRevisions([3, 4, 5], "imputation", RECORDS, EXACT, IMPUTATIONS),
+	...inRevisions([1, 2, 3, 4, 5], "every private kind", MANY_RECORDS, withEpsilon(10), COMMON_KINDS),
+	...inRevisions([1, 2, 5], "private warnings", MANY_RECORDS, withEpsilon(10), PRIVATE_WARNINGS),
+	...inRevisions([1, 2, 5], "private persons", PERSONS, PER_PERSON, COMMON_KINDS),
+	...inRevisions([1, 2, 5], "much noise", RECORDS, withEpsilon(2), PRIVATE_WARNINGS),
+	...inRevisions([1, 2, 5], "too much noise", RECORDS, withEpsilon(0.05), COMMON_KINDS),
+
+	...inRevisions([5], "kinds of revision 5", RECORDS, EXACT, added5.KINDS),
+	...inRevisions([5], "regressions of revision 5", RECORDS, EXACT, added5.REGRESSIONS),
+	...inRevisions([5], "survival of revision 5", RECORDS, EXACT, added5.SURVIVAL_METHODS),
+	...inRevisions([5], "tables and expressions of revision 5", RECORDS, EXACT, added5.TABLES_AND_EXPRESSIONS),
+	...inRevisions([5], "persons of revision 5", PERSONS, EXACT, added5.REPEATED_PERSONS),
+	...inRevisions([5], "findings of revision 5", RECORDS, EXACT, added5.FINDINGS),
+	...inRevisions([5], "exact performance", RECORDS, EXACT, added5.PERFORMANCE),
+	...inRevisions([5], "private performance", MANY_RECORDS, withEpsilon(30), added5.PERFORMANCE),
+	...inRevisions([5], "private performance of persons", PERSONS, PER_PERSON, added5.PERFORMANCE.slice(0, 3)),
+	...inRevisions([5], "performance with too much noise", RECORDS, withEpsilon(0.05), added5.PERFORMANCE),
 ];
