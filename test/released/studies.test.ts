@@ -1,5 +1,5 @@
 /**
- * Participants certify a study's states by their hashes. If this build derives another sum, number or sentence from a
+ * Participants certify a study's states by their hashes. If this build derives another sum, number, finding or sentence from a
  * released revision, it cannot finish that study together with the release. Put such a change in a new revision.
  *
  * @module-tag core
@@ -9,11 +9,11 @@ import { dirname } from "node:path";
 import { describe, expect, it } from "vitest";
 import { createFinding } from "../../src/techniques/study/findings/shared.ts";
 import { writeReleasedSentence } from "../../src/techniques/study/released/writeAnswer.ts";
-import { readStudies, STUDIES_FILE } from "./studies/recording.ts";
+import { findUnpinnedModes, readStudies, STUDIES_FILE } from "./studies/recording.ts";
 import { rewordCurrentTable } from "./studies/rewording.ts";
 import { runCase } from "./studies/run.ts";
 
-/** The warnings and refusals that no pinned study provokes. */
+/** The warnings and refusals that no pinned study of release 0.4.0 provokes. */
 const UNREACHED = [
 	// These need a streamed dataset, or more clusters than a small table has.
 	createFinding("study.unsupported/streamed_persons"),
@@ -48,10 +48,19 @@ const UNREACHED = [
 
 const commits = globSync(`*/${STUDIES_FILE}`, { cwd: import.meta.dirname }).map((file) => dirname(file));
 
-describe.each(commits)("the studies of %s", (commit) => {
-	const { studies, sentences } = readStudies(commit);
+/** Release 0.4.0 recorded revisions 1 to 4, but no list of its modes. */
+const BOTH_MODES = ["table_one", "glm", "kaplan_meier", "cox"];
+const MODES_OF_0_4 = [
+	...[...BOTH_MODES, "propensity", "cumulative_incidence", "meta_analysis", "validation"].map(
+		(kind) => `${kind} none`,
+	),
+	...BOTH_MODES.map((kind) => `${kind} distributed_gaussian`),
+].flatMap((mode) => [1, 2, 3, 4].map((revision) => `${mode} ${revision}`));
 
-	it.each(studies)("end in the same state: $study.name, revision $study.revision", (recorded) => {
+describe.each(commits)("the studies of %s", (commit) => {
+	const recording = readStudies(commit);
+
+	it.each(recording.studies)("end in the same state: $study.name, revision $study.revision", (recorded) => {
 		// The release wrote none of these words, so an equal state does not depend on the current table.
 		rewordCurrentTable();
 		const { answer, ...hashes } = runCase(recorded.study, recorded.description);
@@ -62,31 +71,26 @@ describe.each(commits)("the studies of %s", (commit) => {
 		expect(hashes).toEqual(recordedHashes);
 	});
 
-	const answers = JSON.stringify(studies.map(({ outcome }) => outcome.answer));
-	const unreached = sentences.filter((sentence) => !answers.includes(JSON.stringify(sentence).slice(1, -1)));
+	it("have a result for each of the release's kinds of analysis, in each of its modes", () => {
+		expect(findUnpinnedModes(recording, recording.modes ?? MODES_OF_0_4)).toEqual([]);
+	});
+});
+
+describe("the studies of release 0.4.0", () => {
+	const recording = readStudies("d6ae07fd");
 
 	it("leave only the listed findings unprovoked, which are written in the recorded words", () => {
+		const answers = JSON.stringify(recording.studies.map(({ outcome }) => outcome.answer));
+		const unreached = recording.sentences!.filter(
+			(sentence) => !answers.includes(JSON.stringify(sentence).slice(1, -1)),
+		);
 		const written = UNREACHED.map((finding) => writeReleasedSentence(finding, 4));
 		expect(unreached.filter((part) => !written.some((sentence) => sentence.includes(part)))).toEqual([]);
 		expect(written.filter((sentence) => !unreached.some((part) => sentence.includes(part)))).toEqual([]);
 	});
-});
 
-it("every kind of analysis has a pinned result in each of its modes and revisions", () => {
-	const pinned = commits.flatMap((commit) =>
-		readStudies(commit).studies.flatMap(({ study, outcome }) => {
-			const { privacy } = study.job as { privacy: { mechanism: string } };
-			const results = outcome.answer.analyses.filter((analysis) => !("refused" in analysis));
-			return results.map(({ kind }) => `${kind} ${privacy.mechanism} ${study.revision}`);
-		}),
-	);
-
-	const both = ["table_one", "glm", "kaplan_meier", "cox"];
-	const exact = [...both, "propensity", "cumulative_incidence", "meta_analysis", "validation"];
-	const modes = [
-		...exact.map((kind) => `${kind} none`),
-		...both.map((kind) => `${kind} distributed_gaussian`),
-	];
-	const wanted = modes.flatMap((mode) => [1, 2, 3, 4].map((revision) => `${mode} ${revision}`));
-	expect(wanted.filter((one) => !pinned.includes(one))).toEqual([]);
+	it("do not pin a later kind, mode or revision", () => {
+		const later = ["aft none 4", "validation distributed_gaussian 4", "glm none 5"];
+		expect(findUnpinnedModes(recording, ["glm none 4", ...later])).toEqual(later);
+	});
 });

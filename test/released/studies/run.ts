@@ -9,9 +9,11 @@ import type { SumPlan } from "../../../src/jobs/sumRounds.ts";
 import { Noise } from "../../../src/privacy/kernel/noise.ts";
 import { residuesOf } from "../../../src/privacy/signedSums.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
+import { REVISIONS } from "../../../src/techniques/study/contract/revisions.ts";
 import { scanTable } from "../../../src/techniques/study/contract/scan.ts";
 import type { StudyColumn, StudyTable } from "../../../src/techniques/study/contract/table.ts";
 import { studyOf } from "../../../src/techniques/study/job/analyses.ts";
+import { KINDS } from "../../../src/techniques/study/job/kinds.ts";
 import type { ResolvedStudyJob } from "../../../src/techniques/study/job/studyJob.ts";
 import type { NoisedRequest } from "../../../src/techniques/study/rounds/noisedSums.ts";
 import { scanUnits } from "../../../src/techniques/study/rounds/privateSums.ts";
@@ -30,6 +32,17 @@ export interface Outcome {
 	/** The SHA-256 of the final state. */
 	readonly stateHash: string;
 	readonly answer: StudyAnswer;
+}
+
+export const NEWEST_REVISION: number = REVISIONS.at(-1)!;
+
+/** Lists each kind of analysis with each of its privacy mechanisms and the newest revision, such as `glm none 5`. */
+export function listModes(): string[] {
+	return Object.entries(KINDS).flatMap(([name, kind]) =>
+		(kind.private ? ["none", "distributed_gaussian"] : ["none"]).map(
+			(mechanism) => `${name} ${mechanism} ${NEWEST_REVISION}`,
+		),
+	);
 }
 
 /**
