@@ -10,4 +10,7 @@ export const UNPACKED_AT = {
 };
 
 export type ReleasedCommit = keyof typeof UNPACKED_AT;
-export const RELEASED_COMMITS = Object.keys(UNPACKED_AT) as ReleasedCommit[];
+/** Sorted by date, because an object lists a key that has only decimal digits first. */
+export const RELEASED_COMMITS = (Object.keys(UNPACKED_AT) as ReleasedCommit[]).sort(
+	(a, b) => Date.parse(UNPACKED_AT[a]) - Date.parse(UNPACKED_AT[b]),
+);
