@@ -6,6 +6,7 @@ import { z } from "zod";
 import { decodeCanonical, encodeCanonical } from "../../crypto/encoding/cbor.ts";
 import { randomBytes } from "../../crypto/primitives/random.ts";
 import * as addresses from "../../node/federation/addressExchange.ts";
+import * as links from "../../node/federation/links/linkReports.ts";
 import * as absences from "../../node/jobs/runtime/absences.ts";
 import { readHello } from "../../node/network/libp2p/links/hello.ts";
 import { decodeFrame, FRAME } from "../../node/network/libp2p/wire/frames.ts";
@@ -89,6 +90,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 	"response addresses": parsedBy(addresses.answerSchema),
 	"request job-absences": parsedBy(absences.questionSchema),
 	"response job-absences": parsedBy(absences.answerSchema),
+	"message links": parsedBy(links.reportSchema),
 	"message offers": reencoded((body) => {
 		const message = decodeOfferMessage(body);
 		if (message.kind === "answer" && message.list) decodeOffers(message.list);
@@ -105,8 +107,10 @@ const HINTS = [
 	"response clock",
 ];
 
+/** Nodes use these only while a round stalls or a link is missing, so a recording may lack them. */
+const OCCASIONAL_ROUTES = / (job-absences|links)$/;
 /** The routes that are newer than a recording. */
-const LATER_ROUTES: Readonly<Record<string, RegExp>> = { e4e9ce67: / (addresses|job-absences)$/ };
+const LATER_ROUTES: Readonly<Record<string, RegExp>> = { e4e9ce67: / addresses$/ };
 
 const routeOf = ({ way, name }: Recorded) => `${way} ${name.replace(/[0-9a-f]{32}$/, "")}`;
 
@@ -163,8 +167,11 @@ describe.each(commits)("the messages of %s", (commit) => {
 
 	it("are read without a change, in every protocol", () => {
 		const messages = recording.samples.filter((one) => one.way !== "frame" && !HINTS.includes(routeOf(one)));
-		const routes = Object.keys(READERS).filter((route) => !LATER_ROUTES[commit]?.test(route));
-		expect(new Set(messages.map(routeOf))).toEqual(new Set(routes));
+		const sent = new Set(messages.map(routeOf));
+		const routes = Object.keys(READERS).filter((route) =>
+			OCCASIONAL_ROUTES.test(route) ? sent.has(route) : !LATER_ROUTES[commit]?.test(route),
+		);
+		expect(sent).toEqual(new Set(routes));
 		for (const message of messages) {
 			const read = READERS[routeOf(message)]!(fromBase64(message.body));
 			expect(Buffer.from(read).toString("base64"), routeOf(message)).toBe(message.body);
