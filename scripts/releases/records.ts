@@ -8,7 +8,14 @@ import { EXTENSION } from "../../test/released/wire/recording.ts";
 
 /** Records are named after this many digits of their commit. */
 const NAME_DIGITS = 8;
-const FILES = ["surface.json", "examples.yaml", STUDIES_FILE, "organizations.tar.gz", "answers.json.gz"];
+const FILES = [
+	"surface.json",
+	"examples.yaml",
+	STUDIES_FILE,
+	"organizations.tar.gz",
+	"answers.json.gz",
+	"predictions.json",
+];
 
 /** Keeps the records of an older release from standing in for those of the previous one. */
 export function requirePreviousRelease(root: string, commit: string, version: string): void {

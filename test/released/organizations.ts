@@ -37,12 +37,21 @@ export class ReleasedOrganizations {
 
 	/** Unpacks a fresh copy of `test/released/<commit>/organizations.tar.gz`, to run `slugs` or all of it. */
 	static async unpack(commit: ReleasedCommit, slugs?: readonly string[]): Promise<ReleasedOrganizations> {
-		const home = await mkdtemp(join(tmpdir(), "althing-released-"));
 		const archive = fileURLToPath(new URL(`./${commit}/organizations.tar.gz`, import.meta.url));
+		return ReleasedOrganizations.unpackArchive(archive, UNPACKED_AT[commit], slugs);
+	}
+
+	/** @param date the date that the daemons see */
+	static async unpackArchive(
+		archive: string,
+		date: string,
+		slugs?: readonly string[],
+	): Promise<ReleasedOrganizations> {
+		const home = await mkdtemp(join(tmpdir(), "althing-released-"));
 		await promisify(execFile)("tar", ["-xzf", archive, "-C", home]);
 		// What lies beside them later is no organization.
 		const organizations = new ReleasedOrganizations(home, slugs ?? (await readdir(home)));
-		organizations.setDate(UNPACKED_AT[commit]);
+		organizations.setDate(date);
 		return organizations;
 	}
 
