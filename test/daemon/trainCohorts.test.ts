@@ -53,10 +53,12 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(trained.budget.spent).toBeLessThanOrEqual(4);
 	expect(trained.accuracy).toBeGreaterThan(0.75);
 	const { records } = await node.call("data.show", { name: "visits" });
+	// The noise can move a bound, but the upper one stays below the extreme person's 9,000.
+	const bounds = [expect.toBeOneOf([0, -128]), expect.toBeOneOf([2048, 4096])];
 	expect(records).toMatchObject({
 		person: "patient_id",
 		label: { classes: ["down", "up"] },
-		features: { columns: [{ bounds: [expect.toBeOneOf([0, -128]), 2048] }, { values: ["cardio", "icu"] }] },
+		features: { columns: [{ bounds }, { values: ["cardio", "icu"] }] },
 	});
 	expect(trained.warnings).toEqual(
 		expect.arrayContaining([
