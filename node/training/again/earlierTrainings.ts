@@ -74,7 +74,7 @@ export class EarlierTrainings {
 
 	/**
 	 * Returns the name of a job for which none was given. It is the dataset's name, unless a user gave that name to
-	 * another kind of training, because commands read a name as the newest job that has it.
+	 * another kind of training and one of the two is exact, because commands read a name as the newest job that has it.
 	 */
 	async chooseDefaultName(dataset: string, wanted: TrainingKind): Promise<string> {
 		// A proposal's dataset has the name of its job only if that name was given.
@@ -86,7 +86,8 @@ export class EarlierTrainings {
 		const others = [...proposed, ...named].filter((one) => describeDifference(wanted, one) !== undefined);
 
 		const namesake = others.find(({ name }) => name === dataset);
-		if (namesake === undefined) return dataset;
+		// Scripts for version 0.4.0, which had only private trainings, rely on the dataset's name.
+		if (namesake === undefined || !(wanted.exact || namesake.exact)) return dataset;
 		const base = `${dataset.slice(0, 48)}-${describeDifference(wanted, namesake)}`;
 		for (let number = 1; ; number++) {
 			const name = number === 1 ? base : `${base}-${number}`;

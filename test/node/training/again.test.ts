@@ -84,7 +84,9 @@ it("does not give a default name that a user gave to another kind of training", 
 	expect(await choose("joint", { exact: true })).toBe("joint-local");
 	expect(await choose("joint", { federation: true })).toBe("joint-private");
 	expect(await choose("joint", { federation: true, exact: true })).toBe("joint");
-	expect(await choose("wards", { federation: true })).toBe("wards-federated");
+	expect(await choose("wards", { federation: true, exact: true })).toBe("wards-federated");
+	// Version 0.4.0 gave a private training the dataset's name, also beside another private one.
+	expect(await choose("wards", { federation: true })).toBe("wards");
 	expect(await choose("wards", { exact: true })).toBe("wards-exact-2");
 	// Nobody gave these names to a training.
 	expect(await choose("visits", { exact: true })).toBe("visits");
