@@ -76,6 +76,11 @@ export function presentMeasurement(
 	};
 }
 
+/** With two classes, returns the one whose probability is measured. */
+export function findPositiveClass({ classes }: ShownLabel): string | undefined {
+	return classes?.length === 2 ? classes[1] : undefined;
+}
+
 /** The intercept of the other class has the opposite sign, so its label names the class. */
 function nameInterceptClass(measure: string, className: string | undefined): string {
 	const needsClass = measure === MEASURE_LABELS.calibrationIntercept && className !== undefined;
@@ -106,7 +111,7 @@ export function presentTestMetrics(
 	const thresholds = metrics.tooNoisy ? [] : (metrics.thresholds ?? []);
 	const decisions = { measures: {}, thresholds, decisionCurve: thresholds };
 	const leading = [...rows.slice(0, 1), ...listCalibrationRows(metrics, label)];
-	const positiveClass = label.classes?.length === 2 ? label.classes[1] : undefined;
+	const positiveClass = findPositiveClass(label);
 	const figure = qualityFigure(metrics, label);
 	return [
 		{

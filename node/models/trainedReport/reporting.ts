@@ -18,6 +18,7 @@ import type { LoadedModel } from "../recordedModels.ts";
 import { factsOf, type ModelMetrics, shownMetrics } from "../records.ts";
 import {
 	type Audience,
+	findPositiveClass,
 	presentMeasurement,
 	presentTestMetrics,
 	UNNAMED_SITE,
@@ -46,7 +47,7 @@ export async function buildReporting(
 		audience === "card" ? UNNAMED_SITE : distinctName(job?.participants ?? [], peer);
 	const reports = answer && listSplineReports(spec as ResolvedSplineJob, answer, nameOf);
 	const { label } = spec.data.description;
-	const positiveClass = label.kind === "class" && label.classes.length === 2 ? label.classes[1] : undefined;
+	const positiveClass = findPositiveClass(label);
 	const own =
 		reports?.map((report) => presentSplineReport(report, facts, audience, positiveClass)) ??
 		presentTestMetrics(facts, metrics, label);
