@@ -153,7 +153,7 @@ function cellsByName(
 	const remedy =
 		required.length === 0
 			? "Use null for a missing value."
-			: `Add the values. The schema does not allow a missing value for ${quotedNames(required)}.`;
+			: `Give a value for ${quotedNames(required)}, which the model's schema does not allow to be missing.`;
 	throw new AlthingError("model.bad_input", `Row ${row + 1} lacks ${quotedNames(missing)}. ${remedy}`, {
 		row: row + 1,
 		column: columns.indexOf(missing[0]!) + 1,

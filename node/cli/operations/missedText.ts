@@ -8,7 +8,7 @@ import type { Output } from "../common/output.ts";
 import { printable, shortId, table, timeText } from "../common/text.ts";
 
 const NO_SUCCESSOR =
-	"Members report missed jobs only to a node that was restored from a backup and has rejoined its federation. This is not such a node.";
+	"This node has no reports of missed jobs. The other members send such reports only after a node has been restored from a backup and has rejoined its federation.";
 
 export const NEW_BACKUP =
 	"Make a new backup now, because an earlier backup cannot be used to rejoin the federation a second time.";

@@ -109,7 +109,7 @@ function outside(
 	return findings.flatMap(([items, what, advice]) =>
 		items.length === 0
 			? []
-			: `In ${summary!.rows} records, some values ${what}: ${shortList(items, maxListed)}. ${advice}.`,
+			: `The file has ${summary!.rows} records. Some values ${what}: ${shortList(items, maxListed)}. ${advice}.`,
 	);
 }
 

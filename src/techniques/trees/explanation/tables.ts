@@ -9,7 +9,7 @@ import { type Effect, type Explanation, gridOf } from "./effects.ts";
 import { curveFiles, IMPORTANCES_FILE, readingNotes } from "./pictures.ts";
 
 const RANGE_NOTE =
-	"If a numeric column's range was declared or was estimated with noise, it can extend far beyond the data, so the lowest or highest effect may be at a value that no record has.";
+	"A numeric column's range can be much wider than its actual values, if the range was declared or was estimated with privacy noise. The lowest or highest effect may therefore be at a value that does not occur in the data.";
 
 export const EFFECTS_FILE = "effects.json";
 export const SECTION_TITLE = "### What the model depends on";
