@@ -34,9 +34,9 @@ const SUSTAINED: Record<Sustained, Comparison> = {
 	slow,
 	largest,
 };
-const COMPARISONS = new Map(
-	Object.entries({ federation, sum, steps, accountant, mpc, psi, jobs, idle, ...SUSTAINED }),
-);
+/** These share one table, which is recorded when a run has measured all of them. */
+const TABULATED = { sum, steps, accountant, mpc, psi, jobs, idle };
+const COMPARISONS = new Map(Object.entries({ federation, ...TABULATED, ...SUSTAINED }));
 const NAMES = [...COMPARISONS.keys()].join(", ");
 
 type Options = {
@@ -81,6 +81,7 @@ export const peers: Bench<Options> = {
 	notes: [
 		"Lower is better in every row. bench/peers/README.md describes the method. A full run updates the benchmarks page.",
 		`The rows ${Object.keys(SUSTAINED).join(", ")} are also recorded if --only selects them, unless an option changes a large model's run.`,
+		`The rows ${Object.keys(TABULATED).join(", ")} are recorded if --only selects all of them.`,
 		"Each system's output is in reports/peers.",
 	],
 	async run({ only, length, rounds: [rounds = 0], cache, ...large }) {
@@ -124,7 +125,7 @@ export const peers: Bench<Options> = {
 			}
 		}
 
-		if (only === "all" && isRecorded)
+		if (isRecorded && Object.keys(TABULATED).every((name) => names.includes(name)))
 			await record("peers", { run, setting: pairsOf(versions), rows: published });
 		return [
 			{ title: "comparison", rows },

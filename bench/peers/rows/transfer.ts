@@ -75,9 +75,8 @@ export const noise = comparison(STANDARD, [], async (runs) => {
 	return [runs.round(", with distributed noise", await runs.althing(EPSILON), [plain])];
 });
 
-export const slow = comparison(SLOW, ["flare"], async (runs) => [
-	runs.round("", await runs.althing(), [await runs.flare()]),
-]);
+/** FLARE is left out, because its transfers exceed its own default timeouts on these links. */
+export const slow = comparison(SLOW, [], async (runs) => [runs.round("", await runs.althing(), [])]);
 
 export const largest = comparison(LARGEST, [], async (runs) => {
 	const ours = await runs.althing();
