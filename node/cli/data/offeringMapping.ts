@@ -6,7 +6,6 @@ import { formatOption, quotePath } from "../../../src/shell.ts";
 import type { FileFit, FitChoices, MatchRequest, Mismatch } from "../../api/jobs/fileFit.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import { listLikelyAnswers } from "../../training/match/likelyAnswers.ts";
-import { describeLateRemedy } from "../../training/member/closedJob.ts";
 import { formatCorrectedCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { writeInPlace } from "../common/outputFiles.ts";
@@ -16,6 +15,7 @@ import { formatFit, formatMappingFile, mayStayUnchanged } from "./fitText.ts";
 import { READING } from "./passProgress.ts";
 
 const MISFITS = ["data.wrong_columns", "data.unknown_label", "data.mapping_needed"];
+const ABORT_JOB = "If the file is misread, stop the job with `althing job abort JOB`, and propose it again.";
 const MAX_DRAFTS = 100;
 const PLACEHOLDER = "CHOICE";
 
@@ -27,6 +27,8 @@ export interface Offer {
 	readonly name: string;
 	/** Set for the commands of version 0.4.0, whose scripts must keep working on a file that is only doubtful. */
 	readonly toleratesDoubts?: boolean;
+	/** What to do if the file was accepted and then turns out to be misread. */
+	readonly lateRemedy?: string;
 	readonly flags: {
 		readonly acceptMapping?: boolean | undefined;
 		readonly answer?: readonly string[] | undefined;
@@ -62,18 +64,14 @@ export async function offerMapping<Result extends { readonly warnings: readonly 
 		throw isMisfit ? await addRemedies(error, offer, fit, choices.answers) : error;
 	}
 	const hasSuggestions = fit.mismatches.some(({ status }) => status === "suggested");
-	const { job } = offer.request;
-	const late =
-		job === undefined
-			? "If the file is misread, stop the job with `althing job abort JOB`, and propose it again."
-			: describeLateRemedy(job.slice(0, 12));
+	const { lateRemedy = ABORT_JOB } = offer;
 	if (hasSuggestions && !choices.acceptMapping)
 		out.alwaysNote(
-			`warning: The file is read as it is. The suggested mapping is applied only with --accept-mapping. ${late}`,
+			`warning: The file is read as it is. The suggested mapping is applied only with --accept-mapping. ${lateRemedy}`,
 		);
 	if (!choices.strict && !choices.acceptMapping && hasOnlyDoubts(fit))
 		out.alwaysNote(
-			`warning: The questions were not answered, so the file is read as it is. Answers are given with --accept-mapping and --answer. ${late}`,
+			`warning: The questions were not answered, so the file is read as it is. Answers are given with --accept-mapping and --answer. ${lateRemedy}`,
 		);
 	for (const warning of result.warnings)
 		if (!fit.mismatches.some(({ message }) => warning.startsWith(message)))

@@ -7,7 +7,7 @@ import type { JsonObject } from "../../../api/common.ts";
 import { deliveriesText } from "../../../api/data/deliveriesText.ts";
 import { isEnd } from "../../../api/jobs/jobEnds.ts";
 import type { NamedFileResult } from "../../../api/jobs/jointTraining.ts";
-import { explainClosedJob } from "../../../training/member/closedJob.ts";
+import { describeLateRemedy, explainClosedJob } from "../../../training/member/closedJob.ts";
 import type { Session } from "../../common/session.ts";
 import { statedByFlags } from "../../data/formatOptions.ts";
 import { readMappingFile } from "../../data/mappingFile.ts";
@@ -46,7 +46,10 @@ export async function nameFile(
 		sheet,
 		mapping: (mapping || undefined) as JsonObject | undefined,
 	};
-	const offer = { node, out, request, name: dataset, flags, toleratesDoubts: true };
+	const lateRemedy = isEnd(state)
+		? "If the file is misread, repeat this command with the corrections."
+		: describeLateRemedy(id.slice(0, 12));
+	const offer = { node, out, request, name: dataset, flags, toleratesDoubts: true, lateRemedy };
 	const named = await offerMapping(offer, (choices) =>
 		node.call("job.file", { ...request, ...choices, stream, statement, review }, READING),
 	);
