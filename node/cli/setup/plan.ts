@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { AlthingError } from "../../../crypto/error.ts";
 import { declarationSchema, organizationName } from "../../../protocols/federation/charter/declaration.ts";
 import { parseTicket, requireUsable } from "../../../protocols/federation/charter/ticket.ts";
+import { quotePath } from "../../../src/shell.ts";
 import type { JsonObject } from "../../api/common.ts";
 import { CONFIG_FILE, checkSocketPath, SOCKET_NAME } from "../../api/paths.ts";
 import { parseConfig } from "../../config/loadConfig.ts";
@@ -124,7 +125,7 @@ async function inspectNode(session: Session, invitation: Invitation | undefined)
 	if (node !== undefined && isService && !(await readUnitState()).isActive)
 		throw new AlthingError(
 			"lifecycle.already_running",
-			`The node in ${dataDirectory} is running outside systemd. Stop it with \`sudo althing stop --data-dir ${dataDirectory}\`, and run this command again.`,
+			`The node in ${dataDirectory} is running outside systemd. Stop it with \`sudo althing stop --data-dir ${quotePath(dataDirectory)}\`, and run this command again.`,
 		);
 	if (node !== undefined && invitation !== undefined)
 		requireSameFederation(await findMembership(node), invitation);

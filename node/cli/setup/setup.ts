@@ -1,6 +1,7 @@
 /** `althing setup`: checks the answers, creates and starts the node, asks to join, and tests the network. */
 import { accessSync, constants, existsSync } from "node:fs";
 import { AlthingError, hasCode } from "../../../crypto/error.ts";
+import { quotePath } from "../../../src/shell.ts";
 import { exitCodeOf, exitCodes } from "../common/exitCodes.ts";
 import { controlsService, hasServiceUnit, isRoot, locateService } from "../common/service.ts";
 import { createSession, type GlobalOptions, type Session } from "../common/session.ts";
@@ -71,7 +72,7 @@ function chooseNode(session: Session, options: GlobalOptions): Session {
 	if (controlsService(service)) {
 		if (dataDirectory !== service && existsSync(dataDirectory))
 			out.alwaysNote(
-				`warning: Root has a node of its own in ${dataDirectory}. The service is a separate node, and does not know how much privacy budget root's node has spent. Root's other commands keep using ${dataDirectory} unless you add --data-dir ${service}.`,
+				`warning: Root has a node of its own in ${dataDirectory}. The service is a separate node, and does not know how much privacy budget root's node has spent. Root's other commands keep using ${dataDirectory} unless you add --data-dir ${quotePath(service)}.`,
 			);
 		return createSession({ ...options, dataDir: service }, out);
 	}
