@@ -39,6 +39,7 @@ import { type KeptModel, KeptModels } from "./keptModels.ts";
 import { encoderArtifacts } from "./networks/embeddedInputs.ts";
 import { JobNetwork } from "./networks/jobNetwork.ts";
 import { incompleteModelWarning, viewPersonalMetrics } from "./networks/personal.ts";
+import { RecentExports } from "./recentExports.ts";
 import {
 	type FinishedRound,
 	isReleased,
@@ -102,18 +103,7 @@ export class Models implements ModelService {
 	/** The columns that this organization lacked in the job of the last prediction. A file takes many calls. */
 	#absent: { readonly jobId: string; readonly columns: readonly string[] } | undefined;
 	readonly #bucketLabels: ModelsOptions["bucketLabels"];
-	/**
-	 * The most recent export. A client lists the files and then fetches them one by one, and they must stay
-	 * consistent even if the job advances in between.
-	 */
-	#latest:
-		| {
-				readonly key: string;
-				readonly jobId: string;
-				readonly facts: string;
-				readonly artifacts: readonly ModelFile[];
-		  }
-		| undefined;
+	readonly #exports = new RecentExports();
 	/** The signed facts of released models, cached so that their files are hashed only once. */
 	readonly #released = new Map<string, { readonly state: string; readonly model: ReleasedModel }>();
 
@@ -146,7 +136,7 @@ export class Models implements ModelService {
 		this.#kept = new KeptModels(this.#recorded);
 		this.evaluated = new EvaluatedModels(this.#recorded);
 		this.stored = new StoredModels(this.#recorded, this.starting, (jobId) => {
-			if (this.#latest?.jobId === jobId) this.#latest = undefined;
+			this.#exports.forget((exported) => exported.jobId === jobId);
 		});
 		this.costs = new ModelCosts(options, this.#recorded, this.starting);
 	}
@@ -201,9 +191,10 @@ export class Models implements ModelService {
 		if (await this.#hasCompletedSince(loaded, known)) return await this.show({ job }, asker);
 
 		// Every export starts here, so drop cached files that predate the signature, an evaluation or a better model.
-		const changing = changingFacts(loaded, signed, validations);
-		if (this.#latest?.key.startsWith(`${record.id}/`) && this.#latest.facts !== changing)
-			this.#latest = undefined;
+		const changing = changingFacts(loaded, signed, validations, cost);
+		this.#exports.forget(
+			(exported) => exported.key.startsWith(`${record.id}/`) && exported.facts !== changing,
+		);
 		const unfinishedWarning = unfinishedWarningOf(record, known);
 		const qualityWarnings = [...(facts.quality?.warnings ?? [])];
 		return {
@@ -286,21 +277,22 @@ export class Models implements ModelService {
 		const asked = model.endsWith(PERSONAL_SUFFIX);
 		// A personal model is cached only for the role that it was disclosed to.
 		const variant = asked ? `${format}/${role}` : `${format}/${horizons ?? ""}/${hasOwnNames}`;
-		if (this.#latest?.key === `${model}/${variant}`) {
-			const { jobId, artifacts } = this.#latest;
-			await this.#recorded.refuseRemoved(jobId);
-			return artifacts;
+		const listed = this.#exports.find(`${model}/${variant}`);
+		if (listed !== undefined) {
+			await this.#recorded.refuseRemoved(listed.jobId);
+			return listed.artifacts;
 		}
 		const loaded = await this.#kept.find(asked ? model.slice(0, -PERSONAL_SUFFIX.length) : model);
 		const signed = asked || loaded.isEarlier ? {} : await this.#signed(loaded.record.jobId);
 		const id = `${loaded.record.id}${asked ? PERSONAL_SUFFIX : ""}`;
 		const key = `${id}/${variant}`;
 		// After the job ends, a personal model can change while the global one does not.
-		if (!asked && this.#latest?.key === key) return this.#latest.artifacts;
+		const cached = asked ? undefined : this.#exports.find(key);
+		if (cached !== undefined) return cached.artifacts;
 		requireHorizons(loaded.model, horizons);
 		const source = asked ? personalSource(loaded, asker) : loaded.model;
 		const showsOwnMetrics = mayDisclose(disclosureOf(loaded.spec), "local_metrics", role);
-		const { facts: unsigned, known, validations } = await this.#collectFacts(loaded, "card");
+		const { facts: unsigned, cost, known, validations } = await this.#collectFacts(loaded, "card");
 		// The federation signed the files with the default horizons.
 		const facts = {
 			...unsigned,
@@ -311,12 +303,13 @@ export class Models implements ModelService {
 		if (format === "onnx" && this.#encodersFolder !== undefined)
 			files.push(...(await encoderArtifacts(loaded.spec.data.description, this.#encodersFolder)));
 		const artifacts = files.map((file) => ({ ...file, model: id, job: loaded.record.jobId }));
-		this.#latest = {
-			key,
-			jobId: loaded.record.jobId,
-			facts: changingFacts(loaded, signed, validations),
-			artifacts,
-		};
+		const changing = changingFacts(loaded, signed, validations, cost);
+		// Another client may have been given the hashes of its own copy in the meantime.
+		const concurrent = asked ? undefined : this.#exports.find(key);
+		if (concurrent?.facts === changing) return concurrent.artifacts;
+
+		const outlastsNext = !asked && known !== undefined && known.state !== "completed";
+		this.#exports.keep({ key, jobId: loaded.record.jobId, facts: changing, artifacts, outlastsNext });
 		return artifacts;
 	}
 
@@ -496,8 +489,11 @@ function changingFacts(
 	{ record, isBest }: KeptModel,
 	signed: object,
 	validations: readonly JobDetail[],
+	cost: ModelCost,
 ): string {
-	return JSON.stringify([record.metrics, isBest, "signature" in signed, validations.map(({ id }) => id)]);
+	// The cost of a best model includes the later rounds.
+	const best = isBest && cost;
+	return JSON.stringify([record.metrics, best, "signature" in signed, validations.map(({ id }) => id)]);
 }
 
 function keepsModels({ training }: LoadedModel["spec"]): boolean {

@@ -2,12 +2,13 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { toHex } from "../../../crypto/encoding/cbor.ts";
 import { sha256 } from "../../../crypto/primitives/hash.ts";
 import type { Role } from "../../../node/api/common.ts";
 import type { JobState } from "../../../node/api/jobs/jobs.ts";
 import { defaultFormatOf } from "../../../node/cli/models/modelExport.ts";
+import { hashesOf } from "../../../node/models/exportedFiles.ts";
 import { Models } from "../../../node/models/models.ts";
 import type { FinishedRound } from "../../../node/models/recordedModels.ts";
 import { StartingModels } from "../../../node/models/startingModels.ts";
@@ -267,6 +268,58 @@ test("an export has the federation's signature, though the last one came before 
 	expect(await exported()).not.toContain("signed.txt");
 	signatures.push({ statement: "signed", signature: "00".repeat(64), publicKey: "58".padEnd(64, "6") });
 	expect(await exported()).toContain("signed.txt");
+});
+
+describe("the export of a running job's model", () => {
+	let rounds: number;
+	const list = async () => {
+		const { id } = await models.show({ job: jobId });
+		return { id, hashes: await download(id) };
+	};
+	const download = async (model: string) => hashesOf(await models.artifacts({ model, format: "onnx" }));
+
+	beforeEach(async () => {
+		// The card says in how many of the rounds so far a member took part, so it changes as the job advances.
+		const member = { peer: "north", organization: "North", extent: "part", rounds: 2 } as const;
+		const job = async () => {
+			const coverage = { members: [member], rounds: rounds++, summary: "", warnings: [] };
+			return { state: "running" as const, rounds: 20, coverage };
+		};
+		rounds = 3;
+		models = new Models({ ...noTrees, store, predict, own, job });
+		await finish(2);
+	});
+
+	test("keeps its files while another client exports a later round", async () => {
+		const first = await list();
+		await finish(3);
+		const second = await list();
+
+		expect(second.id).not.toBe(first.id);
+		expect(await download(first.id)).toEqual(first.hashes);
+		expect(await download(second.id)).toEqual(second.hashes);
+	});
+
+	test("has the same files for two clients that list them at once", async () => {
+		const { id } = await models.show({ job: jobId });
+		const listed = await Promise.all([download(id), download(id)]);
+		expect(listed).toEqual([await download(id), await download(id)]);
+	});
+
+	test("is written again ten minutes after another export has replaced it", async () => {
+		const first = await list();
+		await finish(3);
+		vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+		onTestFinished(() => void vi.useRealTimers());
+		await list();
+		vi.advanceTimersByTime(9 * 60_000);
+		await models.show({ job: first.id });
+		vi.advanceTimersByTime(60_000);
+
+		const again = await download(first.id);
+		expect(again["model.onnx"]).toBe(first.hashes["model.onnx"]);
+		expect(again["model-card.md"]).not.toBe(first.hashes["model-card.md"]);
+	});
 });
 
 describe("recording", () => {

@@ -97,7 +97,7 @@ it("describes one round in an export while the job advances", {
 	}
 
 	const download = (name: string) => node.download(exported.files.find((file) => file.name === name)!.path);
-	expect(hash("sha256", await download("model.onnx"))).toBe(exported.files[0]!.sha256);
+	for (const { name, sha256 } of exported.files) expect(hash("sha256", await download(name))).toBe(sha256);
 	expect(Buffer.from(await download("model-card.md")).toString()).toContain(`| Rounds | ${round} of 5000 |`);
 	expect(await node.call("model.predict", { job: exported.model, rows })).toEqual(predicted);
 	const { cost } = await node.call("model.show", { job: exported.model });
