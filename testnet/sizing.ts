@@ -80,14 +80,36 @@ export function requireSize(
 	members: number,
 ): Pick<FoundedFor, "corruption"> {
 	const fit = fitted(spec, job, members);
-	if (!(fit instanceof AlthingError)) return fit;
+	if (fit instanceof AlthingError) throw refuseSize(spec, job, members, fit);
+	return fit;
+}
+
+/**
+ * The part of {@link requireSize} that does not depend on the model, which is unknown until a trainer has attached.
+ * @throws AlthingError `usage.invalid` with the sizes that work
+ */
+export function requireEnoughNodes(spec: ResolvedSpecification, job: FoundedFor, members: number): void {
+	const refusal = members === MIN_NODES ? refusalOf(spec, charterFor(members, job)) : undefined;
+	if (refusal?.code === "job.too_few_parties") throw refuseSize(spec, job, members, refusal);
+}
+
+function refuseSize(
+	spec: ResolvedSpecification,
+	job: FoundedFor,
+	members: number,
+	cause: AlthingError,
+): AlthingError {
 	const sizes = allowedSizes(spec, job);
 	const advice = sizes.length === 0 ? "No testnet size works" : `Use --nodes ${ranges(sizes)}`;
-	throw new AlthingError(
+	// A node advises changing the charter, but the testnet writes its own.
+	const reason = cause.message.includes("sumsOfTwo")
+		? "on a testnet, its secure aggregation needs at least three"
+		: cause.message.replace(/\.$/, "");
+	return new AlthingError(
 		"usage.invalid",
-		`Job ${spec.name} cannot run with ${members} organizations: ${fit.message.replace(/\.$/, "")}. ${advice}.`,
+		`Job ${spec.name} cannot run with ${members} organizations: ${reason}. ${advice}.`,
 		{ nodes: members, sizes },
-		{ cause: fit },
+		{ cause },
 	);
 }
 

@@ -6,8 +6,10 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { AlthingError } from "../../crypto/error.ts";
 import type { RecordFile } from "../../testnet/dataSlices.ts";
+import { parseOptions } from "../../testnet/options.ts";
 import type { Organization } from "../../testnet/organizations.ts";
 import { dealOwnRecords } from "../../testnet/trainer/ownRecords.ts";
+import { OwnTrainer } from "../../testnet/trainer/ownTrainer.ts";
 import { Script } from "../../testnet/trainer/script.ts";
 import { readTrainerFolder } from "../../testnet/trainer/trainerFolder.ts";
 import { trainerJob } from "../../testnet/trainer/trainerJob.ts";
@@ -38,6 +40,20 @@ async function written(files: readonly RecordFile[]): Promise<Buffer[]> {
 		}),
 	);
 }
+
+it("refuses two nodes before starting any, and advises the sizes that work", async () => {
+	await file("train.py", 'althing.train("ward", Net())\n');
+	const open = (nodes: string) => {
+		const options = parseOptions(["--trainer", folder, "--nodes", nodes]);
+		return OwnTrainer.open(options.trainer!, options);
+	};
+	await expect(open("2")).rejects.toMatchObject({
+		code: "usage.invalid",
+		message:
+			"Job ward cannot run with 2 organizations: on a testnet, its secure aggregation needs at least three. Use --nodes 3 to 20.",
+	});
+	expect((await open("3")).records).toHaveLength(3);
+});
 
 describe("the trainer's folder", () => {
 	it("is started by its script, and named as the script says", async () => {

@@ -4,13 +4,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AlthingError } from "../../crypto/error.ts";
 import type { TrainerView } from "../../node/api/jobs/trainers.ts";
 import { catalog } from "../../src/data/catalog.ts";
-import { checkJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
+import { checkJobSpec, resolveJobSpec } from "../../src/techniques/training/job/jobSpec.ts";
 import type { AppOptions } from "../appOptions.ts";
 import type { Daemon } from "../daemon.ts";
 import { type RecordFile, recordFiles, sliceDataset } from "../dataSlices.ts";
 import { until } from "../deadline.ts";
 import { DEFAULT_DATA, type TestnetOptions, type TrainerOptions } from "../options.ts";
 import type { Reporter } from "../reporter.ts";
+import { requireEnoughNodes } from "../sizing.ts";
 import { buildAppCommand, nameSite, readAppProject, USUAL_NODES } from "./appProject.ts";
 import { OwnApp } from "./ownApp.ts";
 import { dealOwnRecords, type OwnRecords } from "./ownRecords.ts";
@@ -66,6 +67,7 @@ export class OwnTrainer {
 			file: wanted.job ?? folder.jobFile,
 			options,
 		});
+		requireEnoughNodes(resolveJobSpec(job.training), job, options.nodes);
 		const records = files.map((file) => ({ ...file, name: join(WORK_FOLDER, file.name) }));
 		return new OwnTrainer(folder, job, records);
 	}
