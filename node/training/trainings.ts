@@ -35,7 +35,7 @@ import { type CallOnBehalf, FileRuns } from "./fileRuns.ts";
 import type { JointTrainings } from "./jointTrainings.ts";
 import { MIN_NAMED_UNITS } from "./options.ts";
 import { misuse, refuseWithoutLabel, requireConsistent, requireConsistentFile } from "./requests.ts";
-import type { FileRequest, NodeSteps } from "./run.ts";
+import type { FileRequest, NodeSteps, Publication } from "./run.ts";
 import { charging, nothingSpent, withCost } from "./spending.ts";
 import { findPublishedSchemaCost, findSchemaCost, type SchemaCost } from "./train/schemaCost.ts";
 import { planTraining } from "./train/trainingJob.ts";
@@ -139,7 +139,25 @@ export class Trainings implements TrainingService {
 		if (earlier !== undefined) return { ...(await joint.describe(earlier.dataset)), ...earlier, notices: [] };
 		if (columnsOf(schema.features).some(isPlaceholder))
 			return (await this.#files.start(request, context)).proposed!;
-		return joint.publish({ request, schema, ranges: [], measurements: [] }, context);
+		return this.#publish({ request, schema, ranges: [], measurements: [] }, context);
+	}
+
+	async #publish(publication: Publication, context: CallContext): Promise<Proposed> {
+		const proposed = await this.#options.joint.publish(publication, context);
+		const request = { ...publication.request, federation: true };
+		const taken = await this.#warnOfTakenName(proposed.name, request, context, proposed.dataset);
+		return { ...proposed, notices: [...proposed.notices, ...taken] };
+	}
+
+	async #warnOfTakenName(
+		name: string,
+		request: Pick<TrainPlanRequest, "name" | "federation" | "exact">,
+		context: CallContext,
+		proposed?: string,
+	): Promise<string[]> {
+		if (request.name !== undefined) return [];
+		const listJobs = async () => (await this.#clientFor(context).call("job.list", {})).jobs;
+		return this.#earlier.warnOfTakenName(name, request, listJobs, proposed);
 	}
 
 	async #startAgain(
@@ -239,11 +257,12 @@ export class Trainings implements TrainingService {
 		const options = { ...request, name, ...(shares !== undefined && this.#findLimit(request)) };
 		const training = { dataset, schema, options, waitFor, shares };
 		const plan = await planTraining(this.#stepsFor(context).planJob, training);
+		const taken = await this.#warnOfTakenName(name, request, context);
 		return {
 			...plan,
 			reasons: [...(found.source === "own" ? [] : [describeSchemaSource(dataset, found)]), ...plan.reasons],
 			schema: schema as unknown as JsonObject,
-			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? [])],
+			warnings: [...omittedLabelWarnings(schema, request), ...(cost?.warnings ?? []), ...taken],
 		};
 	}
 
@@ -299,8 +318,11 @@ export class Trainings implements TrainingService {
 			findReading: (dataset) => readings.get(dataset),
 			// The store takes no undefined values.
 			saveReading: (reading) => readings.put(reading.dataset, JSON.parse(JSON.stringify(reading))),
-			chooseLocalName: (dataset, exact) => this.#earlier.chooseDefaultName(dataset, { exact }),
-			publish: (publication) => joint.publish(publication, context),
+			chooseLocalName: async (dataset, exact) => {
+				const name = await this.#earlier.chooseDefaultName(dataset, { exact });
+				return { name, warnings: await this.#warnOfTakenName(name, { exact }, context) };
+			},
+			publish: (publication) => this.#publish(publication, context),
 			planJob: (job, wishes) => parts.jobs.planTraining(job, wishes, context.caller),
 			recordTerms: (training) => fileTrainings.record(training),
 			recordLimit: (jobId, limit) => fileTrainings.recordLimit(jobId, limit),

@@ -272,3 +272,33 @@ describe("a training on a file", () => {
 			await node.call("train.continue", { run, answer: "cancel" }).catch(() => undefined);
 	});
 });
+
+it("warns if a default name takes over the name given to a local training", TEST, async () => {
+	const wards = await written("wards.csv", table("age,ill", 31));
+	await addDataset(node.client, { name: "wards", path: wards, description: SCHEMA });
+	const startNamed = async (name: string) => {
+		const { job } = (await node.call("train.start", { data: "wards", epsilon: 1, name })).started!;
+		await node.untilCompleted(job);
+		return expect.stringContaining(`pass its job ID, ${job.slice(0, 12)}, instead`);
+	};
+
+	const ofDataset = await startNamed("visits");
+	expect((await node.call("train.plan", { ...ALONE, federation: true })).warnings).toContainEqual(ofDataset);
+	const named = await node.call("train.plan", { ...ALONE, federation: true, name: "visits" });
+	expect(named.warnings).not.toContainEqual(ofDataset);
+
+	const ofLabel = await startNamed("relapse");
+	const file = {
+		path: await written("relapses.csv", table("age,relapse", 32)),
+		bounds: ["age=0,110"],
+		categories: ["relapse=no,yes"],
+	};
+	const { proposed } = await node.call("train.start", {
+		file,
+		label: "relapse",
+		epsilon: 2,
+		federation: true,
+	});
+	expect(proposed!.notices).toContainEqual(ofLabel);
+	await node.call("job.abort", { job: proposed!.measurement! });
+});

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { AlthingError } from "../../../crypto/error.ts";
 import { shortList } from "../../../src/data/shortList.ts";
+import type { JobSummary } from "../../api/jobs/jobs.ts";
 import { type StartedTraining, type TrainPlanRequest, trainPlanRequest } from "../../api/jobs/trainings.ts";
 import { type Collection, defineCollection } from "../../store/collection.ts";
 import type { Store } from "../../store/index.ts";
@@ -93,6 +94,30 @@ export class EarlierTrainings {
 			const name = number === 1 ? base : `${base}-${number}`;
 			if (!others.some((one) => one.name === name)) return name;
 		}
+	}
+
+	/**
+	 * Returns a warning if a job's default name takes over the name of another kind of training. There is none if that
+	 * training was only named after its dataset.
+	 * @param listJobs returns the jobs, newest first
+	 * @param proposed the dataset of the new training, if it is already stored as a proposal
+	 */
+	async warnOfTakenName(
+		name: string,
+		wanted: TrainingKind,
+		listJobs: () => Promise<readonly Pick<JobSummary, "id" | "name" | "dataset">[]>,
+		proposed?: string,
+	): Promise<string[]> {
+		const earlier = (await this.#listLatestFirst()).find((one) => one.name === name && one.data !== proposed);
+		if (earlier === undefined || describeDifference(wanted, earlier) === undefined) return [];
+		if (earlier.data === name && this.#parts.runs.get(name)?.name !== name) return [];
+		const job = (await listJobs()).find((one) => one.name === name && one.dataset === earlier.data);
+		if (job === undefined) return [];
+
+		const kind = `${earlier.federation ? "federated" : "local"} training ${earlier.exact ? "without" : "with"} differential privacy`;
+		return [
+			`This job has the default name ${name}, which is also the name of an earlier ${kind}. Commands such as \`althing model predict ${name}\` use the newest model with that name. To use the earlier model, pass its job ID, ${job.id.slice(0, 12)}, instead of the name.`,
+		];
 	}
 
 	/** Returns the choices of the latest training that this node has started on a dataset. */

@@ -99,3 +99,33 @@ it("does not give a default name that a user gave to another kind of training", 
 	expect(await earlier.find("joint-local")).toMatchObject({ data: "joint", exact: true });
 	expect(await choose("joint", { exact: true })).toBe("joint-local");
 });
+
+it("warns if a default name takes over the name of another kind of training", async () => {
+	const stored = [
+		{ data: "joint", name: "joint", federation: true, epsilon: 1 },
+		{ data: "visits", name: "visits", epsilon: 1 },
+		{ data: "visits", name: "died", exact: true },
+		{ data: "died-0a1b2c", name: "died", federation: true, exact: true },
+	].map((choices, index) => ({ startedAt: String(index), choices }));
+	const runs = new Map([["joint", { name: "joint" }]]);
+	const earlier = new EarlierTrainings(
+		{ collection: () => ({ list: async () => stored }) } as never,
+		{ runs: { all: () => [], get: runs.get.bind(runs) }, datasets: { get: () => ({}) } } as never,
+	);
+	const listJobs = async () =>
+		stored
+			.map(({ choices: { name, data } }, index) => ({ id: String(index).repeat(32), name, dataset: data }))
+			.reverse();
+
+	expect(await earlier.warnOfTakenName("joint", {}, listJobs)).toEqual([
+		expect.stringMatching(/earlier federated training with differential privacy.* 000000000000, instead/),
+	]);
+	// A proposal from a file is already stored, and is named after its label.
+	const proposal = { federation: true, exact: true };
+	expect(await earlier.warnOfTakenName("died", proposal, listJobs, "died-0a1b2c")).toEqual([
+		expect.stringMatching(/earlier local training without differential privacy.* 222222222222, instead/),
+	]);
+	expect(await earlier.warnOfTakenName("joint", { federation: true }, listJobs)).toEqual([]);
+	// Nobody gave this name to a training.
+	expect(await earlier.warnOfTakenName("visits", { federation: true }, listJobs)).toEqual([]);
+});
