@@ -146,6 +146,8 @@ describe("explainable boosting, with a node killed on the way", () => {
 				"y",
 				"--epsilon",
 				"1",
+				"--model",
+				"additive",
 				"--format",
 				"xgboost",
 			],
