@@ -471,7 +471,8 @@ describe.skipIf(!hasNumpy)("the Python package", { timeout: 60_000 }, () => {
 	it("frees its machine when no job needs it", async () => {
 		fakeClock();
 		const ticking = setInterval(() => vi.advanceTimersByTime(1000), 100);
-		onTestFinished(() => clearInterval(ticking));
-		expect(await run({}, { env: { ALTHING_TRAINER_IDLE_MINUTES: "0" } })).toMatch(/^trainer.unneeded/);
+		// The ticking must stop before the hooks restore the real clock.
+		const ended = run({}, { env: { ALTHING_TRAINER_IDLE_MINUTES: "0" } });
+		expect(await ended.finally(() => clearInterval(ticking))).toMatch(/^trainer.unneeded/);
 	});
 });
