@@ -64,7 +64,7 @@ const aggregationSchema = z.strictObject({
 export const federatedLearning = z
 	.literal("federated_learning")
 	.default("federated_learning")
-	.describe("Trains one model on records that several organizations hold with the same columns.");
+	.describe("Trains one model on the records of several organizations whose tables have the same columns.");
 
 export const jobSpecSchema = z.strictObject({
 	name: trainingName,
