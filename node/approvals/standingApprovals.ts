@@ -41,13 +41,13 @@ const ENDED_TEXTS: Readonly<Record<Exclude<ApprovalState, "active">, string>> = 
 
 /** The cases come from `isUnforeseeable` and `JobDecisions`. Keep them in step with approval-requests.md. */
 const NEEDS_PERSON = [
-	"A standing approval does not cover a study that was flagged on your records, or a training or model validation without noise that reads an identifying column.",
+	"A standing approval does not cover a study that was flagged when checked against your records, or a training or model validation job that adds no noise and reads an identifying column.",
 	"It does not cover a job without noise that starts from or validates a model of the submitter's choice.",
 	"It does not cover code that your organization has not approved, or that this node could not fetch or start.",
 	"It does not cover a comparison of record keys that is limited to a cohort, exceeds the key quota, or is held for a review of your keys.",
 	"It does not cover a proposal that asks you for a file, or a training that you chose to review with --review.",
 	"It does not cover a job that asks only two members for their records, if the charter sets `sumsOfTwo` and lists more members with records.",
-	"While the charter is unconfirmed and your node holds jobs, it covers no job.",
+	"While the charter is unconfirmed and your node keeps jobs on hold, a standing approval covers no job.",
 ].join(" ");
 
 export class StandingApprovals implements Standing {
@@ -177,7 +177,7 @@ export class StandingApprovals implements Standing {
 		const share = { ...before, epsilon };
 		const { limits } = this.book.approvals.get(id)!.granted.facts;
 		if (totalOf([this.usedOf(id, jobId), share]).epsilon > limits.epsilon) {
-			const message = `Nothing was released. After a restart or a lost round, the job would cost epsilon ${Number(epsilon.toPrecision(4))} here, and its standing approval has too little left. Submit it again.`;
+			const message = `Nothing was released. After a restart or a lost round, the job would cost epsilon ${Number(epsilon.toPrecision(4))} here, and its standing approval has too little epsilon left. Submit the job again.`;
 			throw new AlthingError("policy.approval_ended", message, { job: jobId });
 		}
 
@@ -248,7 +248,7 @@ export class StandingApprovals implements Standing {
 		if (isAllowed && use.standing !== "returned") return undefined;
 
 		const message =
-			"The standing approval under which this job was accepted no longer covers it. Submit it again.";
+			"The standing approval under which this job was accepted no longer covers it. Submit the job again.";
 		return new AlthingError("policy.approval_ended", message, { job: jobId });
 	}
 }

@@ -10,7 +10,7 @@ const WARNING =
 const BRIEF = { name: "Code", text: "The requester's code will read your records. Have it reviewed first." };
 /** Code cannot run before it is approved, so the node cannot know this yet. */
 const UNTRIED =
-	"If this version changes the records or features, approving the job stops with data.changed. The operator then runs `althing data rm` and `althing data add` for the dataset, which keeps its budget, and you approve again.";
+	"If this version changes the records or features, the job's approval fails with the error data.changed. The operator then runs `althing data rm` and `althing data add` for the dataset, which keeps its budget, and you approve again.";
 
 export function codeItem(
 	{ id, name, code, submitter, askedAt }: CodeRequest,

@@ -179,7 +179,7 @@ async function sealAgain(options: PassphraseChange): Promise<void> {
 		if (!hasCode(error, "lifecycle.already_running")) throw explainDiskFailure(error, directory);
 		throw new AlthingError(
 			"keystore.busy",
-			"Another command is changing the passphrase. This one changed nothing.",
+			"Another command is changing the passphrase. Your command changed nothing.",
 		);
 	});
 	try {

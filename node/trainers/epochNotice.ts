@@ -24,7 +24,7 @@ export function epochNotice(spec: ResolvedJobSpec): string | undefined {
 		return `${SKIPS}, because with ${cause} the node runs the training steps itself. To run the loop, ${remedy}.`;
 	}
 	if (personalization !== undefined)
-		return "With personalization, the node itself runs the steps that train only some layers or that regularize toward the global model. The trainer's `epoch=` loop runs the other steps.";
+		return "With personalization, the node itself runs any step that trains only some layers or regularizes toward the global model. The trainer's `epoch=` loop runs the other steps.";
 	if (!isExact) return undefined;
 
 	const weights = weighsAlike(spec) ? " and weights the organizations equally" : "";

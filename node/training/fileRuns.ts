@@ -62,7 +62,7 @@ export class FileRuns {
 		if (this.#runs.size >= MAX_FILE_RUNS)
 			throw new AlthingError(
 				"train.busy",
-				`The node is already preparing ${MAX_FILE_RUNS} trainings on files. Try again when one has started its job.`,
+				`The node is already preparing ${MAX_FILE_RUNS} training runs from files. Try again when one has started its job.`,
 			);
 
 		const thread = createWorkerPool<FileTask, FileHalt>({

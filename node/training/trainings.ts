@@ -206,7 +206,7 @@ export class Trainings implements TrainingService {
 		const { delta = DEFAULT_DELTA } = request;
 		const onDataset = { ...request, data, delta, features: undefined };
 		if (!(await this.#findSchemaCost(onDataset))?.isWithinLimit) return this.#files.start(request, context);
-		const notice = `The members have already measured this file as dataset ${data}, so only the training is proposed. The members do not need to name a file when they approve it.`;
+		const notice = `The members have already estimated a schema for this file as dataset ${data}, so only the training is proposed. The members do not need to name a file when they approve it.`;
 		return this.#startOnDataset(onDataset, context, { earlierNotices: [notice] });
 	}
 

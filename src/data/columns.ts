@@ -182,7 +182,7 @@ function requireLabel({ name, label }: DatasetSchema): Label {
 	if (label.kind !== "none") return label;
 	throw new AlthingError(
 		"data.cannot_stream",
-		`Schema "${name}" has no label, so no model can be trained or evaluated on it alone. Choose one with data.label, or use technique vertical_learning.`,
+		`Schema "${name}" has no label, so no model can be trained or evaluated on it alone. Choose a label with data.label, or use technique vertical_learning.`,
 		{ description: name },
 	);
 }

@@ -88,7 +88,7 @@ async function dealTable(path: string, sites: number, { folder, column }: Wanted
 	if (format.header === "none" || format.blankSeparated || format.literalQuotes)
 		throw new AlthingError(
 			"usage.invalid",
-			`The testnet divides only CSV files with a header. Save ${path} as one.`,
+			`The testnet can split only CSV files with a header. Save ${path} in that format.`,
 		);
 	const rows = rawRows(textOf(isPacked ? await promisify(gunzip)(packed) : packed, format), format);
 	const header = rows.slice(0, format.headerRow + 1).join("");

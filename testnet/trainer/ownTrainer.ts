@@ -238,7 +238,7 @@ export class OwnTrainer {
 			if (records <= organization.rows) continue;
 			throw new AlthingError(
 				"testnet.not_own_records",
-				`The script at ${name} has ${records} records, but its share is ${organization.rows}. It must read "${this.#place}" from the folder where it is started, not from an absolute path or the script's own folder.`,
+				`The script at ${name} has ${records} records, but that node was given only ${organization.rows}. It must read "${this.#place}" from the folder where it is started, not from an absolute path or the script's own folder.`,
 				{ organization: name },
 			);
 		}
@@ -289,7 +289,7 @@ function sameModel(
 				key === "layout"
 					? "different trainable parameters. Their shapes must not depend on local records, such as the number of classes present"
 					: otherBase;
-			const message = `The model of ${daemons[index]!.name} has ${what}. It was compared with that of ${daemons[0]!.name}.`;
+			const message = `The model of ${daemons[index]!.name} has ${what}. The model of ${daemons[0]!.name} was used as the reference.`;
 			throw new AlthingError("testnet.models_differ", message, { key });
 		}
 	return first?.model;

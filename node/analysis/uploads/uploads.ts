@@ -49,7 +49,7 @@ export class Uploads implements UploadService {
 		if (request.against === OWN_MODEL)
 			throw new AlthingError(
 				"rpc.invalid_params",
-				"The comparison with your own model fits that model to registered records, so it is not available for an uploaded file. Compare with a column of scores, or with another job's model.",
+				"To compare with your own model, the node must fit it to registered records, so this comparison is not available for an uploaded file. Compare with a column of scores, or with another job's model.",
 			);
 		await this.#showModel(request.job, context);
 		if (request.against !== undefined) await this.#showModel(request.against, context);

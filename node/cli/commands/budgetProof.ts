@@ -123,6 +123,6 @@ function verified({ statement, shown }: BudgetProof, fingerprint: string, out: O
 		),
 		`The proof is valid. Together, these charges ${cost} within the organization's limit, which is at most ${ceiling}, at delta ${delta}.`,
 		...unitNotes(statement, figure),
-		"The proof cannot show that the list is complete. The jobs' other participants know which rounds the organization joined. Compare fingerprints with other verifiers to confirm that you received the same statement.",
+		"The proof cannot show that the list of charges is complete, but the jobs' other participants know which rounds the organization joined. Compare fingerprints with other verifiers to confirm that you received the same statement.",
 	].join("\n\n");
 }

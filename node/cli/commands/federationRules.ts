@@ -92,7 +92,7 @@ async function draftIn(
 		if (unmarked !== undefined)
 			throw new AlthingError(
 				"usage.invalid",
-				`The charter does not mark ${unmarked} as holding no data. \`althing federation rules\` lists the marked names.`,
+				`The charter does not mark ${unmarked} as holding no data. \`althing federation rules\` lists the names that are marked this way.`,
 			);
 		return { basedOnVersion: view.charterVersion, ...draftMarks(inForce, withoutRecords, withRecords) };
 	}

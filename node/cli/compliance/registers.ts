@@ -178,7 +178,7 @@ function registerErasure(compliance: Command, bind: Bind): void {
 			out.result(retrained, ({ job: { id }, withOwnRecords }) =>
 				withOwnRecords
 					? `Proposed a job on the records that are registered now. Follow it with \`althing job watch ${shortId(id)}\`.`
-					: `Proposed as job ${shortId(id)}. This organization no longer has such records. If enough other members remain, they train and hold the new model.`,
+					: `Proposed as job ${shortId(id)}. This organization no longer has the dataset. If enough other members remain, they train and hold the new model.`,
 			);
 		},
 	);

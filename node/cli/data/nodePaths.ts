@@ -16,7 +16,7 @@ export function borrowNodeRights({
 		if (isLocal) return asOwnerOf(dataDirectory, read);
 		throw new AlthingError(
 			"usage.invalid",
-			"When run as root, this command does not open a path supplied by a node that is reached through --url or --socket. Pass the file or folder as an argument.",
+			"When run as root, this command does not open a path supplied by the node if you connect with --url or --socket. Pass the file or folder as an argument.",
 		);
 	};
 }

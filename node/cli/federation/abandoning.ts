@@ -53,7 +53,7 @@ function abandonedText({ federation, unfinished }: Abandoned): string {
 		`This node has abandoned "${federation}". It keeps its datasets, ledger, audit log, models and jobs.`,
 		...(unfinished.length === 0
 			? []
-			: [`These jobs had not ended, and have failed: ${unfinished.map(shortId).join(", ")}.`]),
+			: [`These jobs were unfinished and have now failed: ${unfinished.map(shortId).join(", ")}.`]),
 		"Published schemas and standing approvals do not carry over to another federation. Schedules do.",
 		"Next, start the node, and run `althing federation create` or `althing federation join`.",
 	].join("\n");

@@ -159,7 +159,7 @@ async function withSchema(
 	if (schema !== undefined) return { job, schema };
 	throw new AlthingError(
 		"job.unknown_data",
-		`No schema of dataset "${data.set}" is known. Pass --schema FILE, add it under data.description, or start a node that has the dataset or a member who publishes it.`,
+		`No schema of dataset "${data.set}" is known. Pass --schema FILE, add it under data.description, or start a node that either has the dataset or is in a federation where a member publishes it.`,
 	);
 }
 

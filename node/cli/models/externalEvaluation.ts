@@ -26,7 +26,7 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 			"Name the model: a job, --coefficients FILE or --score-column NAME.",
 		);
 	if (data === undefined)
-		throw new AlthingError("usage.invalid", "Name the records with --data: a file or a dataset.");
+		throw new AlthingError("usage.invalid", "Specify a file or a dataset with --data.");
 	requireNone(
 		options,
 		["analysis", "against", "againstColumn", "personal", "mapping"],

@@ -146,7 +146,7 @@ export function requireSameSettings(
 		if (wanted === undefined || isDeepStrictEqual(found, wanted)) continue;
 		throw createConflictError(
 			key,
-			`The existing node has ${key} ${JSON.stringify(found)}, but you specified ${JSON.stringify(wanted)}. Nothing was changed. To change it, edit ${configFile}, and run this command again.`,
+			`The existing node has ${key} ${JSON.stringify(found)}, but you specified ${JSON.stringify(wanted)}. Nothing was changed. To change the setting, edit ${configFile}, and run this command again.`,
 		);
 	}
 }

@@ -280,7 +280,7 @@ function deliveriesNamed(range: DeliveryRange, deliveries: readonly Delivery[]):
 	if (named[0]?.first === range.first && named.at(-1)?.last === range.last) return named;
 	throw new AlthingError(
 		"data.no_delivery",
-		`Cannot replace ${deliveriesText(range)}. Name whole deliveries, as \`althing data show\` lists them.`,
+		`Cannot replace ${deliveriesText(range)}. Specify complete deliveries, numbered as \`althing data show\` lists them.`,
 		{ ...range },
 	);
 }

@@ -122,7 +122,7 @@ export function proposalText({
 		...(hasCodes ? [ABOUT_CODES] : []),
 		...(isTooLong
 			? [
-					` The file's ${ignored.length} other columns are ignored. There are so many that the schema need not list them.`,
+					` The file's ${ignored.length} other columns are ignored. Because there are so many, the schema does not list them.`,
 				]
 			: []),
 		...(copied.length > 0 ? [` ${copiedNote(copied)}`] : []),

@@ -21,7 +21,7 @@ export function textWarnings(format: TextFormat): string[] {
 		recordsAbove !== undefined &&
 			`The header is in line ${headerRow + 1}, and the lines above it are skipped. Possible records in the skipped lines: ${recordsAbove}. To read them, move the header above them.`,
 		trailingSeparator &&
-			"The records end with a separator that the header lacks. If their first cell is a row name instead, the columns are shifted: pass --layout row-names.",
+			"The records end with a separator that the header lacks. If each record actually begins with a row name, the columns are shifted: pass --layout row-names.",
 		literalQuotes && "The file's quotes are read as ordinary characters, and every line as one record.",
 		doubtfulLines !== undefined &&
 			`Some quoted cells span several lines, each with as many cells as a full record (first in line ${doubtfulLines.join(", ")}). Each quoted text is read as one cell. If these are stray quotes, records are being lost, so remove the quotes.`,

@@ -187,7 +187,7 @@ async function precedentOf(
 	{ earlier, trainedOn, isRegistered }: Examining,
 ): Promise<Pick<DurationRequest, "kept" | "doubt">> {
 	const doubtAbout = (what: string, remedy: string) =>
-		`If an earlier release registered ${what} with durations, it read the numbers that the files store: ${remedy}.`;
+		`If an earlier release registered ${what} with durations, it read them as the raw numbers stored in the files: ${remedy}.`;
 	if (trainedOn !== undefined || isRegistered)
 		return { kept: trainedOn, doubt: doubtAbout("the model's dataset", "train the model again") };
 	if (earlier?.typed === undefined) return {};

@@ -273,7 +273,7 @@ export class KeyMeter {
 
 	#requireRunning(): void {
 		if (this.#isStopped)
-			throw new AlthingError("job.stopped", "The job stopped before the queries for its keys were answered.");
+			throw new AlthingError("job.stopped", "The job stopped before its record key queries were answered.");
 	}
 }
 

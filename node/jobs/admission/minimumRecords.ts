@@ -80,7 +80,7 @@ export function missingCountNotices(
 	if (minimumRecords === 0 || !traitsOf(spec).countsRecordsLate || own === undefined) return [];
 	if (own.countAppRecords?.() !== undefined || refusalByMissingCount(spec, minimumRecords)) return [];
 	return [
-		`The charter requires ${minimumRecords} records, and this organization has not stated how many its app has. The job fails here after its first round if the app reports a smaller weight, such as a number of batches or steps. ${HOW_TO_STATE_RECORDS}.`,
+		`The charter requires ${minimumRecords} records, and this organization has not stated how many records its app has. The job fails here after its first round if the app reports a weight below that minimum, such as a number of batches or steps. ${HOW_TO_STATE_RECORDS}.`,
 	];
 }
 

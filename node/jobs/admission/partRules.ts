@@ -182,7 +182,7 @@ export function sameRowsCheck(
 function otherRecords(difference: string): AlthingError {
 	return new AlthingError(
 		"study.other_records",
-		`A study and its part must cover the same records, but ${difference}. Submit the analyses that have no result as a new study.`,
+		`A study and any part of it that runs as a separate job must cover the same records, but ${difference}. Submit the analyses that have no result as a new study.`,
 	);
 }
 

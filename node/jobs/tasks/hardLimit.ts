@@ -29,5 +29,5 @@ export function describeOmittedRounds(
 		...(trained < omitted.size ? ["the final evaluation"] : []),
 	];
 	const where = isMeasuring(spec) ? "the measurement" : places.join(" and ");
-	return `A round had to be computed again, after a restart or a lost sum, and this node's budget was charged for both versions. To stay within the job's epsilon, it sent only noise, without its records, for ${where}.`;
+	return `A round had to be computed again, after a restart or a lost sum, and this node's budget was charged for both attempts. To stay within the job's epsilon, the node sent only noise, without its records, for ${where}.`;
 }

@@ -82,7 +82,7 @@ export function personalCardFacts(
 			...(isCovered || privacy.mechanism === "none"
 				? []
 				: [
-						"The job's epsilon does not cover this model. Store it with the training records. Sharing the model also shares what it learned from those records.",
+						"The job's epsilon does not cover this model. Store the model with the training records. Sharing the model also shares what it learned from those records.",
 					]),
 			...facts.limits,
 		],

@@ -67,7 +67,7 @@ function proxyAdvice(error: OutboundError, target: string): string {
 	if (status === 407 || status === 401)
 		return `Ask your network team for a Basic login at the proxy ${proxy}, or for an exemption from its login (NTLM and Kerberos are not supported). Add the login to the proxy's URL, percent-encoded, as in USER:PASSWORD@${proxy}, and ${RESTART_THE_NODE}.`;
 	if (status >= 500)
-		return `Ask the other operator whether ${target} is up, and your network team whether the proxy ${proxy} can resolve and reach it.`;
+		return `Ask the other operator whether ${target} is up, and ask your network team whether the proxy ${proxy} can resolve and reach it.`;
 	return `Ask your network team to allow CONNECT to ${target} at the proxy ${proxy}.`;
 }
 
@@ -78,7 +78,7 @@ function tlsAdvice({ host, systemCode = "" }: OutboundError, target: string): st
 		return `Ask the operator of ${target} for a certificate that names ${host}, or for an address with the name in the certificate.`;
 	if (UNTRUSTED.test(systemCode))
 		return `Ask the operator of ${target} for its authority's certificate, or your network team if the issuer is a proxy or firewall that inspects TLS. ${ADD_AUTHORITY}`;
-	return `Ask the operator of ${target} whether it serves TLS 1.2 or later with a valid certificate, and your network team to let TLS to ${target} pass uninspected.`;
+	return `Ask the operator of ${target} whether it serves TLS 1.2 or later with a valid certificate. Also ask your network team to let TLS to ${target} pass uninspected.`;
 }
 
 function webSocketAdvice({ status = 0 }: OutboundError, target: string): string {

@@ -127,7 +127,7 @@ export class RemoteTrainers {
 				);
 			if (this.#approvals.require(name).start !== undefined)
 				throw cannotGrant(
-					`The node starts trainer ${name} itself. Remove the trainer, and add it without a command.`,
+					`The node starts trainer ${name} itself. To run it on another machine, remove the trainer, and add it without a command.`,
 				);
 			const other = (await this.#options.listDatasets(name)).find((held) => held !== dataset);
 			if (other !== undefined) throw otherDataset(name, dataset, other);

@@ -193,6 +193,6 @@ function describeSpellingDifference(
 	});
 	const more = theirs.length > 5 ? ` and ${theirs.length - 5} more` : "";
 	return [
-		`Column "${column}" has values that the other members lack, in ${percent(share)} of its cells: ${quoted(ours)}. They have ${theirs.slice(0, 5).join(", ")}${more}, which you lack. If these mean the same, ask for their spelling, and translate yours with the mapping \`${JSON.stringify(column)}: { values: { ${JSON.stringify(ours[0])}: THEIR_VALUE } }\`.`,
+		`Column "${column}" has values that the other members lack, in ${percent(share)} of its cells: ${quoted(ours)}. The other members have ${theirs.slice(0, 5).join(", ")}${more}, which you lack. If the values mean the same, ask how the others spell them, and translate yours with the mapping \`${JSON.stringify(column)}: { values: { ${JSON.stringify(ours[0])}: THEIR_VALUE } }\`.`,
 	];
 }

@@ -81,7 +81,7 @@ export const evaluationJobSchema = queryJobSchema.omit({ query: true, followedBy
 		testedFit: z.literal(true).optional().meta({
 			readOnly: true,
 			description:
-				"The node sets this key if a model was fitted to all records. A second model, fitted without the test sets, is then evaluated in its place.",
+				"The node sets this key if a model was fitted to all records. In that case, the job evaluates a second model that was fitted without the test sets.",
 		}),
 		privacy: evaluationPrivacySchema,
 		maximumRecordsPerSite: statedRecordCap(),
@@ -108,7 +108,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 		if (resolved.data.description.label.kind === "survival")
 			throw new AlthingError(
 				"job.model_mismatch",
-				"A federated evaluation cannot measure a survival model. Its training reports the concordance on all members' test sets, and `althing model evaluate JOB` gives it on your own.",
+				"A federated evaluation cannot measure a survival model. The model's training job reports the concordance on all members' test sets, and `althing model evaluate JOB` reports it on your own test set.",
 			);
 		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
 			return resolved;

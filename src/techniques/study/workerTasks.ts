@@ -79,7 +79,7 @@ export function studyWorkerTasks(cache: JobCache): SumTasks {
 				if (survivors !== job.plan.organizations.length)
 					throw new AlthingError(
 						"study.incomplete_sum",
-						"A sum lacks one of the study's participants. Submit the study again.",
+						"A sum is missing the contribution of one of the study's participants. Submit the study again.",
 					);
 				return { result: open.replay.after(runningIn(state), sum) };
 			}),

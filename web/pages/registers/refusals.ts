@@ -25,7 +25,7 @@ export const LABELS = {
 
 const REWORDED: Readonly<Record<string, string>> = {
 	"compliance.shared_budget":
-		"This budget is now shared with other datasets that contain different records. Nothing was changed. Review the list, and confirm again.",
+		"This budget is now shared with other datasets that contain different records. Nothing was changed. Review the list of datasets, and confirm again.",
 	"compliance.affected_start":
 		"The starting model was trained on the withdrawn records. Retrain that model first and wait for its job to finish, or choose another starting model.",
 	"compliance.same_records":

@@ -76,7 +76,7 @@ export class ImageFindings {
 		const warnings: RowWarning[] = [];
 		if (this.#copies.later.count > 0) {
 			const harm = this.#hasPersons
-				? "Epsilon covers all copies only if they are listed under one person."
+				? "Epsilon covers all copies only if they are assigned to the same person."
 				: `${COUNTED_TWICE} A copy in the test set also makes the test metrics optimistic.`;
 			const message = `Records whose image is identical to an earlier record's, byte for byte: ${textOf(this.#copies)}. ${harm} Remove the copies.`;
 			warnings.push({ kind: "repeatedRecords", message });

@@ -106,7 +106,7 @@ export class PublishedWork {
 					tags: present(await (await files.exchange).lists.answers.read(task.chunk)),
 				};
 			default:
-				throw new Error(`The publisher of a list has no ${task.kind} task.`);
+				throw new Error(`The publisher of a list cannot run a task of kind ${task.kind}.`);
 		}
 	}
 
@@ -150,7 +150,7 @@ export class PublishedWork {
 				return this.#keys.learn(job, setting, await this.#atSite(job, "match", lists));
 			}
 			default:
-				throw new Error(`The querier of a published list has no ${task.kind} task.`);
+				throw new Error(`A node that queries a published list cannot run a task of kind ${task.kind}.`);
 		}
 	}
 

@@ -44,7 +44,7 @@ export class CorrelatedRounds {
 		if (output !== this.#committed.output)
 			throw new AlthingError(
 				"budget.repeated_round",
-				`Nothing was released for round ${round + 1}, because this node already has a contribution to round ${this.#committed.round + 1}, and correlated noise covers only one. If the job is waiting for this node's contribution, resume the job.`,
+				`Nothing was released for round ${round + 1}, because this node already has a contribution to round ${this.#committed.round + 1}, and correlated noise protects only one contribution per round. If the job is waiting for this node's contribution, resume the job.`,
 			);
 	}
 

@@ -22,7 +22,7 @@ export function failureOf(
 	if (breakdown === "noised_sum_lost")
 		return new AlthingError(
 			"job.sum_lost",
-			`The sum of round ${round} could not be unmasked. Its privacy budget is spent, and repeating it would exceed the job's epsilon. Submit the job again.`,
+			`The sum of round ${round} could not be unmasked. Its privacy budget is spent, and repeating the round would exceed the job's epsilon. Submit the job again.`,
 		);
 	return hasAnswer || lastRound?.finished ? undefined : outOfRounds(round);
 }

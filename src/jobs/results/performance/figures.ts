@@ -186,7 +186,7 @@ function drawForests(shown: ShownPerformance, parts: readonly ShownPart[], noun:
 			neutral: NEUTRAL[name],
 			titles: [capitalized(noun), countsOnlyPersons(shown) ? "Persons" : "Records"],
 		});
-		const caption = `Lines and the diamond are 95% intervals. The dashed line is a model that ${isCalibration ? "is calibrated" : "guesses"}.`;
+		const caption = `Lines and the diamond are 95% intervals. The dashed line marks a model that ${isCalibration ? "is calibrated" : "guesses"}.`;
 		return pagedFigures(`${label} by ${noun}`, caption, pages);
 	});
 }

@@ -78,7 +78,7 @@ export function buildFitModel(fit: StudyFit): FitModel {
 	const design = fittedDesign(buildDesign(fit, outcome, setting), result);
 	if (design === undefined)
 		throw refuse(
-			"Its coefficients do not show which levels had records. Remove the empty levels from the schema or the formula, and fit it again.",
+			"Its coefficients do not show which levels had records. Remove the empty levels from the schema or the formula, and fit the model again.",
 		);
 
 	const coefficients = result.coefficients.map(({ estimate }) => estimate!);

@@ -115,7 +115,7 @@ export function termMethods(answer: AnalysisAnswer, context: Context): string[] 
 		...splines.map((spline) => `We modeled ${spline.variable} by ${splineText(spline, context)}.`),
 		...(jointTerms(termsOf(answer)).length > 0
 			? [
-					`Terms with several coefficients had ${"imputation" in answer ? "approximate " : ""}joint Wald tests.`,
+					`Terms with several coefficients were tested with ${"imputation" in answer ? "approximate " : ""}joint Wald tests.`,
 				]
 			: []),
 		...(hazards

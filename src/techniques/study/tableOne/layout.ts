@@ -90,7 +90,7 @@ function describeColumn(
 		if (!fisher?.includes(name)) return skewed?.includes(name) ? { ...column, isSkewed: true } : column;
 		throw new AlthingError(
 			"job.invalid",
-			`Fisher's test needs a column with levels, but "${name}" is a ${column.kind}. Remove it from \`fisher\`, or list a number's values under the job's \`levels\`.`,
+			`Fisher's test needs a column with levels, but "${name}" is a ${column.kind}. Remove it from \`fisher\`, or, if it is numeric, list its values under the job's \`levels\`.`,
 		);
 	}
 

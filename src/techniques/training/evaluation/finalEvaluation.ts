@@ -226,7 +226,7 @@ export function planFinalEvaluation(
 	if (units > largest)
 		throw new AlthingError(
 			"privacy.no_headroom",
-			`The final evaluation has room for at most ${largest} test records at each of ${who.participants} participants. Lower training.testRecordsPerSite, or set it to ${MAXIMUM_ROOM}.`,
+			`The final evaluation can handle at most ${largest} test records at each of ${who.participants} participants. Lower training.testRecordsPerSite, or set it to ${MAXIMUM_ROOM}.`,
 		);
 	const { participants, minimumSurvivors, cohorts = 1 } = who;
 	const counts =

@@ -124,13 +124,13 @@ function forStrict(
 			keys: { robustness: { mode: "reputation", attackers, clientMomentum } },
 			written: `robustness: {mode: reputation, attackers: ${attackers}}`,
 			effect:
-				"It reveals each update's projection on the last aggregate instead of its angle to every other update. It excludes outliers over several rounds, and members cannot join the running job.",
+				"Reputation mode reveals each update's projection onto the last aggregate, instead of the update's angle to every other update. It excludes outliers over several rounds, and members cannot join the running job.",
 		};
 	return {
 		retired,
 		keys: { robustness: { mode: "norm_bound", clientMomentum } },
 		written: "robustness: {mode: norm_bound}",
-		effect: `It bounds each update and excludes no outliers. Without differential privacy, mode reputation could reveal an update unless the model is known to have at least ${MIN_PROJECTED_COORDINATES} shared parameters.`,
+		effect: `This mode bounds each update and excludes no outliers. Without differential privacy, reputation mode could reveal an update unless the model is known to have at least ${MIN_PROJECTED_COORDINATES} shared parameters.`,
 	};
 }
 
@@ -167,6 +167,6 @@ function forSketch({ sketch, ...rest }: CompressionChoice, { training }: JobKeys
 			training: { ...training, momentum },
 		},
 		written: `compression: {coordinates: random, count: ${count}, errorFeedback: true}${sketch.momentum > 0 ? ` and training.momentum ${momentum}` : ""}`,
-		effect: "It sends one coordinate for each cell of the sketch.",
+		effect: "This sends as many coordinates as the sketch has cells.",
 	};
 }

@@ -40,7 +40,7 @@ export function putBuffers(
 		if (!(Math.abs(weight * value) < 2 ** INTEGER_BITS))
 			throw new AlthingError(
 				"learning.not_finite",
-				"A buffer of the model, such as a running variance, is too large for the sum. Scale the inputs, or lower the learning rate. If the global model has such a value already, another participant has sent it.",
+				"A buffer of the model, such as a running variance, is too large for the sum. Scale the inputs, or lower the learning rate. If the global model already contains such a value, it came from another participant.",
 			);
 		let rest = Math.round(weight * value * SCALE);
 		for (let limb = 0; limb < limbs; limb++) {

@@ -84,7 +84,7 @@ function Training({ file }: { readonly file: GivenFile }) {
 							<p>
 								The file will be registered as a dataset.{" "}
 								{request?.exact
-									? "The training has no differential privacy, and its results cannot be taken back."
+									? "The training does not use differential privacy, and the release of its results cannot be undone."
 									: `The training spends an epsilon of at most ${formatNumber(request?.epsilon)} from the dataset’s budget, and this cannot be recovered.`}{" "}
 								{request?.federation && "You can review the proposal before it is sent."}
 							</p>

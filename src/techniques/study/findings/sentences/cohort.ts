@@ -22,10 +22,10 @@ export const COHORT_SENTENCES = {
 	"study.outside_bounds/category": ({ column }) =>
 		`Some values of "${column}" are not among those that the schema lists, and count as missing. ${WIDEN_ADVICE}`,
 	"study.outside_bounds/listed": ({ column }) =>
-		`Some values of "${column}" are outside its bounds or its \`levels\`. Where the column forms groups, a value that is not listed under \`levels\` counts as missing. Elsewhere it was used as recorded.`,
+		`Some values of "${column}" are outside its bounds or its \`levels\`. When the column is used for grouping, a value that is not listed under \`levels\` counts as missing. For other purposes, it was used as recorded.`,
 	"study.outside_bounds/number": ({ column, formsGroups }) => {
 		const asGroups = formsGroups
-			? " Where the column forms groups or marks an event, they count as missing instead, unless the job lists them under `levels`."
+			? " When the column is used for grouping or marks an event, these values count as missing instead, unless the job lists them under `levels`."
 			: "";
 		return `Some values of "${column}" are outside its bounds, and were used as recorded. ${KEPT_ADVICE}${asGroups}`;
 	},
@@ -34,7 +34,7 @@ export const COHORT_SENTENCES = {
 	"study.negative_times": ({ time, records }) =>
 		`The time "${time}" is negative in ${countRecords(records)}, which the analysis dropped. That is an error in the data, such as swapped dates. Correct it, or exclude such records with \`where\`.`,
 	"study.late_times": ({ time, records, bound }) =>
-		`The time "${time}" is above its upper bound in ${countRecords(records)}, so follow-up was censored at ${bound}. Raise the bound to use all of it.`,
+		`The time "${time}" is above its upper bound in ${countRecords(records)}, so follow-up was censored at ${bound}. Raise the bound to use the full follow-up.`,
 	"study.rounded_times": ({ records, step }) =>
 		`The times of ${records ?? "some"} of the records were rounded up to multiples of ${step}, and count as tied within each interval. A smaller step is more accurate, but reveals more.`,
 	"study.bad_starts": ({ start, records, isBounded }) =>
@@ -46,7 +46,7 @@ export const COHORT_SENTENCES = {
 	"study.not_a_level/possible": ({ column }) =>
 		`If "${column}" has values that are not integers, their records are among the dropped ones. ${describeLevels(column)}`,
 	"study.not_finite": ({ term }) =>
-		`Records were dropped in which ${term} is not finite or has no level. For example, log(0) is not finite, and a value outside the breaks of cut() has no level. Change the term, or exclude these records with \`where\`.`,
+		`Some records were dropped because ${term} is not finite or has no level for them. For example, log(0) is not finite, and a value outside the breaks of cut() has no level. Change the term, or exclude these records with \`where\`.`,
 	"study.levels_merged": ({ factor, levels, smallestCell }) =>
 		`The levels ${listText(levels.map(quote))} of ${quote(factor)} were merged into ${quote(levels.join(" + "))}, because all but one of them have fewer than ${smallestCell} records or persons. To choose another grouping, use fct_collapse().`,
 	"study.tied_rows": () =>

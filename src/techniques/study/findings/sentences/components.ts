@@ -17,7 +17,7 @@ export const COMPONENT_SENTENCES = {
 	"study.too_few_records/level_residuals": ({ group, effects, hasPerson, smallestCell }) => {
 		const records = effects === 1 ? "one complete record" : `${effects} complete records`;
 		const requirement = hasPerson
-			? `At least ${smallestCell} persons in total must each have more than ${records} within a single cluster.`
+			? `At least ${smallestCell} persons, counted across all clusters, must each have more than ${records} in the same cluster.`
 			: `At least ${smallestCell} records must remain in total after subtracting ${records} per cluster for the random effects.`;
 		return `With random effects for ${group}, too few records are left to estimate the residual variance. ${requirement}`;
 	},
@@ -38,7 +38,7 @@ export const COMPONENT_SENTENCES = {
 	"study.model_errors/components": () =>
 		"The model treats a person's repeated records as independent, so the intervals may be too narrow. Make the person the inner level, as in (x | clinic) + (1 | clinic:person).",
 	"study.withheld/small_cluster": ({ smallestCell }) =>
-		`In at least one cluster, fewer than ${smallestCell} records or persons are complete, or fewer than ${smallestCell} differ from the rest in the outcome or in a variable that has a random slope. That cluster's effects could be calculated from those of the others, so none are reported.`,
+		`In at least one cluster, fewer than ${smallestCell} records or persons have complete data, or fewer than ${smallestCell} differ from the rest in the outcome or in a variable that has a random slope. That cluster's effects could be calculated from those of the others, so none are reported.`,
 	"study.advice/simpler_model": ({ formula, dropsReml }) =>
 		`A simpler model${dropsReml ? ", without `reml`," : ""} is: ${formula}`,
 } satisfies Partial<SharedSentences>;

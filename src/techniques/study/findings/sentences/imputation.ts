@@ -6,7 +6,7 @@ import { quote } from "./quoting.ts";
 export const IMPUTATION_SENTENCES = {
 	"study.not_imputed/nothing": () => "No value was imputed, so this is a complete-case analysis.",
 	"study.not_imputed/few_missing": ({ column, smallestCell }) =>
-		`Fewer than ${smallestCell} records or persons have a missing value in "${column}". Imputing that column could reveal their data, so they were dropped.`,
+		`Fewer than ${smallestCell} records or persons have a missing value in "${column}". Imputing that column could reveal their data, so the records with a missing value in it were dropped.`,
 	"study.imputation_unsettled": ({ columns, sweeps, advisedSweeps }) => {
 		const advice =
 			advisedSweeps === undefined ? "Leave" : `Set \`impute.maxSweeps\` to ${advisedSweeps}, or leave`;

@@ -15,7 +15,7 @@ export const SURVIVAL_SENTENCES = {
 	"study.disclosive/few_at_risk": ({ stratum, smallestCell }) =>
 		`Fewer than ${smallestCell} records or persons are at risk at the event times${stratum === undefined ? "" : ` of the stratum ${stratum}`}, so a common baseline hazard would reveal their covariate values. Merge strata, or leave these records out with \`where\`.`,
 	"study.disclosive/curve_sites": ({ smallestCell, unit }) =>
-		`With \`by: site()\`, each organization's own records are revealed separately, and an organization has ${describeFew(smallestCell, unit)}. The closest permitted analysis pools the organizations: remove \`by\`, or set it to a column.`,
+		`With \`by: site()\`, results for each organization's own records are revealed separately, and an organization has ${describeFew(smallestCell, unit)}. The closest permitted analysis pools the organizations: remove \`by\`, or set it to a column.`,
 	"study.disclosive/curve_cohort": ({ by, smallestCell, unit }) =>
 		`${by === undefined ? "The cohort" : `Every group of "${by}"`} has ${describeFew(smallestCell, unit)}. Widen the cohort.`,
 	"study.disclosive/curve_groups": ({ by, groups, smallestCell, unit }) =>
@@ -47,7 +47,7 @@ export const SURVIVAL_SENTENCES = {
 	"study.model_errors/cox": () =>
 		"Model-based errors and tests treat every record, and every unit of weight, as an independent observation. That does not hold here. Use `errors: robust`.",
 	"study.untested_hazards/time_zero": () =>
-		"Proportional hazards were not tested, because an event at time 0 has no logarithm. Use `proportionalHazardsTest: true`.",
+		"Proportional hazards were not tested, because an event occurs at time 0, whose logarithm is undefined. Use `proportionalHazardsTest: true` to test against untransformed time.",
 	"study.untested_hazards/one_time": () =>
 		"Proportional hazards were not tested, because all events occur at the same time.",
 	"study.repeated_persons/curves": () =>
