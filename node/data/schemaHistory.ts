@@ -77,7 +77,7 @@ export function requireCompleteSources(schema: DatasetSchema, sources: SchemaSou
 	if (lacking !== undefined)
 		throw new AlthingError(
 			"data.bad_description",
-			`The sources do not cover the field "${lacking.field}" of column "${lacking.column}". Give every field a source, or leave out the sources.`,
+			`No source is given for the schema field "${lacking.field}" of column "${lacking.column}". Give every field a source, or leave out the sources.`,
 		);
 }
 

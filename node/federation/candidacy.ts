@@ -8,7 +8,7 @@ import type { LinkFailure, PeerState } from "../network/port.ts";
 import type { CandidacyReport } from "./candidacyReport.ts";
 import { seatReport } from "./seatRequest.ts";
 
-const RETRIED = "The node keeps the request and retries, also after a restart.";
+const RETRIED = "The node keeps the request and retries, even after a restart.";
 const NEW_TICKET = "ask for a new ticket, and run `althing federation join`.";
 const ERROR_CODES = {
 	undelivered: "federation.unreachable",

@@ -29,7 +29,7 @@ export function withPublishedSchema(
 
 	const omitted = describeOmittedChecks(job);
 	if (description !== undefined) {
-		const source = `This organization has no records of dataset ${set}, so the job uses the schema in its key data.description. A member whose schema differs will refuse the job.`;
+		const source = `This organization has no records of dataset ${set}, so the job uses the schema given in its data.description setting. A member whose schema differs will refuse the job.`;
 		return { job, notes: [source, ...omitted] };
 	}
 

@@ -280,7 +280,7 @@ export class RecordedModels {
 		if (job === undefined) {
 			throw new AlthingError(
 				"store.corrupt_record",
-				`The model ${record.id} is recorded without its job. Restore the data directory from a backup.`,
+				`The model ${record.id} is stored, but the record of its job is missing. Restore the data directory from a backup.`,
 				{ collection: "model-jobs", record: record.jobId },
 			);
 		}

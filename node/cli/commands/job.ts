@@ -127,7 +127,7 @@ export function registerJob(program: Command, bind: Bind): void {
 		async ({ client, out }, [id = ""]) => {
 			out.result(await (await client()).call("job.keys", { job: id }), ({ keys }) =>
 				keys === undefined
-					? "No report. Either the job compares no keys on this node, or your role is neither admin nor privacy_officer."
+					? "No report is available. Either the job does not compare record keys on this node, or your role is neither admin nor privacy_officer."
 					: keyReportText(keys),
 			);
 		},

@@ -64,7 +64,7 @@ export function summaryText(
 	const uncounted =
 		open.length === 0
 			? ""
-			: `\n\nThese columns also accept unlisted categories, which are not counted: ${printable(shortList(open))}.`;
+			: `\n\nThese columns also accept unlisted categories, which are not counted under NOT LISTED: ${printable(shortList(open))}.`;
 	const unseen = unseenClasses.length === 0 ? "" : `\n\nNo record has the class ${unseenClasses.join(", ")}.`;
 	const places = columns.flatMap((column) =>
 		findingsOf(column).flatMap(([key, finding]) => {

@@ -112,7 +112,7 @@ function restoredText({ dataDirectory, takenAt, peer, formerPeer, frozen, losses
 		"Datasets, models, budgets, the audit log and the results of finished jobs were restored. The following are different after a restore:",
 		fields(losses.map(({ subject, advice }) => [`  ${subject}`, advice])),
 		"",
-		"This node starts with the backup's passphrase. If you changed it since, run althing passphrase change again.",
+		"This node starts with the backup's passphrase. If you changed the passphrase after the backup, run althing passphrase change again.",
 	].join("\n");
 }
 
@@ -124,11 +124,11 @@ function stepsText({ federation, frozen }: Restored, isStarted: boolean): string
 		...(isStarted ? [] : ["Start the node."]),
 		...(isMember
 			? [
-					`Run althing budget missed. It prints the command that the other members of ${printable(federation)} run to readmit the node.\n     It then shows the jobs that they report, which the node charges to its budgets.`,
+					`Run althing budget missed. It prints the command that the other members of ${printable(federation)} run to readmit the node.\n     It then shows the jobs that those members report, and the node charges these jobs to its budgets.`,
 				]
 			: []),
 		"Redo every data delivery, erasure, dataset removal, budget freeze, limit reduction and change to node.yaml that you made after the backup.",
-		"Lower the limits by what your own jobs, trainings and queries have spent since the backup (althing budget set).",
+		"Lower the budget limits by the amount that your own jobs, training runs and queries have spent since the backup (althing budget set).",
 		`Run ${unfreezeCommands(accounts)}. Until then, no job reads your records.`,
 	];
 	return [

@@ -230,11 +230,11 @@ async function readProxyFlags(
 ): Promise<Plan["environment"]> {
 	if (!isService && (proxy ?? proxyFile ?? proxyExceptions) !== undefined)
 		throw createInvalidError(
-			"The proxy flags configure the system service. Your own node uses HTTPS_PROXY and NO_PROXY from the shell that starts it.",
+			"The proxy flags configure the system service. A node that you run yourself uses HTTPS_PROXY and NO_PROXY from the shell that starts it.",
 		);
 	if (proxy?.includes("@"))
 		throw createInvalidError(
-			"Other users can read a command's arguments, so a proxy with a login belongs in a file. Pass --proxy-file FILE.",
+			"Other users can read a command's arguments, so a proxy URL with a login must be given in a file. Pass --proxy-file FILE.",
 		);
 	const url = proxyFile === undefined ? proxy : (await readInput(proxyFile)).trim();
 	return {

@@ -36,7 +36,7 @@ function describeMarkRisk(before: readonly string[], after: readonly string[]): 
 		added.length > 0 &&
 			`Jobs will start and run without ${added.join(", ")}, and need a quorum of the other members only.`,
 		removed.length > 0 && `Jobs will ask for the records of ${removed.join(", ")}.`,
-		"Subtracting a result computed without such a member from one computed with it, before and after this change, reveals that member's totals.",
+		"Subtracting a result computed without such a member from one computed with it (one before this change and one after) reveals that member's totals.",
 	]
 		.filter(Boolean)
 		.join(" ");
@@ -45,7 +45,7 @@ function describeMarkRisk(before: readonly string[], after: readonly string[]): 
 /** By dotted path, in the order of a rules file. */
 export const RULES: ReadonlyMap<string, Rule> = new Map(
 	Object.entries<Rule>({
-		assumedCorruptFraction: { risk: ifLower("Fewer members may be enough to break the protocols.") },
+		assumedCorruptFraction: { risk: ifLower("Fewer corrupt members may be enough to break the protocols.") },
 		minimumCohort: {
 			risk: ifLower(
 				"Jobs can start with fewer participants, so each participant's contribution is less well hidden.",
@@ -54,7 +54,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		minimumSurvivorFraction: { risk: ifLower("A revealed sum can have fewer contributions.") },
 		"privacyFloor.maximumEpsilon": { risk: ifHigher("One job can reveal more about each record.") },
 		"privacyFloor.maximumDelta": {
-			risk: ifHigher("A job's epsilon guarantee can fail with a higher probability."),
+			risk: ifHigher("The probability that a job's epsilon guarantee fails can be higher."),
 		},
 		"privacyFloor.techniques": { risk: addedMechanisms },
 		"privacyFloor.requireDifferentialPrivacy": {
@@ -84,7 +84,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 			unstated: DEFAULT_MAX_MEMBERS,
 			risk: (before: number) =>
 				before === DEFAULT_MAX_MEMBERS
-					? "The federation gives up its threshold key: nothing is signed, and leaders can influence the beacon."
+					? "The federation gives up its threshold key: nothing is signed, and leaders can influence the beacon (the shared random value)."
 					: undefined,
 		},
 		sumsOfTwo: {
@@ -94,7 +94,9 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		membersWithoutRecords: { unstated: [], risk: describeMarkRisk },
 		"jobDefaults.waitFor": { risk: () => undefined },
 		"jobDefaults.expires": { risk: () => undefined },
-		"thresholdKey.threshold": { risk: ifLower("Fewer members can sign and decrypt for the federation.") },
+		"thresholdKey.threshold": {
+			risk: ifLower("Fewer members are needed to sign and decrypt for the federation."),
+		},
 		"thresholdKey.refreshDays": {
 			unstated: DEFAULT_REFRESH_DAYS,
 			risk: ifHigher("A stolen key share stays usable for longer."),

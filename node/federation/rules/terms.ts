@@ -27,12 +27,12 @@ export function termsOf(rules: Rules): Terms {
 				`Exact results: tables, regressions, survival curves, MPC, PSI and training without noise${exactDisclosures === "require_approval" ? ", each approved by a person at every participant" : ""}.`,
 			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records` : ""}.`,
 			rules.membersWithoutRecords !== undefined &&
-				`Jobs without the records of ${rules.membersWithoutRecords.join(", ")}, which can submit jobs but not contribute to them.`,
+				`Jobs without the records of ${rules.membersWithoutRecords.join(", ")}, which can submit jobs but cannot contribute records to them.`,
 		),
 		givesUp: sentences(
 			isExact
 				? "Exact results have no differential privacy. They can reveal individual records, and the privacy budget does not protect against this."
-				: "Exact results are refused. Noise costs accuracy, and private regressions usually need thousands of records.",
+				: "Exact results are refused. Noise reduces accuracy, and private regressions usually need thousands of records.",
 			isPrivate && "Each private job permanently spends part of its dataset's privacy budget.",
 			isForTwo &&
 				`With two members, each learns the other's totals: with noise${isExact ? ", or exactly in an exact job" : ""}.`,

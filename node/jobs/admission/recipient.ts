@@ -123,12 +123,12 @@ export function requireDeliverable(spec: Specification, charter: Charter): void 
 	if (isWithoutRecords(charter, spec.recipient!))
 		throw new AlthingError(
 			"job.needs_records",
-			`The charter marks the submitter as a member without records, which cannot receive the result of a job with ${feature}. Leave that out, or have a member with records submit the job.`,
+			`The charter marks the submitter as a member without records, which cannot receive the result of a job with ${feature}. Remove that feature, or have a member with records submit the job.`,
 			{ key: "data.set" },
 		);
 	throw new AlthingError(
 		"job.needs_records",
-		`The submitter has no dataset named ${spec.data.set}, and a member without records cannot receive the result of a job with ${feature}. Leave that out, register the dataset, or have a member with records submit the job. To run it for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
+		`The submitter has no dataset named ${spec.data.set}, and a member without records cannot receive the result of a job with ${feature}. Remove that feature, register the dataset, or have a member with records submit the job. To run it for the other members only, add \`recipient: ${NO_RECIPIENT}\` to the job file.`,
 		{ key: "data.set" },
 	);
 }

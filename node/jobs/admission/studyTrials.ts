@@ -372,7 +372,8 @@ function reportOf(
 			wasHeld &&
 			"The study is still waiting for approval because an earlier trial flagged it.",
 		acceptanceNote,
-		hasOrdinaryDifferences && "Ordinary missing values make some sums differ by a few records.",
+		hasOrdinaryDifferences &&
+			"Some of the study's sums differ by a few records because of ordinary missing values.",
 		uncompared.length > 0 && `It could not be compared with ${uncompared.join(", ")}.`,
 	];
 	return {

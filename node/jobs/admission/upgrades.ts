@@ -79,7 +79,7 @@ export function olderGuardNotices(spec: Specification, charter: Charter, { versi
 		.map(({ peer }) => distinctName(charter.members, peer));
 	return [
 		loss,
-		`The newest guards need the capability \`${capability}\`, which ${names.join(", ")} did not announce. To require them, ${remedy}.`,
+		`The newest disclosure guards need the capability \`${capability}\`, which ${names.join(", ")} did not announce. To require them, ${remedy}.`,
 	];
 }
 

@@ -63,7 +63,7 @@ export class Departures {
 				message: this.#explain(
 					job,
 					lacked,
-					"Unless the remaining members can finish the job, it fails shortly and must be proposed again.",
+					"Unless the remaining members can finish the job, it will soon fail and must be proposed again.",
 				),
 			};
 

@@ -213,7 +213,7 @@ export class LocalWork {
 			if (!hasCode(error, "workers.timeout")) throw error;
 			throw new AlthingError(
 				"workers.timeout",
-				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration hides the cohort. Train fewer epochs or a smaller model, register the cohort as a dataset of its own, or raise jobs.taskSeconds in node.yaml.",
+				"A round took too long. A private job on a cohort takes as long as on the whole dataset, so that its duration does not reveal the cohort. Train fewer epochs or a smaller model, register the cohort as a dataset of its own, or raise jobs.taskSeconds in node.yaml.",
 				{},
 				{ cause: error },
 			);

@@ -65,7 +65,7 @@ export class EarlierTrainings {
 		const advice =
 			datasets.get(name) === undefined
 				? `It knows ${known.length === 0 ? "none" : shortList(known)}.`
-				: `Add any new records with \`althing data extend ${name} FILE\`, and then train once with \`althing train --data ${name}\` and your flags.`;
+				: `Add any new records with \`althing data extend ${name} FILE\`, and then train once with \`althing train --data ${name}\` and the flags that you need.`;
 		throw new AlthingError(
 			"train.not_found",
 			`This node has not started a training named ${name} that it can repeat. ${advice}`,

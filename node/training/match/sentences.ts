@@ -72,7 +72,7 @@ function describeEffect(
 	if (isTarget) return "The training leaves those records out.";
 	return code === "unreadable_cells"
 		? "They count as missing."
-		: "If they mean one of these, translate them under `values` in the mapping.";
+		: "If those values stand for expected categories, translate them under `values` in the mapping.";
 }
 
 function compareRanges({ range, expectedRange }: Finding): string {

@@ -104,7 +104,7 @@ export function judgeMatch(
 	if (isBlocked) remedy = "Correct the file, or pass a mapping with --mapping.";
 	if (causes.some(({ choices }) => choices)) remedy = "Answer each question, and accept the mapping.";
 	const message = [
-		"The file does not match the schema in its current form.",
+		"In its current form, the file does not match the schema.",
 		...causes.map((one) => one.message),
 		remedy,
 	].join("\n");

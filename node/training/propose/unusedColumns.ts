@@ -43,7 +43,7 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 	if (number > text && numbersRows(tally)) return AS_IDENTIFIERS;
 	if (filled === 0)
 		return plan.isShared
-			? "Left out at all members, because they are empty in your file: @. To use a column for which other members have values, train again with its range in --bounds, or its values in --categories."
+			? "Left out for all members, because they are empty in your file: @. To use a column for which other members have values, train again with its range in --bounds, or its values in --categories."
 			: "Left out as empty: @.";
 	if (hasShortYears(name, tally))
 		return "Left out, because their dates have two-digit years: @. To use one, give --bounds that span less than 100 years, so that the century can be determined.";
@@ -55,7 +55,7 @@ function whyLeftOut(plan: MeasuringPlan, name: string, tally: ColumnTally): stri
 
 	const { areLearnable, distinct } = unnamedValuesOf(plan, tally, []);
 	if (!areLearnable)
-		return `Left out, because too few ${units} share each value for a private model: @. To use one, group its values in the file, or pass --text if it holds free text.`;
+		return `Left out, because too few ${units} share each value for a private model to learn from it: @. To use such a column, group its values in the file, or pass --text if it holds free text.`;
 	const cause = `Left out, because too few ${units} share each value for it to be listed under differential privacy: @.`;
 	return distinct > MAX_LISTED && plan.training?.learnsCodes === false
 		? `${cause} The additive model can learn such codes without listing them: ${START_OVER} with --model additive.`
@@ -113,7 +113,7 @@ function whyPartlyUsed(plan: MeasuringPlan, column: FeatureColumn, tally: Column
 	if (column.kind !== "number") return undefined;
 
 	if (numbersRows(tally))
-		return `Column "${name}" seems to contain row numbers, but the measurement did not detect this because of the privacy noise. If the file is sorted, the model will look better than it is. Leave the column out with --ignore.`;
+		return `Column "${name}" seems to contain row numbers, but the privacy noise hid this when the columns were measured. If the file is sorted, the model will look better than it is. Leave the column out with --ignore.`;
 	if (namesCodes(name) && !column.codes && countOf(tally, "whole") > countOf(tally, "fraction"))
 		return `Column "${name}" is read as a quantity. If it holds codes, list the frequent ones with --categories.`;
 	return undefined;

@@ -36,7 +36,7 @@ export async function confirmHeader(
 export function createDoubtfulHeaderError(path: string, line = 1): AlthingError {
 	return new AlthingError(
 		"data.no_header",
-		`Line ${line} of ${path} could be a record, and column names are public. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
+		`Line ${line} of ${path} could be a record, which must not be used as the header because column names are public. If it holds the column names, pass --header-line ${line}. If it is a record, add a header line.`,
 		{ path },
 	);
 }

@@ -119,7 +119,7 @@ export function storedCaller({ tokenId, tokenName, person, role }: Caller): Join
 const RUNS = defineCollection("joint-trainings", runSchema, {
 	subject: "Approvals with a file",
 	advice:
-		"These approvals no longer cover the training that follows them, so approve that training separately. Where a model groups the categories of a column, its results now show the number of each group instead of your names for them.",
+		"These approvals no longer cover the training that follows them, so approve that training separately. Where a model groups the categories of a column, its results now identify each group by a number instead of by your names for the categories.",
 });
 
 export class JointRuns {

@@ -24,7 +24,7 @@ export function EntryPage({ index }: { readonly index: number }) {
 					<>
 						<Section
 							title={entry.type}
-							description="This is the entry as it was recorded. The log numbers rounds from 0."
+							description="This is the entry as it was recorded. In the log, round numbers start at 0."
 						>
 							<Facts
 								facts={{

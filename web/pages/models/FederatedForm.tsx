@@ -42,7 +42,7 @@ export function FederatedForm(usable: Usable) {
 					</select>
 				</Field>
 				{!hasNoise && (
-					<Field label="Results" hint="Each member’s policy must allow its own metrics to be shown.">
+					<Field label="Results" hint="To show metrics for each member, each member’s policy must allow it.">
 						<select name="sites">
 							<option value="">Pooled only</option>
 							<option value="yes">Also for each member</option>

@@ -90,7 +90,7 @@ export function ReadingOptions({ isMapped }: { readonly isMapped: boolean }) {
 					<div class="muted">
 						{mayUseMapping
 							? "If you leave this unchecked, the file’s column names, units and codes are converted in the same way as your organization’s training file."
-							: "Your organization’s training file was converted, because its column names, units or codes differed from the model’s. Your file will not be converted, so check it against the columns on the model card. An admin can use a file with the original names, units and codes."}
+							: "Your organization’s training file was converted, because its column names, units or codes differed from the model’s. Your file will not be converted, so check it against the columns on the model card. An admin can use a file with the same names, units and codes as the original training file."}
 					</div>
 				</div>
 			)}

@@ -9,7 +9,7 @@ export function Columns({ columns = [], derivedColumns = [] }: Pick<Request, "co
 	return (
 		<Section
 			title="Columns that the job reads"
-			description="The meanings come from the schema that your organization registered."
+			description="The meaning of each column comes from the schema that your organization registered."
 		>
 			<div class="brief stack">
 				<Table

@@ -47,7 +47,7 @@ export async function nameFile(
 		mapping: (mapping || undefined) as JsonObject | undefined,
 	};
 	const lateRemedy = isEnd(state)
-		? "If the file is misread, repeat this command with the corrections."
+		? "If the file was read incorrectly, repeat this command with the options that correct it."
 		: describeLateRemedy(id.slice(0, 12));
 	const offer = { node, out, request, name: dataset, flags, toleratesDoubts: true, lateRemedy };
 	const named = await offerMapping(offer, (choices) =>

@@ -26,7 +26,7 @@ export class CellCounts {
 				return this.#cells.push([place, cell]) - 1;
 			throw new AlthingError(
 				"data.past_limit",
-				"The cells of these columns cannot be counted, because there are too many or they are too long.",
+				"The cells of these columns cannot be counted, because they have too many distinct values, or a value that is too long.",
 			);
 		};
 	}

@@ -73,7 +73,7 @@ function readDigits(node: Syntax | undefined): number {
 	if (node === undefined) return USUAL_DIGITS;
 	const digits = node.kind === "number" ? node.value : Number.NaN;
 	if (Number.isInteger(digits) && digits >= 1 && digits <= MAX_DIGITS) return digits;
-	throw invalid(node, `Write a whole number of digits from 1 to ${MAX_DIGITS}.`);
+	throw invalid(node, `The number of digits must be a whole number from 1 to ${MAX_DIGITS}.`);
 }
 
 /** Returns NaN for a value that is outside the breaks, or not finite. */

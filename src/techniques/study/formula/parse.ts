@@ -28,7 +28,7 @@ const levelOf = (operator: string) => BINARY.findIndex((level) => level.includes
 export function parseFormula(text: string): { response: Syntax; predictors: Syntax } {
 	const tokens = tokensOf(text, "formula");
 	const parser = new Parser(tokens);
-	const usage = "Write the response, ~ and the terms, as in died ~ age + sex.";
+	const usage = "Write the response, then ~, then the terms, as in died ~ age + sex.";
 	if (parser.take("~")) throw invalid({ key: "formula", position: 1 }, `The response is missing. ${usage}`);
 	const response = parser.expression();
 	const hasTilde = tokens.some(({ kind, value }) => kind === "symbol" && value === "~");

@@ -76,7 +76,10 @@ class Expander {
 				`${textOf(node)} is not a term. Put arithmetic inside I(), and an unusual column name in \`backticks\`.`,
 			);
 		if (!isAdded && isCall(node, "offset"))
-			throw invalid(node, "An offset cannot be removed. Leave it out, or write offset(-x).");
+			throw invalid(
+				node,
+				"An offset cannot be removed with a minus sign. Leave it out, or write offset(-x).",
+			);
 		return [this.#variable(node)];
 	}
 
@@ -101,7 +104,7 @@ class Expander {
 		if (operator === "|" || operator === "||")
 			throw invalid(
 				node,
-				"Random effects are supported only in a glm analysis, as a term of its own: (1 | site) or (1 | person), or the same with a cluster column. Otherwise, write a fixed effect, such as factor(g), or in a cox analysis strata(g) or cluster(g).",
+				"Random effects are supported only in a glm analysis, each as a term of its own: (1 | site) or (1 | person), or the same with a cluster column. Otherwise, write a fixed effect, such as factor(g), or in a cox analysis strata(g) or cluster(g).",
 			);
 		if (!["+", "-", "*", ":", "/", "%in%", "^"].includes(operator))
 			throw invalid(node, "Put a comparison inside I(), as in I(age > 50).");
@@ -150,6 +153,9 @@ class Expander {
 	#count(left: readonly Term[], right: readonly Term[], place: Place): void {
 		this.#products += left.length * right.length;
 		if (this.#products > MAX_PRODUCTS)
-			throw invalid(place, `This takes more than ${MAX_PRODUCTS} products to expand. Remove repeated terms.`);
+			throw invalid(
+				place,
+				`Expanding this requires more than ${MAX_PRODUCTS} products of terms. Remove repeated terms.`,
+			);
 	}
 }

@@ -86,7 +86,7 @@ function findConflict(
 			classifyGrouping(grouping) === "site" && terms.some(({ design }) => design.hasIntercept),
 	);
 	if (fixed.usesSite && hasSiteIntercepts)
-		return "The formula adjusts for organizations twice. Remove site(), or keep only their random slopes, as in (0 + x | site()).";
+		return "The formula adjusts for organizations twice. Remove site(), or keep only the random slopes by organization, as in (0 + x | site()).";
 	return findRandomConflict(spec, fixed, setting, "remove the random terms");
 }
 

@@ -47,7 +47,7 @@ export function findCompetingEvents(
 		if (index < 0) throw refuseUnknown(`"${name}" has no level "${level}".`, String(level), levels);
 		if (causes.isCensored(index)) return index;
 		throw refuseJob(
-			`The formula counts "${level}" as its event, or drops such rows, so it cannot be a competing event. Compare the column with the cause of interest, as in Surv(days, status == "dead"), and list only the other causes.`,
+			`The formula counts "${level}" as its event, or drops the rows with that level, so the level cannot be a competing event. Compare the column with the cause of interest, as in Surv(days, status == "dead"), and list only the other causes.`,
 		);
 	});
 	return {

@@ -15,7 +15,7 @@ export function roundCompression(
 	if (state !== undefined) return new RoundCompression(plan, state, round);
 	throw new AlthingError(
 		"training.bad_state",
-		"The state of this job lacks its compression seed. Fetch it again from a peer.",
+		"The state of this job lacks its compression seed. Fetch the state again from a peer.",
 	);
 }
 
