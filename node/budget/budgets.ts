@@ -156,7 +156,7 @@ export class Budgets {
 		if (named === dataset && shared !== undefined && shared !== dataset)
 			throw new AlthingError(
 				"data.several_budgets",
-				`The name ${dataset} has a privacy budget of its own, but its records belong to budget ${shared}. Nothing was registered. Use another name or, if this match is a coincidence, add the dataset with \`--budget-of ${dataset} --reason TEXT\`.`,
+				`The name ${dataset} has a privacy budget of its own, but the records that you are adding belong to budget ${shared}. Nothing was registered. Use another name or, if this match is a coincidence, add the dataset with \`--budget-of ${dataset} --reason TEXT\`.`,
 				{ accounts: [dataset, shared] },
 			);
 		const isAbsent = this.missed.isAbsent(dataset);
@@ -500,7 +500,7 @@ export class Budgets {
 		if (fitsBeside || !this.ledger.plans.affords(dataset, costs, release)) return;
 		throw new AlthingError(
 			"budget.exceeded",
-			`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of them, or ask a privacy officer to raise the limit.`,
+			`Nothing was charged or released, because unfinished jobs need what is left of the privacy budget of dataset "${dataset}", or of your limit on it. Lower epsilon, abort one of those jobs, or ask a privacy officer to raise the limit.`,
 			{ dataset },
 		);
 	}

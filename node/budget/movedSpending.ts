@@ -40,7 +40,7 @@ export async function requireMovable(
 	if (ofPersons !== undefined && ledger.account(account)?.unit !== "person")
 		throw new AlthingError(
 			"budget.unit",
-			`These records were validated under budget ${ofPersons}, which protects persons, and budget ${account} protects only records. Nothing was added. Add them to a dataset whose schema names the person.`,
+			`These records were used to validate a model under budget ${ofPersons}, which protects persons, and budget ${account} protects only records. Nothing was added. Add the records to a dataset whose schema names the person column.`,
 			{ account },
 		);
 

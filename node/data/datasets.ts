@@ -597,7 +597,7 @@ export class Datasets implements DataService {
 		if (dataset.streamed === undefined && trainerOf(dataset) === undefined) return dataset;
 		throw new AlthingError(
 			"data.cannot_stream",
-			`Dataset ${name} is not held in memory, which ${what} requires. Register a subset that fits in memory as a separate dataset.`,
+			`Dataset ${name} is not held in memory, but ${what} requires an in-memory dataset. Register a subset that fits in memory as a separate dataset.`,
 			{ name },
 		);
 	}

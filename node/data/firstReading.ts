@@ -227,7 +227,7 @@ export function placed(
 	if (isFile && !stream && persons !== undefined)
 		throw new AlthingError(
 			"data.needs_stream",
-			`Data ${location.kind === "folder" ? "folder" : "file"} ${location.path} is too large to hold in memory (data.streaming.thresholdMiB is ${thresholdMiB}). Add it with --stream, or raise the threshold. The node does not stream a dataset with a person column automatically, because other members can see that choice, and it would depend on the number of rows.`,
+			`Data ${location.kind === "folder" ? "folder" : "file"} ${location.path} is too large to hold in memory (data.streaming.thresholdMiB is ${thresholdMiB}). Add it with --stream, or raise the threshold. The node does not stream a dataset with a person column automatically, because other members can see whether it is streamed, and that would depend on the number of rows.`,
 			{ path: location.path },
 		);
 	if (location.kind === "idx")

@@ -338,7 +338,7 @@ export class FederationCommands implements FederationService {
 		if (hasFinalized && quorum(electorate) === electorate.members.length)
 			throw new AlthingError(
 				"federation.undecided_version",
-				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether it was decided. Signing a different version instead could fork the charter. If this persists, stop the node, run \`althing federation abandon\`, then start the node and create a new federation.`,
+				`This node has signed charter version ${head.version + 1}, and only the lost node knew whether that version was decided. Signing a different version instead could fork the charter. If this persists, stop the node, run \`althing federation abandon\`, then start the node and create a new federation.`,
 			);
 	}
 

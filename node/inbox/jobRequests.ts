@@ -296,7 +296,7 @@ function warningsOf(
 		showsContributions &&
 			"Other participants see this organization's contribution individually, not only in a sum.",
 		start?.noised === false &&
-			"The job starts from a model that its submitter chose, which can single out records.",
+			"The job starts from a model that its submitter chose. Such a model can single out records.",
 		retainUntil < today && `The dataset was to be retained only until ${retainUntil}.`,
 		...(detail.notices ?? []),
 	].filter((warning) => typeof warning === "string");

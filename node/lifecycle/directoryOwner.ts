@@ -98,7 +98,7 @@ export function becomeOwnerOf(directory: string): number | undefined {
 	const closed = [directory, import.meta.filename].find((path) => statOf(statSync, path) === undefined);
 	giveBack();
 	if (closed !== undefined) {
-		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot reach ${closed}. Give that user access to its parent folders, or make root the owner of the data directory.`;
+		const message = `The node runs as user ${owner.uid}, who owns ${directory}, but that user cannot reach ${closed}. Give that user access to that path's parent folders, or make root the owner of the data directory.`;
 		throw new AlthingError("lifecycle.data_directory", message, { directory, path: closed });
 	}
 

@@ -17,5 +17,5 @@ function explainAbsence(job: UnfinishedJob): string {
 		return `This node missed job ${id}, so it does not have the job's model. \`althing job show ${id}\` says why, and who took part. Ask a participant to run \`althing model export ${id}\`.`;
 	if (isEnd(job.state))
 		return `Job ${id} has no model, because it ended before it produced one (state: ${job.state}). \`althing job show ${id}\` says why.`;
-	return `Job ${id} is ${job.state}, and has no model yet. The default training without noise produces a model only when it completes. Other trainings produce one after their first round. Follow the job with \`althing job watch ${id}\`.`;
+	return `Job ${id} is ${job.state}, and has no model yet. The default training without noise produces a model only when it completes. Other kinds of training produce one after their first round. Follow the job with \`althing job watch ${id}\`.`;
 }

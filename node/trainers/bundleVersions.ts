@@ -22,7 +22,7 @@ const approvedSchema = z.strictObject({
 type Approved = z.infer<typeof approvedSchema>;
 const BUNDLES = defineCollection("bundles", approvedSchema, {
 	subject: "Approved code",
-	advice: "Code that comes with a job needs approval again.",
+	advice: "Code that comes with a job must be approved again.",
 });
 
 /** A version that awaits a person. */

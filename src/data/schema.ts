@@ -218,7 +218,7 @@ export function columnOrderWarning({ name, features }: DatasetSchema): string | 
 function missingValue(row: number, column: string): AlthingError {
 	return new AlthingError(
 		"data.not_numeric",
-		`Record ${row + 1} has no value in column "${column}". Fill or remove the record, or set a public replacement with \`missing\` in the schema.`,
+		`Record ${row + 1} has no value in column "${column}". Fill in the value, remove the record, or set a public replacement with \`missing\` in the schema.`,
 		{ record: row + 1, column },
 	);
 }

@@ -260,7 +260,8 @@ function withValuesIn(
 	for (const name of names.filter((one) => one !== undefined)) {
 		const rows = table.get(name)!.flatMap((cell, row) => (cell === "" ? [] : row));
 		const left = rowCount(table) - rows.length;
-		if (left > 0) notify(`Left out ${left} of the records in ${path}, because "${name}" has no value there.`);
+		if (left > 0)
+			notify(`Left out ${left} of the records in ${path}, because "${name}" has no value in those records.`);
 		table = rowsAt(table, rows);
 	}
 	if (rowCount(table) === 0) throw unusable(`${path} has no usable record.`);

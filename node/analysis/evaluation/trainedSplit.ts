@@ -15,7 +15,7 @@ interface UnseenRecords {
 const MAY_HAVE_MOVED =
 	"The dataset has changed since the job. A record that was edited may have moved into the test set, which would make the job's model look better than it is.";
 const JOBS_SPLIT =
-	"This dataset splits the records differently than the job did. The comparison uses the job's test set, and the other metrics use the dataset's.";
+	"This dataset splits the records differently than the job did. The comparison uses the job's test set, and the other metrics use the dataset's test set.";
 
 /** @throws AlthingError `evaluation.other_split` */
 export function unseenRecords(set: RegisteredDataset, training: Training): UnseenRecords {

@@ -46,11 +46,11 @@ export function describeValidation(
 		"evaluation.overlap_unknown": [
 			validated !== undefined &&
 				overlap === undefined &&
-				`This node has no record of the training data (dataset ${validated.data.set}), so it cannot tell whether these rows were in it.`,
+				`This node has no record of the training data (dataset ${validated.data.set}), so it cannot tell whether these rows were used in training.`,
 			other !== undefined &&
 				overlap !== undefined &&
 				result.other?.overlap === undefined &&
-				`This node has no record of the other model's training data (dataset ${other.data.set}), so it cannot tell whether these rows were in it.`,
+				`This node has no record of the other model's training data (dataset ${other.data.set}), so it cannot tell whether these rows were used to train that model.`,
 		],
 		"evaluation.file_reading": result.warnings,
 		"evaluation.rows_left_out": describeExclusions(result),
@@ -112,7 +112,7 @@ export function describeComparison(
 function describeRareClasses({ classes = [] }: ValidationResult["performance"]): string[] {
 	if (classes.every(({ events }) => events === 0 || events >= MIN_CLASS_UNITS)) return [];
 	return [
-		`The compared AUC leaves out the classes with fewer than ${MIN_CLASS_UNITS} records, unless all classes are that rare.`,
+		`The AUC comparison leaves out the classes with fewer than ${MIN_CLASS_UNITS} records, unless all classes are that rare.`,
 	];
 }
 

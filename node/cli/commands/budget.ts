@@ -23,7 +23,7 @@ const DELTA_HELP = "delta of the privacy budget, e.g. 1e-6";
 const LEGEND = [
 	"",
 	"SPENT is the value that counts against the limit. It differs from the jobs' epsilons, because the budget has its own delta and accounting.",
-	"PLANNED is what the charges so far would cost if they had been fixed in advance. It is tightest for a named account.",
+	"PLANNED is what the charges so far would cost if they had been fixed in advance. This bound is tightest when you name the account in `althing budget show`.",
 ];
 
 export function registerBudget(program: Command, bind: Bind): void {
@@ -102,7 +102,7 @@ async function listUnattributed(node: RpcClient, accounts: readonly BudgetAccoun
 
 	const text = await node.call("budget.missed", {}).then(unattributedText, (error: unknown) => {
 		if (!hasCode(error, "rpc.forbidden")) throw error;
-		return `Because this node was restored from a backup, the jobs on ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them to the right datasets.`;
+		return `Because this node was restored from a backup, the jobs that used ${printable(names.join(", "))} count against every budget. A privacy officer can attribute them to the right datasets.`;
 	});
 	return ["", text];
 }
@@ -384,7 +384,7 @@ function about(budget: Budget): string {
 		...(analysts.length === 0
 			? []
 			: [
-					"Privacy accounting is tuned to each limit, so the same charges can add up to different totals for an analyst and for the account.",
+					"Privacy accounting is optimized separately for each epsilon limit, so the same charges can add up to different totals for an analyst and for the account.",
 				]),
 		...changes.map(({ at, by, change }) => `${timeText(at)} ${by}: ${changeText(change)}`),
 	];

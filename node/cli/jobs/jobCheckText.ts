@@ -13,7 +13,7 @@ export function jobCheckText(check: JobCheck, out: Output): string {
 	const { problems, cost, plan, schemas, notes = [], unapprovedNote } = check;
 	const verdict =
 		problems.length === 0
-			? "This organization can submit the job. Other members decide for themselves. Nothing was proposed or spent."
+			? "This organization can submit the job. Other members decide for themselves whether to accept it. Nothing was proposed or spent."
 			: [
 					fields(problems.map((problem) => ["Problem", `${describeProblem(problem)} (${problem.code})`])),
 					...problems.flatMap(({ nextStep }) => (nextStep ? printable(nextStep.text) : [])),

@@ -130,7 +130,7 @@ function describeUnmonitored({ spec, history }: JobDetail): string | undefined {
 		return tested[key] ?? one.namedMetrics?.find((metric) => metric.name === name);
 	};
 	if (history.some((one) => isMeasuredIn(one) !== undefined)) return undefined;
-	return `Warning: training.keep.best and training.patience follow the metric ${printable(name)}, which no round has measured. Choose one that the trainer reports.`;
+	return `Warning: training.keep.best and training.patience monitor the metric ${printable(name)}, which no round has measured. Choose a metric that the trainer reports.`;
 }
 
 function curveNotes(job: JobDetail): string[] {
@@ -153,7 +153,7 @@ function curveNotes(job: JobDetail): string[] {
 		promise !== undefined &&
 			history.length > 0 &&
 			(job.limit === undefined
-				? `EPSILON is the job's total so far, at its delta ${promise.delta}.`
+				? `EPSILON is the job's total so far, at the job's delta of ${promise.delta}.`
 				: `EPSILON is what this job has spent so far. The whole training stays within epsilon ${job.limit.epsilon}.`),
 		hasNoise &&
 			history.some(lacksInterval) &&

@@ -97,7 +97,7 @@ function float32Warnings(schema: DatasetSchema): string[] {
 	const names = columnsOf(schema.features).flatMap(({ name }, i) => (offsets[i] === 0 ? [] : [name]));
 	if (names.length === 0) return [];
 	return [
-		`TensorFlow.js computes in float32, which is too coarse for the bounds of ${names.join(", ")}, so its answers differ from the node's. Export as onnx.`,
+		`TensorFlow.js computes in float32, which is too coarse for the bounds of ${names.join(", ")}, so the exported model's predictions differ from the node's. Export as onnx.`,
 	];
 }
 

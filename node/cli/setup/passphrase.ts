@@ -55,7 +55,7 @@ export async function planPassphrase(
 	if (isGiven && stored !== undefined && passphrase !== (await readPassphrase({ file: stored })))
 		throw createConflictError(
 			"passphrase",
-			`The passphrase differs from the one in ${stored}. Nothing was changed. Omit it, or change it with \`althing passphrase change\`. If the stored passphrase is out of date, correct that file.`,
+			`The passphrase differs from the one in ${stored}. Nothing was changed. Omit the passphrase, or change it with \`althing passphrase change\`. If the stored passphrase is out of date, correct that file.`,
 		);
 	if (hasKeys) await requireUnlocks(dataDirectory, passphrase, file);
 	return { passphrase, file, mustStore: stored === undefined && (isService || isGenerated) };

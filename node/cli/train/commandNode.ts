@@ -55,7 +55,9 @@ async function createNode(
 	{ dataDirectory: directory, out }: Session,
 	file: string | undefined,
 ): Promise<string> {
-	out.note(`Creating a node in ${directory} to store this machine's privacy budgets and models, encrypted.`);
+	out.note(
+		`Creating a node in ${directory} to store this machine's privacy budgets and models in encrypted form.`,
+	);
 	const { passphrase, isGenerated } = await chooseNewPassphrase(directory, file);
 	if (isGenerated) out.alwaysNote(describeStoredPassphrase(await storePassphrase(directory, passphrase)));
 	const { initialize, PLACEHOLDER_ORGANIZATION } = await import("../operations/initialize.ts");

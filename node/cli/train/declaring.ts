@@ -31,7 +31,7 @@ export async function askDeclarations({ label, open }: Undeclared): Promise<Decl
 	const lines = terminal[Symbol.asyncIterator]();
 	const declared: Declared = { bounds: [], categories: [], ignore: [] };
 	process.stderr.write(
-		"Too few records share the values of these columns to measure them privately. Answer from public knowledge, not\nfrom the records: the answers become part of the model. An empty answer leaves a feature out.\n",
+		"Too few records share the values of these columns to measure them privately. Base your answers on public knowledge, not\non the records: the answers become part of the model. An empty answer leaves a feature out.\n",
 	);
 	try {
 		for (const { name, kind } of open) {

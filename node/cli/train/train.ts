@@ -103,7 +103,7 @@ function describeInterruption(
 	if (proposed !== undefined)
 		return new AlthingError(
 			"train.interrupted",
-			`The node continues without this command. To follow the training again, repeat the command, which spends no additional budget. To stop the training, run \`althing job abort ${proposed.name}\`.`,
+			`The training continues on the node after this command exits. To follow the training again, repeat the command, which spends no additional budget. To stop the training, run \`althing job abort ${proposed.name}\`.`,
 			{ job: proposed.measurement },
 		);
 

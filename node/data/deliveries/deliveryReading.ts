@@ -105,7 +105,7 @@ function requireSameColumns(dataset: RegisteredDataset, surveyed: Surveyed): voi
 	if (isSame) return;
 	throw new AlthingError(
 		"data.wrong_columns",
-		`The delivery does not have the columns of dataset ${dataset.name}. Ignored columns and partition columns count too. Export it like the earlier files.`,
+		`The delivery does not have the columns of dataset ${dataset.name}. Ignored columns and partition columns must also match. Export the delivery in the same way as the earlier files.`,
 		{ name: dataset.name },
 	);
 }

@@ -40,7 +40,7 @@ export function readingOf(extension: Extension, { dataset, kept, replaced, isRer
 	if (given === undefined && !replaced.every(isLatest))
 		throw new AlthingError(
 			"data.bad_mapping",
-			`The replaced deliveries have different mappings, which \`althing data show ${dataset.name}\` lists. Nothing was replaced. Write all records with the same names, units and codes, and pass --mapping or --no-mapping.`,
+			`The deliveries to be replaced have different mappings, which \`althing data show ${dataset.name}\` lists. Nothing was replaced. Write all records with the same names, units and codes, and pass --mapping or --no-mapping.`,
 			{ name: dataset.name },
 		);
 
@@ -130,7 +130,7 @@ function requireOneFormat(
 			if (isStated || !isNeeded || new Set(formats.flatMap((one) => one[key] ?? [])).size < 2) continue;
 			throw new AlthingError(
 				"data.cannot_extend",
-				`The replaced deliveries store column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, and state it with --${key === "decimal" ? key : "date-format"}.`,
+				`The deliveries to be replaced store column "${formats[0]!.column}" in different formats, which \`althing data show ${name}\` lists. Nothing was replaced. Write all records in one format, and state it with --${key === "decimal" ? key : "date-format"}.`,
 				{ name },
 			);
 		}

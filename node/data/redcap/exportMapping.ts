@@ -110,7 +110,7 @@ export function exportMapping(
 		unknown.length > 0 &&
 			`The dictionary lacks these columns, so no job can use them: ${shortList(unknown)}.`,
 		header.some((name) => SEVERAL_ROWS.test(name)) &&
-			"The export has a row for each event or repeated instrument, in which the fields of other forms are empty. Studies count each row as a record. For one row per person, export one event without repeated instruments.",
+			"The export has a row for each event or repeated instrument. In each row, the fields of other forms are empty. Studies count each row as a record. For one row per person, export one event without repeated instruments.",
 	].filter((warning) => typeof warning === "string");
 	const mapping = { ...Object.fromEntries(entries), ...(ignore.length > 0 && { ignore }) };
 	return { mapping: Object.keys(mapping).length === 0 ? undefined : mapping, warnings };
@@ -215,7 +215,7 @@ function sameChoiceLabel(name: string): AlthingError {
 function sameLabel(name: string): AlthingError {
 	return new AlthingError(
 		"data.bad_mapping",
-		`Field "${name}" has the same label as another, so a labelled export does not tell them apart. Export the records as raw data.`,
+		`Field "${name}" has the same label as another field, so they cannot be distinguished in a labelled export. Export the records as raw data.`,
 		{ column: name },
 	);
 }

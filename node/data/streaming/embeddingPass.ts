@@ -135,7 +135,7 @@ class ColumnCells {
 		if (this.numbers.size >= this.#maxCells)
 			throw new AlthingError(
 				"data.too_many_cells",
-				`Column "${this.column.name}" has more than ${MAX_CELLS} different cells. Register fewer records.`,
+				`Column "${this.column.name}" has more than ${MAX_CELLS} distinct values. Register fewer records.`,
 				{ column: this.column.name },
 			);
 		const number = this.numbers.add(cell);
@@ -175,7 +175,7 @@ function requireImageFolder(location: StreamedLocation, { name }: EmbeddedColumn
 	if (folder !== undefined) return folder;
 	throw new AlthingError(
 		"data.bad_image",
-		`Column "${name}" names image files, so its table must be on disk. Export the table to the folder of the images.`,
+		`Column "${name}" names image files, so its table must be on disk. Export the table to the folder that contains the images.`,
 		{ column: name },
 	);
 }

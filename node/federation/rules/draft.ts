@@ -43,7 +43,7 @@ export function requireCurrent({ head, lastAmended }: CharterChain, given: unkno
 	if (version >= lastAmended.version) return;
 	throw new AlthingError(
 		"federation.rules_changed",
-		`These rules are based on charter version ${version}, but version ${lastAmended.version} amended them. Start again from \`althing federation rules\`.`,
+		`These rules are based on charter version ${version}, but version ${lastAmended.version} has since changed the rules. Start again from the output of \`althing federation rules\`.`,
 		{ basedOnVersion: version, amendedIn: lastAmended.version },
 	);
 }

@@ -76,7 +76,7 @@ function pinningRisk(key: string, before: Charter, after: Charter): string | und
 	const stated = ({ rules }: Charter) => rules.thresholdKey?.threshold ?? Number.POSITIVE_INFINITY;
 	const isPinned = stated(after) < stated(before) && thresholdOf(after) <= thresholdOf(before);
 	return key === THRESHOLD && isPinned
-		? "As members join, the threshold can stay lower than it otherwise would."
+		? "As members join, the key's threshold can stay lower than it would be without this change."
 		: undefined;
 }
 
@@ -126,7 +126,7 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 			oldCorruption === 0 &&
 			"Protocols that resist only semi-honest members will be refused.",
 		enlarges(before.rules, after.rules) &&
-			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs and unused tickets end, and client selection and gossip are refused. This cannot be undone.",
+			"Every member erases its key share, so files encrypted to the key can never be decrypted. Unfinished jobs end, unused tickets become invalid, and jobs that use client selection or gossip are refused. This cannot be undone.",
 		thresholdOf(after) < thresholdOf(before) &&
 			thresholdOf(before) > oldQuorum &&
 			generationOf(after) === generationOf(before) &&
@@ -134,7 +134,7 @@ function consequencesOf(before: Charter, after: Charter): (string | false)[] {
 		generationOf(after) > generationOf(before) &&
 			"The federation gets a new key. Files encrypted to the old key can never be decrypted.",
 		requireDifferentialPrivacy === techniques.includes("none") &&
-			"Jobs without differential privacy are refused, because two rules must allow them and only one does. privacyFloor.allowExactResults sets both.",
+			"Jobs without differential privacy are refused, because two rules must allow them and only one does. Use privacyFloor.allowExactResults to set both rules.",
 	];
 }
 
@@ -158,7 +158,8 @@ function describeMarks(before: Charter, after: Charter): (string | false)[] {
 	const unknown = (after.rules.membersWithoutRecords ?? [])
 		.filter((name) => !known.has(name))
 		.map(
-			(name) => `No member is named ${name}. The mark applies once an organization joins under this name.`,
+			(name) =>
+				`No member is named ${name}. This entry in membersWithoutRecords applies once an organization joins under this name.`,
 		);
 	if (listRemarkedMembers(before, after.rules).length === 0) return unknown;
 
@@ -197,7 +198,7 @@ function describeSums(before: Charter, after: Charter): string[] {
 	const shrinksToThree = members === PAIR + 1 && membersBefore > members;
 	if (allowsTwo(after) && (!allowsTwo(before) || shrinksToThree))
 		sentences.push(
-			"Jobs can have sums of only two contributions. In such a job, a member can read another's contribution, and one that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the full amount of noise, but results are less accurate.",
+			"Some jobs may have sums of only two contributions. In such a job, a member can read another's contribution, and a member that cheats can replace the model. With differential privacy, epsilon still holds because each member adds the full amount of noise, but results are less accurate.",
 		);
 	return sentences;
 }

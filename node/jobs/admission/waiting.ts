@@ -62,7 +62,7 @@ export function requireWaitable(
 	const messages = outdated.map(({ message }) => message).join(" ");
 	throw new AlthingError(
 		"job.upgrade_needed",
-		`The job would wait for a member that cannot read it. ${messages} To run it before then, ${JOB_CAPABILITIES.waiting.avoid}.`,
+		`The job would wait for a member that cannot read it. ${messages} To run the job before the upgrade, ${JOB_CAPABILITIES.waiting.avoid}.`,
 		{ key: "waitFor", peers: outdated.map(({ peer }) => peer) },
 	);
 }

@@ -48,6 +48,6 @@ function withDefault(
 export function coarseSumNotices({ sumWidth }: Planned): string[] {
 	if (sumWidth !== "coarse") return [];
 	return [
-		"At these public sizes, 32-bit sums are rounded coarsely. For full precision at the same epsilon, set aggregation.sumBits to 64 in the job file.",
+		"At the datasets' public sizes, 32-bit sums are rounded coarsely. For full precision at the same epsilon, set aggregation.sumBits to 64 in the job file.",
 	];
 }

@@ -153,7 +153,7 @@ function overviewOf(job: JobDetail): Field[] {
 		],
 		...costs.map(([label, value]): Field => [capitalized(label), value]),
 		...(job.disclosureCorrection
-			? [["Correction", "The disclosure statement has a later correction, which follows it below."] as const]
+			? [["Correction", "The disclosure statement has a later correction, which is shown below it."] as const]
 			: []),
 		["Job", job.id],
 		["Report made with", SOFTWARE],

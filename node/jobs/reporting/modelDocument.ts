@@ -17,7 +17,7 @@ export const EXACT_NOTICE =
 	"This report contains exact metrics computed from this organization's own records. They have no noise and small counts are not hidden, so they can reveal individual records. Have them checked for disclosure before the report leaves the organization.";
 
 const OVERLAP_WARNING =
-	"At this organization, the validation's dataset has rows or persons that the model was trained on, so the metrics may be optimistic. This was found from the organization's own records. It is not reported to the other members or in the model card.";
+	"At this organization, the validation's dataset has rows or persons that the model was trained on, so the metrics may be optimistic. This overlap was detected in the organization's own records. It is not reported to the other members or in the model card.";
 
 /** Marks the federated validations whose records at this organization overlap the training data. */
 export async function markOverlaps(

@@ -19,7 +19,7 @@ const JOB_ROUNDS = defineCollection(
 	{
 		subject: "Round statistics",
 		advice:
-			"Rounds keep their results, but not their traffic, timing, leader and invited members. A vertical job's early rounds show the epsilon of a later one. Gossip rounds of earlier releases keep only their number.",
+			"Each round's results are kept, but its traffic, timing, leader and invited members are lost. A vertical job's early rounds show the epsilon of a later round. For gossip rounds of earlier releases, only the round number is kept.",
 	},
 	"index",
 );

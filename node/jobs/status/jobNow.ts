@@ -249,7 +249,7 @@ function afterStart(job: JobRuntime, known: Known): Finding {
 		return { step: "quorum", awaited: excluded, message, cause: { code: "members_excluded", needed } };
 	}
 	if (job.run === undefined) {
-		const message = "This node is planning the job, to start or resume it.";
+		const message = "This node is planning the job before starting or resuming it.";
 		return { step: "preparation", awaited: [self], message };
 	}
 

@@ -109,7 +109,7 @@ function describeRemedy(job: Job, view: SplitView, state: JobState): string {
 			view.certifiedHash === undefined
 				? "one result"
 				: `result ${view.certifiedHash.slice(0, SHOWN_HASH_DIGITS)}`;
-		return `A quorum certified ${result}, which replaces the others. Before the next job, ${install}.`;
+		return `A quorum certified ${result}, which replaces the other results. Before the next job, ${install}.`;
 	}
 	if (state === "aborted") return `Before you submit the job again, ${install}.`;
 

@@ -26,7 +26,7 @@ export const TURNED_AWAY: Finding = {
 	obstacle: { code: "not_admitted" },
 	reason: "the peer does not know this node as a member or as a candidate",
 	advice:
-		"The network needs no change. If this node is joining, its ticket has already been used or has expired, so ask for a new one. Otherwise, compare `althing federation show` with the other operator. If this node's membership ended while it was offline, stop it and run `althing federation abandon`.",
+		"The network needs no change. If this node is joining, its ticket has already been used or has expired, so ask for a new one. Otherwise, compare your output of `althing federation show` with the other operator's. If this node's membership ended while it was offline, stop the node and run `althing federation abandon`.",
 };
 
 export const RELAY_UNREACHED: Finding = {
@@ -46,7 +46,7 @@ export function dialFinding(error: unknown, isTimeout: boolean, isLoopback = fal
 			obstacle: { code: "other_node" },
 			reason: "another node answered",
 			advice: isLoopback
-				? "A loopback address leads to this machine, so this is expected if the peer runs on another machine: `althing doctor` tries its other addresses. If it runs here, ask its operator for the current address and peer ID."
+				? "A loopback address leads to this machine, so this result is expected if the peer runs on another machine. `althing doctor` tries the peer's other addresses. If the peer runs on this machine, ask its operator for the current address and peer ID."
 				: "Ask the other operator for the node's current address and peer ID.",
 		};
 	return {

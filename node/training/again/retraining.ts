@@ -52,7 +52,7 @@ export function chooseRepeatedWaitFor(
 ): TrainPlanRequest["waitFor"] {
 	if (choices.federation) return chooseWaitFor(parts, waitFor ?? choices.waitFor);
 	if (waitFor !== undefined)
-		throw misuse(`Training ${choices.name} runs at this organization alone, so leave out --wait-for.`);
+		throw misuse(`Training ${choices.name} involves only this organization, so leave out --wait-for.`);
 	return undefined;
 }
 

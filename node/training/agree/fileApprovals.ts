@@ -42,7 +42,7 @@ export class FileApprovals implements FollowUps {
 		const id = job.jobId.slice(0, 12);
 		throw new AlthingError(
 			"job.needs_file",
-			`Job ${id} needs this organization's file. Run \`althing job approve ${id} --file FILE\`. Only an administrator can name a file. An administrator can also name it before the approval, with \`althing job file ${id} FILE\`.`,
+			`Job ${id} needs this organization's file. Run \`althing job approve ${id} --file FILE\`. Only an administrator can specify a file. An administrator can also specify it before the job is approved, with \`althing job file ${id} FILE\`.`,
 			{ job: job.jobId },
 		);
 	}

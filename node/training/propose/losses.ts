@@ -187,7 +187,7 @@ function notOnlyFlags({ plan, tallies, schema }: Estimate): string[] {
 
 	const items = lossy.map(({ name, count }) => `${atLeastIn(plan)}${count} in "${name}"`);
 	return [
-		`Columns of mostly 0 and 1 are read as yes and no, and their other values count as missing: ${shortList(items)}. To read one as a number, give its range with --bounds.`,
+		`Columns whose values are mostly 0 and 1 are read as yes and no, and their other values count as missing: ${shortList(items)}. To read one as a number, give its range with --bounds.`,
 	];
 }
 

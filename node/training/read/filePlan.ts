@@ -193,7 +193,7 @@ function requireCohort(expected: DatasetSchema | undefined, options: TrainOption
 	} catch (error) {
 		if (!isCohortError(error)) throw error;
 		const advice =
-			"If a column or category is too rare to be found privately, or is read as the wrong type, declare it with --bounds or --categories.";
+			"If a column or category is too rare to be detected with differential privacy, or is read as the wrong type, declare it with --bounds or --categories.";
 		throw new AlthingError(error.code, `${error.message}\n${advice}`, error.facts);
 	}
 }
@@ -263,7 +263,7 @@ function requireUsable(
 	)
 		throw new AlthingError(
 			"data.not_numeric",
-			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove them, or list all classes with --categories.`,
+			`Label "${label}" is not a number in ${rows - kinds.number} of ${allRows} records. Correct or remove those records, or list all classes with --categories.`,
 			{ column: label },
 		);
 }

@@ -39,7 +39,7 @@ export function findSchemaCost(
 	if (leavesRoomForJob(measurements, limit))
 		return { shares: { measurements }, isWithinLimit: true, warnings };
 
-	const tooCostly = `The dataset's schema was measured for a larger epsilon or delta, so the model's card will state more than epsilon ${limit.epsilon}. To stay within that epsilon, train on the file instead of the dataset, so that the schema is measured again.`;
+	const tooCostly = `The dataset's schema was measured for a larger epsilon or delta, so the model card will state a privacy cost of more than epsilon ${limit.epsilon}. To stay within that epsilon, train on the file instead of the dataset, so that the schema is measured again.`;
 	return { isWithinLimit: false, warnings: [...warnings, tooCostly] };
 }
 

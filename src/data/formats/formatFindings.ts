@@ -75,9 +75,9 @@ function textOf({ column, key, kind, format = "", records }: FormatFinding, plac
 		case "not as stated":
 			return `Column "${column}" is stated to have ${cells} with ${name}, but has ${records.count} written otherwise (${places}).`;
 		case "no century":
-			return `Column "${column}" has two-digit years for which either no century or more than one fits the column's bounds (${places}).`;
+			return `Column "${column}" has two-digit years for which the column's bounds allow either no century or more than one (${places}).`;
 		case "unlike earlier":
-			return `Column "${column}" would be read with ${name}, unlike in earlier deliveries, and its cells do not prove that the format has changed (${places}).`;
+			return `Column "${column}" would be read with ${name}, unlike in earlier deliveries, and its values do not prove that the format has changed (${places}).`;
 		case "changed":
 			return `Column "${column}" has ${cells} with ${name}, unlike in earlier deliveries (${places}).`;
 		case "one record":

@@ -312,7 +312,7 @@ function requireCharged(draws: readonly Draw[], { charges, jobs }: TuningPlan): 
 	if (samplerDistanceOf(draws) <= MAX_SAMPLER_DISTANCE) return;
 	throw new AlthingError(
 		"privacy.misuse",
-		"A sampler is farther from its exact distribution than tuning was charged for.",
+		"A sampler deviates from its exact distribution by more than the privacy charge for tuning allows.",
 	);
 }
 
@@ -353,7 +353,7 @@ function requireSampledSums({ privacy, model }: JobSpec): void {
 	if (fits) return;
 	throw new AlthingError(
 		"tuning.unsupported",
-		"Tuning requires privacy.mechanism distributed_gaussian with unit record, without correlated noise, adaptive noise or adaptive clipping.",
+		"Tuning requires privacy.mechanism distributed_gaussian with privacy.unit record, and does not support correlated noise, adaptive noise or adaptive clipping.",
 	);
 }
 

@@ -105,7 +105,7 @@ function askAboutSchema(typed: Typed, { columns, likelyLabel, likelyPerson }: Dr
 	const defaultBounds = form.ask("text", {
 		key: "defaultBounds",
 		label: "Default bounds",
-		hint: "These apply to numeric columns that have no bounds below. Example: 0,10000.",
+		hint: "These bounds apply to numeric columns whose own bounds are not set below. Example: 0,10000.",
 	});
 	const unreadable = form.choose(
 		{

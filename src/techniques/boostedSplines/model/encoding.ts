@@ -53,7 +53,7 @@ export function encodeModel(model: BoostedSplinesModel): Uint8Array {
 export function decodeModel(encoded: Uint8Array): BoostedSplinesModel {
 	try {
 		const parsed = modelSchema.parse(decodeCanonical(encoded));
-		if (!hasMatchingShapes(parsed)) throw new RangeError("The parts of the model do not fit together.");
+		if (!hasMatchingShapes(parsed)) throw new RangeError("The parts of the model have inconsistent shapes.");
 		const trees = parsed.trees.map((tree) =>
 			nestTree(unpackTree(tree, parsed.intercept.length), parsed.bins),
 		);

@@ -34,7 +34,7 @@ export const categoricalFindings = defineFindings(
 		"study.disclosive/outcome_cells": ({ subject, outcome, levels, smallestCell }) =>
 			`In the ${nameLevels(levels)} of the outcome "${outcome}", a level or value of "${subject}" has fewer than ${smallestCell} records or persons, so the sums would reveal them. Merge levels of the outcome or of the term in a derived column, or remove the term.`,
 		"study.disclosive/outcome_parameters": ({ outcome, parameters }) =>
-			`The model has ${parameters} parameters, which are too many. Each parameter requires about three records or persons outside the most common level of "${outcome}". Remove terms, or merge levels of the outcome.`,
+			`The model has ${parameters} parameters, which is too many. Each parameter requires about three records or persons outside the most common level of "${outcome}". Remove terms, or merge levels of the outcome.`,
 		"study.outcome/few_levels": ({ outcome }) =>
 			`Fewer than three levels of the outcome "${outcome}" have complete records. Check the cohort. For an outcome with two levels, use logistic regression.`,
 		"study.outcome/unordered_levels": ({ outcome, levels }) =>

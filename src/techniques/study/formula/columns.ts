@@ -75,7 +75,7 @@ export function columnOf(setting: Pick<StudySetting, "columns">, name: string): 
 		const written = quotedName(column.name);
 		throw new AlthingError(
 			"job.invalid",
-			`The labels of "${column.name}" stay at each organization. Write cluster(${written}) or strata(${written}) in a glm or cox analysis, or (1 | ${written}) in a glm. For other uses, also list it as a category under the schema's \`features\`.`,
+			`The cluster labels in "${column.name}" stay at each organization. Write cluster(${written}) or strata(${written}) in a glm or cox analysis, or (1 | ${written}) in a glm. For other uses, also list the column as a category under the schema's \`features\`.`,
 		);
 	}
 	if (column?.kind === "category" && column.levels.length === 0)

@@ -51,7 +51,7 @@ export function survivalRecordsOf(
 	if (duration.kind !== "number")
 		throw new AlthingError(
 			"job.invalid",
-			`The time "${duration.name}" must be a numeric column. For dates, derive a column with the days between them.`,
+			`The time "${duration.name}" must be a numeric column. For dates, derive a column with the number of days between the two dates.`,
 		);
 	const outcome = status ?? binaryOf(columnOf(setting, spec.event));
 	const by = spec.by === undefined ? undefined : groupsBy(setting, spec.by);

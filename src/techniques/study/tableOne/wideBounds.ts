@@ -35,7 +35,7 @@ export function wideBounds(
 		const derived = `NAME: { expression: ${JSON.stringify(quotedName(column.name))}, bounds: ${bounds} }`;
 		return {
 			code: "study.wide_bounds",
-			message: `Noise dominates the error of the means of "${column.name}", and can hide a real difference, because its bounds span about ${Math.round(deviations)} standard deviations. If you expect a narrower range, add \`${derived}\` under data.derive, and analyze NAME instead. Values outside that range are clamped to it.`,
+			message: `Noise dominates the error of the means of "${column.name}", and can hide a real difference, because the column's bounds span about ${Math.round(deviations)} standard deviations. If you expect a narrower range, add \`${derived}\` under data.derive, and analyze NAME instead. Values outside that range are clamped to it.`,
 		};
 	});
 }

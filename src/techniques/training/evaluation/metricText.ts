@@ -301,7 +301,7 @@ function describeLossCap(evaluations: readonly ShownMetrics[], hasNoise: boolean
 
 	const remedy = hasNoise
 		? "Scale the labels or the loss so that a record's loss is about 1."
-		: "A best model or an early stop that was chosen by this loss is unreliable. Upgrade all nodes, and submit the job again.";
+		: "This loss is unreliable for selecting the best model or for early stopping. Upgrade all nodes, and submit the job again.";
 	return `Warning: the loss is at or near its cap, and the true loss may be far higher. ${rule} ${remedy}`;
 }
 

@@ -106,7 +106,7 @@ export function planExactJob(open: z.infer<typeof exactTrainingSchema>) {
 		modelReason,
 		reasons: [
 			`Model: ${SPLINE_KIND}, because ${modelReason}.`,
-			"Settings: none. The training fits penalized splines, adds trees for as long as they improve the model on a validation part of the training records, and calibrates the result.",
+			"Settings: none. The training fits penalized splines, adds trees for as long as they improve the model on a validation subset of the training records, and calibrates the result.",
 			privacy,
 			...(open.leaveSitesOut
 				? [

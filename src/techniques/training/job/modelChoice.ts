@@ -272,7 +272,7 @@ export function requireTokens({
 	if (areTokens) return;
 	throw new AlthingError(
 		"job.model_mismatch",
-		`An embedding requires unscaled integer tokens from 0, but "${data.description.name}" scales its features. Set features.scale none in the schema.`,
+		`An embedding requires unscaled integer tokens that start at 0, but "${data.description.name}" scales its features. Set features.scale none in the schema.`,
 	);
 }
 

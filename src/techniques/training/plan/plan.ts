@@ -192,7 +192,7 @@ function correlationOf(privacy: SharedNoise, length: number): CorrelationStrateg
 	if (bytes > MAX_PAST_BYTES) {
 		throw new AlthingError(
 			"job.invalid",
-			`Correlated noise needs ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, and the limit is ${MAX_PAST_BYTES / 2 ** 20}. Use fewer privacy.bands, correlation tree, or a smaller model.`,
+			`Correlated noise needs ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, and the limit is ${MAX_PAST_BYTES / 2 ** 20}. Use fewer privacy.bands, set privacy.correlation to tree, or use a smaller model.`,
 			{ bytes },
 		);
 	}

@@ -25,7 +25,7 @@ export const GUARD_SENTENCES = {
 	"study.disclosive/rare_value": ({ subject, smallestCell }) =>
 		`"${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal them. Leave it out, or widen the cohort.`,
 	"study.disclosive/rare_outcome": ({ subject, smallestCell }) =>
-		`The outcome "${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal them. Widen the cohort, or define a more balanced outcome. If nearly all records have the event and its time is known, use a cox analysis.`,
+		`The outcome "${subject}" has the same value for all but fewer than ${smallestCell} records or persons, so the sums would reveal the exceptions. Widen the cohort, or define a more balanced outcome. If nearly all records have the event and its time is known, use a cox analysis.`,
 	"study.disclosive/far_values": ({ subject, smallestCell }) =>
 		`"${subject}" is far outside its bounds for fewer than ${smallestCell} records or persons, so the sums would reveal their values. If those are codes for a missing value, such as 99999, list them under \`missingValues\`. Otherwise correct them, or exclude their records with \`where\`.`,
 	"study.disclosive/weights": ({ smallestCell }) =>

@@ -47,6 +47,6 @@ function describeRecords({ trainedOn, testSetsOf, isSecondFit }: StudyPrediction
 	const records =
 		testSetsOf === undefined
 			? `The model was trained on dataset ${trainedOn}, and is measured on all records of another dataset.`
-			: `The model was trained on this dataset, ${trainedOn}. The members that trained it used only their test sets, and any other member used all of its records.`;
+			: `The model was trained on this dataset, ${trainedOn}. The members that trained the model evaluated it only on their test sets, and any other member used all of its records.`;
 	return isSecondFit ? [records, TESTED_FIT_NOTE] : [records];
 }
