@@ -124,7 +124,7 @@ export class MissedCharges {
 		if (this.#since(latest, account, 1).length === 0) return [];
 		if (Date.parse(this.#parts.stamp().at) - Date.parse(latest.lastAt) > REMINDER_MS) return [];
 		return [
-			`This delivery was not charged for ${jobs}, because its files are newer. If those jobs did read its records, lower the limit by their cost with \`althing budget set\`.`,
+			`This delivery was not charged for ${jobs}, because its files are newer than those jobs. If those jobs did read its records, lower the limit by their cost with \`althing budget set\`.`,
 		];
 	}
 

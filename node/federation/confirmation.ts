@@ -105,7 +105,7 @@ export function requireSameCharter(chain: CharterChain, self: PeerId, hash: stri
 	if (charter === undefined)
 		throw new AlthingError(
 			"federation.charter_mismatch",
-			`No version of this node's charter has that hash. Check that it is the whole charter hash, of version ${chain.head.version}. If it is, either you or the member who gave you the hash has a forged charter: approve no job, and tell the other members.`,
+			`No version of this node's charter has that hash. Check that it is the complete hash of charter version ${chain.head.version}. If it is, either you or the member who gave you the hash has a forged charter: approve no job, and tell the other members.`,
 		);
 
 	// A forged chain shares its beginning with the true one.
@@ -113,7 +113,7 @@ export function requireSameCharter(chain: CharterChain, self: PeerId, hash: stri
 	if (charter.version < version)
 		throw new AlthingError(
 			"federation.charter_mismatch",
-			`That is the hash of version ${charter.version}, which proves nothing, because this node joined in version ${version}. Ask for the current charter hash. If that member never sees this node join, this node's charter is forged: approve no job.`,
+			`That is the hash of charter version ${charter.version}, which proves nothing, because this node joined in version ${version}. Ask for the current charter hash. If the member who gave you the hash never sees this node join, this node's charter is forged: approve no job.`,
 		);
 	return charter;
 }

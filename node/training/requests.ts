@@ -46,7 +46,7 @@ function requirePrivacyChoice(options: CommonOptions): void {
 	const { epsilon, exact = false, format = "onnx" } = options;
 	if (exact === (epsilon !== undefined))
 		throw misuse(
-			`Give ${exact ? "only " : ""}one of --epsilon, to train with differential privacy, and --exact, to train without noise.`,
+			`Give ${exact ? "only " : ""}one of --epsilon (to train with differential privacy) or --exact (to train without noise).`,
 		);
 	if (!exact) return;
 
@@ -74,11 +74,11 @@ export function requireConsistentFile({
 	where,
 	derive,
 }: FileRequest): void {
-	if ((label ?? time) === undefined) throw misuse("A file needs a label, the column to predict.");
+	if ((label ?? time) === undefined) throw misuse("Training on a file needs a label, the column to predict.");
 	const declares = [file.bounds, file.categories, file.ignore, file.embedded].some((list) => list?.length);
 	if (file.schema !== undefined && (declares || file.headerLine !== undefined))
 		throw misuse(
-			"A schema describes every column, so it cannot be combined with declarations or a header line.",
+			"A schema describes every column, so it cannot be combined with options that declare columns or specify the header line.",
 		);
 	if (!federation && name !== undefined) throw misuse("--name needs --data or --federation.");
 	if (federation)
@@ -109,7 +109,7 @@ export function refuseWithoutLabel(
 	dataset: string,
 	{ label, time, event }: Pick<CommonOptions, "label" | "time" | "event"> = {},
 ): AlthingError {
-	const problem = `Each training on dataset ${dataset} must name the column to predict, because its schema has no label.`;
+	const problem = `Each training job on dataset ${dataset} must name the column to predict, because its schema has no label.`;
 	if ((label ?? time) === undefined) return misuse(`${problem} Add --label COLUMN.`);
 
 	const flags = time === undefined ? ["--label", label!] : ["--time", time, "--event", event!];

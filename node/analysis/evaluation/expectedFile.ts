@@ -26,7 +26,7 @@ export function describeExpectedFile(
 	if (unfit !== undefined)
 		throw new AlthingError(
 			"evaluation.unsupported_model",
-			`The model's schema ${unfit}, so other members cannot name a file for it. Ask each member to run \`althing data add NAME FILE --schema ${data.set}\` with the same NAME, and pass --data NAME.`,
+			`The model's schema ${unfit}, so other members cannot use a file to validate the model. Ask each member to run \`althing data add NAME FILE --schema ${data.set}\` with the same NAME, and pass --data NAME.`,
 		);
 
 	const names = columnsNamed(schema);

@@ -11,9 +11,9 @@ import type { FoundFit } from "../../models/fits/studyFits.ts";
 import { describeFit, openDataset, sortThresholds, type ValidationParts } from "./validation.ts";
 
 const APPARENT =
-	"This is apparent performance. The study was fitted on these records, including the test set, so the model will probably perform worse on new records. For an honest estimate, pass a file of new records to --data, or add a `validation` analysis to the study.";
+	"This is apparent performance. The study was fitted on these records, including the test set, so the model will probably perform worse on new records. For a realistic estimate, pass a file of new records to --data, or add a `validation` analysis to the study.";
 const OTHER_RECORDS =
-	"All records of this dataset were used. If any of them were in the study, this is partly apparent performance.";
+	"All records of this dataset were used. If any of them were in the study, this is partly apparent (in-sample) performance.";
 
 /** @throws AlthingError `rpc.forbidden`, `evaluation.*`, `model.cannot_predict`, `data.*` */
 export async function evaluateFit(

@@ -197,7 +197,7 @@ async function findModel(
 	if (spec.model.kind === "trainer" || "heldBy" in spec.data.description.features)
 		throw new AlthingError(
 			"evaluation.other_records",
-			`The node has only the weights of model ${record.id}, so it cannot make its predictions. Evaluate the model in its trainer.`,
+			`The node has only the weights of model ${record.id}, so it cannot compute the model's predictions. Evaluate the model in its trainer.`,
 			{ model: record.id },
 		);
 	requireHorizons(model, horizons);

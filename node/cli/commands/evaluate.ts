@@ -309,7 +309,7 @@ function suggestFederation(error: unknown): never {
 	if (!hasCode(error, "rpc.forbidden") || error.facts.role !== "data_scientist") throw error;
 	throw new AlthingError(
 		error.code,
-		"A data scientist may not see exact metrics. For noisy ones, which are charged to the budget, add `--federation --epsilon EPSILON`. For a study's fit, also name a dataset of other records with --data. `althing model show` gives the metrics that the job has already released.",
+		"A data scientist is not permitted to see exact metrics. For noisy ones, which are charged to the budget, add `--federation --epsilon EPSILON`. For a study's fit, also name a dataset of other records with --data. `althing model show` gives the metrics that the job has already released.",
 		error.facts,
 		{ cause: error },
 	);

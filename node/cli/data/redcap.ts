@@ -195,7 +195,7 @@ export async function dictionarySchema(path: string): Promise<string> {
 	const file = quotePath(path);
 	throw new AlthingError(
 		"usage.open_description",
-		`The REDCap dictionary ${path} lacks a minimum or a maximum:\n${openText(open.map(printable))}\nWrite its schema with \`althing data describe ${file} --output schema.yaml\`, and give the bounds with these flags or in that file. Then pass --schema schema.yaml --mapping ${file}.`,
+		`The REDCap dictionary ${path} lacks a minimum or a maximum:\n${openText(open.map(printable))}\nGenerate a schema from it with \`althing data describe ${file} --output schema.yaml\`, and give the bounds with these flags or in that file. Then pass --schema schema.yaml --mapping ${file}.`,
 		{ path, open },
 	);
 }

@@ -103,6 +103,6 @@ export function formatOf(path = "", { hasFormatFlag = true } = {}): JobReportFor
 	if (format !== undefined) return format;
 	throw new AlthingError(
 		"usage.unknown_format",
-		`A report cannot be a .${extension} file. Name it .html, .pdf, .docx or .csv${hasFormatFlag ? ", or pass --format" : ""}.`,
+		`A report cannot be a .${extension} file. Use the extension .html, .pdf, .docx or .csv${hasFormatFlag ? ", or pass --format" : ""}.`,
 	);
 }

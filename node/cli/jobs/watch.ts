@@ -47,7 +47,7 @@ const ATTEMPT_EVENTS = new Set(["job.retry", "job.coordinator", "job.withdrawn"]
 /** The time between two lines on a job's progress within one phase. */
 const PROGRESS_PAUSE_MS = 10_000;
 const EPSILON_NOTE =
-	"Each epsilon is the running total at the time its round was certified. The total can already include the next round, so the last round may add little.";
+	"The epsilon shown for each round is the running total when that round was certified. The total can already include the next round, so it may rise only slightly in the last round.";
 const RETRY_FIRST_MS = 250;
 const RETRY_MAX_MS = 5_000;
 

@@ -116,7 +116,7 @@ export async function inStudy(
 	});
 	if (epsilon !== undefined && job !== undefined && !isFile)
 		session.out.note(
-			"This is the full validation. For the one-round evaluation of a classifier's or a regression's test sets, pass --epsilon and --delta without --full-validation, --thresholds or --all-records.",
+			"This is the full validation. For the one-round evaluation of a classifier or a regression model on the test sets, pass --epsilon and --delta without --full-validation, --thresholds or --all-records.",
 		);
 	return await printValidation(session, id, options.timeout);
 }

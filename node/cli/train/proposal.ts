@@ -44,7 +44,7 @@ function describeProposal({ earlier, name, dataset, measurement, isMeasured, tra
 	const lines = [
 		earlier === undefined
 			? `Proposed as job ${name} (${id}).`
-			: `This was already proposed as job ${name} (${id}), so the privacy budget is not charged a second time. To train again, use --data ${dataset}.`,
+			: `This training was already proposed as job ${name} (${id}), so the privacy budget is not charged a second time. To train again, use --data ${dataset}.`,
 		...(isMeasured && training !== measurement
 			? []
 			: [`Each other member approves it once: althing job approve ${name} --file FILE`]),

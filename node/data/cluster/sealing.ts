@@ -109,7 +109,7 @@ function boxed(key: SealingKey, context: Uint8Array, parts: readonly Uint8Array[
 	if (parts.reduce((sum, { length }) => sum + length, NONCE_BYTES + AEAD_TAG_BYTES) > MAX_BODY_BYTES)
 		throw new AlthingError(
 			"cluster.too_large",
-			"A task or its answer exceeds 1 GiB. Export smaller files, or lower `data.streaming.batchMemoryMiB`.",
+			"A cluster task or its result exceeds 1 GiB. Export smaller files, or lower `data.streaming.batchMemoryMiB`.",
 		);
 	return key.seal(Buffer.concat(parts), context);
 }

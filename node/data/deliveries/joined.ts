@@ -21,7 +21,7 @@ export function deliveriesIn(dataset: RegisteredDataset): readonly Delivery[] {
 	if (location === undefined || !("path" in location) || location.kind === "idx" || content === undefined)
 		throw new AlthingError(
 			"data.cannot_extend",
-			`Dataset ${name} cannot be extended with deliveries. Only tables in files or folders can be extended, and not if they were registered by release 0.1. Remove the dataset and add it again. It keeps its budget.`,
+			`Dataset ${name} cannot be extended with deliveries. Only tables in files or folders can be extended, and only if they were not registered by release 0.1. Remove the dataset and add it again. It keeps its budget.`,
 			{ name },
 		);
 	const place = { first: 1, last: 1, serial: 0, addedAt, location };

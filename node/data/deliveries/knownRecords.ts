@@ -244,7 +244,7 @@ export function sharedByHand(dataset: RegisteredDataset, registered: readonly Re
 	const others = sharing.map(({ name }) => name).filter((name) => name !== dataset.name);
 	if (others.length === 0 || !sharing.some(({ budgetChosen, account }) => budgetChosen && account)) return [];
 	return [
-		`The delivery has no budget of its own, because its records may be in ${others.join(", ")}, with which ${dataset.name} shares a budget because of --budget-of. If the records are in none of these datasets, pass --reason TEXT.`,
+		`The delivery has no budget of its own, because its records may be in ${others.join(", ")}, with which ${dataset.name} shares a budget (set with --budget-of). If the records are in none of these datasets, pass --reason TEXT.`,
 	];
 }
 
@@ -263,7 +263,7 @@ export function withoutIds(
 	if (lacked.length === 0) return [];
 	const names = shortList([...new Set(lacked)].map((name) => `"${name}"`));
 	return [
-		`The delivery has no budget of its own: some files lack ${names}, so the node may not recognize earlier records in it. For records that are all new, pass --reason TEXT.`,
+		`The delivery has no budget of its own: some files lack ${names}, so the node may not recognize records that were added before. For records that are all new, pass --reason TEXT.`,
 	];
 }
 
@@ -323,7 +323,7 @@ function requireNewToDataset(added: Delivery, { dataset, kept, related, isVouche
 	if (doubted === undefined) return;
 	throw new AlthingError(
 		"data.known_records",
-		`The new files may contain records from ${deliveriesText(doubted)} of dataset ${dataset.name}: either the new or the earlier files lack ids, and many rows are otherwise equal. Nothing was added. Export the records with their ids. If they are all new, repeat the command with \`--reason TEXT\`.`,
+		`The new files may contain records from ${deliveriesText(doubted)} of dataset ${dataset.name}: either the new or the earlier files lack ids, and many rows are otherwise equal. Nothing was added. Export the records with their ids. If the records are all new, repeat the command with \`--reason TEXT\`.`,
 		{ first: doubted.first, last: doubted.last },
 	);
 }

@@ -135,7 +135,7 @@ function centuryWarning({ name }: ColumnLook): string {
 function strayWarning({ name, kind, hasLimits }: ColumnLook): string {
 	if (hasLimits)
 		return `Column "${name}" contains numbers and censored values that are written with < or >. Assign a number to each censored value in a --mapping for \`althing data add\`, under \`values\`. To count them as missing, add \`unreadable: missing\` to the column.`;
-	return `Column "${name}" contains ${kind}s, but also a few text values, such as notes or the headings of totals. \`althing data add\` reports their line numbers. Remove the lines that are not records, and add \`unreadable: missing\` to the column for the others.`;
+	return `Column "${name}" contains ${kind}s, but also a few text values, such as notes or the labels of total rows. \`althing data add\` reports their line numbers. Remove the lines that are not records, and add \`unreadable: missing\` to the column for the remaining text values.`;
 }
 
 /** Counts each distinct text of some columns in all records, until one has too many. */

@@ -136,7 +136,7 @@ async function tallier(file: OpenedFile): Promise<UndescribedFile> {
 		if (plan.person !== file.person)
 			throw new AlthingError(
 				"data.no_person",
-				"The file and its measuring plan name different person columns.",
+				"The file and the plan for measuring its columns name different person columns.",
 			);
 		const columns = new Map<string, ColumnTally>();
 		const readable = new Map<string, number>();

@@ -14,7 +14,7 @@ type Member = Compared["reference"];
 
 /** Shown before such a schema is published, because that cannot be undone. */
 export const MEASURED_WARNING =
-	"This schema looks like one that althing train measured. If so, its bounds and categories come from the records: with differential privacy, or without it if the training used --exact. It may also name every column of the file. Members can keep it after it is withdrawn.";
+	"This schema looks like one that althing train measured. If so, its bounds and categories come from the records. They were measured with differential privacy, unless the training used --exact. The schema may also name every column of the file. Members can keep a copy after it is withdrawn.";
 
 interface Holder {
 	readonly member: Member;
@@ -43,7 +43,7 @@ export function comparedDatasets(
 	if (only !== undefined && groups.size === 0)
 		throw new AlthingError(
 			"data.not_found",
-			`No member is known to have a dataset named ${only}. List them with \`althing data ls --federation\`.`,
+			`No member is known to have a dataset named ${only}. List the members' datasets with \`althing data ls --federation\`.`,
 			{ name: only },
 		);
 	return [...groups]

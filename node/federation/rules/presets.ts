@@ -9,7 +9,8 @@ export const PRESETS = {
 		rules: { privacyFloor: { allowExactResults: false }, jobDefaults },
 	},
 	"clinical-studies": {
-		summary: "Also exact tables, regressions and survival curves, which can reveal individual records.",
+		summary:
+			"Also allows exact tables, regressions and survival curves, which can reveal individual records.",
 		rules: {
 			privacyFloor: { allowExactResults: true },
 			dataRequirements: { minimumRecords: 10 },

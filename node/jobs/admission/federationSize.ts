@@ -13,7 +13,7 @@ export function requireFederationSize({ run, selection }: JobTraits, { rules, me
 	if (run === PLAIN_ROUNDS.run || members.length <= DEFAULT_MAX_MEMBERS) return;
 	throw new AlthingError(
 		"job.invalid",
-		`This federation has ${members.length} members, and with more than ${DEFAULT_MAX_MEMBERS}, only jobs that use secure aggregation can run. Use a smaller federation for MPC, PSI, homomorphic encryption and robust rules on secret shares.`,
+		`This federation has ${members.length} members. With more than ${DEFAULT_MAX_MEMBERS} members, only jobs that use secure aggregation can run. Use a smaller federation for MPC, PSI, homomorphic encryption and robust rules on secret shares.`,
 		{ key: "technique" },
 	);
 }

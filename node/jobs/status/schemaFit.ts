@@ -106,7 +106,7 @@ function outlookOf(
 	const need = `The job needs at least ${needed} of ${members.length} members`;
 	const count = `${need}, and is known to fit the schemas of ${fitting.length}.`;
 	if (members.some((member) => member.fit === "differs" && isParty(member)))
-		return { enough: "no", summary: "The job does not fit the schema of a member that data.from requires." };
+		return { enough: "no", summary: "The job does not fit the schema of a member required by data.from." };
 	if (fitting.length + open.length < needed)
 		return { enough: "no", summary: `${count} Too few remain for it to start.` };
 	if (fitting.length < needed || open.some(isParty)) {

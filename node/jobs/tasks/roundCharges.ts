@@ -177,7 +177,7 @@ export class RoundCharges {
 		if (!hasHardLimit(job.spec) || this.#fitsPlan(job, requests)) return;
 		throw new AlthingError(
 			"budget.repeated_round",
-			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job is waiting for this node, resume it. The node then takes part without its records.`,
+			`Nothing was released for round ${round + 1}, because repeated rounds have used up the job's epsilon. If the job is waiting for this node, resume the job. The node then takes part without using its records.`,
 		);
 	}
 

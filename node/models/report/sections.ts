@@ -220,7 +220,7 @@ function listGaps({ reporting, cost }: ModelCardFacts): string[] {
 		.map(({ title }) => `"${title}"`);
 	return [
 		overlapping.length > 0 &&
-			`Under ${listText(overlapping)}, some of this organization's records or persons were also in the training data. Those metrics may be optimistic, and are not an independent validation.`,
+			`In the results under ${listText(overlapping)}, some of this organization's records or persons were also in the training data. Those metrics may be optimistic, and are not an independent validation.`,
 		evaluations.every(({ kind, isInternal, headline }) => kind === "test" || isInternal || !headline) &&
 			"This document reports no validation at other centers or in another time period. Performance can be worse in those settings.",
 		!evaluations.some(({ hasSubgroups }) => hasSubgroups) &&

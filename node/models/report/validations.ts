@@ -93,7 +93,7 @@ function hasNewSites({ participants }: JobDetail, { predictions }: ResolvedStudy
 function describeRecords({ predictions, data }: ResolvedStudyJob): string {
 	if (predictions?.testSetsOf === undefined)
 		return `The validation used both the training and the test set of the dataset "${data.set}". The metrics are optimistic if some of those records were also among the training records.`;
-	return "At the organizations that trained the model, the validation used only the test set, with a model that was not trained on that set. For those organizations, this is an internal validation.";
+	return "At the organizations that trained the model, the validation used only the test set, and the validated model was not trained on that set. For those organizations, this is an internal validation.";
 }
 
 function describeProtection({ promise }: JobDetail, { counted }: ModelCost): string {

@@ -99,7 +99,7 @@ export function hasExpired({ expiresAt }: Pick<Grant, "expiresAt">): boolean {
 export function otherDataset(trainer: string, granted: string, other: string): AlthingError {
 	return new AlthingError(
 		"trainer.other_dataset",
-		`Credentials for dataset ${granted} must not give access to dataset ${other}, so trainer ${trainer} cannot hold both datasets. Remove one dataset, or add the code again under another trainer's name.`,
+		`Credentials for dataset ${granted} must not give access to dataset ${other}, so trainer ${trainer} cannot hold both datasets. Remove one dataset, or add the code again under a different trainer name.`,
 		{ trainer },
 	);
 }

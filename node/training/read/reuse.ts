@@ -232,7 +232,7 @@ export function measuredClassWarnings(schema: DatasetSchema, options: TrainOptio
 	if (declarationsOf(options, headerOf(schema)).has(feature.name)) return [];
 
 	return [
-		`Label "${label}" has the ${feature.values.length} classes of the file's earlier schema. If any records have another class or no label, they are left out. If the label has more classes, list all of them with --categories.`,
+		`Label "${label}" uses the ${feature.values.length} classes listed in the file's earlier schema. Records with another class or no label are left out. If the label has more classes, list all of them with --categories.`,
 	];
 }
 

@@ -137,10 +137,10 @@ function column({ value: name, position }: Syntax<"column">, { steps, columns }:
 
 function columnAdvice(name: string, names: readonly string[]): string {
 	if (/^current_(?:date|timestamp)$/i.test(name))
-		return "A result cannot depend on the day of the run. Write a date, such as '2020-01-31'.";
+		return "A result cannot depend on the current date. Write a date, such as '2020-01-31'.";
 	const { meant } = describeMisspelling(name, names).misspelling;
 	if (meant !== undefined) return `Did you mean ${quotedName(meant)}?`;
-	return `Use one of ${shortList(names.map(quotedName), CHOICES_SHOWN)}, and put texts in 'single quotes'.`;
+	return `Use one of ${shortList(names.map(quotedName), CHOICES_SHOWN)}, and put text values in 'single quotes'.`;
 }
 
 /** Codes hold no minutes, and to compare only the days of two timestamps would go unnoticed. */

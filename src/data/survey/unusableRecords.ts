@@ -48,7 +48,7 @@ const MEANT = { number: "numbers", date: "dates", timestamp: "timestamps", "yes-
 const CORRECTION = {
 	number:
 		'Replace such cells with numbers. For censored values, a mapping can do that, as in `age: { values: { "> 89": 90 } }`.',
-	date: "Write dates as 1980-12-31, or state their order with --date-format. Serial numbers of a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. The numeric timestamps of pandas' to_json are not dates either: pass date_format='iso'.",
+	date: "Write dates as 1980-12-31, or state the order of day, month and year with --date-format. Serial numbers from a spreadsheet, such as 29586, are not dates: give their cells a date format and export again. The numeric timestamps of pandas' to_json are not dates either: pass date_format='iso'.",
 	timestamp:
 		"Write timestamps as 1980-12-31 23:59, or state the order of their dates with --date-format. Counts of seconds or days are not timestamps.",
 	"yes-no": "List the column's words under `yes` and `no`.",
@@ -106,7 +106,7 @@ function labelProblemOf(
 			"Label these records or remove them.",
 			...(missing > 0
 				? [
-						"To have jobs leave them out, move the label to the schema's features, and choose it with --label or data.label.",
+						"To have jobs skip records without a label, move the label to the schema's features, and choose it with --label or data.label.",
 					]
 				: []),
 		],

@@ -114,7 +114,7 @@ function mayBeRare({ accuracy }: Metrics): boolean {
 }
 
 const CLAMPED_LABELS =
-	"Labels and predictions are clamped to the schema's bounds here, so these metrics can differ from those of the training.";
+	"Labels and predictions are clamped to the schema's bounds in this evaluation, so these metrics can differ from those that the training job reported.";
 
 const FIXED_THRESHOLDS =
 	"The thresholds are probabilities of the second class, at the edges of this job's fixed bins. The bins are too wide for a calibration intercept or slope.";

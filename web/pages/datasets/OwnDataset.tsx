@@ -139,7 +139,7 @@ function Sources({ sources = [] }: Detail) {
 				label="Sources"
 				rows={summarizeSources(sources)}
 				rowKey={({ origin }) => origin}
-				empty="This dataset was registered with a version of Althing that did not record the sources of a schema."
+				empty="This dataset was registered with a version of Althing that did not record where a schema's values came from."
 				columns={[
 					{ title: "Source", value: (one) => one.origin },
 					{ title: "Fields", value: (one) => one.fields },

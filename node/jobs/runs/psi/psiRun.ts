@@ -116,7 +116,7 @@ export function requireParticipants(
 	if (missing !== undefined)
 		throw new AlthingError(
 			"job.missing_participant",
-			`The job names ${missing}, which is not a participant. Submit it again once that organization is ready to accept.`,
+			`The job names ${missing}, which is not a participant. Submit it again once that organization is ready to accept the job.`,
 			{ missing },
 		);
 }

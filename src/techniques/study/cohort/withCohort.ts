@@ -205,6 +205,6 @@ export function requireWithin(spec: AnalysisSpec, propensity: AnalysisSpec, sett
 	if (theirs!.isSubsetOf(own!) && (propensity.onePerPerson === undefined || hasSameRow)) return;
 	throw new AlthingError(
 		"job.invalid",
-		`The weights "${spec.weights}" are estimated from other rows. Repeat that analysis's \`where\` and \`onePerPerson\` here. Further conditions are allowed only without \`onePerPerson\`.`,
+		`The weights "${spec.weights}" are estimated from other rows. Repeat the propensity analysis's \`where\` and \`onePerPerson\` here. Further conditions are allowed only without \`onePerPerson\`.`,
 	);
 }

@@ -9,11 +9,11 @@ import type { CoxSpec } from "../survival/survivalKeys.ts";
 const OLDER_REVISION =
 	"Studies before revision 5 have no baseline hazard. To get absolute risks, run the study again with `revision: 5`, which needs version 0.5.0 at every member.";
 const NOT_ESTIMATED =
-	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time a finite upper bound or a `horizon`, or set `baseline: common` with a `step`.";
+	"The study could not estimate a baseline hazard. To get absolute risks, use fewer strata or imputed copies, give the time variable a finite upper bound, set a `horizon`, or set `baseline: common` with a `step`.";
 const STRATA =
 	"Each stratum has its own baseline hazard. If a stratum has shorter follow-up than the others, its baseline hazard is extrapolated.";
 const LATE_ENTRY =
-	"Risks are for a record that is followed from time 0, and whose terms keep their values until the horizon.";
+	"Risks assume that a record is followed from time 0, and that its predictor values stay constant until the horizon.";
 
 export const coxAsModel: KindModel<CoxSpec, CoxFit> = {
 	findObstacle({ competing, split }) {

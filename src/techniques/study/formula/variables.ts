@@ -220,7 +220,7 @@ function compileFactorUse(node: Syntax, setting: StudySetting): Described | unde
 		if (factor.code === undefined && factor.column?.kind !== "category")
 			throw invalid(
 				node,
-				"List the factor's levels, as in factor(x, levels = c(1, 2, 4)), or write the number itself.",
+				"List the factor's levels, as in factor(x, levels = c(1, 2, 4)), or use the numeric value directly.",
 			);
 		const values: Numeric["values"] = (table) => factor.values(table).map((level) => level + 1);
 		const expression = { call: "+", of: [describeCode(factor), 1] };

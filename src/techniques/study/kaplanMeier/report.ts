@@ -47,7 +47,7 @@ export function curveFigures(
 		note: test && `${test}${curves.length > 2 ? ` (all ${curves.length} groups)` : ""}`,
 	});
 	const caption = context.isPrivate
-		? "Lines join the estimates at the ends of the grid's intervals, until the noise hides the number at risk. Bands are pointwise 95% intervals that include the noise."
+		? "Lines join the estimates at the ends of the time intervals, and stop where the noise obscures the number at risk. Bands are pointwise 95% intervals that include the noise."
 		: `Bands are pointwise 95% intervals on the ${result.intervalScale ?? "log-log"} scale. Ticks on a curve mark censoring.`;
 	const axis = isIncidence || findAxisFloor(curves) === 0 ? [] : ["The vertical axis does not start at 0."];
 	return pagedFigures(

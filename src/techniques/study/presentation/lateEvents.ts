@@ -6,7 +6,7 @@ import type { Context } from "./context.ts";
 const LATE_EVENTS = {
 	code: "study.outside_bounds",
 	message:
-		"This study used the behavior of builds without the capability `revised-studies`, in which an event after the time's upper bound counts as an event at the bound. If follow-up can exceed that bound, run the study again once every member has upgraded.",
+		"This study used the behavior of builds without the capability `revised-studies`, in which an event after the upper bound of the time variable counts as an event at the bound. If follow-up can exceed that bound, run the study again once every member has upgraded.",
 };
 
 /** An exact study counts its clamped times, and warns itself. */

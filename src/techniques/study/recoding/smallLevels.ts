@@ -91,7 +91,7 @@ function listFactors(kind: AnalysisKind, spec: AnalysisSpec, setting: StudySetti
 	if (spec.smallLevels === undefined) return [];
 	if ("impute" in spec && spec.impute)
 		throw refuseJob(
-			"Imputation models each column's own levels, so `smallLevels` cannot be used with `impute`. Merge the levels in a derived column.",
+			"Imputation uses each column's original levels, so `smallLevels` cannot be used with `impute`. Merge the levels in a derived column.",
 		);
 
 	const inputs = kind.summed(spec, setting).flatMap((set) => set.inputs ?? []);

@@ -41,7 +41,7 @@ function personSentences(job: ResolvedStudyJob): string[] {
 	const rows = boundsOf(job)?.rowsPerPerson;
 	return rows === undefined
 		? []
-		: [`The rows of a person at an organization were weighted down to a total of at most ${rows}.`];
+		: [`Each person's rows at an organization were down-weighted to a total weight of at most ${rows}.`];
 }
 
 function analysisSentence(answer: AnalysisAnswer, at: number, context: Context): string {

@@ -217,7 +217,7 @@ function notesOf(table: TableOne, printed: readonly Line[], context: Context): s
 	const difference = table.groups.length > 1 ? ` SMD: absolute standardized mean difference${averaged}.` : "";
 	const kinds = table.rows.flatMap(({ kind }) => (kind === "withheld" ? [] : [kind]));
 	const percentages = kinds.includes("category")
-		? `Percentages are of the values that are not missing${hasJoined ? `, plus the missing values that are included in a cell marked ${JOINED}` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}.`
+		? `Percentages are based on the values that are not missing${hasJoined ? `, plus the missing values that are included in a cell marked ${JOINED}` : ""}${isPrivate ? ", and are followed by their 95% intervals" : ""}.`
 		: "";
 	const quartiles = kinds.some((kind) => kind !== "category") ? " IQR: lower and upper quartile." : "";
 	const definitions = `${percentages}${quartiles}${difference}`.trim();

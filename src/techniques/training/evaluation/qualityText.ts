@@ -245,7 +245,7 @@ function explainHidden(metrics: ShownMetrics, label: ShownLabel | undefined): st
 function describeTail({ meanError, errorCap }: ShownMetrics): string {
 	if (meanError === undefined) return "";
 	if (errorCap !== undefined) return ` Each error is capped at ${threeDigits(errorCap)}.`;
-	return " The noise hides the few largest errors, so they are estimated from the others. A few outliers far beyond all other errors can go unnoticed.";
+	return " The noise hides the few largest errors, so they are estimated from the remaining errors. A few outliers far beyond all other errors can go unnoticed.";
 }
 
 const EVALUATE =

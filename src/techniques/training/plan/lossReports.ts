@@ -63,7 +63,7 @@ export function planReports({ selection, privacy, training }: ReportingJob): Rep
 	if (sigma > MAX_SIGMA)
 		throw new AlthingError(
 			"privacy.no_headroom",
-			"The noise of the loss reports is too large to sample. Raise privacy.epsilon, lower training.rounds, or choose a selection.strategy that needs no losses.",
+			"The loss reports need more noise than can be generated. Raise privacy.epsilon, lower training.rounds, or choose a selection.strategy that does not use loss reports.",
 		);
 
 	const sitesPerPerson = sitesOf(privacy);

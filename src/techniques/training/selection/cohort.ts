@@ -62,7 +62,7 @@ export function requireSafeCohort(cohort: {
 	if (minimumSurvivors < needed) {
 		throw new AlthingError(
 			"job.cohort_too_small",
-			`Sums of ${minimumSurvivors} participants are too small if ${corruption} of them are corrupt, so at least ${needed} must remain after dropouts. Either set aggregation.minimumSurvivors to ${needed} or more, or remove it.`,
+			`A sum over only ${minimumSurvivors} participants is not safe if ${corruption} of them are corrupt, so at least ${needed} must remain after dropouts. Either set aggregation.minimumSurvivors to ${needed} or more, or remove it.`,
 			{ ...cohort, needed },
 		);
 	}

@@ -8,7 +8,7 @@ export const NOISE_SENTENCES = {
 	"study.too_few_records/noise": () =>
 		"The privacy noise obscures even the number of complete records. Use exact mode, more records or a larger epsilon.",
 	"study.piecewise_exponential": () =>
-		"With differential privacy, this is a piecewise exponential model on a power transformation of time whose exponent is estimated. It does not use Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.",
+		"With differential privacy, this is a piecewise exponential model on a power transformation of time, with an estimated exponent. It does not use Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.",
 	"study.grouped_times": ({ intervals }) =>
 		`With differential privacy, this is a proportional hazards model for times grouped into ${intervals === 1 ? "one period" : `${intervals} periods`}, not Cox's partial likelihood. It has one common baseline hazard, and is not stratified by organization.`,
 	"study.cut_residuals": ({ limit, countFloor }) =>
@@ -24,7 +24,7 @@ export const NOISE_SENTENCES = {
 	"study.withheld/rare_level": () =>
 		"This level or its reference has too few records or events for a valid interval. Merge levels, or use exact mode or a larger epsilon.",
 	"study.withheld/unadjusted": ({ term }) =>
-		`The privacy noise hides how "${term}" varies within its public bounds, so the fit is not adjusted for it. Narrow its bounds in the schema, remove it, or use exact mode.`,
+		`The privacy noise hides how "${term}" varies within its public bounds, so the fit is not adjusted for it. Narrow its bounds in the schema, remove the term, or use exact mode.`,
 	"study.skewed_term/coefficient": () =>
 		"The term is skewed, and a differentially private fit down-weights its long tail. The estimate is the effect among typical values, and can differ from the estimate of an exact fit by more than the interval allows for.",
 	"study.skewed_term/fit": ({ term }) =>
@@ -34,7 +34,7 @@ export const NOISE_SENTENCES = {
 	"study.persons_weighted": ({ rowsPerPerson }) =>
 		`A person with more than ${rowsPerPerson} complete rows is down-weighted to a total weight of ${rowsPerPerson}, both in the fit and in the counts. Standard errors are clustered by person.`,
 	"study.private_ridge": () =>
-		"The ridge penalty shrinks the estimates, and the intervals ignore that bias. It uses noisy standard deviations and a weighted likelihood, so it usually shrinks more than in exact mode.",
+		"The ridge penalty shrinks the estimates, and the intervals ignore that bias. The penalty uses noisy standard deviations and a weighted likelihood, so it usually shrinks the estimates more than in exact mode.",
 	"study.weighted_persons": ({ rowsPerPerson }) =>
 		`Each person's rows have a total weight of at most ${rowsPerPerson}. If a person has more rows than that, the rows are down-weighted, including in the counts. Intervals allow for dependence among a person's rows.`,
 	"study.noisy_curves": ({ noise, end, negativeTimes }) => {
@@ -55,6 +55,6 @@ export const NOISE_SENTENCES = {
 		"The table has no tests: one person can have rows in several groups, so the groups may not be independent.",
 	"study.narrowed_bounds": ({ columns }) => {
 		const entries = columns.map(({ column, low, high }) => `"${column}" to [${low}, ${high}]`);
-		return `The public bounds are much wider than the data, so means and their intervals were computed from clamped values: ${entries.join(", ")}. They do not fully reflect outliers that are too rare to detect through the noise. Tighter bounds in the schema avoid this.`;
+		return `The public bounds are much wider than the data, so means and their intervals were computed from clamped values: ${entries.join(", ")}. These estimates do not fully reflect outliers that are too rare to detect through the noise. Tighter bounds in the schema avoid this.`;
 	},
 } satisfies Partial<SharedSentences>;

@@ -59,7 +59,7 @@ export const SITE_SENTENCES = {
 	"study.withheld/extreme_predictions": () =>
 		"The predictions for its records are too extreme for performance to be measured.",
 	"study.not_cross_validated": () =>
-		"No site could be left out, so only the apparent performance is reported, which is optimistic. Cross-validation needs at least two sites that each pass the disclosure guards on their own, and a successful fit with one of them left out. Merge rare levels, or remove terms.",
+		"No site could be left out for cross-validation, so only the apparent performance is reported, which is optimistic. Cross-validation needs at least two sites that each pass the disclosure guards on their own, and a successful fit with one of them left out. Merge rare levels, or remove terms.",
 	"study.partly_cross_validated": () =>
-		"Some sites could not be left out, so the cross-validated performance covers fewer records than the apparent one.",
+		"Some sites could not be left out for cross-validation, so the cross-validated performance covers fewer records than the apparent performance.",
 } satisfies Partial<SharedSentences>;

@@ -153,7 +153,7 @@ function evaluationBudget(
 	if (share !== undefined) return divideEvaluationBudget(1, multipliers);
 	throw new AlthingError(
 		"privacy.no_headroom",
-		"The noise of this job is too small to cover its evaluations. Raise training.evaluateEveryRounds to evaluate less often.",
+		"This job has too little noise to protect this many evaluations. Raise training.evaluateEveryRounds to evaluate less often.",
 	);
 }
 
