@@ -92,7 +92,9 @@ export function formatMappingFile({ mismatches, mapping }: FileFit): string {
 	const comments = [
 		"The keys are the job's names for the columns. Pass this file with --mapping.",
 		...(open.length > 0
-			? ["If a suggested line's column already has an entry below, edit that entry instead of adding another."]
+			? [
+					"If a suggested line's column already has an entry below, edit that entry instead of adding another.",
+				]
 			: []),
 		...open,
 	];

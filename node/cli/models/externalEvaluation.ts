@@ -25,8 +25,7 @@ export async function evaluateExternal(session: Session, options: EvaluateOption
 			"usage.invalid",
 			"Name the model: a job, --coefficients FILE or --score-column NAME.",
 		);
-	if (data === undefined)
-		throw new AlthingError("usage.invalid", "Specify a file or a dataset with --data.");
+	if (data === undefined) throw new AlthingError("usage.invalid", "Specify a file or a dataset with --data.");
 	requireNone(
 		options,
 		["analysis", "against", "againstColumn", "personal", "mapping"],

@@ -18,7 +18,8 @@ declare module "../contract/answer.ts" {
 	}
 }
 
-const USAGE = "Write a formula with the events and at most one grouping variable, as in deaths ~ sex or deaths ~ 1, and set `personTime`.";
+const USAGE =
+	"Write a formula with the events and at most one grouping variable, as in deaths ~ sex or deaths ~ 1, and set `personTime`.";
 
 const keys = z
 	.strictObject({
