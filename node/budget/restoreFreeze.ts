@@ -6,7 +6,7 @@ import type { LedgerEntry } from "../../src/privacy/budget/records.ts";
 const AUTHOR = "restore";
 
 export const UNFREEZE_NOTICE =
-	"This node was restored from a backup, and its ledger does not include spending after that backup, so the remaining budget may be overstated. If you have not already done so, lower the limits of each dataset and of its parent accounts by the amount spent since the backup (`althing budget set`). If you do not know the amount, freeze the account again.";
+	"This node was restored from a backup, and its ledger does not include spending after that backup, so the remaining budget may be overstated. If you have not already done so, lower the limits of each dataset and of all accounts above it by the amount spent since the backup (`althing budget set`). If you do not know the amount, freeze the account again.";
 
 interface Changes {
 	changesOf(account: string): LedgerEntry[];

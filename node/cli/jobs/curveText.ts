@@ -24,7 +24,7 @@ export function curveText({ rounds, notes }: JobCurve, { colors }: Pick<Output, 
 		evaluated.some(({ site }) => site) &&
 			"The values under HERE are exact and come only from this organization's records. They are not sent to other organizations.",
 		logged.length > 0 &&
-			"For each scalar, the table shows the mean of the values logged in that round. --json also lists the values by step.",
+			"For each scalar, the table shows the mean of the values logged in each round. --json also lists the values by step.",
 		...notes,
 	].filter((line) => typeof line === "string");
 	return [

@@ -88,7 +88,7 @@ export class UnusedAccounts {
 				if (column !== undefined && normalText(column) !== person)
 					throw new AlthingError(
 						"budget.unit",
-						`These records were used in a validation charged to budget ${account}, which protects the persons in column "${column}". The new files are not read with that person column, so the charges cannot be transferred. Nothing was added. Add them to a dataset whose person column is "${column}", or register them as a separate dataset.`,
+						`These records were used in a validation charged to budget ${account}, which protects the persons in column "${column}". The new files are not read with that person column, so the charges cannot be transferred. Nothing was added. Add the records to a dataset whose person column is "${column}", or register them as a separate dataset.`,
 						{ account, column },
 					);
 		await requireMovable(budgets, sources, destination, opens);

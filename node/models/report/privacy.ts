@@ -5,7 +5,7 @@ import { describePart, describeTotal, type ModelCost } from "../../../src/learni
 import { createHeading, type Part } from "./parts.ts";
 
 const PARTS_NOTE =
-	"The privacy accountant composes these components, so the total is usually less than the sum of their epsilons. For a model trained with `althing train`, the total is the limit that was chosen or approved for all components together. An organization may have spent less, for example because only the organization that proposes the training first spends budget on statistics of its own file.";
+	"The privacy accountant composes these components, so the total is usually less than the sum of their epsilons. For a model trained with `althing train`, the total is the limit that was chosen or approved for all components together. An organization may have spent less, for example because only the proposing organization spends budget on statistics of its own file beforehand.";
 
 export function writePrivacy(card: ModelCardFacts): Part[] {
 	const validations = (card.reporting?.evaluations ?? []).flatMap(({ title, protection }) =>

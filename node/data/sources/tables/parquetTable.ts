@@ -137,7 +137,7 @@ export async function layoutsOf(
 /** The engine numbers the names that differ only in case. Registered schemas use its names, so they stay. */
 function markingRenamed(column: TableColumn): TableColumn {
 	const stored = column.name.replace(/_\d+$/, "");
-	const warning = `The file's column "${stored}" is called "${column.name}", because another column has the same name apart from case.`;
+	const warning = `The file's column "${stored}" is called "${column.name}", because another has the same name apart from case.`;
 	return stored === column.name ? column : { ...column, warning };
 }
 
