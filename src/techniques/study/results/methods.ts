@@ -41,7 +41,9 @@ function personSentences(job: ResolvedStudyJob): string[] {
 	const rows = boundsOf(job)?.rowsPerPerson;
 	return rows === undefined
 		? []
-		: [`Where necessary, a person's rows at an organization were down-weighted to a total weight of at most ${rows}.`];
+		: [
+				`Where necessary, a person's rows at an organization were down-weighted to a total weight of at most ${rows}.`,
+			];
 }
 
 function analysisSentence(answer: AnalysisAnswer, at: number, context: Context): string {
