@@ -77,7 +77,7 @@ export const RULES: ReadonlyMap<string, Rule> = new Map(
 		},
 		"privacyFloor.minimumSitesPerPerson": {
 			unstated: 1,
-			risk: ifLower("Persons with records at several organizations can get less protection."),
+			risk: ifLower("Persons with records at several organizations may have a weaker privacy guarantee."),
 		},
 		"dataRequirements.minimumRecords": { risk: ifLower("Jobs can use smaller datasets and cohorts.") },
 		maximumMembers: {

@@ -231,7 +231,7 @@ function askValidation(analysis: Analysis): void {
 	if (model === "cox")
 		analysis.form.ask(
 			"number",
-			at(analysis, "horizon", "Horizon", "The time by which the risk is predicted."),
+			at(analysis, "horizon", "Horizon", "The time horizon of the predicted risk."),
 		);
 	askFormula(analysis, response);
 }

@@ -42,7 +42,7 @@ export function advanceFit(setting: FitSetting, state: FitState, totals: Float64
 	if (state.stage === "done" || totals.length !== planSum(setting, state)?.length)
 		throw new AlthingError(
 			"training.bad_state",
-			"The totals do not belong to this step of the training. Start the job again.",
+			"The aggregated sums do not match the current training step. Start the job again.",
 		);
 	const limited = new Float64Array(totals.length);
 	for (let i = 0; i < totals.length; i++) limited[i] = limitSize(totals[i]!, MAX_TOTAL);
