@@ -24,7 +24,7 @@ it("does not claim that a column with codes lists all its categories", () => {
 	];
 	const features = { columns: [{ name: "ward", kind: "category", values: ["east"], codes: true }] };
 	const text = summaryText({ rows: 9, columns, unseenClasses: [] }, { features } as never);
-	expect(text).toMatch(/ward +category +0 +0 +- +-\n\n.*not counted: ward\.$/);
+	expect(text).toMatch(/ward +category +0 +0 +- +-\n\n.*not counted under NOT LISTED: ward\.$/);
 });
 
 it("says what the formats are, and how to set them", () => {

@@ -151,7 +151,7 @@ describe("a fit's state", () => {
 	const { setting } = createCase("binary");
 
 	it("refuses totals of another length", () => {
-		expect(() => advanceFit(setting, startFit(setting), new Float64Array(4))).toThrow(/do not belong/);
+		expect(() => advanceFit(setting, startFit(setting), new Float64Array(4))).toThrow(/do not match/);
 	});
 
 	it("refuses damaged bytes", () => {
