@@ -137,7 +137,7 @@ it("lets the survivor found anew with its ledger and results", async () => {
 	const before = { spent: await spent(partner), job: await partner.call("job.show", { job: first }) };
 	await partner.stop();
 
-	expect((await abandon(partner, "--yes")).stdout).toContain(`have failed: ${waiting.id.slice(0, 12)}`);
+	expect((await abandon(partner, "--yes")).stdout).toContain(`have now failed: ${waiting.id.slice(0, 12)}`);
 	expect((await abandon(partner, "--yes")).stderr).toContain("none to abandon");
 	await partner.start();
 	expect(before.job.answer).toBeDefined();

@@ -138,7 +138,9 @@ describe("codes", () => {
 		});
 		expect(warnings()).toEqual([
 			"Left out as identifiers or row numbers: serial.",
-			expect.stringMatching(/too few records share each value for a private model to learn from it: remark\..*--text/),
+			expect.stringMatching(
+				/too few records share each value for a private model to learn from it: remark\..*--text/,
+			),
 			"Left out as empty: nothing.",
 		]);
 	});
