@@ -50,13 +50,15 @@ export function describeCommit(): { readonly id: string; readonly changed: boole
 
 /**
  * Returns the commit of `origin/main` whose code the checkout holds, or undefined if there is none. A local commit
- * does not count, because a rebase changes its id. Pages and recorded results may differ.
+ * does not count, because a rebase changes its id. Pages and recorded results may differ. Later commits that change
+ * only pages, benchmarks or tests are passed over, so that all measurements of one build name the same commit.
  */
 export function publishedCommit(checkout = ROOT): string | undefined {
 	try {
 		const base = git(checkout, "merge-base", "HEAD", "origin/main");
 		const changed = git(checkout, "diff", "--name-only", base, "--", ":!*.md", ":!bench/results/*.json");
-		return changed === "" ? base : undefined;
+		if (changed !== "") return undefined;
+		return git(checkout, "log", "-1", "--format=%H", base, "--", ":!*.md", ":!bench", ":!test");
 	} catch {
 		return undefined;
 	}

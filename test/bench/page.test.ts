@@ -94,6 +94,11 @@ it("names a commit only if it is published and holds the measured code", () => {
 	commit("recorded", "bench/README.md", "bench/results/results.json");
 	expect(publishedCommit(checkout)).toBe(published);
 
+	commit("another method", "bench/method.ts");
+	expect(publishedCommit(checkout)).toBeUndefined();
+	git("update-ref", "refs/remotes/origin/main", "HEAD");
+	expect(publishedCommit(checkout)).toBe(published);
+
 	writeFileSync(join(checkout, "code.ts"), "edited");
 	expect(publishedCommit(checkout)).toBeUndefined();
 	commit("edited", "code.ts");
