@@ -28,6 +28,7 @@ it("counts a goal against the best reference, and a failed command as a miss", (
 		["1 of 3", "0 of 2"],
 		["2 of 3", "1 of 2"],
 		["1 of 3", "0 of 2"],
+		["1 of 3", "1 of 2"],
 		["3 of 5", "2 of 4"],
 		["1 of 2", "1 of 2"],
 		["0 of 1", "0 of 1"],

@@ -44,13 +44,16 @@ export function countGoals(all: readonly Comparison[]): Cells[] {
 	const [labeled, survival] = [all.filter((one) => !isSurvival(one)), all.filter(isSurvival)];
 	const isWithin = (mode: "exact" | "private", margin: number) => (one: Comparison) =>
 		(one[mode]?.score ?? Number.NaN) >= findBest(one.table.exactReferences.pooled) - margin;
+	const beatsSmallestSite = (mode: "exact" | "private") => (one: Comparison) =>
+		(one[mode]?.score ?? Number.NaN) > findBest(one.table.exactReferences.smallestSite);
 	const goals: [string, readonly Comparison[], (one: Comparison) => boolean][] = [
 		["Without noise, at most 0.005 behind the best pooled model", labeled, isWithin("exact", 0.005)],
 		["Without noise, at most 0.02 behind it", labeled, isWithin("exact", 0.02)],
+		["Without noise, ahead of the smallest site's best model", labeled, beatsSmallestSite("exact")],
 		[
-			"Without noise, ahead of the smallest site's best model",
-			labeled,
-			({ exact, table }) => (exact?.score ?? Number.NaN) > findBest(table.exactReferences.smallestSite),
+			"At epsilon 2, ahead of the smallest site's best model without noise",
+			labeled.filter((one) => one.private !== undefined),
+			beatsSmallestSite("private"),
 		],
 		[
 			"Without noise, at most 0.005 behind the private default",
