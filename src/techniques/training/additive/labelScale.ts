@@ -5,6 +5,7 @@
 import { COUNT_UNIT, STATISTICS_NORM } from "../automatic/measuring.ts";
 import { KNOTS } from "../job/additiveChoice.ts";
 import { type AdditiveState, type PhaseRules, pooledNoise } from "./additiveState.ts";
+import { findLabelOuterShare } from "./quantiles.ts";
 import type { Terms } from "./terms.ts";
 
 /** Each bin reaches this many times less far than the one before. */
@@ -14,6 +15,8 @@ const BINS = 13;
 const TYPICAL = 0.5;
 /** Noise lifts an empty bin above this many standard deviations with a probability of 3e-7. */
 const THRESHOLD = 5;
+/** A quantile is ignored if the rows beyond it fall short of its level by this many standard deviations of the noise. */
+const STRAY_DEVIATIONS = 3;
 /** A normal distribution's outer quantiles lie about this many standard deviations apart. */
 const SPREAD_IN_SCALES = 3.5;
 /** Labels within this many scales of the median count as equal to it. */
@@ -28,6 +31,25 @@ function reachesOf({ label }: Terms): number[] {
 	const reaches = [label!.largest - label!.least];
 	while (reaches.length < BINS) reaches.push(reaches.at(-1)! / RATIO);
 	return reaches;
+}
+
+/**
+ * Returns the distance between the label's outer quantiles. Noise occasionally sends one of them far toward a loose bound,
+ * which would inflate the scale and with it all later noise, so quantiles that the histogram refutes are left out.
+ */
+function measureSpread(terms: Terms, state: AdditiveState): number {
+	const [center, reaches] = [medianOf(state), reachesOf(terms)];
+	const outerShare = findLabelOuterShare(terms, state.noise);
+	const isStray = (quantile: number) => {
+		const bins = reaches.filter((reach) => reach >= Math.abs(quantile - center)).length;
+		const beyond = state.pooled.subarray(1, 1 + bins).reduce((sum, share) => sum + share, 0);
+		return beyond + STRAY_DEVIATIONS * pooledNoise(state) * Math.sqrt(bins) < outerShare * STATISTICS_NORM;
+	};
+
+	const quantiles = state.quantiles.subarray(-KNOTS);
+	const isChecked = terms.isEdition5 && state.sums > 0;
+	const kept = quantiles.filter((quantile) => !isChecked || quantile === center || !isStray(quantile));
+	return kept.at(-1)! - kept[0]!;
 }
 
 export const labelPhase: PhaseRules = {
@@ -48,7 +70,7 @@ export const labelPhase: PhaseRules = {
 	end(terms, state) {
 		if (terms.label === undefined) return {};
 
-		const { pooled, quantiles } = state;
+		const { pooled } = state;
 		const reaches = reachesOf(terms);
 		let squares = 0;
 		for (const [bin, reach] of reaches.entries()) {
@@ -64,7 +86,7 @@ export const labelPhase: PhaseRules = {
 				? 0
 				: (TYPICAL * reaches[pairs.indexOf(Math.max(...pairs))]!) / Math.sqrt(RATIO);
 
-		const ofQuantiles = (quantiles.at(-1)! - quantiles.at(-KNOTS)!) / SPREAD_IN_SCALES;
+		const ofQuantiles = measureSpread(terms, state) / SPREAD_IN_SCALES;
 		const scale = Math.max(Math.sqrt(squares), ofQuantiles, ofFullest, reaches.at(-1)!);
 		const tied = reaches.reduce(
 			(sum, reach, bin) => sum + (reach <= TIE * scale ? (pooled[1 + bin] ?? 0) : 0),

@@ -34,6 +34,14 @@ function binUnit({ curves, label, cells }: Terms, column?: Measured): number {
 	return STATISTICS_NORM * Math.sqrt(weight / Math.max(1, curves.length + ofLabel));
 }
 
+/**
+ * Returns the share of the rows that should lie beyond each of the label's two outer quantiles.
+ * @param noise the standard deviation of the noise on one round's means
+ */
+export function findLabelOuterShare(terms: Terms, noise: number): number {
+	return levelsFor(noise / binUnit(terms, terms.label))[0]!;
+}
+
 export const quantilesPhase: PhaseRules = {
 	counts: true,
 	length: (terms) => 1 + BINS * measuredOf(terms).length,

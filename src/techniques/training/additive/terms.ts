@@ -89,8 +89,11 @@ export interface Terms extends Blocks, CurveRule {
 	/** `model.neutralGaps`, without which `gaps` is empty, and the fit keeps the steps of earlier builds. */
 	readonly hasNeutralGaps: boolean;
 	readonly gaps: readonly Gap[];
-	/** From edition 5 on, a group of codes keeps the counts of its buckets, and loses the empty ones. */
-	readonly keepsCounts: boolean;
+	/**
+	 * From edition 5 on, a group of codes keeps the counts of its buckets and loses the empty ones, and the label's scale
+	 * ignores quantiles that lie beyond the rows.
+	 */
+	readonly isEdition5: boolean;
 	/** `model.cells`, or 0. */
 	readonly cells: number;
 	readonly label: Measured | undefined;
@@ -120,7 +123,7 @@ export function termsOf(
 	{ features, label }: DatasetSchema,
 	cells = 0,
 	hasNeutralGaps = false,
-	keepsCounts = false,
+	isEdition5 = false,
 ): Terms {
 	const encoder = new FeatureEncoder(features);
 	const { columns, layout, scale, width: inputs } = encoder;
@@ -189,7 +192,7 @@ export function termsOf(
 		levels,
 		codeColumns,
 		hasNeutralGaps,
-		keepsCounts,
+		isEdition5,
 		gaps: hasNeutralGaps ? gapsOf(encoder, direct) : [],
 		cells,
 		label: least === undefined ? undefined : { least, largest: largest!, input: undefined, hasFlag: false },

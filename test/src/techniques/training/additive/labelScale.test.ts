@@ -1,0 +1,32 @@
+import { expect, it } from "vitest";
+import { labelPhase } from "../../../../../src/techniques/training/additive/labelScale.ts";
+import { batchOf, drawsOf, fitted, jobOf, numbers } from "./fitting.ts";
+
+const BOUND = 8192;
+
+/** Returns the scale, in the label's unit, that skewed labels get if their top quantile has been estimated as `top`. */
+function measureScale(keys: object, top?: number): number {
+	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, BOUND] }, keys);
+	const { normal } = drawsOf(3);
+	const rows = Array.from({ length: 4000 }, () => [normal(), 80 * Math.exp(0.7 * normal())]);
+	const lastRound = job.schedule.label - 1;
+	const state = fitted(job, batchOf(job, rows), { isVoid: (round) => round > lastRound }).states.at(-1)!;
+
+	const quantiles = top === undefined ? state.quantiles : state.quantiles.with(-1, (2 * top) / BOUND - 1);
+	return (labelPhase.end!(job.terms, { ...state, quantiles }).label!.scale * BOUND) / 2;
+}
+
+it("ignores a quantile that noise has sent far beyond the labels", () => {
+	// The labels' standard deviation is 81.
+	expect(measureScale({ edition: 5 }, 4000)).toBeGreaterThan(50);
+	expect(measureScale({ edition: 5 }, 4000)).toBeLessThan(160);
+});
+
+it("uses a quantile that the labels reach", () => {
+	expect(measureScale({ edition: 5 })).toBe(measureScale({}));
+	expect(measureScale({ edition: 5 }, 290)).toBe(measureScale({}, 290));
+});
+
+it("keeps the scale of a job without the edition, on which older members must agree", () => {
+	expect(measureScale({}, 4000)).toBeGreaterThan(1000);
+});
