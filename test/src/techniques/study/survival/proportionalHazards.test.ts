@@ -42,7 +42,7 @@ describe("the test of proportional hazards", () => {
 	});
 
 	test.each<[string, unknown, (time: number, row: number) => number]>([
-		["no logarithm", "log", (time, row) => (row === 0 ? 0 : time)],
+		["logarithm is undefined", "log", (time, row) => (row === 0 ? 0 : time)],
 		["at the same time", true, () => 100],
 	])("keeps the fit, and warns of: %s", (reason, proportionalHazardsTest, timeOf) => {
 		const change = ({ time }: Columns) => ({ time: time!.map(timeOf) });
