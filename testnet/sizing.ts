@@ -102,9 +102,10 @@ function refuseSize(
 	const sizes = allowedSizes(spec, job);
 	const advice = sizes.length === 0 ? "No testnet size works" : `Use --nodes ${ranges(sizes)}`;
 	// A node advises changing the charter, but the testnet writes its own.
-	const reason = cause.message.includes("sumsOfTwo")
-		? "on a testnet, its secure aggregation needs at least three"
-		: cause.message.replace(/\.$/, "");
+	const reason =
+		cause.facts.missingRule === "sumsOfTwo"
+			? "on a testnet, its secure aggregation needs at least three"
+			: cause.message.replace(/\.$/, "");
 	return new AlthingError(
 		"usage.invalid",
 		`Job ${spec.name} cannot run with ${members} organizations: ${reason}. ${advice}.`,

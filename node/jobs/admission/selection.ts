@@ -137,14 +137,15 @@ export function requireEnoughWithRecords(spec: ResolvedSpecification, charter: C
 
 /** @throws AlthingError `job.too_few_parties` */
 function requirePairCanRun(spec: ResolvedSpecification, charter: Charter, members: number): void {
-	const refuse = (why: string) => {
+	const refuse = (why: string, facts: { missingRule?: string } = {}) => {
 		const counted = members === charter.members.length ? members : `${members} with records`;
 		const message = `This job needs ${MIN_ADDING} or more organizations, but the federation has ${counted}. ${why}`;
-		throw new AlthingError("job.too_few_parties", message, { members });
+		throw new AlthingError("job.too_few_parties", message, { members, ...facts });
 	};
 	if (!isPair(spec, charter))
 		refuse(
 			`Two organizations can run it if their charter has minimumCohort: 2 and sumsOfTwo: true, which \`althing federation create --two-members\` sets. Each then learns the other's totals, noised if the job has differential privacy. ${howToAmend("sumsOfTwo")}`,
+			{ missingRule: "sumsOfTwo" },
 		);
 
 	const { sums, selection, alignment } = traitsOf(spec);
