@@ -97,7 +97,7 @@ function keysText(
 	if (key === null) {
 		parts.push(
 			next === undefined
-				? "The federation has no key yet. It is generated once the number of members reaches the charter's minimum cohort size."
+				? "The federation has no key yet. It is generated once the number of members reaches `minimumCohort` in the federation's charter."
 				: "The federation's key is being generated. This requires a quorum, and most of the earliest members, to be connected.",
 		);
 	} else {

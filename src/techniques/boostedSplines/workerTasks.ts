@@ -43,7 +43,7 @@ export function createSplineTasks(cache: JobCache): SumTasks {
 			if (survivors !== job.plan.participants)
 				throw new AlthingError(
 					"training.incomplete_sum",
-					"A sum lacks the contribution of one of the job's participants. Submit the job again.",
+					"One of the participating organizations is missing from an aggregated sum. Submit the job again.",
 				);
 			return cache.use(
 				job,

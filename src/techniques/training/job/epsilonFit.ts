@@ -139,6 +139,6 @@ function eventsOf(epsilon: number, delta: number, { rounds, samplingRate, sitesP
 function epsilonTooSmall(epsilon: number): AlthingError {
 	return new AlthingError(
 		"train.epsilon_too_small",
-		`No training run fits within epsilon ${epsilon} under the accounting of this dataset's budget. Choose a larger epsilon.`,
+		`No training run fits within epsilon ${epsilon} with the privacy accounting method that this dataset's budget uses. Choose a larger epsilon.`,
 	);
 }
