@@ -15,7 +15,7 @@ const BINS = 13;
 const TYPICAL = 0.5;
 /** Noise lifts an empty bin above this many standard deviations with a probability of 3e-7. */
 const THRESHOLD = 5;
-/** A quantile is ignored if the rows beyond it fall short of its level by this many standard deviations of the noise. */
+/** A quantile is moved inward if the rows beyond it fall short of its level by this many standard deviations of the noise. */
 const STRAY_DEVIATIONS = 3;
 /** A normal distribution's outer quantiles lie about this many standard deviations apart. */
 const SPREAD_IN_SCALES = 3.5;
@@ -35,21 +35,20 @@ function reachesOf({ label }: Terms): number[] {
 
 /**
  * Returns the distance between the label's outer quantiles. Noise occasionally sends one of them far toward a loose bound,
- * which would inflate the scale and with it all later noise, so quantiles that the histogram refutes are left out.
+ * which would inflate the scale and with it all later noise, so they are limited to the range that the histogram supports.
  */
 function measureSpread(terms: Terms, state: AdditiveState): number {
-	const [center, reaches] = [medianOf(state), reachesOf(terms)];
-	const outerShare = findLabelOuterShare(terms, state.noise);
-	const isStray = (quantile: number) => {
-		const bins = reaches.filter((reach) => reach >= Math.abs(quantile - center)).length;
-		const beyond = state.pooled.subarray(1, 1 + bins).reduce((sum, share) => sum + share, 0);
-		return beyond + STRAY_DEVIATIONS * pooledNoise(state) * Math.sqrt(bins) < outerShare * STATISTICS_NORM;
-	};
+	const [lowest, highest] = [state.quantiles.at(-KNOTS)!, state.quantiles.at(-1)!];
+	if (!terms.isEdition5 || state.sums === 0) return highest - lowest;
 
-	const quantiles = state.quantiles.subarray(-KNOTS);
-	const isChecked = terms.isEdition5 && state.sums > 0;
-	const kept = quantiles.filter((quantile) => !isChecked || quantile === center || !isStray(quantile));
-	return kept.at(-1)! - kept[0]!;
+	const outerShare = findLabelOuterShare(terms, state.noise) * STATISTICS_NORM;
+	let beyond = 0;
+	for (const [bin, reach] of reachesOf(terms).entries()) {
+		beyond += state.pooled[1 + bin]!;
+		if (beyond + STRAY_DEVIATIONS * pooledNoise(state) * Math.sqrt(bin + 1) >= outerShare)
+			return Math.min(highest, medianOf(state) + reach) - Math.max(lowest, medianOf(state) - reach);
+	}
+	return highest - lowest;
 }
 
 export const labelPhase: PhaseRules = {

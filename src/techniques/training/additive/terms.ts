@@ -91,7 +91,7 @@ export interface Terms extends Blocks, CurveRule {
 	readonly gaps: readonly Gap[];
 	/**
 	 * From edition 5 on, a group of codes keeps the counts of its buckets and loses the empty ones, and the label's scale
-	 * ignores quantiles that lie beyond the rows.
+	 * limits quantiles that lie beyond the rows.
 	 */
 	readonly isEdition5: boolean;
 	/** `model.cells`, or 0. */

@@ -16,7 +16,7 @@ function measureScale(keys: object, top?: number): number {
 	return (labelPhase.end!(job.terms, { ...state, quantiles }).label!.scale * BOUND) / 2;
 }
 
-it("ignores a quantile that noise has sent far beyond the labels", () => {
+it("limits a quantile that noise has sent far beyond the labels", () => {
 	// The labels' standard deviation is 81.
 	expect(measureScale({ edition: 5 }, 4000)).toBeGreaterThan(50);
 	expect(measureScale({ edition: 5 }, 4000)).toBeLessThan(160);
@@ -29,4 +29,15 @@ it("uses a quantile that the labels reach", () => {
 
 it("keeps the scale of a job without the edition, on which older members must agree", () => {
 	expect(measureScale({}, 4000)).toBeGreaterThan(1000);
+});
+
+it("keeps a spread if a stray quantile is the only one above a common label", () => {
+	const job = jobOf(numbers(1, [-5, 5]), { column: "y", kind: "number", bounds: [0, 1000] }, { edition: 5 });
+	const { normal } = drawsOf(3);
+	const rows = Array.from({ length: 300 }, normal).map((x) => [x, x > 0.67 ? 100 : 10]);
+	const isVoid = (round: number) => round >= job.schedule.label;
+	const { label } = fitted(job, batchOf(job, rows), { seed: 68, isVoid }).additive;
+
+	// The labels' standard deviation is 39.
+	expect((label.scale * 1000) / 2).toBeGreaterThan(10);
 });
