@@ -13,7 +13,7 @@ export function earlierCharterNotices(own: Charter, current: Charter): string[] 
 	];
 	const since = changes.length === 0 ? "" : ` Since then: ${changes.join("; ")}.`;
 	return [
-		`The job was submitted under version ${own.version} of the federation's charter, but version ${current.version} is in force.${since} If in doubt, reject the job and have it submitted again.`,
+		`The job was submitted under the federation's charter version ${own.version}, but version ${current.version} is in force.${since} If in doubt, reject the job and have it submitted again.`,
 	];
 }
 
