@@ -5,8 +5,8 @@ import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/me
 import type { Finding } from "./featureFinding.ts";
 import { recordsIn, TEXT_FORMS } from "./forms.ts";
 import { type Counted, categoriesAmong, type Measured, numberCells, reaches, total } from "./measured.ts";
-import type { MeasuringPlan } from "./measuringPlan.ts";
-import { estimateRange, numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
+import { isExactReading, type MeasuringPlan } from "./measuringPlan.ts";
+import { type Bulk, estimateRange, numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
 
 /** A numeric label with more selected values than this is treated as a quantity. */
 export const MAX_NUMERIC_CLASSES = 20;
@@ -16,6 +16,8 @@ const MIN_CLASS_COVERAGE = 0.8;
 const BINARY_COVERAGE = 0.95;
 /** Class codes rarely reach this number. */
 export const QUANTITY_MAGNITUDE = 64;
+/** A measurement in coarse steps has at least this many selected values and range cells. Its rarest value has few records. */
+const COARSE_STEPS = { values: 11, cells: 3, rarestSigmas: 12 };
 /** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
 const MANY_CODES = 16;
 /** Each of a count's last `values` named values has at most `ratio` times the records of the one two before it. The last has few. */
@@ -27,9 +29,10 @@ const FADING = { values: 4, ratio: 0.8, lastSigmas: 18 };
 const CLEARLY_UNEXPLAINED = { large: 4, small: 2.5 };
 
 export function labelFinding(
-	{ labelKind: wanted, size }: Pick<MeasuringPlan, "labelKind" | "size">,
+	plan: MeasuringPlan,
 	{ forms, survey, values, valueSigma }: Pick<Measured, "forms" | "survey" | "values" | "valueSigma">,
 ): Finding {
+	const { labelKind: wanted, size } = plan;
 	/** Whether these values leave clearly more of `count` records unexplained than the noise on both does. */
 	const leaves = (found: Counted, count: number, variance: number): boolean =>
 		count - total(found) >
@@ -54,13 +57,27 @@ export function labelFinding(
 		(numeric.length > 2 && hasFractions(cells.counts, cells.sigma)) ||
 		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
 		(hasRareNumbers && !isBinary && reaches(numbers, wanted === "class" ? QUANTITY_MAGNITUDE : MANY_CODES)) ||
-		(wanted === undefined && fadesOut(numeric, valueSigma));
+		(wanted === undefined && fadesOut(numeric, valueSigma)) ||
+		(wanted === undefined && !isExactReading(plan) && hasCoarseSteps(numeric, numbers, valueSigma));
 	if (!isQuantity) return classes(values, hasRareNumbers);
 	return {
 		kind: "number",
 		bounds: size === "large" ? numberBounds(numbers, cells) : smallLabelBounds(numbers, cells),
 		range: estimateRange(cells),
 	};
+}
+
+/**
+ * Whether integers look like a rounded measurement, such as a speed in steps of 5. Few values then cover most records,
+ * and the noise can hide both the other values and their total.
+ */
+function hasCoarseSteps(integers: Counted, numbers: Bulk, sigma: number): boolean {
+	return (
+		integers.length >= COARSE_STEPS.values &&
+		numbers.filledCells >= COARSE_STEPS.cells &&
+		reaches(numbers, QUANTITY_MAGNITUDE) &&
+		integers.some(([, count]) => count <= COARSE_STEPS.rarestSigmas * sigma)
+	);
 }
 
 /**

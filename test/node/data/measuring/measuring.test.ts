@@ -160,6 +160,29 @@ describe("a label of integers", () => {
 
 		expect(kinds.filter((one) => one === kind).length).toBeGreaterThan(6);
 	});
+
+	/** How often the wind speeds 10, 15, 20 and so on occur in a part of dplyr's `storms` (NOAA). */
+	const winds = [
+		24, 79, 323, 816, 1161, 814, 737, 704, 575, 453, 379, 413, 252, 235, 170, 143, 173, 93, 103, 65, 78, 74,
+		53, 44, 35, 19, 18, 12, 5, 7, 2,
+	];
+
+	it.each([
+		["is a quantity if it is measured in coarse steps", winds, 5, "number"],
+		["holds classes if widely spaced codes are all common", new Array(12).fill(900), 10, "class"],
+		["holds classes if there are few widely spaced codes", [3000, 2000, 1500, 1000, 220], 30, "class"],
+	] as const)("%s", async (_, counts, step, kind) => {
+		// Ten features take so much of the budget that the noise can hide the label's rare values.
+		const header = Array.from({ length: 10 }, (_, column) => `x${column},`).join("");
+		const rows = counts.flatMap((count, i) => new Array(count).fill(`${"2.5,".repeat(10)}${10 + step * i}`));
+		const path = join(folder, "steps.csv");
+		await writeFile(path, `${header}y\n${rows.join("\n")}\n`);
+		const { measure } = await measureFile(path, { label: "y", epsilon: 0.46, delta: 1e-7 });
+
+		const kinds = await Promise.all(Array.from({ length: 40 }, async () => (await measure())?.label.kind));
+
+		expect(kinds.filter((one) => one === kind).length).toBeGreaterThan(37);
+	});
 });
 
 it("moves each release by one count at most when a record is added", () => {
