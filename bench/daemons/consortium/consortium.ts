@@ -39,7 +39,7 @@ export const consortium: Bench<Options> = {
 	},
 	libraries: ["libp2p"],
 	notes: [
-		`Requires Linux, and 400 MiB for each daemon. The jobs are configs/jobs/digits-8x8.yaml and the Table 1 and regression of study.yaml, without a timeout of their own. Each member has ${ROWS} records for each.`,
+		`Requires Linux, and 450 MiB for each daemon. The jobs are configs/jobs/digits-8x8.yaml and the Table 1 and regression of study.yaml, without a timeout of their own. Each member has ${ROWS} records for each.`,
 		"All daemons share this machine's cores, so a step takes at least the CPU of all daemons divided by the cores. With a machine each, it would take about one daemon's CPU and the links' delays.",
 		`CPU is that of the mean daemon, with all its threads. Steady rounds are those after round ${WARM_UP_ROUNDS}, except the last.`,
 		"A setback is a failed attempt, a round without some member, or a replaced coordinator. A penalty is a fault that one member logs against another. All members are honest, so the benchmark fails on either.",
