@@ -31,7 +31,7 @@ it("gives the median and the worst of all unseen tables", () => {
 		Number.parseFloat(cellsAfter(method, `${from}::${name}`).at(-1)!),
 	);
 
-	const [middle, worst] = [median(kept), Math.min(...kept)];
+	const [middle, worst] = [Math.floor(median(kept)), Math.min(...kept)];
 	const claim = new RegExp(`all ${kept.length} .* median of ${middle} ?%.* ${worst} ?% at worst`);
 	for (const page of [readme, method]) expect(page.replaceAll("*", "")).toMatch(claim);
 });
