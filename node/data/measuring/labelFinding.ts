@@ -6,7 +6,7 @@ import type { Finding } from "./featureFinding.ts";
 import { recordsIn, TEXT_FORMS } from "./forms.ts";
 import { type Counted, categoriesAmong, type Measured, numberCells, reaches, total } from "./measured.ts";
 import { isExactReading, type MeasuringPlan } from "./measuringPlan.ts";
-import { type Bulk, estimateRange, numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
+import { estimateRange, numberBounds, numberBulk, smallLabelBounds } from "./ranges.ts";
 
 /** A numeric label with more selected values than this is treated as a quantity. */
 export const MAX_NUMERIC_CLASSES = 20;
@@ -16,8 +16,11 @@ const MIN_CLASS_COVERAGE = 0.8;
 const BINARY_COVERAGE = 0.95;
 /** Class codes rarely reach this number. */
 export const QUANTITY_MAGNITUDE = 64;
-/** A measurement in coarse steps has at least this many selected values and range cells. Its rarest value has few records. */
-const COARSE_STEPS = { values: 11, cells: 3, rarestSigmas: 12 };
+/**
+ * A measurement in coarse steps has at least `values` selected values, and `evenGaps` of the gaps between them are one step.
+ * The rarest value has few records, both in standard deviations of the noise and as a share of the most frequent value's.
+ */
+const COARSE_STEPS = { values: 11, evenGaps: 0.7, rarestSigmas: 12, rarestShare: 1 / 3 };
 /** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
 const MANY_CODES = 16;
 /** Each of a count's last `values` named values has at most `ratio` times the records of the one two before it. The last has few. */
@@ -58,7 +61,7 @@ export function labelFinding(
 		(total(numeric) < MIN_CLASS_COVERAGE * numbers.count && (numeric.length < 2 || hasRareNumbers)) ||
 		(hasRareNumbers && !isBinary && reaches(numbers, wanted === "class" ? QUANTITY_MAGNITUDE : MANY_CODES)) ||
 		(wanted === undefined && fadesOut(numeric, valueSigma)) ||
-		(wanted === undefined && !isExactReading(plan) && hasCoarseSteps(numeric, numbers, valueSigma));
+		(wanted === undefined && !isExactReading(plan) && hasCoarseSteps(numeric, valueSigma));
 	if (!isQuantity) return classes(values, hasRareNumbers);
 	return {
 		kind: "number",
@@ -71,12 +74,18 @@ export function labelFinding(
  * Whether integers look like a rounded measurement, such as a speed in steps of 5. Few values then cover most records,
  * and the noise can hide both the other values and their total.
  */
-function hasCoarseSteps(integers: Counted, numbers: Bulk, sigma: number): boolean {
+function hasCoarseSteps(integers: Counted, sigma: number): boolean {
+	if (integers.length < COARSE_STEPS.values) return false;
+
+	const ascending = integers.map(([value]) => Number(value)).sort((one, other) => one - other);
+	const gaps = ascending.slice(1).map((value, before) => value - ascending[before]!);
+	const step = Math.min(...gaps);
+	const counts = integers.map(([, count]) => count);
+	const few = Math.min(COARSE_STEPS.rarestSigmas * sigma, COARSE_STEPS.rarestShare * Math.max(...counts));
 	return (
-		integers.length >= COARSE_STEPS.values &&
-		numbers.filledCells >= COARSE_STEPS.cells &&
-		reaches(numbers, QUANTITY_MAGNITUDE) &&
-		integers.some(([, count]) => count <= COARSE_STEPS.rarestSigmas * sigma)
+		step > 1 &&
+		gaps.filter((gap) => gap === step).length >= COARSE_STEPS.evenGaps * gaps.length &&
+		Math.min(...counts) <= few
 	);
 }
 

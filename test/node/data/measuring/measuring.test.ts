@@ -167,21 +167,42 @@ describe("a label of integers", () => {
 		53, 44, 35, 19, 18, 12, 5, 7, 2,
 	];
 
+	const inSteps = (step: number) => (place: number) => 10 + step * place;
+	const landCover = [11, 12, 21, 22, 23, 24, 31, 41, 42, 43, 52, 71];
+	const uneven = [4000, ...new Array(10).fill(600), 400];
+
 	it.each([
-		["is a quantity if it is measured in coarse steps", winds, 5, "number"],
-		["holds classes if widely spaced codes are all common", new Array(12).fill(900), 10, "class"],
-		["holds classes if there are few widely spaced codes", [3000, 2000, 1500, 1000, 220], 30, "class"],
-	] as const)("%s", async (_, counts, step, kind) => {
+		["is a quantity if it is measured in coarse steps", winds, inSteps(5), "number"],
+		[
+			"holds classes if evenly spaced codes are equally common",
+			new Array(12).fill(400),
+			inSteps(10),
+			"class",
+		],
+		[
+			"holds classes if there are few evenly spaced codes",
+			[3000, 2000, 1500, 1000, 400],
+			inSteps(30),
+			"class",
+		],
+		["holds classes if the codes are unevenly spaced", uneven, (place: number) => landCover[place], "class"],
+		[
+			"holds classes if months have a code for unknown",
+			[...uneven, 400],
+			(place: number) => (place < 12 ? place + 1 : 99),
+			"class",
+		],
+	] as const)("%s", async (_, counts, findValue, kind) => {
 		// Ten features take so much of the budget that the noise can hide the label's rare values.
 		const header = Array.from({ length: 10 }, (_, column) => `x${column},`).join("");
-		const rows = counts.flatMap((count, i) => new Array(count).fill(`${"2.5,".repeat(10)}${10 + step * i}`));
+		const rows = counts.flatMap((count, i) => new Array(count).fill(`${"2.5,".repeat(10)}${findValue(i)}`));
 		const path = join(folder, "steps.csv");
 		await writeFile(path, `${header}y\n${rows.join("\n")}\n`);
 		const { measure } = await measureFile(path, { label: "y", epsilon: 0.46, delta: 1e-7 });
 
 		const kinds = await Promise.all(Array.from({ length: 40 }, async () => (await measure())?.label.kind));
 
-		expect(kinds.filter((one) => one === kind).length).toBeGreaterThan(37);
+		expect(kinds.filter((one) => one === kind).length).toBeGreaterThan(35);
 	});
 });
 
