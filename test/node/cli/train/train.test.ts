@@ -317,7 +317,7 @@ it("warns that a label from a measured feature may lack classes", () => {
 	const columns = { ward: { kind: "category", values: ["east", "west"] } };
 	const measured = datasetSchemaShape.parse({ ...SCHEMA, features: { ...SCHEMA.features, columns } });
 	const warningsWith = (flags: Partial<TrainOptions>) => measuredClassWarnings(measured, flags as never);
-	expect(warningsWith({ label: "ward" })).toEqual([expect.stringContaining("has the 2 classes")]);
+	expect(warningsWith({ label: "ward" })).toEqual([expect.stringContaining("uses the 2 classes")]);
 	expect(warningsWith({ label: "ward", categories: ["ward=east,west"] })).toEqual([]);
 	expect(warningsWith({ label: "y" })).toEqual([]);
 });
