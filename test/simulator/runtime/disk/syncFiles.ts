@@ -115,6 +115,15 @@ export function simulateSyncFiles(): void {
 		const flag = mode & COPYFILE_EXCL ? "wx" : "w";
 		writeFile(to, realFs.readFileSync(from), { flag, mode: realFs.statSync(from).mode & 0o777 });
 	});
+	// A node stores the times of its data files. Real fractions vary in length, and so would the size of a backup.
+	intercept(fs, "statSync", (_, path, options) => {
+		const stats = realFs.statSync(path, options);
+		if (typeof stats?.ctimeMs !== "number") return stats;
+		return Object.assign(stats, {
+			ctimeMs: Math.floor(stats.ctimeMs),
+			mtimeMs: Math.floor(Number(stats.mtimeMs)),
+		});
+	});
 	intercept(fs, "statfsSync", (_, path, options) => {
 		const real = realFs.statfsSync(path);
 		const disk = findDisk(path);
