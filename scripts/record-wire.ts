@@ -94,12 +94,15 @@ async function record(commit: string, checkout: string): Promise<void> {
 	);
 	const { federationId, federation } = parseTicket(ticket);
 	const samples = samplesOf(sent);
+	// A leader sends the job's start itself, so only another member's messages can be replayed.
+	const ofFirstJob = agreed.filter(({ name }) => name === agreed[0]?.name);
+	const follower = ofFirstJob.find(({ body }) => "start" in decodeAgreementMessage(fromBase64(body)))?.to;
 	writeRecording(commit, {
 		schemas: await schemaDigests(checkout),
 		ticket,
 		topic: federationNames(federationId, federation).topic("rounds"),
 		samples,
-		agreement: agreed.filter(({ name, to }) => name === agreed[0]?.name && to === agreed[0].to),
+		agreement: ofFirstJob.filter(({ to }) => to === follower),
 		chain: chain.links.map((link) => toBase64(encodeCanonical(link as never))),
 		jobs: await Array.fromAsync(new Set(signed), async (job) => ({
 			signed: job,
