@@ -41,7 +41,8 @@ export const accuracy: Bench<Options> = {
 			choices: ["both", "exact", "private", "none"],
 		},
 		nodes: {
-			description: "3, or 1 for a faster run in which one node holds the records of all three sites (marked §)",
+			description:
+				"3, or 1 for a faster run in which one node holds the records of all three sites (marked §)",
 			default: "3",
 			choices: ["3", "1"],
 		},
