@@ -22,7 +22,7 @@ export async function tryDropIns(
 	await run("chmod", ["-R", "a+rX", inputs]);
 	await buildImage(podman, base, inputs, version);
 	const standIns = ["nvidia0", "nvidiactl", "nvidia-uvm"].map((name) => `/dev/null:/dev/${name}`);
-	const server = await Server.boot(podman, "server", IMAGE, [`${inputs}:${INPUTS}:ro`, ...standIns]);
+	const server = await Server.boot(podman, "python", IMAGE, [`${inputs}:${INPUTS}:ro`, ...standIns]);
 
 	const althing: Althing = (...args) => podman.call("exec", server.name, "althing", ...args);
 	const advice = (name?: string) => askDoctor(podman, server.name, althing, name);

@@ -36,7 +36,7 @@ export class Server {
 		volumes: readonly string[],
 	): Promise<Server> {
 		await podman.run(
-			...["--detach", "--replace", `--name=${name}`, "--systemd=false", "--cgroupns=private"],
+			...["--detach", `--name=${name}`, "--systemd=false", "--cgroupns=private"],
 			...[`--uidmap=0:${FIRST_ID}:65536`, `--gidmap=0:${FIRST_ID}:65536`],
 			...["--cap-add=SYS_ADMIN,SYS_PTRACE,NET_ADMIN,AUDIT_WRITE", "--tmpfs=/run"],
 			...["--security-opt=unmask=ALL", "--security-opt=seccomp=unconfined"],
@@ -47,6 +47,11 @@ export class Server {
 		const server = new Server(podman, name);
 		await server.waitFor("sudo systemctl is-active basic.target");
 		return server;
+	}
+
+	/** Kills the server. `Podman.close` removes it later, because removing it now would race with Podman's own clean-up. */
+	async powerOff(): Promise<void> {
+		await this.podman.call("stop", "--time=0", this.name);
 	}
 
 	/**

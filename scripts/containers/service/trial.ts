@@ -60,6 +60,7 @@ export async function tryService(
 		console.error(await server.run("sudo journalctl --lines=40 --unit='althing*'"));
 		throw error;
 	}
+	await server.powerOff();
 	if (withSentCode) await step("sent code under systemd", () => tryDropIns(podman, image, inputs, version));
 }
 
