@@ -32,57 +32,64 @@ export class LastAddresses {
 	readonly #onError: (error: unknown) => void;
 	readonly #unsubscribe: () => void;
 	readonly #changes = new Map<PeerId, { readonly day: number; readonly count: number }>();
+	/** The timer of each member that awaits its second look. */
+	readonly #secondLooks = new Map<PeerId, NodeJS.Timeout>();
 	#stored: Map<PeerId, string[]> | undefined;
-	#timer: NodeJS.Timeout | undefined;
 	#writing = Promise.resolve();
+	#isStopped = false;
 
 	constructor(network: Links, store: Pick<Store, "collection">, onError: (error: unknown) => void) {
 		this.#network = network;
 		this.#store = store;
 		this.#onError = onError;
-		this.#unsubscribe = network.onPeerChange((_, isLinked) => isLinked && this.update());
+		this.#unsubscribe = network.onPeerChange((peer, isLinked) => isLinked && this.#lookTwice(peer));
 		this.update();
 	}
 
-	/** Stores what has changed, now and after a moment. */
+	/** Stores what has changed about the linked members, now and after a moment. */
 	update(): void {
-		if (this.#timer === undefined) this.#enqueue();
-		this.#timer ??= setTimeout(() => {
-			this.#timer = undefined;
-			this.#enqueue();
-		}, SECOND_LOOK_MS).unref();
+		if (this.#isStopped) return;
+		for (const { peer, connected } of this.#network.peers())
+			if (connected && !this.#secondLooks.has(peer)) this.#lookTwice(peer);
 	}
 
+	/** Takes the remaining second looks now, since a stopped node can be backed up. */
 	async stop(): Promise<void> {
+		this.#isStopped = true;
 		this.#unsubscribe();
-		clearTimeout(this.#timer);
-		this.#timer = undefined;
+		for (const peer of this.#secondLooks.keys()) this.#lookAgain(peer);
 		await this.#writing;
 	}
 
-	#enqueue(): void {
-		const peers = this.#network.peers().flatMap(({ peer, connected }) => (connected ? peer : []));
-		this.#writing = this.#writing.then(() => this.#write(peers)).catch(this.#onError);
+	/** The first look does not wait, because a script may back up the node as soon as a member has joined. */
+	#lookTwice(peer: PeerId): void {
+		this.#enqueue(peer);
+		clearTimeout(this.#secondLooks.get(peer));
+		this.#secondLooks.set(peer, setTimeout(() => this.#lookAgain(peer), SECOND_LOOK_MS).unref());
 	}
 
-	async #write(peers: readonly PeerId[]): Promise<void> {
+	#lookAgain(peer: PeerId): void {
+		clearTimeout(this.#secondLooks.get(peer));
+		this.#secondLooks.delete(peer);
+		this.#enqueue(peer);
+	}
+
+	#enqueue(peer: PeerId): void {
+		this.#writing = this.#writing.then(() => this.#write(peer)).catch(this.#onError);
+	}
+
+	async #write(peer: PeerId): Promise<void> {
 		this.#stored ??= await readLastAddresses(this.#store);
+		const addresses = fitting(await this.#network.allAddressesOf(peer));
+		const before = this.#stored.get(peer) ?? [];
 		const day = Math.floor(Date.now() / DAY_MS);
-		const known = await Promise.all(
-			peers.map(async (peer) => [peer, await this.#network.allAddressesOf(peer)] as const),
-		);
+		const changes = this.#changes.get(peer);
+		const count = changes?.day === day ? changes.count : 0;
+		if (addresses.every((address) => before.includes(address)) || count >= MAX_DAILY_CHANGES) return;
 
-		const writes: Promise<unknown>[] = [];
-		for (const [peer, all] of known) {
-			const [addresses, before = []] = [fitting(all), this.#stored.get(peer)];
-			const changes = this.#changes.get(peer);
-			const count = changes?.day === day ? changes.count : 0;
-			if (addresses.every((address) => before.includes(address)) || count >= MAX_DAILY_CHANGES) continue;
-
-			this.#changes.set(peer, { day, count: count + 1 });
-			this.#stored.set(peer, addresses);
-			writes.push(this.#store.collection(LAST_ADDRESSES).put(peer, { addresses }));
-		}
-		await Promise.all(writes);
+		await this.#store.collection(LAST_ADDRESSES).put(peer, { addresses });
+		// After the write, so that a later look repeats one that has failed.
+		this.#changes.set(peer, { day, count: count + 1 });
+		this.#stored.set(peer, addresses);
 	}
 }

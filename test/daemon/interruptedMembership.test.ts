@@ -42,6 +42,21 @@ async function withStore<T>(node: FleetNode, use: (store: Store) => Promise<T>):
 	return use(store).finally(() => store.close());
 }
 
+it("knows where to ask for its seat from a backup made as soon as the partner had joined", async () => {
+	await althing(founder, "backup", join(fleet.base, "backup"));
+	await founder.kill();
+	await rm(founder.directory, { recursive: true });
+	await althing(founder, "restore", join(fleet.base, "backup"), "--passphrase-file", founder.passphraseFile);
+
+	const seat = await withStore(founder, async ({ journal }) => storedSeat((await journal.state()).records));
+	expect(seat?.members).toEqual([
+		{
+			peer: partner.peer,
+			addresses: expect.arrayContaining([expect.stringContaining(`/tcp/${partner.port}`)]),
+		},
+	]);
+});
+
 it("gives a successor its seat after a crash between two links of the chain", async () => {
 	const chain = await partner
 		.stop()
