@@ -97,8 +97,8 @@ export class EarlierTrainings {
 	}
 
 	/**
-	 * Returns a warning if a job's default name takes over the name of another kind of training. There is none if that
-	 * training was only named after its dataset.
+	 * Returns a warning if a job's default name takes over the name of another kind of training, which this node has started
+	 * or approved with a file. There is none if that training was only named after its dataset.
 	 * @param listJobs returns the jobs, newest first
 	 * @param proposed the dataset of the new training, if it is already stored as a proposal
 	 */
@@ -108,7 +108,12 @@ export class EarlierTrainings {
 		listJobs: () => Promise<readonly Pick<JobSummary, "id" | "name" | "dataset">[]>,
 		proposed?: string,
 	): Promise<string[]> {
-		const earlier = (await this.#listLatestFirst()).find((one) => one.name === name && one.data !== proposed);
+		const approved = this.#parts.runs
+			.all()
+			.filter(({ proposal, isValidation }) => proposal === undefined && !isValidation)
+			.map((run) => ({ name: run.name, data: run.dataset, federation: true, exact: run.isExact }));
+		const known = [...(await this.#listLatestFirst()), ...approved];
+		const earlier = known.find((one) => one.name === name && one.data !== proposed);
 		if (earlier === undefined || describeDifference(wanted, earlier) === undefined) return [];
 		if (earlier.data === name && this.#parts.runs.get(name)?.name !== name) return [];
 		const job = (await listJobs()).find((one) => one.name === name && one.dataset === earlier.data);

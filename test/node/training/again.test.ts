@@ -100,6 +100,28 @@ it("does not give a default name that a user gave to another kind of training", 
 	expect(await choose("joint", { exact: true })).toBe("joint-local");
 });
 
+it("warns if a default name takes over the name of a training that another member proposed", async () => {
+	const runs = new Map([
+		["deaths", { name: "deaths", dataset: "deaths" }],
+		["checked", { name: "checked", dataset: "checked", isValidation: true }],
+	]);
+	const earlier = new EarlierTrainings(
+		{ collection: () => ({ list: async () => [] }) } as never,
+		{
+			runs: { all: () => [...runs.values()], get: runs.get.bind(runs) },
+			datasets: { get: () => ({}) },
+		} as never,
+	);
+	const listJobs = async () => [...runs.values()].map((run) => ({ ...run, id: "7".repeat(32) }));
+
+	expect(await earlier.warnOfTakenName("deaths", {}, listJobs)).toEqual([
+		expect.stringMatching(/earlier federated training with differential privacy.* 777777777777, instead/),
+	]);
+	expect(await earlier.warnOfTakenName("deaths", { federation: true }, listJobs)).toEqual([]);
+	// A validation leaves no model.
+	expect(await earlier.warnOfTakenName("checked", {}, listJobs)).toEqual([]);
+});
+
 it("warns if a default name takes over the name of another kind of training", async () => {
 	const stored = [
 		{ data: "joint", name: "joint", federation: true, epsilon: 1 },
