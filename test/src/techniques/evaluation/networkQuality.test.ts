@@ -140,6 +140,10 @@ it("finds the effects of a linear model around the measured typical record", asy
 	expect(cardSection(explanation, captions, false).join("\n")).toContain(
 		"| area | 15.5 | -48.4: at 1.563 | +48.4: at 98.44 |",
 	);
+	// The model keeps rising beyond the probed half of the area's bounds.
+	expect(cardSection(explanation, captions, false).join("\n")).toContain(
+		"outside that range, the effect can be lower or higher",
+	);
 	// No record has another town, but a prediction can.
 	expect(cardSection(explanation, captions, false)).toContain(
 		"| town | 3 | -2: east | +6: west | -2: other or missing |",
