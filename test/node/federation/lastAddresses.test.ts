@@ -108,7 +108,7 @@ it("takes the second look early when the node stops, and none afterwards", async
 	network.link("a", []);
 	await settle();
 	network.book.set("a", [addressAt(1)]);
-	await keeper.stop();
+	await Promise.all([keeper.stop(), keeper.stop()]);
 
 	network.link("b", [addressAt(2)]);
 	keeper.update();
