@@ -1,6 +1,7 @@
 /** Derives a label's classes or bounds from what was released about it, by post-processing. */
 
 import { isDoubtfulWord } from "../../../src/data/features/cellCodes.ts";
+import { sumOf } from "../../../src/statistics/sumOf.ts";
 import { CLEARLY_FILLED, NUMBER_EDGES } from "../../../src/techniques/queries/measuredBounds.ts";
 import type { Finding } from "./featureFinding.ts";
 import { recordsIn, TEXT_FORMS } from "./forms.ts";
@@ -19,8 +20,10 @@ export const QUANTITY_MAGNITUDE = 64;
 /**
  * A measurement in coarse steps has at least `values` selected values, and `evenGaps` of the gaps between them are one step.
  * The rarest value has few records, both in standard deviations of the noise and as a share of the most frequent value's.
+ * The counts of neighboring values have an autocorrelation above `smoothness`, which those of codes in arbitrary order
+ * reach for about one label in 30.
  */
-const COARSE_STEPS = { values: 11, evenGaps: 0.7, rarestSigmas: 12, rarestShare: 1 / 3 };
+const COARSE_STEPS = { values: 11, evenGaps: 0.7, rarestSigmas: 12, rarestShare: 1 / 3, smoothness: 0.35 };
 /** If a label's range cells reach this number and some values have no name, too many classes would be lost. */
 const MANY_CODES = 16;
 /** Each of a count's last `values` named values has at most `ratio` times the records of the one two before it. The last has few. */
@@ -77,16 +80,25 @@ export function labelFinding(
 function hasCoarseSteps(integers: Counted, sigma: number): boolean {
 	if (integers.length < COARSE_STEPS.values) return false;
 
-	const ascending = integers.map(([value]) => Number(value)).sort((one, other) => one - other);
-	const gaps = ascending.slice(1).map((value, before) => value - ascending[before]!);
+	const ascending = integers.toSorted(([one], [other]) => Number(one) - Number(other));
+	const gaps = ascending.slice(1).map(([value], before) => Number(value) - Number(ascending[before]![0]));
 	const step = Math.min(...gaps);
-	const counts = integers.map(([, count]) => count);
+	const counts = ascending.map(([, count]) => count);
 	const few = Math.min(COARSE_STEPS.rarestSigmas * sigma, COARSE_STEPS.rarestShare * Math.max(...counts));
 	return (
 		step > 1 &&
 		gaps.filter((gap) => gap === step).length >= COARSE_STEPS.evenGaps * gaps.length &&
-		Math.min(...counts) <= few
+		Math.min(...counts) <= few &&
+		computeAutocorrelation(counts) > COARSE_STEPS.smoothness
 	);
+}
+
+/** Returns the sample autocorrelation at lag 1, or NaN for a constant series. */
+function computeAutocorrelation(series: readonly number[]): number {
+	const mean = sumOf(series) / series.length;
+	const centered = series.map((value) => value - mean);
+	const products = centered.slice(1).map((value, before) => value * centered[before]!);
+	return sumOf(products) / sumOf(centered.map((value) => value ** 2));
 }
 
 /**

@@ -185,6 +185,18 @@ describe("a label of integers", () => {
 			inSteps(30),
 			"class",
 		],
+		[
+			"holds classes if evenly spaced codes include a rare one",
+			[3000, ...new Array(10).fill(700), 300],
+			inSteps(10),
+			"class",
+		],
+		[
+			"holds classes if the frequencies of evenly spaced codes are in no order",
+			[600, 3000, 330, 430, 1500, 280, 750, 500, 300, 1000, 380, 400],
+			inSteps(10),
+			"class",
+		],
 		["holds classes if the codes are unevenly spaced", uneven, (place: number) => landCover[place], "class"],
 		[
 			"holds classes if months have a code for unknown",
