@@ -5,6 +5,9 @@ import { run } from "./programs.ts";
 /** Podman's defaults are above the hard limits of many build machines. */
 const LIMITS = ["--ulimit=nofile=8192:8192", "--ulimit=nproc=4096:4096"];
 
+/** The usual /dev/shm, but mounted inside the container. Podman mounts its own on this machine, and may fail to unmount it. */
+const SHARED_MEMORY = "--tmpfs=/dev/shm:rw,nosuid,nodev,noexec,size=64m,mode=1777,notmpcopyup";
+
 export class Podman {
 	readonly #options: readonly string[];
 
@@ -53,6 +56,7 @@ export class Podman {
 			"--network=none",
 			"--read-only-tmpfs=false",
 			"--log-driver=k8s-file",
+			SHARED_MEMORY,
 			...LIMITS,
 			...args,
 		);
@@ -60,7 +64,7 @@ export class Podman {
 
 	/** Removes all containers, so that the folder can be deleted. */
 	async close(): Promise<void> {
-		// Removing a running container races with the clean-up process that unmounts its shared memory.
+		// Removing a running container races with the clean-up process that unmounts its files.
 		await this.call("stop", "--all", "--time=0");
 		await this.call("rm", "--all", "--force", "--time=0");
 	}
