@@ -37,10 +37,16 @@ export class DiskPauses {
 
 	/** @returns a function that stops listening */
 	start(): () => void {
-		return this.#options.store.space.onChange(() => {
+		const { space } = this.#options.store;
+		const pauseAll = (): void => {
 			// A job whose run is still opening writes too, and nothing else would pause it.
 			for (const job of this.#parts.known.all()) this.pauseIfFull(job);
-		});
+		};
+		// A job that starts on a full disk pauses when its run opens, but an earlier write may wait for space.
+		const unsubscribes = [space.onChange(pauseAll), space.onStall(pauseAll)];
+		return () => {
+			for (const unsubscribe of unsubscribes) unsubscribe();
+		};
 	}
 
 	/** Returns whether the job was paused. */

@@ -283,8 +283,6 @@ export class JobProgress {
 	setState(job: JobRuntime, state: JobState, reason?: string, cause: Cause = {}): Promise<void> {
 		const change = this.#change(job, state, reason, cause).finally(() => this.#changes.delete(change));
 		this.#changes.add(change);
-		// The new state is visible at once, but on a full disk its write may wait until there is space again.
-		if (state === "running") this.#parts.diskPauses.pauseIfFull(job);
 		return change;
 	}
 

@@ -77,8 +77,11 @@ export class Resumptions {
 
 		if (withdrawals.lacksDisk(job.jobId)) withdrawals.forget(job.jobId);
 		const started = job.isInvolved;
-		if (started && slots.enter(job, this.#options.nowMs())) await launcher.takeUp(job);
-		else {
+		if (started && slots.enter(job, this.#options.nowMs())) {
+			await launcher.takeUp(job);
+			// A full disk may have paused the job before it was planned, which is when its cost is counted.
+			if (withdrawals.lacksDisk(job.jobId)) await this.restoreCommitment(job);
+		} else {
 			job.unpause();
 			await progress.setState(job, started ? "queued" : "proposed");
 			await this.restoreCommitment(job);

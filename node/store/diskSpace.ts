@@ -203,6 +203,18 @@ export class DiskSpace {
 		return () => void this.#listeners.delete(listener);
 	}
 
+	/**
+	 * Calls the listener when a write begins to wait for space, and each time that it fails again.
+	 * @returns a function that removes the listener
+	 */
+	onStall(listener: () => void): () => void {
+		const notify = (): void => {
+			if (this.isStalled) listener();
+		};
+		this.#stallListeners.add(notify);
+		return () => void this.#stallListeners.delete(notify);
+	}
+
 	#setFull(isFull: boolean): void {
 		if (this.#isFull === isFull) return;
 		this.#isFull = isFull;

@@ -104,6 +104,7 @@ export const SUPPLEMENT_TESTS = [
 	"generated/{findings,jobs}",
 	"journeys/trainAlone",
 	"node/api/operations/alertRules",
+	"node/jobs/containment/fullDiskAtStart",
 	"node/jobs/runs/stateTransfer",
 	"protocols/aggregation/tasks/plainPieces",
 	"protocols/agreement/manyMembers",

@@ -1,7 +1,6 @@
 /** Jobs on a member whose disk is full. */
-import { expect, it, onTestFinished, vi } from "vitest";
+import { expect, it, vi } from "vitest";
 import { DiskFull } from "../../../../node/api/diskFull.ts";
-import { JobStates } from "../../../../node/jobs/state/jobStates.ts";
 import { faults } from "./faultyTechnique.ts";
 import { type Member, startMembers } from "./member.ts";
 
@@ -32,43 +31,6 @@ it("pauses a job, tells its partners, outlasts crashes, and resumes when there i
 		await full.checkUntil(job, pausedAt(full, "althing disk free"));
 	}
 	await partner.checkUntil(job, pausedAt(full, "The job is paused at Site 0"));
-
-	await space.check();
-	await full.checkUntil(job, { state: "completed" });
-	for (const member of members) await member.until(job, "completed");
-});
-
-it("shows a job as paused if it is resumed by hand and its new state waits for space", async () => {
-	const members = await startMembers();
-	const [full] = members;
-	const { space } = full.options.store;
-	faults.set("contribute", { error: ENOSPC, peer: full.peer });
-	const job = await full.submit("fixed");
-	await full.until(job, "waiting");
-	space.noteFull();
-	faults.clear();
-
-	const stalled = Promise.withResolvers<void>();
-	const freed = Promise.withResolvers<void>();
-	const { set } = JobStates.prototype;
-	const spy = vi.spyOn(JobStates.prototype, "set").mockImplementation(async function (
-		this: JobStates,
-		...args
-	) {
-		const written = set.apply(this, args);
-		if (args[1] === "running") stalled.resolve();
-		await Promise.all([written, freed.promise]);
-	});
-	onTestFinished(() => {
-		freed.resolve();
-		spy.mockRestore();
-	});
-
-	const resumed = full.jobs.resume({ job });
-	await stalled.promise;
-	expect(await full.jobs.status({ job })).toMatchObject(pausedAt(full, "althing disk free"));
-	freed.resolve();
-	expect(await resumed).toMatchObject({ state: "waiting" });
 
 	await space.check();
 	await full.checkUntil(job, { state: "completed" });

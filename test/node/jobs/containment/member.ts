@@ -10,6 +10,7 @@ import { Budgets } from "../../../../node/budget/budgets.ts";
 import { Jobs } from "../../../../node/jobs/jobs.ts";
 import type { JobsOptions } from "../../../../node/jobs/jobsOptions.ts";
 import type { WorkerTask } from "../../../../node/jobs/tasks/trainingTasks.ts";
+import { DiskSpace } from "../../../../node/store/diskSpace.ts";
 import { openStore } from "../../../../node/store/index.ts";
 import { realClock, SimulatedWorld } from "../../../../testnet/simulate/network.ts";
 import { keysForTests } from "../../../protocols/aggregation/cohortSimulation.ts";
@@ -125,7 +126,12 @@ export async function startMembers(
 
 	const members: Member[] = [];
 	for (const self of keys) {
-		const store = await openStore({ directory: join(directory, self.peer), key: new Uint8Array(32) });
+		const folder = join(directory, self.peer);
+		const store = await openStore({
+			directory: folder,
+			key: new Uint8Array(32),
+			space: new DiskSpace(folder),
+		});
 		const budgets = new Budgets({ journal: store.journal, records: [], defaults });
 		await budgets.openAccount("patients");
 		const network = world.join(self.peer, { classify: () => "member" });
