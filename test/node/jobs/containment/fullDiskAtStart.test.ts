@@ -11,7 +11,7 @@ import { datasets, type Member, startMembers } from "./member.ts";
 vi.mock("../../../../src/catalog/allTechniques.ts", async (original) => {
 	const { z } = await import("zod");
 	const { tally } = await import("./faultyTechnique.ts");
-	const schema = (tally.schema as ZodObject).extend({ recipient: z.string().optional() });
+	const schema = (tally.schema as unknown as ZodObject).extend({ recipient: z.string().optional() });
 	return { ...(await original<object>()), tally: Object.assign(tally, { schema }) };
 });
 vi.setConfig({ testTimeout: 45_000 });
