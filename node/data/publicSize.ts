@@ -104,9 +104,11 @@ export function requireCapacity(dataset: Counted, what: "dataset" | "delivery" =
 	const trainingRows = trainingRowsOf(dataset);
 	const declared = publicSizes({ trainingRows, heldOutRows, capacity });
 	if (rows <= capacity && trainingRows <= declared.trainingRows) return;
+	// A refused registration keeps no split key, so the advice must hold however the next attempt splits the records.
+	const enough = roundedCount(Math.max(rows, trainingRows) / (1 - HELD_OUT_FRACTION));
 	throw new AlthingError(
 		"data.over_capacity",
-		`The ${what} has ${rows} ${persons ? "persons" : "records"}, ${trainingRows} of them for training, which exceeds a capacity of ${capacity}. Set a capacity of ${roundedCount(Math.max(rows, trainingRows / (1 - HELD_OUT_FRACTION)))} or more.`,
+		`The ${what} has ${rows} ${persons ? "persons" : "records"}, and a random split chose ${trainingRows} of them for training. A capacity of ${capacity} allows only ${declared.trainingRows} for training and ${capacity} in total. To fit any split, set a capacity of ${enough} or more.`,
 		{ capacity },
 	);
 }

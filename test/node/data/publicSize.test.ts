@@ -51,8 +51,40 @@ describe("a data set's size as others may learn of it", () => {
 			expect(() => requireCapacity(dataset(capacity))).toThrow(
 				expect.objectContaining({
 					code: "data.over_capacity",
-					message: expect.stringContaining("1500 or more"),
+					message: expect.stringContaining("1800 or more"),
 				}),
 			);
+	});
+
+	it("suggests a capacity that fits however the next attempt splits the records", () => {
+		const share = fc.double({ min: 0, max: 1, noNaN: true });
+		const split = (units: number, trainingShare: number, hasPersons: boolean) => {
+			const training = Math.round(units * trainingShare);
+			const heldOut = units - training;
+			return hasPersons
+				? { trainingRows: 3 * training, heldOutRows: 3 * heldOut, persons: { training, heldOut } }
+				: { trainingRows: training, heldOutRows: heldOut };
+		};
+		const suggestCapacity = (sizes: ReturnType<typeof split>) => {
+			try {
+				requireCapacity({ ...sizes, capacity: 1 });
+			} catch (error) {
+				return Number(/(\d+) or more/.exec((error as Error).message)?.[1]);
+			}
+			throw new Error("A capacity of 1 was accepted.");
+		};
+		expect(suggestCapacity({ trainingRows: 483, heldOutRows: 117 })).toBe(750);
+		fc.assert(
+			fc.property(
+				fc.integer({ min: 2, max: 10 ** 7 }),
+				share,
+				share,
+				fc.boolean(),
+				(units, first, next, hasPersons) => {
+					const capacity = suggestCapacity(split(units, first, hasPersons));
+					expect(() => requireCapacity({ ...split(units, next, hasPersons), capacity })).not.toThrow();
+				},
+			),
+		);
 	});
 });
