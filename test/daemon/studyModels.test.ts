@@ -61,7 +61,7 @@ it("lists, shows, applies, exports and evaluates a study's fits", { timeout: 300
 	}
 	await run("job", "submit", await write("study.yaml", JSON.stringify(STUDY)));
 	expect((await run("job", "watch", "outcomes")).stdout).toMatch(
-		/Analyses 2, 3 are models\. Predict with `althing model predict \w+ FILE --analysis 2`/,
+		/Analyses 2, 3 are models\. Predict with `(npx )?althing --data-dir \S+ model predict \w+ FILE --analysis 2`/,
 	);
 
 	const { models } = await answer("model", "ls");

@@ -18,6 +18,7 @@ import {
 	repeated,
 	sitesPerPersonOption,
 } from "../common/arguments.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Bind, Outcome, Session } from "../common/session.ts";
@@ -194,7 +195,7 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 		const lines = [
 			`Proposed as job ${id}.`,
 			now?.message ?? [],
-			`See its result with: althing job show ${id}`,
+			`See its result with: ${formatCommand(["job", "show", id])}`,
 		];
 		out.result({ ...about, state, now }, () => lines.flat().map(printable).join("\n"));
 		return exitCodes.ok;
@@ -250,5 +251,5 @@ function privacyText({ promise }: JobDetail): string {
 
 function fitText(job: JobDetail, out: Output): string {
 	const result = formatBriefResult(job, out);
-	return `${result}\n\n${privacyText(job)} For the methods and what was revealed, run: althing job report ${shortId(job.id)}`;
+	return `${result}\n\n${privacyText(job)} For the methods and what was revealed, run: ${formatCommand(["job", "report", shortId(job.id)])}`;
 }

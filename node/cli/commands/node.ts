@@ -1,10 +1,12 @@
 /** Node-level commands: `init`, `start`, `stop`, `status`, `doctor` and `peers`. */
+
 import { type Command, Option } from "commander";
 import type { DoctorReport, NodeStatus } from "../../api/operations/node.ts";
 import { commitText } from "../../build.ts";
 import { failureNote, groupFailures, listLinkNotes } from "../../network/diagnosis/failureText.ts";
 import { capabilityNotes, upgradeNotes } from "../../network/upgrades.ts";
 import { repeated } from "../common/arguments.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Bind } from "../common/session.ts";
 import { bytesText, fields, figure, printable, shortPeer, table, timeText } from "../common/text.ts";
@@ -49,9 +51,9 @@ export function registerNode(program: Command, bind: Bind): void {
 					]),
 					"",
 					"Keep the passphrase safe. The keys cannot be recovered without it.",
-					"Once the node runs, give each person a token with althing token create NAME --role ROLE.",
+					`Once the node runs, give each person a token with \`${formatCommand(["token", "create", "NAME", "--role", "ROLE"])}\`.`,
 					"Without a personal token, decisions are recorded under ALTHING_USER or the login name, as unverified.",
-					"Next: review the configuration, then run althing start.",
+					`Next: review the configuration, then run \`${formatCommand(["start"])}\`.`,
 				].join("\n"),
 			);
 		},

@@ -1,10 +1,11 @@
 /** `althing federation create` and `invite`. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import { federationName, organizationName } from "../../../protocols/federation/charter/declaration.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
-import { quoteForShell } from "../../../src/shell.ts";
 import { PRESET_NAMES, PRESETS, type PresetName } from "../../federation/rules/presets.ts";
 import { amendedRules, foundingRules } from "../../federation/rules/rulesFile.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { readObjectFile } from "../common/inputFile.ts";
 import { askingOnTerminal, isAttended, until } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
@@ -45,21 +46,23 @@ export async function createFederation(session: Session, name: string, flags: Cr
 		),
 	);
 	if (isOpen && !isAttended(out))
-		out.note(`To change the rules, run \`althing federation amend --preset NAME\`:\n${presetsText()}`);
+		out.note(
+			`To change the rules, run \`${formatCommand(["federation", "amend", "--preset", "NAME"])}\`:\n${presetsText()}`,
+		);
 	await notePolicy(session, view.rules as Rules);
 }
 
 export function invitationsText(invitations: readonly WrittenInvitation[]): string {
-	const names = invitations.map(({ organization }) => quoteForShell(organization)).join(" ");
-	const mayBeOption = invitations.some(({ organization }) => organization.startsWith("-"));
-	const args = mayBeOption ? `--wait 600 -- ${names}` : `${names} --wait 600`;
+	const names = invitations.map(({ organization }) => organization);
+	const mayBeOption = names.some((name) => name.startsWith("-"));
+	const args = mayBeOption ? ["--wait", "600", "--", ...names] : [...names, "--wait", "600"];
 	const amendment = invitations.find((invitation) => invitation.amendment)?.amendment;
 	return [
 		...invitations.map(
 			({ organization, file, expiresAt }) =>
 				`Send ${file} to ${organization} over a private channel. It works once, until ${timeText(expiresAt)}.`,
 		),
-		`Then admit ${invitations.length === 1 ? "it" : "them together"}: althing federation approve ${args}`,
+		`Then admit ${invitations.length === 1 ? "it" : "them together"}: ${formatCommand(["federation", "approve", ...args])}`,
 		...(amendment === undefined ? [] : [describeMarkRequest(amendment)]),
 	]
 		.map(printable)

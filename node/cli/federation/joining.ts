@@ -1,4 +1,5 @@
 /** `althing federation join`. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import {
@@ -10,6 +11,7 @@ import type { JoinOutcome } from "../../api/federation/membership.ts";
 import { changedRules } from "../../federation/changedRules.ts";
 import { HOW_TO_CONFIRM } from "../../federation/confirmation.ts";
 import { termsOf } from "../../federation/rules/terms.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { readObjectFile } from "../common/inputFile.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import { runningNode, type Session } from "../common/session.ts";
@@ -152,5 +154,5 @@ function joinText({ requestId, standing }: JoinOutcome): string {
 	if (standing === "member") return `Joined. The members approved request ${requestId}.`;
 	if (standing === "candidate")
 		return `Asked to join. Request ${requestId} is waiting for the members' approval.`;
-	return `The node is sending request ${requestId}. Run \`althing federation show\` to see whether a member has received it.`;
+	return `The node is sending request ${requestId}. Run \`${formatCommand(["federation", "show"])}\` to see whether a member has received it.`;
 }

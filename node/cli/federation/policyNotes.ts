@@ -1,7 +1,9 @@
 /** Tells an operator where the node's own policy is at odds with a federation's rules. It changes neither. */
+
 import { z } from "zod";
 import type { Rules } from "../../../protocols/federation/charter/rules.ts";
 import { allowsExactResults } from "../../federation/rules/terms.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Session } from "../common/session.ts";
 
 const startSchema = z.object({
@@ -26,7 +28,7 @@ export function policyNotes(
 	);
 	return [
 		!techniques.includes("study") &&
-			"This node's policy refuses studies. To consent to them, stop the node and run `althing start --allow-technique study`.",
+			`This node's policy refuses studies. To consent to them, stop the node and run \`${formatCommand(["start", "--allow-technique", "study"])}\`.`,
 		exactDisclosures === "refuse" &&
 			"This node's policy refuses exact results (policy.exactDisclosures), whatever the rules allow.",
 		autoApproveJobs &&

@@ -1,8 +1,10 @@
 /** Waits for a job's answer, and says whom the job is waiting for. */
+
 import { AlthingError } from "../../../crypto/error.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
@@ -29,7 +31,7 @@ export async function answeredJob(
 	const quiet = { ...session, out: { ...out, line: () => undefined } };
 	const code = await watchJob(quiet, id, timeoutSeconds).finally(noteWaits(client, id, out));
 	if (code === exitCodes.interrupted) {
-		out.note(`The job continues. Stop it with: althing job abort ${id}`);
+		out.note(`The job continues. Stop it with: ${formatCommand(["job", "abort", id])}`);
 		return undefined;
 	}
 	const detail = await client.call("job.show", { job: id });

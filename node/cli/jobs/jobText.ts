@@ -12,6 +12,7 @@ import type { JobList } from "../../api/jobs/jobList.ts";
 import type { JobStatus } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
 import { upgradeNotes } from "../../network/upgrades.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, figure, printable, shortId, shortPeer, table, timeText } from "../common/text.ts";
 import { correctionBlocks, costText, disclosureBlocks, revealsExactly } from "./disclosureText.ts";
@@ -63,7 +64,7 @@ export function waitsText(jobs: readonly JobStatus[]): string[] {
 	});
 	return lines.length === 0
 		? []
-		: [[...lines, "See what you can do with: althing job status JOB"].join("\n")];
+		: [[...lines, `See what you can do with: ${formatCommand(["job", "status", "JOB"])}`].join("\n")];
 }
 
 export function jobStatusText(job: JobStatus, out: Output): string {
@@ -185,5 +186,5 @@ function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 /** Says what `job ls` has left out. */
 export function omittedText({ completed, stopped }: NonNullable<JobList["omitted"]>): string {
 	const count = completed + stopped;
-	return `${count.toLocaleString("en")} older ${count === 1 ? "job has ended and is" : "jobs have ended and are"} not listed. \`althing job ls --all\` lists every job.`;
+	return `${count.toLocaleString("en")} older ${count === 1 ? "job has ended and is" : "jobs have ended and are"} not listed. \`${formatCommand(["job", "ls", "--all"])}\` lists every job.`;
 }

@@ -1,4 +1,5 @@
 /** Renders what a technique says about a job (src/jobs/results/presentation.ts) for a terminal. */
+
 import type { AnswerWarning } from "../../../src/jobs/results/answerWarnings.ts";
 import { withBucketNames } from "../../../src/jobs/results/bucketNames.ts";
 import { listedAnswer } from "../../../src/jobs/results/listing.ts";
@@ -11,6 +12,7 @@ import {
 	type ResultView,
 } from "../../../src/jobs/results/presentation.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { type Cell, fields, printable, shortId, table } from "../common/text.ts";
 
@@ -43,8 +45,10 @@ function suggestModels(job: string | undefined, { models = [] }: ResultView = {}
 	if (job === undefined || first === undefined) return "";
 	const fits =
 		second === undefined ? `Analysis ${first} is a model` : `Analyses ${models.join(", ")} are models`;
-	const use = `${shortId(job)} --analysis ${first}`;
-	return `\n\n${fits}. Predict with \`althing model predict ${shortId(job)} FILE --analysis ${first}\`, or export with \`althing model export ${use}\`.`;
+	const analysis = ["--analysis", String(first)];
+	const predictCommand = formatCommand(["model", "predict", shortId(job), "FILE", ...analysis]);
+	const exportCommand = formatCommand(["model", "export", shortId(job), ...analysis]);
+	return `\n\n${fits}. Predict with \`${predictCommand}\`, or export with \`${exportCommand}\`.`;
 }
 
 export function resultText(

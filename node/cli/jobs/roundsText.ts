@@ -23,6 +23,7 @@ import {
 import { smoothed, smoothingNote } from "../../../src/techniques/training/evaluation/smoothing.ts";
 import { monitoredMetric } from "../../../src/techniques/training/job/monitoredMetric.ts";
 import type { JobDetail, RoundView } from "../../api/jobs/jobs.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import type { Output } from "../common/output.ts";
 import { bytesText, figure, peoplesRound, printable, shortId, shortPeer, table } from "../common/text.ts";
 import { revealsExactly } from "./disclosureText.ts";
@@ -141,7 +142,7 @@ function curveNotes(job: JobDetail): string[] {
 	const missed = history.length === 0 ? 0 : history.at(-1)!.round - history[0]!.round + 1 - history.length;
 	const stop = history.find(({ stoppedEarly }) => stoppedEarly);
 	const stopsItself = Object(job.spec?.training).serverStep !== undefined;
-	const best = ` \`althing model show ${shortId(id)} --round best\` shows the best one.`;
+	const best = ` \`${formatCommand(["model", "show", shortId(id), "--round", "best"])}\` shows the best one.`;
 	return [
 		stopsItself &&
 			"Each round of the app takes two Althing rounds: one for training, and one for the server step and evaluation.",

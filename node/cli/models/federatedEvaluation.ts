@@ -6,6 +6,7 @@ import type { JsonObject } from "../../api/common.ts";
 import type { FederatedValidationRequest } from "../../api/jobs/federatedValidation.ts";
 import { OWN_MODEL } from "../../api/jobs/ownModel.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { exitCodes } from "../common/exitCodes.ts";
 import type { Outcome, Session } from "../common/session.ts";
 import { printable } from "../common/text.ts";
@@ -151,7 +152,7 @@ async function printValidation(
 			because: result.refused.code,
 		});
 	for (const warning of detail.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
-	const report = `For the figures and the methods, run \`althing job report ${id.slice(0, 12)}\`.`;
+	const report = `For the figures and the methods, run \`${formatCommand(["job", "report", id.slice(0, 12)])}\`.`;
 	out.result(
 		{ job: id, ...result, coverage: detail.coverage },
 		() => `${formatBriefResult(detail, out)}\n\n${report}`,

@@ -39,7 +39,7 @@ export interface StartOptions {
 function greeting({ organization, version, peer, federation, addresses }: NodeStatus): string {
 	const next =
 		federation === null
-			? "none yet: create one (althing federation create) or join one"
+			? `none yet: create one (${formatCommand(["federation", "create"])}) or join one`
 			: `${printable(federation.name)}, charter version ${federation.charterVersion}`;
 	return [
 		"",

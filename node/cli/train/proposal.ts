@@ -7,6 +7,7 @@ import { isEnd } from "../../api/jobs/jobEnds.ts";
 import type { JointProgress, Proposed } from "../../api/jobs/jointTraining.ts";
 import type { StartedTraining } from "../../api/jobs/trainings.ts";
 import { balanceOf } from "../../training/balance.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { printable, shortId } from "../common/text.ts";
 import { isPassing } from "../jobs/watch.ts";
 import { type Follower, refusalsIn } from "./result/following.ts";
@@ -79,7 +80,7 @@ async function followMeasurement(
 			if (progress.problem !== undefined) throw new AlthingError("train.failed", progress.problem, { job });
 
 			out.note(
-				`The members have measured the columns jointly. \`althing data show ${dataset}\` shows the schema.`,
+				`The members have measured the columns jointly. \`${formatCommand(["data", "show", dataset])}\` shows the schema.`,
 			);
 			for (const warning of progress.warnings) out.note(`warning: ${printable(warning)}`);
 			return progress;

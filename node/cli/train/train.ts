@@ -6,6 +6,7 @@ import type { TrainingProgress } from "../../api/jobs/trainings.ts";
 import type { RpcClient } from "../../rpc/client.ts";
 import type { Undeclared } from "../../training/read/smallTable.ts";
 import { nothingSpent, withCost } from "../../training/spending.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { isInteractive } from "../common/prompt.ts";
 import type { Session } from "../common/session.ts";
 import { shortId } from "../common/text.ts";
@@ -84,7 +85,7 @@ export async function followInterruptibly(
 		follower.out.note(planText(plan));
 		if (isDetachable && progress.started !== undefined)
 			follower.out.note(
-				`Submitted job ${shortId(job)}. \`althing job show ${shortId(job)}\` shows what it reveals.`,
+				`Submitted job ${shortId(job)}. \`${formatCommand(["job", "show", shortId(job)])}\` shows what it reveals.`,
 			);
 		const isCovered = progress.started === undefined && job !== progress.proposed!.measurement;
 		await followJob(follower, job, { dataset, epsilon: epsilonBefore }, { signal, isCovered });

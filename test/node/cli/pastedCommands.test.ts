@@ -72,7 +72,9 @@ describe.each(AWKWARD_NAMES)("the name %j", (name) => {
 
 	it("reaches `federation approve` as an organization", () => {
 		const invitation = { organization: name, file: "ticket", expiresAt: "2027-01-01T00:00:00Z" };
-		const [, command = ""] = /Then admit it: althing (.*)$/.exec(invitationsText([invitation] as never))!;
+		const [, command = ""] = /Then admit it: (?:npx )?althing (.*)$/.exec(
+			invitationsText([invitation] as never),
+		)!;
 		const parsed = paste(command);
 		expect([parsed.args, parsed.opts().wait]).toEqual([[name], 600]);
 	});

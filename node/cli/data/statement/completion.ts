@@ -1,9 +1,11 @@
 /** Completes the record of processing of a dataset that was just added: by questions on a terminal, else by a hint. */
+
 import { AlthingError } from "../../../../crypto/error.ts";
 import { type Statement, statementSchema } from "../../../../src/audit/declarations/statement.ts";
 import { STATEMENT_KEYS, STATEMENT_NOUNS } from "../../../../src/compliance/registers/wording.ts";
 import { series } from "../../../../src/compliance/sentences.ts";
 import type { RpcClient } from "../../../rpc/client.ts";
+import { formatCommand } from "../../common/commandLine.ts";
 import type { Output } from "../../common/output.ts";
 import { type Ask, askingOnTerminal, isAttended } from "../../common/prompt.ts";
 import { GROUNDS, type Grounds, statementIn } from "./flags.ts";
@@ -69,7 +71,7 @@ export async function completeBy(
 	const kept = STATEMENT_KEYS.filter((key) => key in stated && (given as Statement)[key] === undefined);
 	if (kept.length > 0)
 		out.note(
-			`warning: The dataset keeps the ${nounsOf(kept)} stated for an earlier dataset of this name. Check the record: althing compliance processing ${dataset}`,
+			`warning: The dataset keeps the ${nounsOf(kept)} stated for an earlier dataset of this name. Check the record: ${formatCommand(["compliance", "processing", dataset])}`,
 		);
 	const statement = ask && statementIn(await askGrounds(ask, stated), GROUNDS);
 	if (statement !== undefined) stated = await node.call("processing.state", { dataset, statement });
@@ -77,6 +79,6 @@ export async function completeBy(
 	if (missing.length === 0) return;
 	const flags = missing.map((key) => `${flagOf(key)} ...`).join(" ");
 	out.note(
-		`hint: For compliance reports, state the dataset's ${nounsOf(missing)} before it is used: althing compliance processing ${dataset} ${flags}`,
+		`hint: For compliance reports, state the dataset's ${nounsOf(missing)} before it is used: ${formatCommand(["compliance", "processing", dataset])} ${flags}`,
 	);
 }

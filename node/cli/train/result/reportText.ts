@@ -1,8 +1,10 @@
 /** Formats the result of `althing train` for a terminal. */
+
 import { describeTotal } from "../../../../src/learning/formats/modelCost.ts";
 import { TOO_NOISY } from "../../../../src/techniques/training/evaluation/metricText.ts";
 import { intervalNote, qualityRows } from "../../../../src/techniques/training/evaluation/qualityText.ts";
 import { isTreeJob } from "../../../../src/techniques/trees/job/treeKinds.ts";
+import { formatCommand } from "../../common/commandLine.ts";
 import { bytesText, figure, printable, shortId } from "../../common/text.ts";
 import { resultText } from "../../jobs/resultText.ts";
 import { qualityTable } from "../../jobs/roundsText.ts";
@@ -25,19 +27,20 @@ export function reportText(trained: Trained): string {
 			: [
 					"The model was trained without differential privacy, and can reveal individual records. No privacy budget was spent.",
 				]),
-		`Predict with \`althing model predict ${shortId(job)} FILE\`, after \`althing start\` if the node is not running.`,
+		`Predict with \`${formatCommand(["model", "predict", shortId(job), "FILE"])}\`, after \`${formatCommand(["start"])}\` if the node is not running.`,
 		...formatNextSteps(trained),
 	].join("\n");
 }
 
 function formatNextSteps(trained: Trained): string[] {
 	const id = shortId(trained.job);
-	if (trained.budget === undefined) return [`For its tables and figures, run \`althing job report ${id}\`.`];
+	if (trained.budget === undefined)
+		return [`For its tables and figures, run \`${formatCommand(["job", "report", id])}\`.`];
 	return [
 		...(isPrivate(trained) ? auditLines(trained) : []),
 		trained.label?.kind === "survival"
-			? `For its exact concordance on your test records, run \`althing model evaluate ${id}\`. This uses no privacy budget.`
-			: `To compare it with your own model, run \`althing model evaluate ${id} --against own\`. This uses no privacy budget.`,
+			? `For its exact concordance on your test records, run \`${formatCommand(["model", "evaluate", id])}\`. This uses no privacy budget.`
+			: `To compare it with your own model, run \`${formatCommand(["model", "evaluate", id, "--against", "own"])}\`. This uses no privacy budget.`,
 	];
 }
 
@@ -67,7 +70,7 @@ function formatCostLines(trained: PrivatelyTrained): string[] {
 function auditLines({ job, model, label }: Trained): string[] {
 	if (isTreeJob({ technique: "federated_learning", model }) || label?.kind === "survival") return [];
 	return [
-		`With the node running, test the privacy claim with \`althing privacy audit ${shortId(job)}\`, which costs no budget.`,
+		`With the node running, test the privacy claim with \`${formatCommand(["privacy", "audit", shortId(job)])}\`, which costs no budget.`,
 	];
 }
 
