@@ -6,7 +6,11 @@ import { unitText } from "../../../src/privacy/budget/unitText.ts";
 import type { StudyAnswer } from "../../../src/techniques/study/contract/answer.ts";
 import type { JobCheck } from "../../api/jobs/jobStatus.ts";
 import type { JobDetail } from "../../api/jobs/jobs.ts";
-import { submittedUnapproved } from "../../jobs/status/unapproved.ts";
+import {
+	describeSubmittedUnapproved,
+	describeUnapprovedRemedy,
+	SUBMITTING_UNAPPROVED,
+} from "../../jobs/status/unapproved.ts";
 import { DERIVE_OPTION } from "../../training/derivationArguments.ts";
 import {
 	parseDelta,
@@ -176,10 +180,13 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 			"The check found warnings for this fit, so nothing was proposed or spent. To spend the budget anyway, add --force.",
 			{ notices: found.notices },
 		);
+	const isUnapproved = check.unapprovedNote !== undefined;
+	// With --json too, because the warning and its remedy cannot wait for the result, and an error would replace the notices.
+	if (isUnapproved) out.alwaysNote(`warning: ${SUBMITTING_UNAPPROVED}`);
 	const { id } = await client.call("job.submit", { spec });
-	const unapproved = check.unapprovedNote === undefined ? [] : [submittedUnapproved(shortId(id))];
-	// With --json too, because the remedy cannot wait for the result, and an error would replace the notices.
-	for (const warning of unapproved) out.alwaysNote(`warning: ${warning}`);
+	const abortCommand = formatCommand(["job", "abort", shortId(id)]);
+	if (isUnapproved) out.alwaysNote(describeUnapprovedRemedy(abortCommand));
+	const unapproved = isUnapproved ? [describeSubmittedUnapproved(abortCommand)] : [];
 	const earlier = [...(check.notices ?? []), ...unapproved];
 	const proposed = await client.call("job.show", { job: id });
 	const about = {

@@ -44,12 +44,16 @@ it("spends no budget on a fit that the check warns about, unless forced", { tags
 });
 
 it.each(["Nobody will approve it.", undefined])(
-	"says what to do once an exact fit is submitted unapproved: %#",
+	"warns before it submits an exact fit unapproved, and then says what to do: %#",
 	async (unapprovedNote) => {
+		let beforeSubmission = "";
 		const { session, printed } = stubSession({
 			"data.show": () => ({ records: {} }),
 			"job.check": () => ({ problems: [], unapprovedNote }),
-			"job.submit": () => job,
+			"job.submit": () => {
+				beforeSubmission = printed.join("");
+				return job;
+			},
 			"job.show": () => job,
 			"job.status": () => job,
 		});
@@ -62,7 +66,9 @@ it.each(["Nobody will approve it.", undefined])(
 		await program.parseAsync(["fit", "died ~ age", "--data", "icu", "--no-wait"], { from: "user" });
 		const text = printed.join("");
 		expect(text).not.toContain("Nobody will approve it.");
-		expect(/was submitted without.*`althing job abort 3f2a`/s.test(text)).toBe(unapprovedNote !== undefined);
+		const isUnapproved = unapprovedNote !== undefined;
+		expect(/^warning: .*will be submitted without.*compliance/.test(beforeSubmission)).toBe(isUnapproved);
+		expect(text.includes("althing job abort 3f2a`")).toBe(isUnapproved);
 	},
 );
 
@@ -103,7 +109,7 @@ it("keeps the warning about a missing approval with --json", async () => {
 		notices: ["Few records.", unapproved],
 		notes: ["A note."],
 	});
-	expect(stderr).toEqual([unapproved]);
+	expect(stderr).toEqual([unapproved, expect.stringContaining("althing job abort 3f2a`")]);
 });
 
 it("names the place of a problem once", () => {
