@@ -54,6 +54,23 @@ function describeSource({ kind, release, member }: FieldSource): string {
 	return `${text} (${shortId ?? "a release that this node does not know"})`;
 }
 
+/**
+ * Says what bounds that were measured with noise mean, because their width looks like an error in the data.
+ * @param sources undefined if they are unknown, as for a schema that another member has published
+ * @returns a text with column names, which must be escaped, or undefined if the sources list no such bounds
+ */
+export function explainNoisyBounds(sources: SchemaSources | undefined): string | undefined {
+	const meaning =
+		"are noisy estimates that are used as clipping bounds, and are not the data's minimum and maximum. They are deliberately wide, and can include values that never occur, such as negative ones.";
+	if (sources === undefined) return `Any bounds that were measured with differential privacy ${meaning}`;
+
+	const columns = sources.flatMap(({ source, field, columns }) =>
+		source.kind === "measured" && field === "bounds" ? columns : [],
+	);
+	if (columns.length === 0) return undefined;
+	return `The bounds of ${shortList([...new Set(columns)], MAX_LISTED_COLUMNS)} ${meaning}`;
+}
+
 /** Returns what was read without noise as a noun phrase, or undefined if nothing was. */
 export function describeExactFields(sources: SchemaSources): string | undefined {
 	const exact = summarizeSources(sources).filter(({ source }) => source.kind === "exact");

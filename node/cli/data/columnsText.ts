@@ -1,15 +1,23 @@
 /** Lists a dataset's columns with the bounds and categories of its public schema. */
+
 import { isEmbedded } from "../../../src/data/features/embeddedColumns.ts";
 import { columnsOf, type FeatureColumn, withNames } from "../../../src/data/features/featureColumns.ts";
+import { listFields } from "../../../src/data/fieldSources.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { explainNoisyBounds } from "../../../src/data/sourceText.ts";
 import type { DatasetDetail } from "../../api/data/datasets.ts";
-import { table } from "../common/text.ts";
+import { printable, table } from "../common/text.ts";
 
-export function columnsText({
-	columns,
-	records,
-	bucketLabels = [],
-}: Pick<DatasetDetail, "columns" | "records" | "bucketLabels">): string {
+type Columns = Pick<DatasetDetail, "columns" | "records" | "bucketLabels" | "sources">;
+
+export function columnsText(detail: Columns): string {
+	const schema = detail.records as unknown as DatasetSchema | undefined;
+	const hasBounds = schema !== undefined && listFields(schema).some(({ field }) => field === "bounds");
+	const note = hasBounds ? explainNoisyBounds(detail.sources) : undefined;
+	return [formatTable(detail), ...(note === undefined ? [] : [printable(note)])].join("\n\n");
+}
+
+function formatTable({ columns, records, bucketLabels = [] }: Columns): string {
 	const schema = records as unknown as DatasetSchema | undefined;
 	const header = columns.filter(({ kind }) => kind === "feature").map(({ name }) => name);
 	const named = schema === undefined ? [] : columnsOf(withNames(schema.features, header));

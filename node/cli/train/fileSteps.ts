@@ -13,7 +13,7 @@ import type { Follower } from "./result/following.ts";
 const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
 const MEASURED =
-	"All members will see the following information about your file. The column names come from its header. Everything else was either measured with noise or declared by you.";
+	"All members will see the following information about your file. The column names come from its header. Everything else was either measured with noise or declared by you. Measured ranges are noisy estimates, not the minimum and maximum of your data, so they can include values that never occur.";
 const READ_EXACTLY =
 	"All members will see the following information about your file. It was read WITHOUT NOISE, but rare values are left out and the ranges are rounded. During training, the members will also see exact sums over all members' records.";
 const MOSTLY = '"Mostly" means about 80% of the values or more. The others may lie far outside that range.';

@@ -1,7 +1,9 @@
 /** The methods of a model's card and report, in the order of TRIPOD+AI. They state only what the node knows. */
-import { summarizeSources } from "../../../src/data/sourceText.ts";
+
+import { explainNoisyBounds, summarizeSources } from "../../../src/data/sourceText.ts";
 import { listText } from "../../../src/jobs/results/methods.ts";
 import type { CardEvaluation } from "../../../src/learning/formats/modelCard.ts";
+import { SPLINE_KIND } from "../../../src/techniques/training/job/exactTraining.ts";
 import { findTask, isClassifier, type ModelDescription } from "./description.ts";
 import { createHeading, joinSentences, type Part } from "./parts.ts";
 
@@ -52,6 +54,8 @@ export function writeMethods(description: ModelDescription, isBrief: boolean): P
 	const sources = summarizeSources(data.sources ?? [], isBrief ? undefined : Infinity).map(
 		({ origin, fields }) => `${origin}: ${fields}`,
 	);
+	// The predictors of these models are listed without the schema's bounds.
+	const showsBounds = card.modelKind !== "trainer" && card.modelKind !== SPLINE_KIND;
 	const topics: Record<keyof typeof HEADINGS, Part[]> = {
 		sources: [
 			...joinSentences(data.description, ...(data.coverage ?? [])),
@@ -63,6 +67,7 @@ export function writeMethods(description: ModelDescription, isBrief: boolean): P
 		outcome: [`Label: ${data.label}.`],
 		predictors: [
 			{ kind: "list", items: data.features },
+			...joinSentences(showsBounds && explainNoisyBounds(data.sources)),
 			...joinSentences(!isBrief && card.modelKind !== "trainer" && OTHER_COLUMNS),
 		],
 		preparation: [

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { columnsText } from "../../../node/cli/data/columnsText.ts";
 
 function cellsOf(detail: Parameters<typeof columnsText>[0]): string[][] {
-	const [, ...lines] = columnsText(detail).split("\n");
+	const [, ...lines] = columnsText(detail).split("\n\n")[0]!.split("\n");
 	return lines.map((line) => line.split(/ {2,}/));
 }
 
@@ -30,4 +30,24 @@ it("names positional features after the file's header", () => {
 	expect(cellsOf({ columns: [{ name: "pixel", kind: "feature" }], records })).toEqual([
 		["pixel", "feature (number)", "0 to 16"],
 	]);
+});
+
+it("says which bounds are noisy estimates", () => {
+	const age = { name: "age", kind: "number", bounds: [-512, 512] };
+	const findNote = (column: { name: string }, kind?: string) =>
+		columnsText({
+			columns: [{ name: column.name, kind: "feature" }],
+			records: { label: { kind: "none" }, features: { columns: [column] } },
+			sources: kind && [{ source: { kind }, field: "bounds", columns: [column.name] }],
+		} as never).split("\n\n")[1];
+	expect(findNote(age, "measured")).toMatch(
+		/^The bounds of age are noisy estimates .* clipping bounds, and are not the data's minimum and maximum/,
+	);
+	expect(findNote(age, "declared")).toBeUndefined();
+	expect(findNote(age, "exact")).toBeUndefined();
+
+	// A published schema does not include its sources.
+	expect(findNote(age)).toMatch(/^Any bounds that were measured with differential privacy are noisy/);
+	const ward = { name: "ward", kind: "category", values: ["a"] };
+	expect(findNote(ward)).toBeUndefined();
 });

@@ -20,7 +20,9 @@ POLL_SECONDS = 0.5
 LONG_STEPS = ("approval", "queue", "quorum")
 MEASURED = (
     "All members will see the following information about your file. The column names come from its header. "
-    "Everything else was either measured with noise or declared by you."
+    "Everything else was either measured with noise or declared by you. "
+    "Measured ranges are noisy estimates, not the minimum and maximum of your data, "
+    "so they can include values that never occur."
 )
 READ_EXACTLY = (
     "All members will see the following information about your file. "
