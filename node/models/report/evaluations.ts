@@ -1,4 +1,5 @@
 /** Turns each measurement of a model's performance into a part of its card or report. */
+
 import { listText } from "../../../src/jobs/results/methods.ts";
 import { drawPerformance } from "../../../src/jobs/results/performance/figures.ts";
 import { explainPerformance } from "../../../src/jobs/results/performance/notes.ts";
@@ -11,6 +12,8 @@ import {
 import { listSpreads, printPerformance } from "../../../src/jobs/results/performance/tables.ts";
 import { capitalized } from "../../../src/jobs/results/presentation.ts";
 import type { CardEvaluation, ModelCardFacts } from "../../../src/learning/formats/modelCard.ts";
+import { USUAL_THRESHOLDS } from "../../../src/learning/performance/localPlan.ts";
+import { MAX_TALLY_THRESHOLDS } from "../../../src/learning/performance/noised/releasedTallies.ts";
 import {
 	listCalibrationRows,
 	type ShownLabel,
@@ -137,9 +140,21 @@ export function presentTestMetrics(
 			],
 			notes:
 				thresholds.length > 0
-					? [`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`]
+					? [
+							`The thresholds and the decision curve refer to the probability of "${label.classes?.[1]}".`,
+							...explainOmittedThresholds(thresholds),
+						]
 					: [],
 			figures: [...(figure ? [figure] : []), ...drawFigures(decisions, CAPTIONS.test)],
 		},
+	];
+}
+
+/** Names the usual thresholds that `measureKnotHistograms` has left out. The metrics do not record which rule applied. */
+function explainOmittedThresholds(rows: readonly { readonly threshold: number }[]): string[] {
+	const omitted = USUAL_THRESHOLDS.filter((usual) => !rows.some(({ threshold }) => threshold === usual));
+	return [
+		`The table omits the thresholds ${listText(omitted.map(String))}, because a private training reports at most ${MAX_TALLY_THRESHOLDS} thresholds, spread over the range of its predictions, and only those that have enough records on each side to be measured with noise.`,
+		"To measure other thresholds on your own records, run althing model evaluate with --thresholds.",
 	];
 }

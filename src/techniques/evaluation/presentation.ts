@@ -117,7 +117,7 @@ const CLAMPED_LABELS =
 	"Labels and predictions are clamped to the schema's bounds in this evaluation, so these metrics can differ from those that the training job reported.";
 
 const FIXED_THRESHOLDS =
-	"The thresholds are probabilities of the second class, at the edges of this job's fixed bins. The bins are too wide for a calibration intercept or slope.";
+	"The thresholds are probabilities of the second class, at the edges of this job's fixed bins. An edge is omitted if less than 1% of the records lie on one side of it, or if the noise is too large to measure it. The bins are too wide for a calibration intercept or slope.";
 
 function federatedResult(
 	answer: NoisedMetrics,

@@ -19,6 +19,9 @@ export function explainPerformance(shown: ShownPerformance): string[] {
 		hasCalibration &&
 			"A calibrated model has an intercept of 0 and a slope of 1. A positive intercept means that its predictions are too low.",
 		explainAccuracy(measures),
+		isNoised &&
+			(shown.thresholds ?? []).length > 0 &&
+			"Unless the job requested its own thresholds, the table lists only the round thresholds at which a bin of predictions begins. Other thresholds are omitted, because more bins would add more noise.",
 		...withheld,
 		listSpreads(shown).length > 0 &&
 			"The mean over the sites comes from a random-effects meta-analysis. Tau is the standard deviation between sites, on the logit scale for the AUC and the concordance. I squared is the share of the variation between sites that chance does not explain. The prediction interval is the range to expect at a new site; it needs three sites, and is wide unless there are many.",

@@ -24,7 +24,7 @@ export interface Decisions {
 	readonly decisionCurve: DecisionPoint[];
 }
 
-const MAX_TALLY_THRESHOLDS = 8;
+export const MAX_TALLY_THRESHOLDS = 8;
 /** A threshold is listed if it leaves at least this share of the records on each side. */
 const MIN_SIDE = 0.01;
 /** In log-odds. */
