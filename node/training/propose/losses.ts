@@ -20,6 +20,8 @@ import { leftOutWarnings, MAX_LISTED, partlyUsedWarnings, unnamedValuesOf } from
 
 /** A column in which this share of the records has an unlisted category is always named. */
 const LARGE_SHARE = 0.1;
+/** In a small table, the noise can hide the other values of a number that is 0 or 1 in this share of the records. */
+const FLAG_LIKE_SHARE = 0.75;
 
 interface Estimate {
 	readonly plan: MeasuringPlan;
@@ -92,7 +94,8 @@ function outside(
 	const mergedIf = (isListable: boolean) =>
 		merged.flatMap((one) => (one.isListable === isListable ? one.text : []));
 	const maxListed = Math.max(10, lossy.filter(({ count }) => count >= LARGE_SHARE * summary!.rows).length);
-	const toOther = 'are merged into the category "other"';
+	// In a federation, the members' measurement may still give an unlisted category its own weight.
+	const toOther = `${plan.isShared ? "may be" : "are"} merged into one category for unlisted values`;
 	const findings = [
 		[
 			clamped,
@@ -130,7 +133,7 @@ function describeUnlistedCodes({ plan, tallies, schema }: Estimate): string[] {
 	});
 	if (items.length === 0) return [];
 	return [
-		`Many records have a category that the schema does not list: ${items.join(", ")}. The model may merge these categories into "other". To keep them apart, list all of a column's categories with --categories.`,
+		`Many records have a category that the schema does not list: ${items.join(", ")}. The model may merge these categories into one. To keep them apart, list all of a column's categories with --categories.`,
 	];
 }
 
@@ -173,21 +176,36 @@ function misread({ plan, tallies, schema }: Estimate): string[] {
 	return warnings;
 }
 
-/** Reports the numbers that the noise made look like flags. */
+/**
+ * Reports the numbers that the noise made look like flags. A run with new declarations draws new noise and costs budget
+ * again, so the warning also names the columns that such a run could misread.
+ */
 function notOnlyFlags({ plan, tallies, schema }: Estimate): string[] {
-	const lossy = columnsOf(schema.features)
+	const mixed = columnsOf(schema.features)
 		.flatMap(({ name, kind }) => {
 			const tally = tallies.columns.get(name);
-			if (kind !== "yes-no" || tally === undefined || tally.kinds.number <= tally.kinds.text) return [];
-			const count = tallies.rows - tally.kinds.missing - tally.forms[FORMS.indexOf("flag")]!;
-			return count > 0 ? { name, count } : [];
+			if (tally === undefined || tally.kinds.number <= tally.kinds.text) return [];
+			const flags = tally.forms[FORMS.indexOf("flag")]!;
+			const count = tallies.rows - tally.kinds.missing - flags;
+			return count > 0 ? { name, kind, count, flagShare: flags / (flags + count) } : [];
 		})
 		.sort((one, other) => other.count - one.count);
+	const lossy = mixed.filter(({ kind }) => kind === "yes-no");
 	if (lossy.length === 0) return [];
 
 	const items = lossy.map(({ name, count }) => `${atLeastIn(plan)}${count} in "${name}"`);
+	const similar = mixed
+		.filter(
+			({ name, kind, flagShare }) =>
+				kind === "number" && flagShare >= FLAG_LIKE_SHARE && !plan.declared.has(name),
+		)
+		.map(({ name }) => `"${name}"`);
+	const further =
+		similar.length === 0
+			? ""
+			: ` Give ranges for these columns too, which another run could read as yes and no: ${shortList(similar)}.`;
 	return [
-		`Columns whose values are mostly 0 and 1 are read as yes and no, and their other values count as missing: ${shortList(items)}. To read one as a number, give its range with --bounds.`,
+		`Columns whose values are mostly 0 and 1 are read as yes and no, and their other values count as missing: ${shortList(items)}. To read one as a number, give its range with --bounds.${further}`,
 	];
 }
 

@@ -54,6 +54,20 @@ it.each([
 	expect(lossWarnings(estimate as never, registered as never)).toEqual([expect.stringContaining(text)]);
 });
 
+it.each([
+	[false, "Some values are merged into one category"],
+	[true, "Some values may be merged into one category"],
+])("says whether unlisted categories are certain to be merged, if shared is %s", (isShared, text) => {
+	const features = { scale: "unit", columns: { region: { kind: "category", values: ["other", "west"] } } };
+	const schema = datasetSchemaShape.parse({ name: "regions", features });
+	const tallies = { formats: [], readable: new Map(), columns: new Map(), timedDates: new Set() };
+	const summary = { rows: 900, columns: [{ name: "region", outside: 300 }] };
+
+	expect(
+		lossWarnings({ plan: { declared: new Map(), isShared }, tallies, schema } as never, { summary } as never),
+	).toEqual([expect.stringContaining(text)]);
+});
+
 it("says what a given schema loses", () => {
 	const columns = [
 		{ name: "crp", kind: "number", outside: 153, madeMissing: 9 },

@@ -260,6 +260,29 @@ describe("a small table", () => {
 		expect(warnings()).toEqual([expect.stringMatching(/as yes and no.*: 3 in "falls"\..*--bounds/)]);
 	});
 
+	it("also names the counts that another run could read as flags", async () => {
+		const { plan, tallies, draws } = await measured(300, {
+			smokes: cells.smokes!,
+			falls: (row) => (row < 3 ? 2 : row % 2),
+			stays: (row) => (row < 30 ? 3 : 0),
+			visits: (row) => row % 5,
+		});
+		const columns = [
+			{ name: "smokes", kind: "number", bounds: [0, 1] },
+			{ name: "falls", kind: "yes-no" },
+			{ name: "stays", kind: "number", bounds: [0, 8] },
+			{ name: "visits", kind: "number", bounds: [0, 8] },
+		];
+		const schema = datasetSchemaShape.parse({
+			...draws[0],
+			features: { scale: "symmetric", columns },
+		});
+
+		expect(lossWarnings({ plan, tallies, schema, isLabelOptional: false }, {})).toEqual([
+			expect.stringMatching(/3 in "falls"\..*another run could read as yes and no: "stays"\.$/),
+		]);
+	});
+
 	it("keeps declared bounds, and 0 and 1 as numbers for an expression", async () => {
 		const { kinds } = await measured(300, cells, { bounds: ["a=0,1"], where: ["smokes + a > 0"] });
 
