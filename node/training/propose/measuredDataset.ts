@@ -38,6 +38,7 @@ import { isBySize, prepareEarlyCheck } from "../train/earlyCheck.ts";
 import { confirmRows, confirmWarnings, rowWarnings } from "../warnings.ts";
 import { anonymizeSchema } from "./anonymousSchema.ts";
 import { lossWarnings } from "./losses.ts";
+import { warnOfPositiveClass } from "./positiveClass.ts";
 
 const CATEGORY_LIMITS = [MAX_CATEGORIES, 100, 10, 1];
 
@@ -146,6 +147,7 @@ export async function addMeasured(
 	run.warnings.push(
 		...rowWarnings(added),
 		...lossWarnings({ plan, tallies, schema: measured, isLabelOptional }, added),
+		...(options.time === undefined ? warnOfPositiveClass(plan, tallies, measured) : []),
 	);
 	const hasCodes = columnsOf(schema.features).some((column) => "codes" in column && column.codes);
 	if (
