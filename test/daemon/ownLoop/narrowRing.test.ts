@@ -46,9 +46,9 @@ async function startTrainers(): Promise<void> {
 	const label = { kind: "class", column: "digit", classes: [..."0123456789"] };
 	const description = { name: "digits-v1", label, features: { heldBy: "trainer" } };
 	for (const node of fleet.nodes) {
-		await node.call("data.add", { name: NAME, path: `trainer://${NAME}`, description });
 		const isAttached = async () => (await node.call("trainer.show", { name: NAME })).attached;
 		await expect.poll(isAttached, { timeout: TEST_MS, interval: 200 }).toBe(true);
+		await node.call("data.add", { name: NAME, path: `trainer://${NAME}`, description });
 	}
 }
 
