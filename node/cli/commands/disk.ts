@@ -4,7 +4,14 @@ import { AlthingError } from "../../../crypto/error.ts";
 import type { DiskUse, FreedSpace, JobOnDisk } from "../../api/operations/disk.ts";
 import { DISK_CALL_MS, type DiskKind } from "../../api/operations/diskKinds.ts";
 import { parseInteger } from "../common/arguments.ts";
-import { idNamed, isWholeId, namedJobs } from "../common/names.ts";
+import {
+	createJobNotFound,
+	idNamed,
+	isTooShortForId,
+	isWholeId,
+	type Named,
+	namedJobs,
+} from "../common/names.ts";
 import type { Output } from "../common/output.ts";
 import { confirmOnTerminal, isAttended } from "../common/prompt.ts";
 import type { Bind, Session } from "../common/session.ts";
@@ -53,6 +60,13 @@ export function registerDisk(program: Command, bind: Bind): void {
 	);
 }
 
+/** The node knows more ids than it lists, so it gets every unknown text that could be one. */
+function resolveJob(known: readonly Named[], text: string): string {
+	const id = idNamed(known, text);
+	if (id === undefined && isTooShortForId(text)) throw createJobNotFound(text);
+	return id ?? text;
+}
+
 async function free(
 	{ client, out }: Session,
 	names: string[],
@@ -65,7 +79,7 @@ async function free(
 	const known = names.every(isWholeId) ? [] : await namedJobs(node);
 	const selection =
 		olderThan === undefined
-			? { jobs: names.map((name) => idNamed(known, name) ?? name) }
+			? { jobs: names.map((name) => resolveJob(known, name)) }
 			: { endedBefore: new Date(Date.now() - olderThan * DAY_MS).toISOString() };
 	const plan = await node.call("disk.free", { ...selection, dryRun: true }, PATIENTLY);
 	// The operator should see whether a removal can be enough before it is made.

@@ -1,11 +1,18 @@
 /** `althing inbox`: shows the requests that need this organization's decision. */
 
 import type { Command } from "commander";
-import { type AlthingError, hasCode } from "../../../crypto/error.ts";
+import { AlthingError, hasCode } from "../../../crypto/error.ts";
 import type { KeyReport } from "../../../src/techniques/psi/report/schema.ts";
 import type { InboxDetail, InboxForecast, InboxItem, LocalTrial } from "../../api/operations/inbox.ts";
 import type { RpcClient } from "../../rpc/client.ts";
-import { idNamed, isWholeId, looksLikeId, namedJobs, requireNameOrId } from "../common/names.ts";
+import {
+	idNamed,
+	isTooShortForId,
+	isWholeId,
+	looksLikeId,
+	namedJobs,
+	requireNameOrId,
+} from "../common/names.ts";
 import type { Output } from "../common/output.ts";
 import { confirmOnTerminal } from "../common/prompt.ts";
 import type { Bind, Session } from "../common/session.ts";
@@ -174,11 +181,17 @@ async function waitingRequest(
 	request: string,
 	name = request,
 ): Promise<InboxDetail | Awaited> {
+	const awaited = `a member to send the request ${name}`;
+	if (isTooShortForId(request)) {
+		const message = `no request ${request} is waiting for this organization; \`althing inbox\` lists them`;
+		return new Awaited(awaited, new AlthingError("inbox.not_found", message, { request }));
+	}
+
 	try {
 		return await rpc.call("inbox.show", { request });
 	} catch (error) {
 		if (!hasCode(error, "inbox.not_found")) throw error;
-		return new Awaited(`a member to send the request ${name}`, error as AlthingError);
+		return new Awaited(awaited, error as AlthingError);
 	}
 }
 

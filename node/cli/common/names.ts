@@ -48,6 +48,11 @@ export function looksLikeId(text: string): boolean {
 	return /^[0-9a-f]{4,}$|^[0-9a-f]{12}/.test(text);
 }
 
+/** Whether the node would refuse a text as an id. An unknown name that is so short must not be passed on. */
+export function isTooShortForId(text: string): boolean {
+	return text.length < SHORTEST_ID;
+}
+
 /** No name competes with a whole id, so that a member cannot block it by naming something after it. */
 export function isWholeId(text: string): boolean {
 	return /^[0-9a-f]{32}/.test(text);
@@ -247,7 +252,7 @@ export async function jobIdOf(
 	return waitFor(out, timeoutSeconds, async () => {
 		const id = idChosen(await list(node), text, { use, out, mayWait });
 		// The node knows more ids than it lists, and explains the absence of others.
-		if (id !== undefined || (!mayWait && text.length >= SHORTEST_ID)) return id ?? text;
+		if (id !== undefined || (!mayWait && !isTooShortForId(text))) return id ?? text;
 		// A short name cannot be passed on, but the id of its job can.
 		const unlisted =
 			list === namedJobs || mayWait
@@ -255,13 +260,12 @@ export async function jobIdOf(
 				: idChosen(await namedJobs(node), text, { use, out, mayWait });
 		if (unlisted !== undefined) return unlisted;
 
-		const error = new AlthingError(
-			"job.not_found",
-			`There is no job ${text}. List jobs with \`althing job ls\`.`,
-			{
-				job: text,
-			},
-		);
-		return new Awaited(`a member to propose the job ${text}`, error);
+		return new Awaited(`a member to propose the job ${text}`, createJobNotFound(text));
+	});
+}
+
+export function createJobNotFound(text: string): AlthingError {
+	return new AlthingError("job.not_found", `There is no job ${text}. List jobs with \`althing job ls\`.`, {
+		job: text,
 	});
 }

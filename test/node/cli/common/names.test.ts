@@ -1,6 +1,7 @@
 import { Command } from "commander";
 import { describe, expect, it, vi } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
+import { registerDisk } from "../../../../node/cli/commands/disk.ts";
 import { registerInbox, reviewJob, reviewTrial } from "../../../../node/cli/commands/inbox.ts";
 import { exitCodeOf, exitCodes } from "../../../../node/cli/common/exitCodes.ts";
 import { jobIdOf, namedModels, takingJobNames } from "../../../../node/cli/common/names.ts";
@@ -313,5 +314,39 @@ it("resolves the short name of a job without a model, so that the node can say w
 	expect(await jobIdOf(session, "cox", { list: namedModels })).toBe(FIRST);
 	await expect(jobIdOf(session, "glm", { list: namedModels })).rejects.toMatchObject({
 		code: "job.not_found",
+	});
+});
+
+describe("a name that is shorter than any id", () => {
+	/** Each look at the node finds the next list of jobs. */
+	async function runCommand(line: string, ...lists: object[][]) {
+		const { session, printed } = stubSession({
+			"job.list": () => ({ jobs: lists.length > 1 ? lists.shift() : lists[0] }),
+			"job.keys": () => ({}),
+			"inbox.list": () => ({ requests: [] }),
+			"inbox.show": ({ request: id }) => {
+				expect(id).toBe(FIRST);
+				return { id, kind: "job", title: "Job ill", facts: [], stated: [], warnings: [], decisions: [] };
+			},
+		});
+		const program = new Command();
+		for (const register of [registerInbox, registerDisk])
+			register(program, (bound, handler) =>
+				bound.action(async () => void (await handler(session, bound.args, bound.opts()))),
+			);
+		await program.parseAsync(line.split(" "), { from: "user" });
+		return printed.join("");
+	}
+
+	it("can be waited for", async () => {
+		expect(await runCommand("inbox ill --wait 60", [], [job(FIRST, "ill")])).toContain("Job ill");
+		expect((await run("approve", ["ill", "--wait", "60"], [[], [job(FIRST, "ill")]])).id).toBe(FIRST);
+	});
+
+	it.each([
+		["inbox ill", "inbox.not_found"],
+		["disk free ill", "job.not_found"],
+	])("is reported as unknown by %s", async (line, code) => {
+		await expect(runCommand(line, [])).rejects.toMatchObject({ code });
 	});
 });
