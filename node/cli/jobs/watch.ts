@@ -26,10 +26,11 @@ import {
 } from "../../api/eventTypes.ts";
 import type { JobDetail, JobState, RoundView } from "../../api/jobs/jobs.ts";
 import type { RpcClient } from "../../rpc/client.ts";
+import { formatCommand } from "../common/commandLine.ts";
 import { type ExitCode, exitCodes } from "../common/exitCodes.ts";
 import type { Output } from "../common/output.ts";
 import type { Session } from "../common/session.ts";
-import { bytesText, figure, peoplesRound, printable, shortPeer } from "../common/text.ts";
+import { bytesText, figure, peoplesRound, printable, shortId, shortPeer } from "../common/text.ts";
 import { withPassProgress } from "../data/passProgress.ts";
 import { revealsExactly, spentText } from "./disclosureText.ts";
 import { finalEvaluationText } from "./roundsText.ts";
@@ -116,6 +117,7 @@ async function follow(
 			// Read the record only after the stream is connected, so that no change falls between them.
 			let end = progress.record(await client.call("job.show", { job: id }, { signal }));
 			while (end === undefined) {
+				if (progress.takeNewHold()) await explainHold(client, id, signal, out);
 				const { value, done } = await next;
 				if (done === true || value === undefined) break;
 				after = value.id;
@@ -144,6 +146,18 @@ async function follow(
 	}
 }
 
+/** The notice of a hold names neither the organizations nor the command, which only the job's status knows. */
+async function explainHold(client: RpcClient, id: string, signal: AbortSignal, out: Output): Promise<void> {
+	if (out.json) return;
+	const { state, now } = await client.call("job.status", { job: id }, { signal });
+	if (state !== "proposed") return;
+
+	// A node announces its own hold shortly before it lists the job as waiting for approval.
+	const [status, approve] = ["status", "approve"].map((verb) => formatCommand(["job", verb, shortId(id)]));
+	const advice = `\`${status}\` names the organizations that must decide. At each of them, a privacy officer or admin can approve the job with \`${approve}\`.`;
+	out.line(now?.step === "approval" ? now.message : advice, printable);
+}
+
 /** Prints each round, state and reason for waiting once, whether it comes from the record or from an event. */
 class Progress {
 	readonly #out: Output;
@@ -163,6 +177,7 @@ class Progress {
 	#state: JobState | undefined;
 	#reason: string | undefined;
 	#held: unknown;
+	#isHoldNew = false;
 	/** Whether the job has hundreds of short rounds, of which people see only the progress. */
 	#showsProgress = false;
 	#shown = { phase: "", atMs: 0 };
@@ -249,9 +264,17 @@ class Progress {
 		return undefined;
 	}
 
+	/** Returns whether a notice of a hold was printed since the last call. */
+	takeNewHold(): boolean {
+		const isNew = this.#isHoldNew;
+		this.#isHoldNew = false;
+		return isNew;
+	}
+
 	#noteHeld(message: string): void {
 		if (message === this.#held) return;
 		this.#held = message;
+		this.#isHoldNew = true;
 		this.#out.line({ type: "job.held", data: { message } }, () => printable(message));
 	}
 
