@@ -3,6 +3,7 @@
  */
 
 import { open, readFile, stat } from "node:fs/promises";
+import { extname } from "node:path";
 import { type Command, Option } from "commander";
 import { LAWS, type Law } from "../../../src/audit/declarations/laws.ts";
 import type { Scope } from "../../../src/compliance/assessment.ts";
@@ -108,6 +109,10 @@ async function report({ client, out }: Session, _: string[], options: ReportOpti
 	const extensions = Object.values(FILE_TYPES).map(({ ending }) => ending);
 	const file = output ?? checkReportName(name, extensions);
 	await writeOutput(file, base64, force);
+	if (format === undefined && output !== undefined && !["", ".htm"].includes(extname(output).toLowerCase()))
+		out.alwaysNote(
+			`warning: ${printable(output)} contains HTML, because no report format has that extension. For another format, pass --format, or use one of these extensions: ${extensions.map((ending) => `.${ending}`).join(", ")}.`,
+		);
 	out.result({ file, ...made }, ({ logSize }) =>
 		printable(`Wrote ${file}. To reproduce it exactly, use the same options with --entries ${logSize}.`),
 	);
