@@ -50,8 +50,11 @@ function writeSentence(facts: FindingFacts, describe: typeof describeAnalysis): 
 		}
 		case "overlapping_sets":
 			return `Adding and subtracting the sums of ${listText(facts.parts.map(part))} could single out ${units}, because they cover overlapping sets of rows.`;
-		case "near_copy":
-			return `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
+		case "near_copy": {
+			const sentence = `The values of ${value(facts.one)} and of ${value(facts.other)} differ for only ${units}.`;
+			if (facts.one.name !== facts.other.name) return sentence;
+			return `${sentence} Jobs and analyses can read the same column differently, for example by clamping its values to bounds.`;
+		}
 		case "near_constant":
 			return `The value of ${value(facts.value)} is the same for all but ${units}.`;
 		case "split_merge": {

@@ -184,7 +184,9 @@ describe("the trial", () => {
 
 	it("flags a few values that an earlier study clamped, because the difference reveals them", async () => {
 		const { findings } = await tryOn({ ...within, x: within.x.with(7, 130) }, job, earlier);
-		expect(findings.join()).toContain("differ for only 1 of your records");
+		expect(findings.join()).toMatch(
+			/differ for only 1 of your records\. .*same column differently.*clamping/,
+		);
 	});
 
 	it.each([
