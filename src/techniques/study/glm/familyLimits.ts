@@ -10,12 +10,14 @@ export function checkFamily({ family, link }: StatedGlm, term: ClusterTerm | und
 		throw new AlthingError("job.invalid", "`link` applies only to the gamma family. Remove it.");
 	if (!hasScale(family) || term === undefined) return;
 
+	const hasInverseLink = family === "gamma" && link !== "log";
+	const adjustments = hasInverseLink ? "cluster(), or strata() with `link: log`," : "strata() or cluster()";
 	if (term.isRandom)
 		throw new AlthingError(
 			"job.invalid",
-			`The ${family} family does not support random effects. Remove the term. To adjust for organizations or clusters, write strata() or cluster() instead. If the schema names a person, the errors are clustered by person anyway.`,
+			`The ${family} family does not support random effects. Remove the term. To adjust for organizations or clusters, write ${adjustments} instead. If the schema names a person, the errors are clustered by person anyway.`,
 		);
-	if (family === "gamma" && link !== "log")
+	if (hasInverseLink)
 		throw new AlthingError(
 			"job.invalid",
 			"The inverse link does not support strata(). Set `link: log`, or write a fixed effect such as site().",

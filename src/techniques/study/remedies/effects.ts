@@ -87,6 +87,7 @@ function describeTerms(before: string, after: string): string[] {
 	// These only mark a calculation, or quote a name.
 	const strip = (text: string) => text.replace(/\b[IQ]\(|[()"`\s]/g, "");
 	if (strip(old) === strip(fresh)) return [];
+	if (fresh === "" && old === "0") return ["its model has an intercept"];
 	if (fresh === "") return [`its estimates are no longer adjusted for ${old}`];
 	return ["its formula describes a different model, with different estimates"];
 }

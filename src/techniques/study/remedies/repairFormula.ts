@@ -165,7 +165,10 @@ function listSubstitutes(term: Syntax): string[] {
 	if (term.kind === "call") {
 		const first = term.args[0]?.value;
 		if (first === undefined || isCall(term, "offset")) return [];
-		return isCall(term, "frailty") ? listAdjustments(first) : [textOf(first)];
+		if (isCall(term, "frailty")) return listAdjustments(first);
+		// Outside a call, the operators of a calculation would nest, cross or remove terms.
+		const isCalculation = first.kind !== "name" && first.kind !== "call" && !isCall(term, "I");
+		return [isCalculation ? `I(${textOf(first)})` : textOf(first)];
 	}
 	if (term.kind === "binary")
 		return term.operator === "*" ? [`${textOf(term.left)} + ${textOf(term.right)}`] : [];

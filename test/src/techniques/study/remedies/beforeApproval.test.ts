@@ -61,6 +61,7 @@ describe("the line that ends a refusal before approval passes the check", { tags
 		["died ~ poly(age, 2) * cured", "died ~ (age + I(age^2)) * cured"],
 		["died ~ bs(age) + ordered(route) - 1", "died ~ ns(age, df = 3) + factor(route) + 0"],
 		["died ~ scale(age)", "died ~ age"],
+		["died ~ scale(age * days)", "died ~ I(age * days)"],
 		["died ~ factor(age)", "died ~ age"],
 		["died ~ cut(age, 3)", "died ~ age"],
 		["died ~ age + site", "died ~ age + site()"],
