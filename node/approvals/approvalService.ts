@@ -253,7 +253,7 @@ function columnsNamed(given: Columns, dataset: RegisteredDataset): Columns {
 			: known.filter((name) => caseless(name) === caseless(text));
 		if (only !== undefined && another === undefined) return only;
 		throw invalid(
-			`Dataset ${dataset.name} has no column "${text}" that jobs can read. \`althing data show\` lists the columns.`,
+			`Dataset ${dataset.name} has no column "${text}" that jobs can read. \`althing data show ${dataset.name}\` lists the columns.`,
 		);
 	});
 	return known.filter((name) => chosen.includes(name));

@@ -120,10 +120,11 @@ export async function openTokenStore(options: {
 	 */
 	function requireRoom(name: string, others: readonly TokenRecord[]): void {
 		const live = others.filter((record) => stateOf(record) === "live");
-		if (live.some((record) => record.name === name)) {
+		const namesake = live.find((record) => record.name === name);
+		if (namesake !== undefined) {
 			throw new AlthingError(
 				"token.exists",
-				`An active token named "${name}" already exists. Choose another name, or revoke that token.`,
+				`An active token named "${name}" already exists. Choose another name, or revoke that token with \`althing token revoke ${namesake.id}\`.`,
 				{ name },
 			);
 		}

@@ -107,7 +107,7 @@ export function validated(spec: JobSpec, where: string): JobSpec {
 function findSurvivalContradiction({ data, model, training }: JobSpec): string | undefined {
 	if (data.time === undefined) return undefined;
 	if (model.kind !== "additive")
-		return `model.kind ${model.kind} cannot predict a time to an event. Leave out the model to get the default one.`;
+		return `model.kind ${model.kind} cannot predict a time to an event. Use model.kind additive.`;
 	const keys = Object.keys(SURVIVAL_EVALUATION) as (keyof typeof SURVIVAL_EVALUATION)[];
 	const changed = keys.find((key) => training[key] !== SURVIVAL_EVALUATION[key]);
 	return changed && `a survival model is evaluated once, by its concordance. Remove training.${changed}.`;

@@ -202,7 +202,7 @@ export function robustnessContradiction(
 		return "robustness.clientMomentum must be 0 with distributed_gaussian, because it would resend a record's gradient in rounds that do not charge for it.";
 	const shown = SHOWN[choice.mode];
 	if (shown !== undefined)
-		return `robustness.mode ${choice.mode} reveals ${shown} the updates, which have almost no noise under distributed_gaussian. Use norm_bound, which reveals nothing, or privacy.mechanism site_gaussian.`;
+		return `robustness.mode ${choice.mode} reveals ${shown} the updates, which have almost no noise under distributed_gaussian. Use norm_bound, which reveals nothing, with robustness.clientMomentum 0, or use privacy.mechanism site_gaussian.`;
 	return undefined;
 }
 
