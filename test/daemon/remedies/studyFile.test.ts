@@ -5,56 +5,21 @@ import type { Fleet } from "../fleet.ts";
 import { startMembers } from "./members.ts";
 import type { Message } from "./message.ts";
 import { openWithPatients } from "./patients.ts";
-import { type Case, followRemedies, type Step } from "./remedy.ts";
-
-type Keys = Readonly<Record<string, unknown>>;
-/** The change is merged into the analysis. Its key `job` is merged into the study. */
-type Row = readonly [name: string, analysis: Keys, findChange: (message: Message) => Keys];
-
-const CHECK = "althing job check study.yaml";
-const PRIVATE = { job: { privacy: { mechanism: "distributed_gaussian", epsilon: 2 } } };
-
-const glm = (formula: string, keys: Keys = {}) => ({ kind: "glm", formula, ...keys });
-const cox = (terms: string, keys: Keys = {}) => ({
-	kind: "cox",
-	formula: `Surv(days, died) ~ ${terms}`,
-	...keys,
-});
-const curves = (keys: Keys) => ({ kind: "kaplan_meier", time: "days", event: "died", ...keys });
-const tableOne = (keys: Keys) => ({ kind: "table_one", columns: ["age", "ward"], ...keys });
-
-const removeKey = (key: string) => (message: Message) => ({ [message.find(key)]: undefined });
-const setKey = (key: string, value: unknown) => (message: Message) => ({ [message.find(key)]: value });
-/** Copies a key with its value, such as `link: log`. */
-const copyKey = (key: string) => (message: Message) =>
-	parse(message.match(new RegExp(`(?<=\`)${key}: [^\`]+`)));
-/** Puts the message's example in place of TERM in the formula. */
-const copyTerm = (formula: string, example: RegExp) => (message: Message) => ({
-	formula: formula.replace("TERM", message.match(example)),
-});
-const rewrite = (formula: string) => () => ({ formula });
-
-function writeStudy({ job, ...analysis }: Keys): Step {
-	const study = {
-		name: "study",
-		technique: "study",
-		data: { set: "patients" },
-		privacy: { mechanism: "none" },
-		analyses: [analysis],
-		...(job as Keys | undefined),
-	};
-	return (shell) => shell.write("study.yaml", JSON.stringify(study));
-}
-
-function buildCase([name, analysis, findChange]: Row): Case {
-	return {
-		name,
-		before: [writeStudy(analysis)],
-		mistake: CHECK,
-		code: "job.invalid",
-		remedy: (message) => [writeStudy({ ...analysis, ...findChange(message) }), CHECK],
-	};
-}
+import { followRemedies } from "./remedy.ts";
+import {
+	buildCase,
+	copyKey,
+	copyTerm,
+	cox,
+	curves,
+	glm,
+	PRIVATE,
+	type Row,
+	removeKey,
+	rewrite,
+	setKey,
+	tableOne,
+} from "./studies.ts";
 
 const FORMULAS: readonly Row[] = [
 	["cut() without breaks", glm("died ~ cut(age, 3)"), copyTerm("died ~ TERM", /cut\(age, c\(.*?\)\)/)],
