@@ -2,9 +2,13 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { warnIfUnapproved } from "../../node/cli/train/unapproved.ts";
+import type { RpcClient } from "../../node/rpc/client.ts";
 import { createRpcClient } from "../../node/rpc/client.ts";
+import { nothingSpent } from "../../node/training/spending.ts";
 import { buildClinicSchema, CLINIC_FEATURES, simulateClinic } from "../../testnet/simulate/clinicTable.ts";
 import { runCli } from "../node/cli/cli.ts";
+import { stubSession } from "../node/cli/stubSession.ts";
 import { Fleet } from "./fleet.ts";
 
 const SITE_ROWS = [660, 360, 180];
@@ -155,4 +159,41 @@ it("refuses what it cannot do, and says what to do instead", async () => {
 	await writeFile(path, simulateClinic(200, 9));
 	await node.call("data.add", { name: "large", path, description: buildClinicSchema("large"), stream: true });
 	await expect(node.call("train.plan", { ...EXACT, data: "large" })).rejects.toThrow("without --stream");
+});
+
+it("warns that no second person will approve it, before it submits anything", {
+	timeout: 120_000,
+}, async () => {
+	const node = fleet.node(1);
+	const warning = "will be submitted without a second person's approval";
+	const { jobs } = await node.call("job.list", {});
+
+	const { session, printed } = stubSession({});
+	const follower = {
+		client: { call: node.call.bind(node) } as RpcClient,
+		out: session.out,
+		spent: nothingSpent(),
+	};
+	// A joint job on an identifying column always needs approval.
+	await warnIfUnapproved(follower, { ...EXACT, federation: true });
+	expect(printed).toEqual([]);
+	await warnIfUnapproved(follower, EXACT);
+	expect(printed.join("")).toContain(warning);
+
+	const file = { path: join(fleet.base, "unapproved.csv") };
+	await writeFile(file.path, simulateClinic(400, 9));
+	for (const federation of [false, true]) {
+		let { paused } = await node.call("train.start", {
+			file,
+			label: "cost",
+			exact: true,
+			federation,
+			stepwise: true,
+		});
+		while (!JSON.stringify(paused!.step).includes(warning))
+			({ paused } = await node.call("train.continue", { run: paused!.run, answer: "yes" }));
+		expect(paused!.step).not.toMatchObject({ isQuestion: true });
+		await node.call("train.continue", { run: paused!.run, answer: "cancel" }).catch(() => undefined);
+	}
+	expect((await node.call("job.list", {})).jobs).toHaveLength(jobs.length);
 });

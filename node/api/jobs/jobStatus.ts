@@ -53,7 +53,9 @@ export const jobCheck = z.object({
 	unapprovedNote: z
 		.string()
 		.optional()
-		.describe("Present if the job reveals exact results, and no second person here will approve it."),
+		.describe(
+			"Present if the job reveals exact results, and the policy here does not require a second person to approve it.",
+		),
 	cannotRun: z
 		.object({ code: z.string(), message: z.string() })
 		.optional()

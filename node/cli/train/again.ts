@@ -23,6 +23,7 @@ import type { Follower } from "./result/following.ts";
 import { reportText } from "./result/reportText.ts";
 import { reportModel } from "./result/trainedModel.ts";
 import { followInterruptibly } from "./train.ts";
+import { warnIfUnapproved } from "./unapproved.ts";
 
 interface AgainFlags extends FormatFlags, WaitForFlag {
 	/** Undefined unless the flag was given. */
@@ -58,6 +59,7 @@ export async function trainAgain(
 		const follower = { client, out, spent: nothingSpent() };
 		try {
 			await requireOutputFolder(options);
+			await warnIfUnapproved(follower, choices);
 			const withRights = file === undefined ? borrowNodeRights(session) : undefined;
 			const progress = await startAgain(
 				follower,

@@ -9,6 +9,7 @@ import { READING, withEmbeddingProgress } from "../data/passProgress.ts";
 import { completeGrounds } from "../data/statement/completion.ts";
 import type { TrainOptions } from "./options.ts";
 import type { Follower } from "./result/following.ts";
+import { warnIfUnapproved } from "./unapproved.ts";
 
 const LOST_ANSWERS = ["rpc.timeout", "rpc.connection_lost"];
 const MAX_SHOWN_NAMES = 40;
@@ -25,6 +26,7 @@ export async function runSteps(
 	options: TrainOptions,
 ): Promise<TrainingProgress> {
 	const { client, out, spent } = follower;
+	if (request.data !== undefined) await warnIfUnapproved(follower, { ...request, data: request.data });
 	let progress = await client
 		.call("train.start", { ...request, stepwise: true }, READING)
 		.catch((error: unknown) => {
@@ -85,7 +87,9 @@ export async function answerTo(
 			const rows = step.columns.map(({ name, text }) => [name, text]);
 			const source = step.isExact ? READ_EXACTLY : MEASURED;
 			out.alwaysNote(`${source} ${MOSTLY}\n\n${table(["COLUMN", "KIND"], rows, "")}\n`);
-			for (const warning of step.warnings) out.note(`warning: ${printable(warning)}`);
+			// With --json too, because the result would report a missing approval too late.
+			const warn = step.isExact ? out.alwaysNote : out.note;
+			for (const warning of step.warnings) warn(`warning: ${printable(warning)}`);
 			if (!options.yes) await confirmOnTerminal(out, "Propose it?");
 			return true;
 		}

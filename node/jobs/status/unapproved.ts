@@ -2,13 +2,16 @@
 
 /** The note of a check, before the job is submitted. */
 export const UNAPPROVED =
-	"This job reveals exact results, and no second person here will approve it, so compliance checks of data minimization will fail. To have it approved, set policy.exactDisclosures: require_approval in node.yaml first. A standing approval (`althing approval grant`) can then cover the whole project.";
+	"This job reveals exact results, and this organization's policy does not require a second person to approve it. Compliance checks of data minimization will fail, unless the node holds the job anyway (for example, because it flags a study) and a privacy officer approves it. To require approval, set policy.exactDisclosures: require_approval in node.yaml first. A standing approval (`althing approval grant`) can then cover the whole project.";
 
 const CONSEQUENCE =
-	"Once it reads records, this organization's compliance reports fail their checks of data minimization, and no later approval changes that.";
+	"Unless the node holds it for a privacy officer, this organization's compliance reports fail their checks of data minimization once it reads records, and no later approval changes that.";
 
 /** The warning of a command that is about to submit the job. It omits the advice of {@link UNAPPROVED}, which comes too late. */
 export const SUBMITTING_UNAPPROVED = `This job reveals exact results, and will be submitted without a second person's approval here. ${CONSEQUENCE}`;
+
+/** The warning of `althing train`, which includes the remedy because the job has no id yet. */
+export const TRAINING_UNAPPROVED = `${SUBMITTING_UNAPPROVED} To have such a training approved, set policy.exactDisclosures: require_approval in node.yaml and restart the node before you train.`;
 
 /** Says what can still be done once the job is submitted. */
 export function describeUnapprovedRemedy(abortCommand: string): string {

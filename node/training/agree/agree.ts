@@ -7,6 +7,7 @@ import { datasetSchemaShape } from "../../../src/data/schema.ts";
 import type { Proposed } from "../../api/jobs/jointTraining.ts";
 import { isForAdditive } from "../read/filePlan.ts";
 import type { Prepared, Run } from "../run.ts";
+import { listUnapprovedWarnings } from "../train/unapprovedWarning.ts";
 import { buildOpenSchema } from "./openSchema.ts";
 import { keepOutlined } from "./outline.ts";
 import { describeOpenSchema } from "./schemaText.ts";
@@ -38,7 +39,9 @@ export async function agree(run: Run, { dataset, schema: trained, shares }: Prep
 	const ranges = (await node.findReading(dataset))!.ranges.filter(({ column }) => names.has(column));
 
 	const columns = describeOpenSchema(schema, listLabelColumns(trained), ranges);
-	const warnings = [...new Set(run.warnings)];
+	// The members' dataset is not registered yet, so the proposer's own stands in for it.
+	const unapproved = await listUnapprovedWarnings(node.planJob, { dataset, schema: trained, options });
+	const warnings = [...new Set(run.warnings), ...unapproved];
 	if (!(await run.show({ kind: "proposal", columns, isExact: options.exact === true, warnings })))
 		throw new AlthingError(
 			"train.cancelled",

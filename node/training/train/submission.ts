@@ -7,7 +7,9 @@ import { balanceOf } from "../balance.ts";
 import { type Prepared, paying, type Run } from "../run.ts";
 import type { JointParts } from "../runs/parts.ts";
 import { listReleases } from "../shares.ts";
+import { confirmWarnings } from "../warnings.ts";
 import { planTraining, type Training } from "./trainingJob.ts";
+import { listUnapprovedWarnings } from "./unapprovedWarning.ts";
 
 /** @throws AlthingError the node's refusals */
 export async function trainAlone(
@@ -32,6 +34,8 @@ export async function trainAlone(
 	const { job: spec, model, cost } = planned;
 	if (options.model === undefined && model.kind.endsWith("_regression"))
 		warnings.push(`A linear model was trained, because ${model.reason}.`);
+
+	await confirmWarnings(run, await listUnapprovedWarnings(node.planJob, training), false);
 
 	const { epsilon: epsilonBefore } = await balanceOf(client, dataset);
 	const submit = () => client.call("job.submit", { spec });

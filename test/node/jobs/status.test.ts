@@ -110,9 +110,10 @@ function untilWaiting(at: number, job: string, step: string, awaited: readonly n
 	}, PATIENCE);
 }
 
-it("says beforehand that no second person will approve an exact job", async () => {
+it("says beforehand that an exact job needs no second person's approval, unless it is held", async () => {
 	const { unapprovedNote, cannotRun } = await nodes[0]!.jobs.judge(SPEC);
 	expect(unapprovedNote).toContain("policy.exactDisclosures: require_approval");
+	expect(unapprovedNote).toContain("will fail, unless the node holds the job");
 	expect(cannotRun).toBeUndefined();
 });
 

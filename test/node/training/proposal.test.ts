@@ -300,3 +300,15 @@ describe("train.outline", () => {
 		expect(() => buildOutline({ ...asked, features: ["id"] }, header)).toThrow("No column is left");
 	});
 });
+
+it.each(["Nobody must approve it.", undefined])(
+	"warns before it proposes an exact training that needs no approval: %#",
+	{ timeout: 60_000 },
+	async (unapprovedNote) => {
+		const node = new ScriptedNode({ "job.check": () => ({ unapprovedNote }) });
+		await node.start(await buildRequest(TABLE, EXACT));
+		const warnings = node.steps.flatMap((step) => (step.kind === "proposal" ? step.warnings : []));
+		expect(warnings.join().includes("without a second person's approval")).toBe(unapprovedNote !== undefined);
+		expect(node.published).toHaveLength(1);
+	},
+);

@@ -79,6 +79,8 @@ export class ScriptedNode {
 			recordTerms: async () => {},
 			recordLimit: async () => {},
 			planJob: async (job, wishes) => {
+				if ((job.privacy as { epsilon?: number }).epsilon === undefined)
+					return { problems: [], ...((await this.#answers["job.check"]?.(job)) as object) };
 				const open = openTrainingSchema.parse(job);
 				const registered: DatasetSchema = datasetSchemaShape.parse(this.#seen.records);
 				const { data } = described(open, registered);
