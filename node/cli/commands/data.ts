@@ -304,9 +304,10 @@ function hasRowCounts({ rows, persons }: Dataset): boolean {
 
 async function printDataset(set: DatasetDetail, out: Output): Promise<void> {
 	const { readingTexts } = await import("../data/readingText.ts");
-	const { columnsText } = await import("../data/columnsText.ts");
+	const { columnsText, explainMissingLabel } = await import("../data/columnsText.ts");
 	for (const warning of set.fileWarnings ?? []) out.note(`warning: ${printable(warning)}`);
-	out.result(set, () => datasetText(set, columnsText(set), readingTexts(set)));
+	const columns = () => [columnsText(set), ...explainMissingLabel(set)].join("\n\n");
+	out.result(set, () => datasetText(set, columns(), readingTexts(set)));
 }
 
 function rowFields(set: DatasetDetail): [string, string | number | undefined][] {

@@ -17,6 +17,15 @@ export function columnsText(detail: Columns): string {
 	return [formatTable(detail), ...(note === undefined ? [] : [printable(note)])].join("\n\n");
 }
 
+/** `althing train` registers its label as an ordinary column, which would otherwise look like a predictor. */
+export function explainMissingLabel({ records }: Pick<Columns, "records">): string[] {
+	const schema = records as unknown as DatasetSchema | undefined;
+	if (schema?.label.kind !== "none") return [];
+	return [
+		"This dataset has no fixed label. A job can predict one of the columns that are listed as features, and then does not use that column as a predictor.",
+	];
+}
+
 function formatTable({ columns, records, bucketLabels = [] }: Columns): string {
 	const schema = records as unknown as DatasetSchema | undefined;
 	const header = columns.filter(({ kind }) => kind === "feature").map(({ name }) => name);

@@ -44,7 +44,7 @@ export function describeComputation(model: BoostedSplinesModel): string[] {
 			? "Decision trees did not improve the model on validation records, so it contains no trees."
 			: "Small decision trees capture what the curves and tables miss, such as interactions between columns.";
 	return [
-		"A record's score is a sum of effects, given by a curve for each numeric or date column and by a lookup table for each categorical column.",
+		"A record's score is a sum of effects, given by a curve for each numeric, date or yes-or-no column and by a lookup table for each categorical column. A numeric or date column can have tables as well, for example for its frequent values.",
 		trees,
 		describeLink(model),
 	];
@@ -160,7 +160,7 @@ function describeValues(
 		.filter((table) => !isIdleTable(model, table))
 		.map(({ reads }) => (reads === "bucket" ? "frequent values" : reads));
 	return [
-		`a ${column.kind}${range === undefined ? "" : `, mostly between ${low} and ${high} in training`}`,
+		`a ${column.kind}${range === undefined ? "" : `, between ${low} and ${high} in training except for its most extreme values`}`,
 		...(parts.length === 0 ? [] : [`with additional effects for its ${parts.join(", ")}`]),
 	].join(", ");
 }

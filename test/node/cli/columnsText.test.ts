@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { columnsText } from "../../../node/cli/data/columnsText.ts";
+import { columnsText, explainMissingLabel } from "../../../node/cli/data/columnsText.ts";
 
 function cellsOf(detail: Parameters<typeof columnsText>[0]): string[][] {
 	const [, ...lines] = columnsText(detail).split("\n\n")[0]!.split("\n");
@@ -50,4 +50,10 @@ it("says which bounds are noisy estimates", () => {
 	expect(findNote(age)).toMatch(/^Any bounds that were measured with differential privacy are noisy/);
 	const ward = { name: "ward", kind: "category", values: ["a"] };
 	expect(findNote(ward)).toBeUndefined();
+});
+
+it("says that a job chooses its label among the features, unless the schema has one", () => {
+	const explain = (kind: string) => explainMissingLabel({ records: { label: { kind } } });
+	expect(explain("none")).toEqual([expect.stringContaining("no fixed label")]);
+	expect(explain("class")).toEqual([]);
 });
