@@ -174,13 +174,19 @@ function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 	const { shareHolders, threshold, maskedNeighbours, windowSurvivors } = security;
 	const around =
 		graph === "complete"
-			? "complete graph"
-			: `ring, ${maskedNeighbours} masked neighbors, ${windowSurvivors} survivors in two windows`;
+			? "all other participants"
+			: `${maskedNeighbours} neighbors on a ring, and any two stretches of half that length must include ${windowSurvivors} contributors`;
 	const of =
 		cohorts === undefined
 			? `Secure aggregation of ${participants} participants`
 			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
-	return `${of}: ${assumedCorrupt} assumed corrupt, ${quorum} votes, at least ${minimumSurvivors} survivors;\n  ${around}; ${threshold} of ${shareHolders} share holders`;
+	return [
+		`${of}:`,
+		`The job assumes that at most ${assumedCorrupt} of the participants may be dishonest. A job can assume more than the charter's f.`,
+		`A sum is revealed only if at least ${minimumSurvivors} participants contribute to it, and ${quorum} must vote to accept a round.`,
+		`Each participant hides its input with random masks that it shares with ${around}.`,
+		`If a participant drops out, ${threshold} of the ${shareHolders} holders of its key shares are needed to remove its masks from the sum.`,
+	].join("\n  ");
 }
 
 /** Says what `job ls` has left out. */

@@ -61,14 +61,16 @@ function formatAudit(audit: ResultOf<"privacy.audit">): string {
 	const { oneRunEpsilon, gaussianEpsilon } = audit.ceiling;
 	const isMeasured = gaussianEpsilon !== undefined;
 	const measured = `at least ${figure(audit.independent.gaussianEpsilonLower)}, assuming independent canaries and Gaussian noise`;
-	const assuming = isMeasured ? ` without assumptions, and ${figure(gaussianEpsilon)} with them` : "";
+	const ceilings = isMeasured
+		? `lower bounds of ${figure(oneRunEpsilon)} and ${figure(gaussianEpsilon)}, respectively`
+		: `a lower bound of ${figure(oneRunEpsilon)}`;
 	const figures = fields([
 		["claimed epsilon", `${figure(audit.claimedEpsilon)} at delta ${audit.delta}`],
 		["rounds", audit.rounds],
 		["canaries", audit.canaries],
 		["epsilon at least", `${figure(audit.oneRun.epsilonLower)}, with no assumptions about the mechanism`],
 		...(isMeasured ? [["measured", measured] as const] : []),
-		["could have shown", `at most ${figure(oneRunEpsilon)}${assuming}`],
+		["could have shown", `${ceilings}, if the attack had made no mistakes`],
 		["error probability", `at most ${audit.significance}`],
 	]);
 	if (audit.violated) return figures;

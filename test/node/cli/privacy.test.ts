@@ -95,7 +95,9 @@ describe("althing privacy audit", () => {
 	it("says what it could have shown, and when that is too little", { tags: "slow" }, async () => {
 		const asked = ["audit", "--job", await jobFile(8), "--canaries", "50"];
 		const { stdout } = await here(...asked);
-		expect(stdout).toMatch(/could have shown: +at most 4 without assumptions, and 30 with them/);
+		expect(stdout).toMatch(
+			/could have shown: +lower bounds of 4 and 30, respectively, if the attack had made no mistakes/,
+		);
 		expect(stdout).toContain("Inconclusive: 50 canaries are too few");
 		expect(stdout).not.toContain("No violation");
 		expect(JSON.parse((await here(...asked, "--json")).stdout)).toMatchObject({ inconclusive: true });
