@@ -112,6 +112,7 @@ export default defineConfig(({ mode }) => {
 					test: {
 						...withProcesses,
 						name: "process",
+						setupFiles: [...COMMON.setupFiles, "test/clearNodeSelection.ts"],
 						include: PROCESS_TESTS,
 						exclude: [...ISOLATED_PROCESS_TESTS, ...leftOut],
 						isolate: false,

@@ -184,9 +184,9 @@ async function runFit(session: Session, formula: string, options: Options): Prom
 	// With --json too, because the warning and its remedy cannot wait for the result, and an error would replace the notices.
 	if (isUnapproved) out.alwaysNote(`warning: ${SUBMITTING_UNAPPROVED}`);
 	const { id } = await client.call("job.submit", { spec });
-	const abortCommand = formatCommand(["job", "abort", shortId(id)]);
-	if (isUnapproved) out.alwaysNote(describeUnapprovedRemedy(abortCommand));
-	const unapproved = isUnapproved ? [describeSubmittedUnapproved(abortCommand)] : [];
+	if (isUnapproved) out.alwaysNote(describeUnapprovedRemedy(formatCommand(["job", "abort", shortId(id)])));
+	// A result may be passed on, so it holds no local paths.
+	const unapproved = isUnapproved ? [describeSubmittedUnapproved(`althing job abort ${shortId(id)}`)] : [];
 	const earlier = [...(check.notices ?? []), ...unapproved];
 	const proposed = await client.call("job.show", { job: id });
 	const about = {

@@ -16,7 +16,7 @@ interface Selection {
 const isStartedAsRoot = isRoot();
 let selection: Selection | undefined;
 
-export function recordSelection(selected: Selection): void {
+export function recordSelection(selected: Selection | undefined): void {
 	selection = selected;
 }
 
@@ -53,7 +53,9 @@ function removeSecrets(url: string): string | undefined {
 
 /** Returns a command for the node that the running command addresses. */
 export function formatCommand(args: readonly string[]): string {
-	return formatCorrectedCommand([...listSelectingOptions(), ...args]);
+	// A node that is reached by its URL must be started on its own machine.
+	const isForOtherMachine = args[0] === "start" && selection?.url !== undefined;
+	return formatCorrectedCommand([...(isForOtherMachine ? [] : listSelectingOptions()), ...args]);
 }
 
 /**

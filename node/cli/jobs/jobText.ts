@@ -169,7 +169,7 @@ function topologyText({ neighbours, spectralGap }: JobDetail): string[] {
 	];
 }
 
-function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
+export function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 	const { participants, cohorts, assumedCorrupt, quorum, minimumSurvivors, graph } = security;
 	const { shareHolders, threshold, maskedNeighbours, windowSurvivors } = security;
 	const around =
@@ -182,11 +182,16 @@ function securityText(security: NonNullable<JobDetail["secureSum"]>): string {
 			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
 	return [
 		`${of}:`,
-		`The job assumes that at most ${assumedCorrupt} of the participants may be dishonest. A job can assume more than the charter's f.`,
+		`The masking assumes that at most ${assumedCorrupt} of the participants may be dishonest, which can be more than the charter's f. The job's other protections have their own assumptions.`,
 		`A sum is revealed only if at least ${minimumSurvivors} participants contribute to it, and ${quorum} must vote to accept a round.`,
-		`Each participant hides its input with random masks that it shares with ${around}.`,
-		`If a participant drops out, ${threshold} of the ${shareHolders} holders of its key shares are needed to remove its masks from the sum.`,
-	].join("\n  ");
+		`Each participant adds random masks to its input, and shares them with ${around}.`,
+		minimumSurvivors === 2 &&
+			"In a sum of two, each participant can subtract its own input and learn the other's.",
+		minimumSurvivors < participants &&
+			`If a participant drops out, ${threshold} of the ${shareHolders} holders of its key shares are needed to remove its masks from the sum.`,
+	]
+		.filter((line) => line !== false)
+		.join("\n  ");
 }
 
 /** Says what `job ls` has left out. */

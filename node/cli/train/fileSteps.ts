@@ -70,7 +70,7 @@ export async function answerTo(
 				)
 			);
 		case "rows":
-			for (const warning of step.warnings) out.note(`warning: ${printable(warning)}`);
+			printWarnings(out, step.warnings, options.exact === true);
 			return !(step.isQuestion && isInteractive(out)) || confirms("Train on these rows anyway?");
 		case "format":
 			if (step.fileFormats.length > 0) out.note(fileFormatsText(step.fileFormats));
@@ -87,15 +87,19 @@ export async function answerTo(
 			const rows = step.columns.map(({ name, text }) => [name, text]);
 			const source = step.isExact ? READ_EXACTLY : MEASURED;
 			out.alwaysNote(`${source} ${MOSTLY}\n\n${table(["COLUMN", "KIND"], rows, "")}\n`);
-			// With --json too, because the result would report a missing approval too late.
-			const warn = step.isExact ? out.alwaysNote : out.note;
-			for (const warning of step.warnings) warn(`warning: ${printable(warning)}`);
+			printWarnings(out, step.warnings, step.isExact === true);
 			if (!options.yes) await confirmOnTerminal(out, "Propose it?");
 			return true;
 		}
 		case "reading":
 			return true;
 	}
+}
+
+/** Those of an exact training are also printed with --json, because the result would report a missing approval too late. */
+function printWarnings(out: Follower["out"], warnings: readonly string[], isExact: boolean): void {
+	const warn = isExact ? out.alwaysNote : out.note;
+	for (const warning of warnings) warn(`warning: ${printable(warning)}`);
 }
 
 /** A proposer is asked first, because it pays before it has seen the proposal. */

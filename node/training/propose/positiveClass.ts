@@ -4,7 +4,7 @@ import type { DatasetSchema } from "../../../src/data/schema.ts";
 import { formatOption } from "../../../src/shell.ts";
 import type { FileTallies } from "../../data/measuring/fileTallies.ts";
 import { UNNAMED_CLASS } from "../../data/measuring/measuredSchema.ts";
-import type { MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
+import { isExactReading, type MeasuringPlan } from "../../data/measuring/measuringPlan.ts";
 
 /** A class with a smaller share of the records is probably the outcome of interest. */
 const RARE_SHARE = 1 / 3;
@@ -36,7 +36,8 @@ export function warnOfPositiveClass(
 	const remedy = plan.isShared
 		? `write it as 1 and "${second}" as 0 in every member's file`
 		: `replace --label with ${formatOption("--derive", condition)} --label is_event`;
+	const cost = isExactReading(plan) ? "" : " Another training spends privacy budget again.";
 	return [
-		`The positive class of label "${label.column}" is "${second}", because classes are sorted by name. Sensitivity, effects and \`althing model predict --threshold\` refer to that class. To make "${first}" the positive class, ${remedy}.`,
+		`The positive class of label "${label.column}" is "${second}", because classes are sorted by name. Sensitivity, effects and \`althing model predict --threshold\` refer to that class. To make "${first}" the positive class, ${remedy}.${cost}`,
 	];
 }

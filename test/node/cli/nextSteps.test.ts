@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { registerFit } from "../../../node/cli/commands/fit.ts";
-import { recordSelection } from "../../../node/cli/common/commandLine.ts";
+import { formatCommand, recordSelection } from "../../../node/cli/common/commandLine.ts";
 import { invitationsText } from "../../../node/cli/federation/founding.ts";
 import { jobResultText } from "../../../node/cli/jobs/resultText.ts";
 import { reportText } from "../../../node/cli/train/result/reportText.ts";
@@ -75,4 +75,10 @@ it("selects the node after an invitation", () => {
 	expect(listCommands(invitationsText([invitation] as never))).toEqual([
 		"federation approve 'St Anne' --wait 600",
 	]);
+});
+
+it("does not suggest starting a node through its URL", () => {
+	recordSelection({ dataDirectory: "/srv/my node", url: "https://node.example/" });
+	expect(formatCommand(["start"])).toBe("althing start");
+	expect(formatCommand(["job", "ls"])).toContain("--url https://node.example job ls");
 });

@@ -1,6 +1,7 @@
 import { Command } from "commander";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { registerFit } from "../../../../node/cli/commands/fit.ts";
+import { recordSelection } from "../../../../node/cli/common/commandLine.ts";
 import { createOutput } from "../../../../node/cli/common/output.ts";
 import type { Outcome, Session } from "../../../../node/cli/common/session.ts";
 import { jobCheckText } from "../../../../node/cli/jobs/jobCheckText.ts";
@@ -79,6 +80,8 @@ it("shows in a check that nobody will approve the job", () => {
 });
 
 it("keeps the warning about a missing approval with --json", async () => {
+	recordSelection({ dataDirectory: "/srv/node" });
+	onTestFinished(() => recordSelection(undefined));
 	const { session } = stubSession({
 		"data.show": () => ({ records: {} }),
 		"job.check": () => ({
@@ -109,7 +112,8 @@ it("keeps the warning about a missing approval with --json", async () => {
 		notices: ["Few records.", unapproved],
 		notes: ["A note."],
 	});
-	expect(stderr).toEqual([unapproved, expect.stringContaining("althing job abort 3f2a`")]);
+	expect(stdout.join("")).not.toContain("/srv/node");
+	expect(stderr).toEqual([unapproved, expect.stringContaining("--data-dir /srv/node job abort 3f2a`")]);
 });
 
 it("names the place of a problem once", () => {

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { AlthingError } from "../../../../crypto/error.ts";
-import { runSteps } from "../../../../node/cli/train/fileSteps.ts";
+import { createOutput } from "../../../../node/cli/common/output.ts";
+import { answerTo, runSteps } from "../../../../node/cli/train/fileSteps.ts";
 import type { TrainOptions } from "../../../../node/cli/train/options.ts";
 import { nothingSpent } from "../../../../node/training/spending.ts";
 import { stubSession } from "../stubSession.ts";
@@ -32,3 +33,17 @@ it("starts the training although the check fails", async () => {
 	const check = () => Promise.reject(new AlthingError("rpc.forbidden", "No."));
 	expect(await startOnDataset(true, check)).toBe("");
 });
+
+it.each([true, false])(
+	"prints the warnings before a training with --json only if exact is %s",
+	async (exact) => {
+		const stderr: string[] = [];
+		const stream = { write: (text: string) => stderr.push(text) };
+		const out = createOutput(true, { stdout: { write: () => true }, stderr: stream });
+		const step = { kind: "rows", warnings: ["Nobody must approve it."], isQuestion: false };
+
+		await answerTo(step as never, { out } as never, { exact } as TrainOptions);
+
+		expect(stderr.join("")).toBe(exact ? "warning: Nobody must approve it.\n" : "");
+	},
+);
