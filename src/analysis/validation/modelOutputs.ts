@@ -78,7 +78,7 @@ function describeOutputs(
 		if (predicts.classes.length <= MAX_PREDICTED_CLASSES)
 			return { task: predicts.task, classes: [...predicts.classes] };
 		throw refuse(
-			`It has more than ${MAX_PREDICTED_CLASSES} classes. Evaluate it at each member, with --data FILE.`,
+			`It has more than ${MAX_PREDICTED_CLASSES} classes. Evaluate it at each member instead, with --data FILE and without --federation.`,
 		);
 	}
 	if (!bounds?.every(Number.isFinite))

@@ -88,7 +88,7 @@ export const trees: Technique<TreeJob, ResolvedTreeJob, TreePlan> = {
 		if (length <= MAX_COORDINATES) return resolved;
 		throw new AlthingError(
 			"job.model_mismatch",
-			`model: a round's histograms would have ${length} values, but at most ${MAX_COORDINATES} are allowed. Lower depth, leaves, columnsPerSplit, bins or pairs.`,
+			`model: a round's histograms would have ${length} values, but at most ${MAX_COORDINATES} are allowed. Lower depth, leaves, columnsPerSplit, bins.count or pairs.`,
 			{ length },
 		);
 	},

@@ -106,7 +106,7 @@ function planAnalysis(
 	}
 	throw new AlthingError(
 		"privacy.no_headroom",
-		`The noisy sums of ${participants} participants with up to ${units} records each do not fit in ${bits} bits. Raise privacy.epsilon, or use fewer analyses or smaller datasets.`,
+		`The noisy sums of ${participants} participants with up to ${units} records each do not fit in ${bits} bits. Raise privacy.epsilon, or use fewer analyses.`,
 		{ participants },
 	);
 }

@@ -336,7 +336,7 @@ export class AttachedTrainer implements Trainer, OwnLoop {
 			// Omit the measured distance: it depends on the records, and this error appears in the job's state.
 			throw new AlthingError(
 				error.code,
-				"the trainer does not clip each record separately, so no privacy guarantee would hold: restart it and run `althing trainer check`",
+				`the trainer does not clip each record separately, so no privacy guarantee would hold: restart it and run \`althing trainer check ${this.#name}\``,
 			);
 		}
 		this.#isChecked = true;

@@ -190,9 +190,13 @@ function correlationOf(privacy: SharedNoise, length: number): CorrelationStrateg
 	const strategy = correlationStrategy({ kind, minimumSeparation, bands });
 	const bytes = Float64Array.BYTES_PER_ELEMENT * length * participationReach(strategy).releases;
 	if (bytes > MAX_PAST_BYTES) {
+		const remedy =
+			kind === "tree"
+				? "Lower privacy.minimumSeparation"
+				: "Use fewer privacy.bands, remove that key and set privacy.correlation to tree";
 		throw new AlthingError(
 			"job.invalid",
-			`Correlated noise needs ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, and the limit is ${MAX_PAST_BYTES / 2 ** 20}. Use fewer privacy.bands, set privacy.correlation to tree, or use a smaller model.`,
+			`Correlated noise needs ${Math.ceil(bytes / 2 ** 20)} MiB of past sums for this model, and the limit is ${MAX_PAST_BYTES / 2 ** 20}. ${remedy}, or use a smaller model.`,
 			{ bytes },
 		);
 	}

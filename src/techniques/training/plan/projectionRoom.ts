@@ -23,7 +23,7 @@ export function requireProjectionRoom(spec: ResolvedJobSpec): void {
 	if (count >= MIN_PROJECTED_COORDINATES) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${mode} cannot be used with a model this small: each attempt at a round reveals ${REVEALED_PROJECTIONS} projections of an update, which could determine its ${count} values. It requires at least ${MIN_PROJECTED_COORDINATES}. Use robustness.mode norm_bound, which reveals no projections, a larger model, or privacy.mechanism site_gaussian.`,
+		`robustness.mode ${mode} cannot be used with a model this small: each attempt at a round reveals ${REVEALED_PROJECTIONS} projections of an update, which could determine its ${count} values. It requires at least ${MIN_PROJECTED_COORDINATES}. Use robustness.mode norm_bound, which reveals no projections, a larger model, or privacy.mechanism site_gaussian with training.algorithm fedavg.`,
 		{ mode },
 	);
 }

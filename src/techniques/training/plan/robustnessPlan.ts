@@ -43,7 +43,7 @@ export function requireValidatable(
 	if (participants <= MAX_VALIDATED) return;
 	throw new AlthingError(
 		"job.invalid",
-		`robustness.mode ${spec.robustness?.mode} supports at most ${MAX_VALIDATED} contributors per round, not ${participants}. Select fewer with selection.size, or replace the default with robustness.mode none, which uses a plain mean that a single participant can corrupt.`,
+		`robustness.mode ${spec.robustness?.mode} supports at most ${MAX_VALIDATED} contributors per round, not ${participants}. Every participant counts, even with selection. Set robustness.mode none, which uses a plain mean that a single participant can corrupt.`,
 		{ participants },
 	);
 }

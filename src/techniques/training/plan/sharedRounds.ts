@@ -145,7 +145,7 @@ export function planSharedRounds(
 		);
 	if (rule === "multi_krum" && sites > MAX_APART && attackers > MAX_ATTACKERS_OF_MANY)
 		refuse(
-			`tolerates ${MAX_ATTACKERS_OF_MANY} attackers among more than ${MAX_APART} participants, not ${attackers}. Use robustness.mode reputation.`,
+			`tolerates ${MAX_ATTACKERS_OF_MANY} attackers among more than ${MAX_APART} participants, not ${attackers}. Lower robustness.attackers, or use robustness.mode norm_bound or reputation.`,
 		);
 	const parties = sites > MAX_APART ? committeeSize(sites, corrupt) : sites;
 	const threshold = sites > MAX_APART ? Math.floor((parties - 1) / 2) : corrupt;
