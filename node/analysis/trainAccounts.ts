@@ -44,7 +44,7 @@ import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
 import { unregisteredFiles } from "../data/unregisteredFiles.ts";
 import { judgeJob } from "../jobs/admission/acceptance.ts";
-import { costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
+import { addReopeningAdvice, costsOf, refusalByBudget } from "../jobs/admission/budgetOutlook.ts";
 import { requireCharter } from "../jobs/admission/charterFloor.ts";
 import { declaredSize, sizedFor } from "../jobs/admission/declaredSize.ts";
 import type { Planner } from "../jobs/admission/judgement.ts";
@@ -191,7 +191,8 @@ export class TrainAccounts implements TrainService {
 			self: self.peer,
 			at,
 		});
-		if (verdict.decision === "refuse") throw refused(verdict);
+		if (verdict.decision === "refuse")
+			throw refused({ ...verdict, reason: addReopeningAdvice(verdict, ledger, { dataset, at }) });
 		const before = withUnit(
 			[
 				...(measurement === undefined ? [] : costsOfMeasurement(measurement)),

@@ -19,6 +19,7 @@ import type { CodeReview } from "../api/jobs/trainers.ts";
 import { rosterOf } from "../federation/roster.ts";
 import type { BeaconOccasion } from "../threshold/requests/jobBeacons.ts";
 import { DEFAULT_ABORT_REASON } from "./abortReason.ts";
+import { addReopeningAdvice } from "./admission/budgetOutlook.ts";
 import { mayHavePart } from "./admission/partRules.ts";
 import type { Claim } from "./admission/standing.ts";
 import { partsIn } from "./admission/studyNotes.ts";
@@ -184,10 +185,16 @@ export class Jobs implements Omit<JobService, "check"> {
 
 	/** Returns this organization's verdict on a draft, with its cost. Throws as {@link submit} does. */
 	async judge(spec: JsonObject, caller?: Caller, wishes?: Wishes): Promise<JobCheck> {
-		const { charter, datasets, offersOf } = this.#options;
+		const { budgets, charter, datasets, offersOf } = this.#options;
 		const draft = await this.#parts.drafts.draftFor(caller, spec, charter(), wishes);
 		const schemas = offersOf && schemaFitOf(draft, { own: datasets.get(draft.spec.data.set), offersOf });
-		return { ...(await judgeDraft(draft, this.#parts.decisions)), ...(schemas && { schemas }) };
+		const check = await judgeDraft(draft, this.#parts.decisions);
+		const asked = { dataset: draft.spec.data.set, at: new Date().toISOString() };
+		const problems = check.problems.map((problem) => ({
+			...problem,
+			message: addReopeningAdvice({ code: problem.code, reason: problem.message }, budgets.ledger, asked),
+		}));
+		return { ...check, problems, ...(schemas && { schemas }) };
 	}
 
 	async keys(...[params, { caller }]: Parameters<JobService["keys"]>): ReturnType<JobService["keys"]> {

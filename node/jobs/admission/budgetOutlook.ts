@@ -104,6 +104,26 @@ export function refusalByBudget(
 	};
 }
 
+/**
+ * Returns a refusal's reason, followed by the command that reopens the budget if it is frozen or expired. Only this
+ * organization can run that command, so other members get the reason without it.
+ */
+export function addReopeningAdvice(
+	{ code, reason }: BudgetRefusal,
+	ledger: BudgetLedger,
+	{ dataset, at }: Pick<Asked, "dataset" | "at">,
+): string {
+	if (code !== "budget.frozen" && code !== "budget.expired") return reason;
+	const cause = reason.replace(/\.$/, "");
+	for (const { id, frozen, expiresAt } of accountsAbove(ledger, dataset)) {
+		if (frozen !== undefined)
+			return `${cause}. Once the cause is resolved, a privacy officer can run \`althing budget unfreeze ${id}\``;
+		if (expiresAt !== undefined && expiresAt <= at)
+			return `${cause}. A privacy officer can set a later date with \`althing budget expire ${id} --at DATE\``;
+	}
+	return reason;
+}
+
 /** Names an analyst's limit if the job would fit without it. Other members read the reason, so it names no token. */
 function refusalByAnalyst(
 	ledger: BudgetLedger,
