@@ -315,7 +315,7 @@ function requireMember(jobs: Jobs): Jobs {
 	if (jobs.isMember) return jobs;
 	throw new AlthingError(
 		"federation.not_member",
-		"This node is no longer a member of its federation, so it can show the federation's jobs but not run any. To join another federation, run `althing federation abandon` first.",
+		"This node is no longer a member of its federation, so it can show the federation's jobs but not run any. To join another federation, first stop the node (`althing stop`) and run `althing federation abandon`.",
 	);
 }
 
