@@ -119,11 +119,11 @@ async function writeOnce(stem: string, text: string): Promise<string> {
 			await writeInPlace(path, text, { flag: "wx" });
 			return path;
 		} catch (cause) {
-			const { code } = cause as NodeJS.ErrnoException;
-			if (code !== "EEXIST")
+			const { code, syscall } = cause as NodeJS.ErrnoException;
+			if (code !== "EEXIST" || syscall === "mkdir")
 				throw new AlthingError(
 					"train.bad_output",
-					`The file has too few records to measure its schema, and ${path} cannot be written (${code}). Choose another --output, or declare the columns with --bounds and --categories.`,
+					`The file has too few records to measure its schema, and ${path} cannot be written (${code}). Choose an --output inside a writable folder, or declare the columns with --bounds and --categories.`,
 					{ path },
 				);
 			if ((await readFile(path, "utf8").catch(() => undefined)) === text) return path;

@@ -4,12 +4,22 @@ import type { ColumnChunk, RecordSource } from "../../../src/data/columns.ts";
 import { requireFeatureCount } from "../../../src/data/features/sourceColumns.ts";
 import { readIdx } from "../../../src/data/idx.ts";
 import type { DatasetSchema } from "../../../src/data/schema.ts";
+import { requireReadable } from "../files/fileCalls.ts";
+import { unreadable } from "../files/fileKind.ts";
 
 const CHUNK_ROWS = 2048;
 
 /** Returns the label file's path, following the MNIST naming convention. */
 export function labelsBeside(images: string): string {
 	return images.replace(/images([-.])idx3/, "labels$1idx1");
+}
+
+/** Checks a new file's labels, whose absence a pass would report as a change. @throws AlthingError `data.unreadable` */
+export async function requireLabels(images: string): Promise<void> {
+	const path = labelsBeside(images);
+	await requireReadable(path).catch((cause: NodeJS.ErrnoException) => {
+		throw unreadable(path, `${cause.code}; it must hold the labels of ${images}`, cause);
+	});
 }
 
 /** @throws AlthingError `data.*` for either file, `data.wrong_feature_count` */

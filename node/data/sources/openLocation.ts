@@ -17,6 +17,7 @@ import { CommonColumns, type ExpectedColumn } from "./engine/alignment.ts";
 import type { SharedEngine } from "./engine/lockedEngine.ts";
 import { isFolder } from "./folders/listing.ts";
 import type { Examiner } from "./folders/manifest.ts";
+import { requireLabels } from "./idxSource.ts";
 import {
 	type FileLocation,
 	type FolderLocation,
@@ -153,7 +154,10 @@ export async function examined(
 			? await partsOf({ ...unread, stated, inherited: earlier?.text }, description, settings, how)
 			: { location: unread };
 	const { location: found, warnings: ofFiles = [] } = listed;
-	if (found.kind === "idx") return { location: found, warnings: [] };
+	if (found.kind === "idx") {
+		if (unread.kind === "file") await requireLabels(found.path);
+		return { location: found, warnings: [] };
+	}
 
 	const precedent = await precedentOf(description, settings, how);
 	const source = await openLocation(found, description, settings, { raw: false, signal, shared });

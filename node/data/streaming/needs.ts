@@ -47,7 +47,7 @@ export function streamNeeds(
 			if (isNoPasses(passes))
 				return new AlthingError(
 					"data.cannot_stream",
-					`dataset ${name} is streamed on this node, and ${passes.because}. To hold it in memory, add it again from a local file without --stream, and raise data.streaming.thresholdMiB above the file's size if necessary`,
+					`dataset ${name} is streamed on this node, and ${passes.because}. To hold it in memory, run \`althing data rm ${name}\`, add it again from a local file without --stream, and raise data.streaming.thresholdMiB above the file's size if necessary`,
 				);
 			if (!isRoundPasses(passes)) return undefined;
 			const { spec, plan } = passes;

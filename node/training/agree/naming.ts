@@ -200,6 +200,6 @@ async function findPurpose(parts: JointParts, jobId: string, set: string): Promi
 		throw new AlthingError("job.decided", explainClosedJob({ id: jobId, state, decision }));
 	throw new AlthingError(
 		"job.takes_no_file",
-		`The job uses the registered dataset ${set}, so you cannot name a file for it. To register a file, use \`althing data add\`.`,
+		`The job uses the registered dataset ${set}, so you cannot name a file for it. Approve the job without --file. To register a file, use \`althing data add\`.`,
 	);
 }

@@ -117,7 +117,11 @@ export async function planFile(
 	const undeclared = header.filter((column) => !declared.has(column));
 	const unused = undeclared.filter((column) => column !== label && !named.has(column));
 	// If anything of a large table is measured, all of it is, so that later runs can reuse it with other features.
-	if (options.features !== undefined && (unused.length === undeclared.length || planned().size !== "large"))
+	const measuresAll = () =>
+		unused.length < undeclared.length &&
+		undeclaredFeatures(columns).length <= MAX_DESCRIBED_COLUMNS &&
+		planned().size === "large";
+	if (options.features !== undefined && !measuresAll())
 		for (const column of unused) declared.set(column, { kind: "ignored" });
 
 	const toMeasure = undeclaredFeatures(columns).length;

@@ -337,7 +337,7 @@ export function requireListedValues(user: string, features: Features): void {
 	if (column === undefined) return;
 	throw new AlthingError(
 		"job.model_mismatch",
-		`${user} cannot use column "${column.name}", which holds codes and lists no value. Leave it out with data.features, or train an additive model.`,
+		`${user} cannot use column "${column.name}", which holds codes and lists no value. Choose other columns with --features or data.features, or train an additive model.`,
 		{ column: column.name },
 	);
 }

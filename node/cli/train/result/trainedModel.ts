@@ -176,7 +176,7 @@ async function exportTrainedModel(
 		const why = error instanceof Error ? error.message : String(error);
 		throw new AlthingError(
 			"train.not_exported",
-			`The model is trained, but was not written: ${why} Export it with \`althing model export ${shortId(job)}\`.`,
+			`The model is trained, but was not written: ${why} Export it with \`althing model export ${shortId(job)} --format ${format}\`.`,
 			{ job },
 			{ cause: error },
 		);
