@@ -186,7 +186,7 @@ async function findPurpose(parts: JointParts, jobId: string, set: string): Promi
 		if (run === undefined ? datasets.latest(set) !== undefined : run.measurement !== jobId)
 			throw new AlthingError(
 				"data.exists",
-				`This organization has used the name ${set} for another dataset. Ask for a new proposal with a different --name.`,
+				`This organization has used the name ${set} for another dataset. Ask the proposer to run \`althing job abort ${jobId}\`, and to propose the training again with a different --name.`,
 			);
 		return { kind: "proposal", expected, job };
 	}
