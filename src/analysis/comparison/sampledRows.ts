@@ -81,7 +81,7 @@ function requireScores(
 	const [column, record] = [source.columns[scoreAt]!, before + row + 1];
 	throw new AlthingError(
 		"evaluation.bad_column",
-		`${source.name}, record ${record}, column "${column}": the score is not a number. Correct it, or leave the cell empty.`,
+		`${source.name}, record ${record}, column "${column}": the score is not a number. Correct it, or leave the cell empty. Then remove the dataset and add it again.`,
 		{ column, record },
 	);
 }

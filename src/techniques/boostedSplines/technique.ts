@@ -119,7 +119,7 @@ function requireFewSites(sites: number): void {
 	if (sites <= MAX_LEFT_OUT_SITES) return;
 	throw new AlthingError(
 		"job.invalid",
-		`job: leaveSitesOut supports federations of at most ${MAX_LEFT_OUT_SITES} members, because it repeats the training for each, but this one has ${sites}. Train without it, and validate the model with \`althing model evaluate JOB --federation\`.`,
+		`job: leaveSitesOut supports federations of at most ${MAX_LEFT_OUT_SITES} members, because it repeats the training for each, but this one has ${sites}. Train without it, and validate the model with \`althing model evaluate JOB --federation --exact\`.`,
 		{ where: "job" },
 	);
 }

@@ -4,6 +4,7 @@ import { float32ToBytes } from "../../../../src/learning/littleEndian.ts";
 import { initialParameters, multilayerPerceptron } from "../../../../src/learning/model.ts";
 import { createTrainer } from "../../../../src/learning/trainer.ts";
 import { startingModelOf, trainableModel } from "../../../../src/techniques/training/job/startingModel.ts";
+import { AttachedTrainer } from "../../../../src/techniques/training/local/attachedTrainer.ts";
 import { requireAnswers } from "../../../../src/techniques/training/local/divergedModel.ts";
 import {
 	roundsAPass,
@@ -16,6 +17,7 @@ import { planTraining } from "../../../../src/techniques/training/plan/plan.ts";
 import { putBuffers } from "../../../../src/techniques/training/release/bufferMeans.ts";
 import { type Draft, findRefusal, followRemedies, readNumber } from "../../catalog/remedyCases.ts";
 import { digitsJob, type Overrides, TestFederation, WHO } from "./federation.ts";
+import { questioning, withTrainer } from "./local/digitsProcess.ts";
 
 const EXACT = { mechanism: "none" };
 const PRIVATE = { mechanism: "distributed_gaussian", epsilon: 8, samplingRate: 0.5 };
@@ -169,4 +171,20 @@ it("a starting model is read with the section that its import prints", { tags: "
 	const message = await findRefusal(() => read({ kind: "softmax_regression", start: choice.start }));
 	expect(message).toContain('`althing model import` prints the "model" section');
 	expect(read(choice)).toEqual(parameters);
+});
+
+it("a trainer that gave no usable answer contributes when it is asked again", { tags: "slow" }, async () => {
+	const spec = withTrainer(digitsJob());
+	const plan = planTraining(spec, WHO);
+	const records = { features: Float32Array.of(0, 1), labels: new Float32Array(2), rows: 2 };
+	const trainer = new AttachedTrainer(spec, plan, records);
+	const parameters = new Float32Array(plan.parameterCount);
+	const sumWith = (value: number) => {
+		const values = parameters.map(() => value);
+		trainer.begin(questioning(async () => ({ facts: { within: 2 }, arrays: { values } })));
+		return trainer.clippedGradientSum(parameters, records, { mode: "flat", norm: 1 });
+	};
+
+	expect(await findRefusal(() => sumWith(Number.NaN))).toContain("`althing trainer log digits`");
+	expect((await sumWith(1 / 64)).sum[0]).toBe(1 / 64);
 });

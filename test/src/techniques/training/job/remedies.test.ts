@@ -381,7 +381,7 @@ const EXACT_TRAININGS: readonly Case[] = [
 	{
 		name: "leaving out each of too many sites",
 		mistake: { ...SPLINES, leaveSitesOut: true, ...gather(11) },
-		says: "Train without it",
+		says: "Train without it, and validate the model with `althing model evaluate JOB --federation --exact`.",
 		remedies: [{ leaveSitesOut: undefined }],
 	},
 ];
