@@ -95,7 +95,7 @@ export class StartingModels {
 		if (packed !== undefined) return packed;
 		throw new AlthingError(
 			"evaluation.no_model",
-			"The model that the job validates is not on this node. Submit the job with `althing model evaluate JOB --federation`, on a node that has the model.",
+			"The model that the job validates is not on this node. Submit the job with `althing model evaluate JOB --federation` and --exact or --epsilon, on a node that has the model.",
 			{ model: model.digest },
 		);
 	}

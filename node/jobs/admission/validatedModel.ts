@@ -53,7 +53,7 @@ export function refusalByOwnTraining(
 	if (!isSecondFit && findFamily(trained.spec).hasTestedFit)
 		return refuse(
 			"evaluation.other_split",
-			"the final model was also trained on our test set, and the job would report it as tested on unseen records. Submit the job with `althing model evaluate JOB --federation`, which tests the model that was trained without that set",
+			"the final model was also trained on our test set, and the job would report it as tested on unseen records. Submit the job with `althing model evaluate JOB --federation` and --exact or --epsilon. That command tests the model that was trained without that set",
 		);
 	if (!mayHaveTrainedOn(dataset, { charged, dataset, finishedAt: trained.record.createdAt }))
 		return undefined;
