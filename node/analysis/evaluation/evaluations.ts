@@ -13,6 +13,7 @@ import {
 import { evaluationKeys } from "../../../src/data/derivation/narrowing.ts";
 import { type DatasetSchema, labelNamesOf } from "../../../src/data/schema.ts";
 import { checkedGroups } from "../../../src/techniques/evaluation/groups.ts";
+import { refuseSurvivalLabel } from "../../../src/techniques/evaluation/measurableLabel.ts";
 import { actorOf, type CallContext } from "../../api/call.ts";
 import type {
 	EvaluationService,
@@ -144,6 +145,8 @@ export class Evaluations implements EvaluationService {
 
 		const { epsilon, delta, unit, rowsPerPerson, sitesPerPerson, sites, maximumRecordsPerSite } = request;
 		const { measured, reference, dataset, description, by } = await this.#resolved(request);
+		// The job's own check comes too late, because its keys cannot name a time and an event.
+		refuseSurvivalLabel(description);
 		const [model, against] = [modelName(measured), reference && modelName(reference)];
 		// Every member will run the same check.
 		await models.released(against ? [model, against] : [model], description);

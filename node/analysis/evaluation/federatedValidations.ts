@@ -223,7 +223,7 @@ export class FederatedValidations implements FederatedValidationService {
 		if (packed.length > MAX_PACKED_MODEL_BYTES)
 			throw new AlthingError(
 				"evaluation.unsupported_model",
-				`Model ${id} is larger than ${MAX_PACKED_MODEL_BYTES / 2 ** 20} MiB, so it cannot be sent with a job. Evaluate it at each member, with --data FILE.`,
+				`Model ${id} is larger than ${MAX_PACKED_MODEL_BYTES / 2 ** 20} MiB, so it cannot be sent with a job. Evaluate it at each member, with --data FILE and without --federation.`,
 			);
 		const digest = await this.#parts.shared.keepPacked(packed);
 		return {

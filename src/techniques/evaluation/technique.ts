@@ -37,6 +37,7 @@ import { oneSumPlan, oneSumPromise, unlessContradicted } from "../queries/techni
 import { HELD_OUT_FRACTION } from "../training/local/localData.ts";
 import { evaluationWorkerTasks, metricsIn, NOT_EVALUATED } from "./evaluationRound.ts";
 import { checkedGroups, groupNames, groupsSchema } from "./groups.ts";
+import { refuseSurvivalLabel } from "./measurableLabel.ts";
 import { tallyPasses } from "./passes.ts";
 import { presentEvaluation } from "./presentation.ts";
 import { evaluationPrivacySchema, shapeOf } from "./request.ts";
@@ -105,11 +106,7 @@ export const evaluations: Technique<EvaluationJob, ResolvedEvaluationJob, QueryP
 	},
 	resolved: (spec, own) => {
 		const resolved = described(spec, own);
-		if (resolved.data.description.label.kind === "survival")
-			throw new AlthingError(
-				"job.model_mismatch",
-				"A federated evaluation cannot measure a survival model. The model's training job reports the concordance on all members' test sets, and `althing model evaluate JOB` reports it on your own test set.",
-			);
+		refuseSurvivalLabel(resolved.data.description);
 		if (resolved.data.description.label.kind !== "none" && tallyShape(resolved).classes <= MAX_CLASSES)
 			return resolved;
 		throw new AlthingError(

@@ -26,6 +26,7 @@ const VALIDATION = {
 		outputs: { task: "classification", classes: ["0", "1"] },
 	},
 };
+const EVALUATE_SURVIVAL = "althing model evaluate hazard --federation --epsilon 4";
 const ADD_SCORES = 'althing data add "$NAME" scores.csv --schema schema.yaml';
 /** One class more than a validation supports. */
 const GRADE = `case ${Array.from({ length: 17 }, (_, at) => `when days % 17 = ${at} then 'g${at}'`).join(" ")} end`;
@@ -97,6 +98,14 @@ const CASES: readonly Case[] = [
 		remedy: evaluateLocally,
 	},
 	{
+		name: "a survival model in the one-round evaluation",
+		mistake: `${EVALUATE_SURVIVAL} --delta 1e-6 --maximum-records 1000`,
+		code: "job.model_mismatch",
+		remedy: (message) => [message.findCommand("model evaluate", { JOB: "hazard" }).replace(/ E$/, " 4")],
+		// Without the option that needs that evaluation, the command chooses the validation itself.
+		check: `${EVALUATE_SURVIVAL} --delta 1e-6`,
+	},
+	{
 		name: "a study file that validates a model on its training records",
 		before: [(shell) => shell.write("study.yaml", stringify(VALIDATION))],
 		mistake: "althing job submit study.yaml",
@@ -113,6 +122,11 @@ let fleet: Fleet;
 beforeAll(async () => {
 	fleet = await startMembers();
 	await train("risk", { model: { kind: "logistic_regression" } });
+	await train("hazard", {
+		data: { set: "patients", time: "days", event: "died" },
+		model: { kind: "additive" },
+		training: {},
+	});
 	await train("grades", {
 		technique: "differential_privacy",
 		data: { set: "patients", label: "grade", derive: { grade: { expression: GRADE } } },
