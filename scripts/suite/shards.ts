@@ -282,14 +282,28 @@ export const SHARDS: readonly Shard[] = [
 	{
 		name: "onboarding",
 		minutes: 3.5,
-		tests: ["daemon/remedies/{install,configure,setup,join,membership}"],
+		tests: ["daemon/remedies/{install,configure,setup,service,join,membership}"],
 		sources: ["node/{cli,config,federation,keystore}"],
 	},
 	{
-		name: "remedies",
+		name: "train-remedies",
 		minutes: 8,
+		tests: ["daemon/remedies/{train*,register,positiveClass,jobFile}"],
+		sources: ["node/{cli,training}"],
+		needs: ["python"],
+	},
+	{
+		name: "study-remedies",
+		minutes: 6,
+		tests: ["daemon/remedies/{study*,jobCommands,admission}"],
+		sources: ["node/{cli,jobs/admission}", "src/techniques/study"],
+		needs: ["python", "bubblewrap"],
+	},
+	{
+		name: "remedies",
+		minutes: 6,
 		tests: ["daemon/remedies/*"],
-		sources: ["node/{cli,models,trainers,training}", "src/techniques/study"],
+		sources: ["node/{analysis/evaluation,cli,models,trainers}"],
 		needs: ["python", "bubblewrap"],
 	},
 	{
