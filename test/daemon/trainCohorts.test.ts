@@ -63,7 +63,7 @@ it("learns per person, and releases nothing of a person with 1,000 extreme rows"
 	expect(trained.warnings).toEqual(
 		expect.arrayContaining([
 			expect.stringMatching(/are clamped: 1000 in "age"/),
-			expect.stringMatching(/"other": 1000 in "ward" \(2 kept\)/),
+			expect.stringMatching(/unlisted values: 1000 in "ward" \(2 kept\)/),
 		]),
 	);
 	for (const { path } of trained.files)

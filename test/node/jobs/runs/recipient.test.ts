@@ -125,10 +125,9 @@ describe("a member without records", { tags: ["slow"], timeout: 90_000 }, () => 
 		expect(here).toMatchObject({ state: "completed", model: job, round: 3 });
 		// All members have the same name here.
 		expect(here.disclosureCorrection).toBeUndefined();
-		expect(here.finalEvaluation).toMatchObject({
-			accuracy: there.finalEvaluation!.accuracy,
-			epsilonSpent: NOISE.epsilon,
-		});
+		// The accuracy is absent at both if noise dominates the small test set.
+		expect(here.finalEvaluation!.accuracy).toBe(there.finalEvaluation!.accuracy);
+		expect(here.finalEvaluation!.epsilonSpent).toBe(NOISE.epsilon);
 	});
 
 	// Spec: AGR-13
