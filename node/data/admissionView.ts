@@ -1,4 +1,4 @@
-/** A dataset as job admission sees it. Other members learn of refusals, so the view has only public sizes. */
+/** A dataset as job admission sees it. Other members learn of refusals, so its sizes are the public ones. */
 import { AlthingError } from "../../crypto/error.ts";
 import { MAX_COUNTED_TRAINING_ROWS } from "../../src/data/split/splitSurvey.ts";
 import type { OwnRecords } from "../../src/jobs/ownRecords.ts";
@@ -6,13 +6,15 @@ import type { Passes } from "../../src/jobs/passes.ts";
 import { isRoundPasses } from "../../src/techniques/training/plan/opaque.ts";
 import type { AttachedJobs } from "../trainers/attachedJobs.ts";
 import type { StreamingConfig } from "./firstReading.ts";
-import { withPublicSizes } from "./publicSize.ts";
+import { exactSizes, withPublicSizes } from "./publicSize.ts";
 import { type RegisteredDataset, splitKind, trainerOf } from "./registered.ts";
 import { type StreamNeeds, streamNeeds } from "./streaming/needs.ts";
 
 export interface AdmissionView
 	extends RegisteredDataset,
 		Pick<OwnRecords, "publicRows" | "keepsCopiesTogether"> {
+	/** In persons if the schema names any. Only a job without DP may compare them, and only with the charter's minimum. */
+	readonly exactSizes: Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
 	/** Present unless the dataset is held in memory. */
 	readonly stream?: StreamNeeds;
 	/** Present if a trainer holds the records. The count is exact, so it may only be compared with the charter's minimum. */
@@ -26,7 +28,11 @@ export function admissionView(
 	attachedJobs: () => AttachedJobs,
 ): AdmissionView {
 	const sized = withPublicSizes(registered);
-	const dataset = { ...sized, keepsCopiesTogether: keepsCopiesTogether(sized) };
+	const dataset = {
+		...sized,
+		exactSizes: exactSizes(registered),
+		keepsCopiesTogether: keepsCopiesTogether(sized),
+	};
 	const trainer = trainerOf(dataset);
 	if (trainer === undefined)
 		return dataset.streamed === undefined ? dataset : { ...dataset, stream: streamNeeds(dataset, streaming) };

@@ -91,9 +91,14 @@ function summaryOf(items: readonly DisclosedItem[]): string {
 function sizeText(spec: Specification): string {
 	const size = "public size: a declared capacity or a rounded count";
 	const { promise } = traitsOf(spec);
-	if (promise?.person === undefined && spec.data.description?.person === undefined) return size;
-	if (promise?.person === undefined) return `${size} of persons, and a rounded count of rows`;
-	return `${size} of persons; in a refusal for lack of memory, the count of rows up to a power of two`;
+	if (promise?.person !== undefined)
+		return `${size} of persons; in a refusal for lack of memory, the count of rows up to a power of two`;
+
+	const counts =
+		spec.data.description?.person === undefined ? size : `${size} of persons, and a rounded count of rows`;
+	return promise === undefined
+		? `${counts}; also whether the exact count is below the charter's minimum`
+		: counts;
 }
 
 function statedItem(

@@ -220,7 +220,12 @@ export type StreamTask =
 	| ({ readonly kind: "performance" } & ValidationTask)
 	| ({ readonly kind: "comparison" } & ComparisonTask)
 	/** Compares the training set of a cohort with a minimum size. */
-	| { readonly kind: "minimum"; readonly set: RegisteredStream; readonly minimum: number }
+	| {
+			readonly kind: "minimum";
+			readonly set: RegisteredStream;
+			readonly minimum: number;
+			readonly part: "train" | "all";
+	  }
 	| { readonly kind: "keys"; readonly set: RegisteredStream; readonly pass: KeyPass }
 	/** Loads the code that surveys a file. */
 	| { readonly kind: "load" }

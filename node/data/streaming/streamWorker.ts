@@ -3,7 +3,7 @@
 import { workerData } from "node:worker_threads";
 import { collectParts, collectRecords, collectWithSides } from "../../../src/data/collect.ts";
 import type { RecordSource } from "../../../src/data/columns.ts";
-import { hasTrainingUnits } from "../../../src/data/derivation/cohortSource.ts";
+import { hasUnits } from "../../../src/data/derivation/cohortSource.ts";
 import { registeredSchemaOf } from "../../../src/data/derivation/effectiveSchema.ts";
 import { roundBuffers } from "../../../src/jobs/passes.ts";
 import { serveTasks, type TaskOutcome } from "../../workers/serveTasks.ts";
@@ -176,12 +176,13 @@ async function run(
 			return { result: { kind: "embedded", embeddings } };
 		}
 		case "minimum": {
+			const isWhole = task.part === "all";
 			const sizes = await shardsOf(task.set, mapper)?.cohortSizes();
 			const isMet = sizes
-				? sizes.trainingRows >= task.minimum
+				? sizes.trainingRows + (isWhole ? sizes.heldOutRows : 0) >= task.minimum
 				: await readingWithSplit(
 						task.set,
-						(source) => hasTrainingUnits(source, task.minimum, signal),
+						(source) => hasUnits(source, task.minimum, task.part, signal),
 						signal,
 					);
 			return { result: { kind: "minimum", isMet } };

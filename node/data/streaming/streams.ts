@@ -230,11 +230,11 @@ export class DataStreams {
 	}
 
 	/**
-	 * Whether a cohort's training set has at least this many records, or persons if the schema names any.
+	 * Whether a cohort, or its training set, has at least this many records, or persons if the schema names any.
 	 * @throws AlthingError `data.*`
 	 */
-	async reaches(set: RegisteredStream, minimum: number): Promise<boolean> {
-		return answer(await this.#once({ kind: "minimum", set, minimum }), "minimum").isMet;
+	async reaches(set: RegisteredStream, minimum: number, part: "train" | "all"): Promise<boolean> {
+		return answer(await this.#once({ kind: "minimum", set, minimum, part }), "minimum").isMet;
 	}
 
 	/**

@@ -17,6 +17,7 @@ export function termsOf(rules: Rules): Terms {
 	const isExact = allowsExactResults(rules);
 	const isPrivate = techniques.some((mechanism) => mechanism !== "none");
 	const isForTwo = rules.sumsOfTwo === true && rules.minimumCohort === 2;
+	const rounding = isPrivate ? " (in a private job, by a rounded or declared count)" : "";
 	const sentences = (...all: (string | false)[]) => all.filter((one) => one !== false);
 
 	return {
@@ -25,7 +26,7 @@ export function termsOf(rules: Rules): Terms {
 				`Training, queries and studies with differential privacy${privacyUnit === "person" ? " per person" : ""}, up to epsilon ${maximumEpsilon} and delta ${maximumDelta} per job.`,
 			isExact &&
 				`Exact results: tables, regressions, survival curves, MPC, PSI and training without noise${exactDisclosures === "require_approval" ? ", each approved by a person at every participant" : ""}.`,
-			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records` : ""}.`,
+			`Jobs among ${rules.minimumCohort} or more organizations${minimumRecords > 0 ? `, each with at least ${minimumRecords} records${rounding}` : ""}.`,
 			rules.membersWithoutRecords !== undefined &&
 				`Jobs without the records of ${rules.membersWithoutRecords.join(", ")}, which can submit jobs but cannot contribute records to them.`,
 		),

@@ -14,7 +14,6 @@
 import { listMembersWithRecords, memberOf } from "../../../protocols/federation/index.ts";
 import { ownChoice, unfitFor } from "../../../src/catalog/ownSchema.ts";
 import { techniqueOf, traitsOf } from "../../../src/catalog/techniques.ts";
-import { howToAmend } from "../../../src/jobs/charterRule.ts";
 import type { JobPlan } from "../../../src/jobs/jobPlan.ts";
 import { unitMismatch } from "../../../src/jobs/keys/unitRules.ts";
 import { readProposal } from "../../../src/techniques/queries/proposal.ts";
@@ -25,7 +24,7 @@ import { exactDisclosureOf, requireCharter } from "./charterFloor.ts";
 import { declaredSize, sizedFor } from "./declaredSize.ts";
 import { refusalByTraining, withTrainingCosts } from "./followUps.ts";
 import { type Acceptance, type Judgement, type Refusal, refusalBy, refuse } from "./judgement.ts";
-import { refusalByMissingCount } from "./minimumRecords.ts";
+import { refusalByMinimum } from "./minimumRecords.ts";
 import { refusalByExactResults, refusalByPolicy } from "./policyChecks.ts";
 import { listAskedMembers, refuseMarkedMember } from "./recipient.ts";
 import { refusalByMemory, requireDeltaRoom, requireMessageRoom } from "./resourceLimits.ts";
@@ -178,15 +177,5 @@ function refusalByData({
 	const minimumRecords = Math.max(
 		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
 	);
-	// A Flower app or a FLARE script loads its own records, so the node has only the count that its operator
-	// has stated.
-	const isApp = dataset.trainingRows === 0 && traitsOf(spec).countsRecordsLate;
-	const rows = isApp ? dataset.countAppRecords?.() : dataset.trainingRows;
-	if (rows === undefined) return refusalByMissingCount(spec, minimumRecords);
-	if (rows < minimumRecords)
-		return refuse(
-			"policy.few_records",
-			`the charter requires ${minimumRecords} records, and we have fewer. The other members can run the job without us if there are enough of them. ${howToAmend("dataRequirements.minimumRecords")}`,
-		);
-	return undefined;
+	return refusalByMinimum(spec, dataset, minimumRecords);
 }

@@ -1,4 +1,4 @@
-/** Applies the charter's minimum number of records where the node's count of a dataset does not settle it: to cohorts and to apps. */
+/** Applies the charter's minimum number of records to datasets, cohorts and apps. */
 
 import { AlthingError } from "../../../crypto/error.ts";
 import type { PeerId } from "../../../crypto/primitives/identity.ts";
@@ -12,7 +12,44 @@ import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
 import type { AdmissionView } from "../../data/admissionView.ts";
 import type { Datasets } from "../../data/datasets.ts";
 import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
-import { type Refusal, refuse } from "./judgement.ts";
+import { type Judgement, type Refusal, refuse } from "./judgement.ts";
+
+/** Whether the minimum applies to the training set alone. A job that trains no model does not set a test set aside. */
+function countsTrainingSet(spec: ResolvedSpecification): boolean {
+	return traitsOf(spec).model !== undefined;
+}
+
+/**
+ * Refuses a job if the dataset is smaller than the minimum. A differentially private job sees only the public size of
+ * the training set. Any other job sees the exact count, because a size that is rounded up or declared would let a
+ * few records into an exact result.
+ */
+export function refusalByMinimum(
+	spec: ResolvedSpecification,
+	dataset: NonNullable<ReturnType<Judgement["dataset"]>>,
+	minimumRecords: number,
+): Refusal | undefined {
+	const refuseBelow = (count: number, where: string) =>
+		count >= minimumRecords
+			? undefined
+			: refuse(
+					"policy.few_records",
+					`the charter requires ${minimumRecords} records, and we have fewer${where}. The other members can run the job without us if there are enough of them. ${howToAmend("dataRequirements.minimumRecords")}`,
+				);
+
+	const { promise, countsRecordsLate } = traitsOf(spec);
+	// A Flower app or a FLARE script loads its own records, so the node has only the count that its operator
+	// has stated.
+	if (dataset.trainingRows === 0 && countsRecordsLate) {
+		const stated = dataset.countAppRecords?.();
+		return stated === undefined ? refusalByMissingCount(spec, minimumRecords) : refuseBelow(stated, "");
+	}
+
+	const { trainingRows, heldOutRows } = promise === undefined ? (dataset.exactSizes ?? dataset) : dataset;
+	return promise !== undefined || countsTrainingSet(spec)
+		? refuseBelow(trainingRows, " in the training set")
+		: refuseBelow(trainingRows + heldOutRows, "");
+}
 
 /**
  * Call it only after approval, because the outcome is exact: a refusal of the proposal would answer a question about
@@ -43,7 +80,8 @@ export async function requireMinimumRecords(
 	if (promise !== undefined || bringsRecords?.(self) === false) return;
 	const set = datasets.get(spec.data.set, jobId) ?? spec.data.set;
 	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
-	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords)) return;
+	const part = countsTrainingSet(spec) ? "train" : "all";
+	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords, part)) return;
 
 	const remedy =
 		spec.technique === "study"
@@ -51,7 +89,7 @@ export async function requireMinimumRecords(
 			: "Widen the cohort";
 	throw new AlthingError(
 		"policy.few_records",
-		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here. ${remedy}, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
+		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here${part === "train" ? " in its training set" : ""}. ${remedy}, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
 	);
 }
 
@@ -59,10 +97,7 @@ export async function requireMinimumRecords(
  * Refuses a job of an app whose operator has not stated its number of records. A job with a label may have been written
  * for release 0.4.0, which took that number from the app's replies, so it gets {@link missingCountNotices} instead.
  */
-export function refusalByMissingCount(
-	spec: ResolvedSpecification,
-	minimumRecords: number,
-): Refusal | undefined {
+function refusalByMissingCount(spec: ResolvedSpecification, minimumRecords: number): Refusal | undefined {
 	if (minimumRecords === 0 || spec.data.description?.label.kind !== "none") return undefined;
 	return refuse(
 		"policy.few_records",

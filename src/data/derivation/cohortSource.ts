@@ -71,20 +71,21 @@ export async function cohortSizes(
 }
 
 /**
- * Whether a cohort's training set has at least `minimum` rows, or persons if the source has any.
+ * Whether a cohort, or its training set, has at least `minimum` rows, or persons if the source has any.
  * @param source a {@link cohortSource} with a split
  * @throws AlthingError `data.*`
  */
-export async function hasTrainingUnits(
+export async function hasUnits(
 	source: RecordSource,
 	minimum: number,
+	part: "train" | "all",
 	signal?: AbortSignal,
 ): Promise<boolean> {
 	const persons = new Set<string>();
 	let rows = 0;
 	for await (const chunk of chunksUntil(source, signal))
 		for (let row = 0; row < chunk.rows && rows + persons.size < minimum; row++) {
-			if (chunk.sides!.heldOut[row] === 1) continue;
+			if (part === "train" && chunk.sides!.heldOut[row] === 1) continue;
 			if (chunk.persons === undefined) rows++;
 			else persons.add(personKey(personAt(chunk, row)));
 		}

@@ -156,9 +156,13 @@ describe("a folder", { tags: "slow" }, () => {
 
 		const older = effectiveSchema(set.description, derivationKeys.parse({ where: "age > 0" }), "model");
 		for (const extra of [0, 1])
-			expect(await datasets.streams.reaches(datasets.source(format, older), set.trainingRows + extra)).toBe(
-				extra === 0,
-			);
+			for (const [part, rows] of [
+				["train", set.trainingRows],
+				["all", set.trainingRows + set.heldOutRows],
+			] as const)
+				expect(await datasets.streams.reaches(datasets.source(format, older), rows + extra, part)).toBe(
+					extra === 0,
+				);
 		expect(await count(format, { ...COUNT, where: [{ column: "YEAR", equals: 2022 }] })).toBe(200);
 		await expect(count(format, { ...COUNT, where: [{ column: "id", equals: 1 }] })).rejects.toMatchObject({
 			code: "query.unknown_column",

@@ -1,0 +1,105 @@
+/** The charter's minimum number of records, on registered tables whose public sizes differ from their exact ones. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { Datasets } from "../../../../node/data/datasets.ts";
+import { refusalByMinimum, requireMinimumRecords } from "../../../../node/jobs/admission/minimumRecords.ts";
+import { openStore, type Store } from "../../../../node/store/index.ts";
+import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
+import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
+import { charterOf } from "../oneNode.ts";
+import { QUERY, STUDY, schema, TRAINING } from "../runs/wardJobs.ts";
+
+/** Each dataset has 12 records, or 12 persons with three rows each. */
+const UNITS = 12;
+const DATASETS = ["rows", "declared", "persons"];
+const EXACT_TRAINING = { ...TRAINING, privacy: { mechanism: "none" } };
+
+let folder: string;
+let store: Store;
+let datasets: Datasets;
+
+async function register(name: string, rowsPerUnit: number, description: object, more: object = {}) {
+	const path = join(folder, `${name}.csv`);
+	const rows = Array.from({ length: UNITS * rowsPerUnit }, (_, row) => {
+		const unit = row % UNITS;
+		return `${20 + unit},${row % 2 === 0 ? "yes" : "no"},${name}${unit}`;
+	});
+	await writeFile(path, ["age,died,id", ...rows].join("\n"));
+	await datasets.add({ name, path, description: { ...schema, ...description }, accept: true, ...more });
+}
+
+beforeAll(async () => {
+	folder = await mkdtemp(join(tmpdir(), "althing-minimum-"));
+	store = await openStore({ directory: await mkdtemp(join(folder, "store-")), key: new Uint8Array(32) });
+	const streaming = { batchMemoryMiB: 8, engineMemoryMiB: 256, engineThreads: 1, thresholdMiB: 1 };
+	datasets = await Datasets.open(
+		store,
+		async (name) => name,
+		() => [],
+		streaming,
+	);
+	await register("rows", 1, { ignore: ["id"] });
+	await register("declared", 1, { ignore: ["id"] }, { capacity: 1000 });
+	await register("persons", 3, { person: "id" });
+}, 60_000);
+afterAll(async () => {
+	await datasets.streams.stop();
+	await store.close();
+	await rm(folder, { recursive: true });
+});
+
+const resolveJob = (job: object, set: string, keys: object = {}) =>
+	resolveSpecification(checkAnyJob({ ...job, data: { set, ...keys } }), datasets.require(set).description);
+const findRefusal = (job: object, set: string, minimumRecords: number) =>
+	refusalByMinimum(resolveJob(job, set), datasets.forAdmission(set)!, minimumRecords);
+
+describe.each(DATASETS)("the dataset %s", (set) => {
+	it("joins an exact study only if all its records together reach the minimum", () => {
+		expect(findRefusal(STUDY, set, UNITS)).toBeUndefined();
+		expect(findRefusal(STUDY, set, UNITS + 1)).toMatchObject({ code: "policy.few_records" });
+	});
+
+	it("joins a training without noise only if its training set reaches the minimum", () => {
+		const { trainingRows, persons } = datasets.require(set);
+		const units = persons?.training ?? trainingRows;
+		expect(findRefusal(EXACT_TRAINING, set, units)).toBeUndefined();
+		expect(findRefusal(EXACT_TRAINING, set, units + 1)?.reason).toContain("fewer in the training set");
+	});
+
+	it("shows a private job only its public size", () => {
+		const { trainingRows } = datasets.forAdmission(set)!;
+		expect(trainingRows % 10).toBe(0);
+		for (const job of [TRAINING, QUERY]) {
+			expect(findRefusal(job, set, trainingRows)).toBeUndefined();
+			expect(findRefusal(job, set, trainingRows + 1)).toMatchObject({ code: "policy.few_records" });
+		}
+	});
+
+	it("counts the whole cohort of a study, including its test set", async () => {
+		const checkCohort = (minimumRecords: number) =>
+			requireMinimumRecords(
+				{
+					jobId: "job",
+					spec: resolveJob(STUDY, set, { where: "age < 30" }),
+					charter: charterOf([], { dataRequirements: { minimumRecords } }),
+					self: "",
+					proposal: { submitter: "" },
+				},
+				datasets,
+			);
+		await checkCohort(10);
+		await expect(checkCohort(11)).rejects.toMatchObject({ code: "policy.few_records" });
+	});
+});
+
+it("names the exact comparison only in the statement of a job without noise", () => {
+	const describeSize = (job: object) =>
+		stateDisclosure(resolveJob(job, "rows"), { submitter: "", nameOf: String }).items.find(
+			({ protection }) => protection === "public_size",
+		)!.protectionText;
+	expect(describeSize(STUDY)).toContain("whether the exact count is below the charter's minimum");
+	expect(describeSize(EXACT_TRAINING)).toContain("whether the exact count is below the charter's minimum");
+	expect(describeSize(TRAINING)).not.toContain("exact count");
+});
