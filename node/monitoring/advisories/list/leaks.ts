@@ -726,4 +726,18 @@ export const LEAKS: readonly Advisory[] = [
 			"Review who submitted such jobs. The [padding](../explanation/disclosure.md#running-time) now includes that time.",
 		concerns: [["network", "private", "derived"]],
 	},
+	{
+		id: "ALT-148",
+		severity: "medium",
+		since: "0.2.0",
+		fixed: "0.5.0",
+		fixes: ["fd89c4a6"],
+		subject: "a job without differential privacy, under a charter that sets `minimumRecords`",
+		fault:
+			"exact sums that include a dataset below the minimum, because the node compared the minimum with a size that was rounded up or declared",
+		remedy:
+			"Compare the size of each small dataset with your charter's minimum. If one is below it, review the exact results that it contributed to.",
+		requires: [["federated", "exact"]],
+		unchecked: "The node does not compare earlier jobs with their charter's minimum.",
+	},
 ];
