@@ -67,7 +67,11 @@ export async function judgeJob(input: Judgement): Promise<Acceptance> {
 			refusalByPolicy(spec, policy) ??
 			refusalByTraining(input) ??
 			(bringsRecords && !awaitsFile ? refusalByData(input) : undefined) ??
-			refusalByExactResults(input);
+			refusalByExactResults(input) ??
+			// A node that allows no exact result must not reveal how its exact size compares with the minimum.
+			(bringsRecords && dataset !== undefined
+				? refusalByMinimum(spec, dataset, findMinimumRecords(input))
+				: undefined);
 		if (refusal !== undefined) return refusal;
 		plan = await input.plan(spec, who);
 		requireMessageRoom(plan, input.messageBytes);
@@ -143,13 +147,12 @@ export function isUnforeseeable({
 }
 
 /**
- * Returns a refusal if the dataset is missing, has another unit of privacy than the job, does not fit the
- * job, or has fewer records than the charter requires.
+ * Returns a refusal if the dataset is missing, has another unit of privacy than the job, or does not fit the
+ * job.
  */
 function refusalByData({
 	spec,
 	charter,
-	currentCharter = charter,
 	dataset: registered,
 	submitter,
 	self,
@@ -173,9 +176,10 @@ function refusalByData({
 	const mismatch = unitMismatch(traitsOf(spec).promise, data.set, dataset.description);
 	if (mismatch !== undefined) return refuse("policy.unit", mismatch);
 	const unfit = unfitFor(spec, { ...dataset, submitted: submitter === self, peer: self });
-	if (unfit !== undefined) return refuse(unfit.code, unfit.reason);
-	const minimumRecords = Math.max(
-		...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords),
-	);
-	return refusalByMinimum(spec, dataset, minimumRecords);
+	return unfit && refuse(unfit.code, unfit.reason);
+}
+
+/** Naming an earlier version of the charter must not lower the minimum. */
+function findMinimumRecords({ charter, currentCharter = charter }: Judgement): number {
+	return Math.max(...[charter, currentCharter].map(({ rules }) => rules.dataRequirements.minimumRecords));
 }

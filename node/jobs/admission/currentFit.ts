@@ -11,6 +11,7 @@ import type { Participation } from "../../../src/jobs/participation.ts";
 import { withPublicSizes } from "../../data/publicSize.ts";
 import type { RegisteredDataset } from "../../data/registered.ts";
 import { outgrown } from "./declaredSize.ts";
+import { requireDatasetMinimum } from "./minimumRecords.ts";
 import { oversizedTestSet } from "./testSetRoom.ts";
 
 interface AcceptedJob {
@@ -19,17 +20,20 @@ interface AcceptedJob {
 	readonly plan: Pick<JobPlan, "testRecordRoom">;
 	readonly isOfOldRelease?: boolean;
 	readonly participation?: Participation;
+	/** The charter's, for a job that reads its dataset again in later rounds. */
+	readonly minimumRecords?: number;
 }
 
 /**
  * Repeats the technique's acceptance check on the public size and schema. Without it, the exact size or a single record
  * would decide whether this organization contributes, and all participants would see that.
- * @throws AlthingError with the code of the technique's refusal
+ * @throws AlthingError `policy.few_records`, or with the code of the technique's refusal
  */
 export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, self: PeerId): void {
 	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
+	requireDatasetMinimum(spec, dataset, job.minimumRecords ?? 0);
 	const own = { ...withPublicSizes(dataset), submitted: submitter === self, peer: self };
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =

@@ -11,12 +11,26 @@ import { analysesText } from "../../../src/techniques/study/held/studyPart.ts";
 import { isExactStudy } from "../../../src/techniques/study/trial/question.ts";
 import type { AdmissionView } from "../../data/admissionView.ts";
 import type { Datasets } from "../../data/datasets.ts";
+import { exactSizes } from "../../data/publicSize.ts";
+import type { RegisteredDataset } from "../../data/registered.ts";
 import { HOW_TO_STATE_RECORDS } from "../../trainers/appRecords.ts";
 import { type Judgement, type Refusal, refuse } from "./judgement.ts";
 
-/** Whether the minimum applies to the training set alone. A job that trains no model does not set a test set aside. */
+type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
+
+/** Whether a job trains on the dataset's training set alone. Other jobs read the test set too. */
 function countsTrainingSet(spec: ResolvedSpecification): boolean {
-	return traitsOf(spec).model !== undefined;
+	const { model, readsSides } = traitsOf(spec);
+	return model !== undefined && !readsSides;
+}
+
+function countRecords(spec: ResolvedSpecification, { trainingRows, heldOutRows }: Sizes): number {
+	return countsTrainingSet(spec) ? trainingRows : trainingRows + heldOutRows;
+}
+
+/** A Flower app or a FLARE script loads its own records, so the node has only the count that its operator has stated. */
+function isApp(spec: ResolvedSpecification, { trainingRows }: Sizes): boolean {
+	return trainingRows === 0 && traitsOf(spec).countsRecordsLate === true;
 }
 
 /**
@@ -37,18 +51,33 @@ export function refusalByMinimum(
 					`the charter requires ${minimumRecords} records, and we have fewer${where}. The other members can run the job without us if there are enough of them. ${howToAmend("dataRequirements.minimumRecords")}`,
 				);
 
-	const { promise, countsRecordsLate } = traitsOf(spec);
-	// A Flower app or a FLARE script loads its own records, so the node has only the count that its operator
-	// has stated.
-	if (dataset.trainingRows === 0 && countsRecordsLate) {
+	const isExact = traitsOf(spec).promise === undefined;
+	const sizes = isExact ? (dataset.exactSizes ?? dataset) : dataset;
+	if (isApp(spec, sizes)) {
 		const stated = dataset.countAppRecords?.();
 		return stated === undefined ? refusalByMissingCount(spec, minimumRecords) : refuseBelow(stated, "");
 	}
+	return isExact && !countsTrainingSet(spec)
+		? refuseBelow(countRecords(spec, sizes), "")
+		: refuseBelow(sizes.trainingRows, " in the training set");
+}
 
-	const { trainingRows, heldOutRows } = promise === undefined ? (dataset.exactSizes ?? dataset) : dataset;
-	return promise !== undefined || countsTrainingSet(spec)
-		? refuseBelow(trainingRows, " in the training set")
-		: refuseBelow(trainingRows + heldOutRows, "");
+/**
+ * Repeats the exact comparison for an accepted job, whose dataset may have been removed and added again.
+ * @throws AlthingError `policy.few_records`
+ */
+export function requireDatasetMinimum(
+	spec: ResolvedSpecification,
+	dataset: RegisteredDataset,
+	minimumRecords: number,
+): void {
+	const sizes = exactSizes(dataset);
+	if (traitsOf(spec).promise !== undefined || isApp(spec, sizes)) return;
+	if (countRecords(spec, sizes) >= minimumRecords) return;
+	throw new AlthingError(
+		"policy.few_records",
+		`The charter requires ${minimumRecords} records, and dataset ${spec.data.set} now has fewer for this job. Add a large enough dataset under that name, and submit a new job.`,
+	);
 }
 
 /**
@@ -73,12 +102,14 @@ export async function requireMinimumRecords(
 	datasets: Pick<Datasets, "get" | "source" | "streams">,
 ): Promise<void> {
 	const own = { peer: self, submitted: proposal.submitter === self };
-	const hasCohort = (spec.data.description?.derivation ?? ownChoice(spec, own)) !== undefined;
 	const { minimumRecords } = charter.rules.dataRequirements;
-	if (!hasCohort || minimumRecords === 0) return;
 	const { promise, bringsRecords } = traitsOf(spec);
-	if (promise !== undefined || bringsRecords?.(self) === false) return;
-	const set = datasets.get(spec.data.set, jobId) ?? spec.data.set;
+	if (minimumRecords === 0 || promise !== undefined || bringsRecords?.(self) === false) return;
+	const dataset = datasets.get(spec.data.set, jobId);
+	if (dataset !== undefined) requireDatasetMinimum(spec, dataset, minimumRecords);
+	if ((spec.data.description?.derivation ?? ownChoice(spec, own)) === undefined) return;
+
+	const set = dataset ?? spec.data.set;
 	const description = ownSchema(spec, { ...own, description: datasets.source(set).description });
 	const part = countsTrainingSet(spec) ? "train" : "all";
 	if (await datasets.streams.reaches(datasets.source(set, description), minimumRecords, part)) return;

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Datasets } from "../../../../node/data/datasets.ts";
+import { requireCurrentFit } from "../../../../node/jobs/admission/currentFit.ts";
 import { refusalByMinimum, requireMinimumRecords } from "../../../../node/jobs/admission/minimumRecords.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
@@ -102,4 +103,31 @@ it("names the exact comparison only in the statement of a job without noise", ()
 	expect(describeSize(STUDY)).toContain("whether the exact count is below the charter's minimum");
 	expect(describeSize(EXACT_TRAINING)).toContain("whether the exact count is below the charter's minimum");
 	expect(describeSize(TRAINING)).not.toContain("exact count");
+});
+
+it("counts all records for boosted splines, whose model is fitted to all of them", () => {
+	const splines = { ...EXACT_TRAINING, model: { kind: "boosted_splines" }, training: undefined };
+	expect(findRefusal(splines, "rows", UNITS)).toBeUndefined();
+	expect(findRefusal(splines, "rows", UNITS + 1)).toMatchObject({ code: "policy.few_records" });
+});
+
+it.each([0, 800])("uses the stated count of an app whose public size is %d", (trainingRows) => {
+	const model = { kind: "trainer", trainer: "app", loop: "flower", parameters: 4 };
+	const spec = { ...resolveJob(EXACT_TRAINING, "rows"), model } as never;
+	const exactSizes = { trainingRows: 0, heldOutRows: 0 };
+	const app = { ...datasets.forAdmission("rows")!, trainingRows, exactSizes, countAppRecords: () => 500 };
+	expect(refusalByMinimum(spec, app, 500)).toBeUndefined();
+	expect(refusalByMinimum(spec, app, 501)).toMatchObject({ code: "policy.few_records" });
+});
+
+it("checks the dataset again in each round of a job without noise", () => {
+	const checkRound = (job: object, minimumRecords: number) => () =>
+		requireCurrentFit(
+			{ spec: resolveJob(job, "rows"), submitter: "", plan: {}, minimumRecords },
+			datasets.require("rows"),
+			"",
+		);
+	expect(checkRound(STUDY, UNITS)).not.toThrow();
+	expect(checkRound(STUDY, UNITS + 1)).toThrow("now has fewer");
+	expect(checkRound(TRAINING, UNITS + 1)).not.toThrow();
 });
