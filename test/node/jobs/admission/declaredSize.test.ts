@@ -48,7 +48,7 @@ it("declares persons for a job with DP, and rows only for one that discloses the
 	]);
 	expect(seen).toEqual([
 		[1000, expect.stringMatching(/count of persons; in a refusal for lack of memory/)],
-		[7000, expect.stringMatching(/count of rows$/)],
+		[7000, expect.stringMatching(/count of rows; also whether the exact count is below/)],
 	]);
 });
 
