@@ -240,7 +240,11 @@ it.each([
 			honest.store.audit.entries({ types: ["job.restarted", "job.ended"], job: id }),
 		);
 		const restart = { participant: { peer: cheaterPeer }, round: 0, afterInputs: when === "after" };
-		expect(entries.map(({ facts }) => facts)).toMatchObject([
+		// The cheater's own node also sends its real nonce, which can restart an attempt before it has inputs.
+		const counted = entries
+			.map(({ facts }) => facts as { afterInputs?: boolean })
+			.filter(({ afterInputs }) => when !== "after" || afterInputs !== false);
+		expect(counted).toMatchObject([
 			...new Array(restarts).fill(restart),
 			{ state: "failed", code: "mpc.too_many_restarts" },
 		]);
