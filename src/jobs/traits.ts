@@ -50,6 +50,8 @@ export interface JobTraits {
 	 * train/test split and its *lot*, a pseudorandom number that is independent of the split.
 	 */
 	readonly readsSides?: boolean;
+	/** Whether the job trains on the test set too (`training.records: all`). */
+	readonly trainsOnAllRecords?: boolean;
 	/**
 	 * The columns that the job reads although the schema marks them as identifying. If there are any, a person
 	 * at each participant must approve the job.

@@ -219,7 +219,7 @@ export type StreamTask =
 	/** Evaluates a model on all rows of a file or a dataset. */
 	| ({ readonly kind: "performance" } & ValidationTask)
 	| ({ readonly kind: "comparison" } & ComparisonTask)
-	/** Compares the training set of a cohort with a minimum size. */
+	/** Compares a cohort, or its training set alone, with a minimum size. */
 	| {
 			readonly kind: "minimum";
 			readonly set: RegisteredStream;

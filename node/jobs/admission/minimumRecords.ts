@@ -20,8 +20,8 @@ type Sizes = Pick<RegisteredDataset, "trainingRows" | "heldOutRows">;
 
 /** Whether a job trains on the dataset's training set alone. Other jobs read the test set too. */
 function countsTrainingSet(spec: ResolvedSpecification): boolean {
-	const { model, readsSides } = traitsOf(spec);
-	return model !== undefined && !readsSides;
+	const { model, readsSides, trainsOnAllRecords } = traitsOf(spec);
+	return model !== undefined && !readsSides && !trainsOnAllRecords;
 }
 
 function countRecords(spec: ResolvedSpecification, { trainingRows, heldOutRows }: Sizes): number {

@@ -323,6 +323,8 @@ export interface StartedJob<Plan extends JobPlan = JobPlan> extends Generation<P
 	readonly submitter: PeerId;
 	/** Whether the job started under release 0.1. */
 	readonly isOfOldRelease: boolean;
+	/** The charter's minimum. It is checked whenever the job reads its dataset, which may have been replaced. */
+	readonly minimumRecords: number;
 	/** The later generations, created as members joined. */
 	readonly later: readonly Generation<Plan>[];
 	/** The beacon of the job's start. */

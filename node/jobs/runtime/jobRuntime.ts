@@ -682,6 +682,7 @@ export class JobRuntime {
 			spec: this.spec,
 			submitter,
 			isOfOldRelease: this.agreement.startedByOldRelease,
+			minimumRecords: this.charter.rules.dataRequirements.minimumRecords,
 			...first,
 			later,
 			beaconKey: start.beaconKey,

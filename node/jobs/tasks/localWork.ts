@@ -52,6 +52,7 @@ import type { WorkerPool } from "../../workers/workerPool.ts";
 import { requireCurrentFit } from "../admission/currentFit.ts";
 import type { JobPolicy } from "../admission/judgement.ts";
 import { KeyQuota, type KeyQuotaOptions } from "../admission/keyQuota.ts";
+import { requireDatasetMinimum } from "../admission/minimumRecords.ts";
 import { sameRowsCheck } from "../admission/partRules.ts";
 import type { Standing } from "../admission/standing.ts";
 import type { StudyNotes } from "../admission/studyNotes.ts";
@@ -222,12 +223,14 @@ export class LocalWork {
 
 	/**
 	 * Loads the job's records. Undefined if the job only streams them.
-	 * @throws AlthingError `job.no_data`; `data.changed` if the file changed since it was registered
+	 * @throws AlthingError `job.no_data`, `policy.few_records`; `data.changed` if the file changed since it was
+	 *   registered
 	 */
 	async #recordsOf(job: ChargedJob): Promise<LocalRecords | undefined> {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
+		requireDatasetMinimum(spec, dataset, job.minimumRecords ?? 0);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		const isAlwaysStreamed =
 			isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;

@@ -21,7 +21,7 @@ export interface ChargedJob {
 	readonly submitter: PeerId;
 	readonly participation: Participation;
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
-	/** The charter's minimum, for records that are counted only in training. */
+	/** The charter's minimum number of records. */
 	readonly minimumRecords?: number;
 }
 

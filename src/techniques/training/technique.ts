@@ -217,6 +217,7 @@ function traits(spec: ResolvedJobSpec): JobTraits {
 		model: networkModel(spec, () => parameterCount(modelOf(spec))),
 		start: startingModelOf(spec),
 		countsRecordsLate: isForApp(spec),
+		...(usesAllRecords(spec) && { trainsOnAllRecords: true }),
 		...(training.patience !== undefined && { finishesEarly: true }),
 		...("errorReports" in model && { reportsErrors: model.errorReports === true }),
 		...(spec.model.kind === "trainer" &&

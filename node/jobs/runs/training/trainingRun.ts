@@ -421,9 +421,8 @@ class TrainingRun implements Run {
 	 * `participation`.
 	 */
 	#jobOf(generation: number): ChargedJob & Pick<StartedJob, "participation" | "isOfOldRelease"> {
-		const { jobId, spec, submitter, isOfOldRelease } = this.#started;
+		const { jobId, spec, submitter, isOfOldRelease, minimumRecords } = this.#started;
 		const { plan, participation } = this.#plannedFor(generation);
-		const { minimumRecords } = this.#node.charter.rules.dataRequirements;
 		return { jobId, spec, submitter, plan, participation, isOfOldRelease, minimumRecords };
 	}
 
