@@ -182,9 +182,9 @@ export function securityText(security: NonNullable<JobDetail["secureSum"]>): str
 			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
 	return [
 		`${of}:`,
-		`The masking assumes that at most ${assumedCorrupt} of the participants may be dishonest, which can be more than the charter's f. The job's other protections have their own assumptions.`,
+		`The masking assumes that at most ${assumedCorrupt} of the participants may be dishonest. This job can allow for more dishonest members than the charter does. The job's other protections have their own assumptions.`,
 		`A sum is revealed only if at least ${minimumSurvivors} participants contribute to it, and ${quorum} must vote to accept a round.`,
-		`Each participant adds random masks to its input, and shares them with ${around}.`,
+		`Each participant hides its input under random masks, which cancel in the sum. It agrees on these masks with ${around}.`,
 		minimumSurvivors === 2 &&
 			"In a sum of two, each participant can subtract its own input and learn the other's.",
 		minimumSurvivors < participants &&
