@@ -39,7 +39,7 @@ import { chargedTo } from "../data/deliveries/selection.ts";
 import { headerSchema } from "../data/measuring/headerSchema.ts";
 import { listMeasurements, listOwnReleases } from "../data/measuring/schemaMeasurements.ts";
 import { type SizeQuery, sizeQueryEvent } from "../data/measuring/sizeQueries.ts";
-import { publicSizes, withPublicSizes } from "../data/publicSize.ts";
+import { exactSizes, publicSizes, withPublicSizes } from "../data/publicSize.ts";
 import type { RegisteredDataset } from "../data/registered.ts";
 import { streamNeeds } from "../data/streaming/needs.ts";
 import { unregisteredFiles } from "../data/unregisteredFiles.ts";
@@ -170,7 +170,11 @@ export class TrainAccounts implements TrainService {
 				.then((answer) => techniqueOf(spec).jobPlan(spec, participation, answerOf(answer, "planned").plan));
 			return planned;
 		};
-		const draft = { ...sized, description: registeredSchemaOf(spec.data.description!) };
+		const draft = {
+			...sized,
+			exactSizes: exactSizes(opened),
+			description: registeredSchemaOf(spec.data.description!),
+		};
 		const isStreamed = stream || opened.streamed !== undefined;
 		const view =
 			datasets.forAdmission(dataset) ??

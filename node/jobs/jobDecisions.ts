@@ -38,7 +38,11 @@ import { holdOf, type Occasion } from "./admission/holdStates.ts";
 import { type Acceptance, type JobPolicy, type Planner, refuse } from "./admission/judgement.ts";
 import type { KeyChecks } from "./admission/keyChecks.ts";
 import { keysPerYearOf } from "./admission/keyQuota.ts";
-import { minimumRecordsNotices, missingCountNotices } from "./admission/minimumRecords.ts";
+import {
+	cohortMinimumNotices,
+	minimumRecordsNotices,
+	missingCountNotices,
+} from "./admission/minimumRecords.ts";
 import { declinedAnalyses, mayHavePart } from "./admission/partRules.ts";
 import { answersExactly, refusalByExactResults } from "./admission/policyChecks.ts";
 import { refusalByDisk, refusalByMemory, requireMessageRoom } from "./admission/resourceLimits.ts";
@@ -358,6 +362,10 @@ export class JobDecisions {
 				here: { ...refusal, ...(budget && { budget }) },
 				notices: [
 					...notices,
+					...cohortMinimumNotices(spec, charter, {
+						peer: job.self,
+						submitted: proposal.submitter === job.self,
+					}),
 					...minimumRecordsNotices(spec, charter),
 					...missingCountNotices(spec, charter, own),
 				],
@@ -714,10 +722,16 @@ function requireUndecided({ jobId, agreement, needsRestart, hasExpired, isRecipi
 			`the proposal of job ${jobId} has expired. Ask its submitter to submit it again`,
 			{ job: jobId },
 		);
-	if (agreement.ownResponse !== undefined || !agreement.isOpen)
+	if (agreement.ownResponse !== undefined)
 		throw new AlthingError(
 			"job.decided",
-			`this organization has already decided on job ${jobId}, or the job is closed to new participants. \`althing job show\` gives its state`,
+			`This organization has already ${agreement.ownResponse.accept ? "accepted" : "refused"} job ${jobId}, by a person's decision or automatically. To see the job's state, run \`althing job show\`.`,
+			{ job: jobId },
+		);
+	if (!agreement.isOpen)
+		throw new AlthingError(
+			"job.decided",
+			`Job ${jobId} has started or ended without this organization, so there is nothing left to decide. To see the job's state, run \`althing job show\`.`,
 			{ job: jobId },
 		);
 	// The stopped agreement would neither store nor send the answer.

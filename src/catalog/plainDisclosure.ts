@@ -34,7 +34,7 @@ const TOPICS: readonly Topic[] = [
 	},
 	{ text: "identifying details of your records", items: "agreeing_passes false_matches" },
 	{ text: "whether a named person meets the job's condition", items: "cohort_membership" },
-	{ text: "one person's values by probing the checks", atWorst: "flagged_study" },
+	{ text: "one person's values from which studies your node flags", atWorst: "flagged_study" },
 	{ text: "your individual contribution", items: "own_contribution update_projections" },
 	{ text: "measurements of your contribution", items: "update_norm update_distances median_digits" },
 	{
@@ -107,7 +107,6 @@ export function plainDisclosure(spec: Specification, corruption: number): PlainD
 	const { items, status } = disclosureOf(spec);
 	const itemsWith = (kind: Protection["kind"]) => items.filter(({ protection }) => protection.kind === kind);
 	const units = new Set(items.flatMap(({ protection }) => ("unit" in protection ? [protection.unit] : [])));
-	const sizeLearner = techniqueOf(spec).alone ? "Whoever sees the job" : MEMBERS;
 	const shared = (some: readonly DisclosedItem[]) => sharedTopics(spec, some);
 	return {
 		exact: learnedSentences(
@@ -123,12 +122,19 @@ export function plainDisclosure(spec: Specification, corruption: number): PlainD
 			...learnedSentences(spec, itemsWith("differential_privacy"), "can see noisy versions of", shared),
 			...[...units].map((unit) => `The noise limits what they learn about ${PROTECTED[unit]}.`),
 		].join(" "),
-		size: itemsWith("public_size").length === 0 ? "" : `${sizeLearner} can learn its rough size.`,
+		size: itemsWith("public_size").length === 0 ? "" : describeSize(spec),
 		caveats: [
 			...assumptionSentences(items, corruption),
 			...(status === "experimental" ? ["The method is experimental."] : []),
 		].join(" "),
 	};
+}
+
+/** Only a federation's job without noise compares the exact count with the charter's minimum. */
+function describeSize(spec: Specification): string {
+	if (techniqueOf(spec).alone) return "Whoever sees the job can learn its rough size.";
+	const minimum = traitsOf(spec).promise === undefined ? ", and whether it meets any required minimum" : "";
+	return `${MEMBERS} can learn its rough size${minimum}.`;
 }
 
 /** One sentence for each audience, without what a wider audience learns anyway. */

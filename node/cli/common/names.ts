@@ -250,7 +250,8 @@ export async function jobIdOf(
 
 	const node = await client();
 	return waitFor(out, timeoutSeconds, async () => {
-		const id = idChosen(await list(node), text, { use, out, mayWait });
+		const candidates = await list(node);
+		const id = idChosen(candidates, text, { use, out, mayWait });
 		// The node knows more ids than it lists, and explains the absence of others.
 		if (id !== undefined || (!mayWait && !isTooShortForId(text))) return id ?? text;
 		// A short name cannot be passed on, but the id of its job can.
@@ -260,8 +261,16 @@ export async function jobIdOf(
 				: idChosen(await namedJobs(node), text, { use, out, mayWait });
 		if (unlisted !== undefined) return unlisted;
 
-		return new Awaited(`a member to propose the job ${text}`, createJobNotFound(text));
+		return new Awaited(describeAwaitedJob(candidates, text), createJobNotFound(text));
 	});
+}
+
+/** Completes "Waiting for". Any job that already has the name has ended, or it would have been chosen. */
+function describeAwaitedJob(candidates: readonly Named[], text: string): string {
+	const ended = candidates.filter(({ name }) => name === text);
+	if (ended.length === 0) return `a member to propose the job ${text}`;
+	const { id, about } = newestOf(ended);
+	return `a new job named ${text}, because the last one has ended (${shortId(id)}: ${about})`;
 }
 
 export function createJobNotFound(text: string): AlthingError {

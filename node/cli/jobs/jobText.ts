@@ -182,7 +182,7 @@ export function securityText(security: NonNullable<JobDetail["secureSum"]>): str
 			: `Secure aggregation in ${cohorts} cohorts of up to ${participants}, added along a tree`;
 	return [
 		`${of}:`,
-		`The masking assumes that at most ${assumedCorrupt} of the participants may be dishonest. This job can allow for more dishonest members than the charter does. The job's other protections have their own assumptions.`,
+		`The masking stays secure if at most ${assumedCorrupt} of the participants ${assumedCorrupt === 1 ? "is" : "are"} dishonest. That number can be higher than the number that the charter assumes. The job's other protections have their own assumptions.`,
 		`A sum is revealed only if at least ${minimumSurvivors} participants contribute to it, and ${quorum} must vote to accept a round.`,
 		`Each participant hides its input under random masks, which cancel in the sum. It agrees on these masks with ${around}.`,
 		minimumSurvivors === 2 &&

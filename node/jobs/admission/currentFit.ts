@@ -20,8 +20,8 @@ interface AcceptedJob {
 	readonly plan: Pick<JobPlan, "testRecordRoom">;
 	readonly isOfOldRelease?: boolean;
 	readonly participation?: Participation;
-	/** The charter's, for a job that reads its dataset again in later rounds. */
-	readonly minimumRecords?: number;
+	/** The charter's minimum number of records. */
+	readonly minimumRecords: number;
 }
 
 /**
@@ -33,7 +33,7 @@ export function requireCurrentFit(job: AcceptedJob, dataset: RegisteredDataset, 
 	// Release 0.1 accepted jobs based on the exact size, and rounding can push the size over their limit.
 	if (job.isOfOldRelease === true) return;
 	const { spec, submitter } = job;
-	requireDatasetMinimum(spec, dataset, job.minimumRecords ?? 0);
+	requireDatasetMinimum(spec, dataset, job.minimumRecords);
 	const own = { ...withPublicSizes(dataset), submitted: submitter === self, peer: self };
 	const mismatch = unitMismatch(traitsOf(spec).promise, spec.data.set, dataset.description);
 	const unfit =

@@ -64,8 +64,8 @@ export interface Judgement {
 		| {
 				readonly trainingRows: number;
 				readonly heldOutRows: number;
-				/** See `AdmissionView`. Default: the two sizes above. */
-				readonly exactSizes?: { readonly trainingRows: number; readonly heldOutRows: number };
+				/** See `AdmissionView`. */
+				readonly exactSizes: { readonly trainingRows: number; readonly heldOutRows: number };
 				/** See `OwnRecords`. */
 				readonly publicRows?: number | undefined;
 				readonly description: DatasetSchema;

@@ -52,7 +52,7 @@ export function refusalByMinimum(
 				);
 
 	const isExact = traitsOf(spec).promise === undefined;
-	const sizes = isExact ? (dataset.exactSizes ?? dataset) : dataset;
+	const sizes = isExact ? dataset.exactSizes : dataset;
 	if (isApp(spec, sizes)) {
 		const stated = dataset.countAppRecords?.();
 		return stated === undefined ? refusalByMissingCount(spec, minimumRecords) : refuseBelow(stated, "");
@@ -74,9 +74,10 @@ export function requireDatasetMinimum(
 	const sizes = exactSizes(dataset);
 	if (traitsOf(spec).promise !== undefined || isApp(spec, sizes)) return;
 	if (countRecords(spec, sizes) >= minimumRecords) return;
+	const counted = countsTrainingSet(spec) ? "the training set of dataset" : "dataset";
 	throw new AlthingError(
 		"policy.few_records",
-		`The charter requires ${minimumRecords} records, and dataset ${spec.data.set} now has fewer for this job. Add a large enough dataset under that name, and submit a new job.`,
+		`The charter requires ${minimumRecords} records, but ${counted} ${spec.data.set} now has fewer than that. Add a large enough dataset under that name, and submit a new job.`,
 	);
 }
 
@@ -116,11 +117,11 @@ export async function requireMinimumRecords(
 
 	const remedy =
 		spec.technique === "study"
-			? "Move the condition from `data.where` to each analysis's `where`, whose guards count the pooled records"
-			: "Widen the cohort";
+			? "Widen the condition (`--where`, or `data.where` in a job file), or use differential privacy. In a job file, you can also move the condition to each analysis's `where`, so that only the pooled records are counted"
+			: "Widen the condition that selects the cohort, or use differential privacy";
 	throw new AlthingError(
 		"policy.few_records",
-		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here${part === "train" ? " in its training set" : ""}. ${remedy}, or use differential privacy. ${howToAmend("dataRequirements.minimumRecords")}`,
+		`The charter requires ${minimumRecords} records, and the job's cohort has fewer here${part === "train" ? " in its training set" : ""}. ${remedy}. ${howToAmend("dataRequirements.minimumRecords")}`,
 	);
 }
 
@@ -147,6 +148,24 @@ export function missingCountNotices(
 	if (own.countAppRecords?.() !== undefined || refusalByMissingCount(spec, minimumRecords)) return [];
 	return [
 		`The charter requires ${minimumRecords} records, and this organization has not stated how many records its app has. The job fails here after its first round if the app reports a weight below that minimum, such as a number of batches or steps. ${HOW_TO_STATE_RECORDS}.`,
+	];
+}
+
+/** Tells an approver that the job's cohort will be compared with the minimum, as {@link requireMinimumRecords} does. */
+export function cohortMinimumNotices(
+	spec: ResolvedSpecification,
+	{ rules }: Charter,
+	own: Parameters<typeof ownChoice>[1],
+): string[] {
+	const { minimumRecords } = rules.dataRequirements;
+	const { promise, fixedSet } = traitsOf(spec);
+	const cohort = spec.data.description?.derivation ?? ownChoice(spec, own);
+	if (minimumRecords === 0 || promise !== undefined || cohort?.where === undefined) return [];
+
+	const counted = countsTrainingSet(spec) ? "records in your training set" : "of your records";
+	const outcome = fixedSet ? "the job ends for all participants" : "your organization drops out of the job";
+	return [
+		`The charter requires that at least ${minimumRecords} ${counted} meet the job's condition. Your node checks this when the job starts. If fewer do, ${outcome}, and the other members can tell why.`,
 	];
 }
 

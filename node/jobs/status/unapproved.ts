@@ -5,7 +5,7 @@ export const UNAPPROVED =
 	"This job reveals exact results, and this organization's policy does not require a second person to approve it. Compliance checks of data minimization will fail, unless the node holds the job anyway (for example, because it flags a study) and a privacy officer approves it. To require approval, set policy.exactDisclosures: require_approval in node.yaml first. A standing approval (`althing approval grant`) can then cover the whole project.";
 
 const CONSEQUENCE =
-	"Once the job reads records without a privacy officer's approval, this organization's compliance reports fail their checks of data minimization. A later approval does not change that.";
+	"Once the job reads records without a privacy officer's approval, this organization's compliance reports fail their checks of data minimization (that no more data was shared than necessary). A later approval does not change that.";
 
 /** The warning of a command that is about to submit the job. It omits the advice of {@link UNAPPROVED}, which comes too late. */
 export const SUBMITTING_UNAPPROVED = `This job reveals exact results, and will be submitted without a second person's approval here. ${CONSEQUENCE}`;

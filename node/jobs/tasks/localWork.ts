@@ -230,7 +230,7 @@ export class LocalWork {
 		const { jobId, spec, plan } = job;
 		const { datasets } = this.#options;
 		const dataset = this.#dataset(job);
-		requireDatasetMinimum(spec, dataset, job.minimumRecords ?? 0);
+		requireDatasetMinimum(spec, dataset, job.minimumRecords);
 		if (traitsOf(spec).fixedSet) await requirePinnedData(this.#options.store, jobId, dataset);
 		const isAlwaysStreamed =
 			isQueryPasses(plan.passes) || isTallyPasses(plan.passes) || traitsOf(spec).validates;

@@ -22,7 +22,7 @@ export interface ChargedJob {
 	readonly participation: Participation;
 	readonly plan: JobPlan & Pick<SumPlan, "paidParticipations">;
 	/** The charter's minimum number of records. */
-	readonly minimumRecords?: number;
+	readonly minimumRecords: number;
 }
 
 /** Whether a contribution has none of this node's records, and so costs nothing. */

@@ -16,7 +16,7 @@ import { extended, extension } from "../../api/data/deliveries.ts";
 import { describeHeldRecords } from "../../api/data/heldSchema.ts";
 import { passView } from "../../api/data/passes.ts";
 import { draftRequest, schemaDraft } from "../../api/data/schemaDraft.ts";
-import { warnIfMarked } from "../../data/markWarning.ts";
+import { addCharterWarnings } from "../../data/charterWarnings.ts";
 import { defineMethod } from "../registry.ts";
 import { withPublicCounts, withPublicValues } from "../visibility/publicValues.ts";
 
@@ -131,7 +131,7 @@ export const dataMethods = [
 				(await node.status(context)).federation?.name !== REHEARSAL_FEDERATION
 			)
 				throw rehearsalSchemaRefusal();
-			return warnIfMarked(await data.add({ ...params, description }, context), federation, context);
+			return addCharterWarnings(await data.add({ ...params, description }, context), federation, context);
 		},
 	}),
 	defineMethod({
@@ -211,7 +211,7 @@ export const dataMethods = [
 		handler: async (context, params) => {
 			const { data, federation, jointTrainings } = context.services;
 			const findings = await jointTrainings.findings(params.name, context);
-			const detail = await warnIfMarked(await data.show(params, context), federation, context);
+			const detail = await addCharterWarnings(await data.show(params, context), federation, context);
 			return { ...withPublicCounts(detail), ...findings };
 		},
 	}),

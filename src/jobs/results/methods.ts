@@ -48,6 +48,15 @@ export function dataSentences(
 	];
 }
 
+/** Assumptions in words for the reader of a paper, who does not know the charter's f or the disclosure guards. */
+const FOR_PAPERS = new Map<string, string>([
+	[ASSUMPTIONS.fewCorrupt, "no more corrupt members than the federation is configured to tolerate"],
+	[
+		ASSUMPTIONS.noFalseTotals,
+		"that no organization modified its software to send false totals, which could defeat the checks on small groups and reveal single records",
+	],
+]);
+
 /** Restates a disclosure statement. Every item is mentioned, with its recipients and the statement's assumptions. */
 export function disclosureParagraph({ items, statusReason }: Disclosure, nameOf: NameOf): string {
 	const sizes = items.filter(({ protection }) => protection.kind === "public_size");
@@ -59,12 +68,20 @@ export function disclosureParagraph({ items, statusReason }: Disclosure, nameOf:
 		...[...groups].map(
 			([lead, group]) => `${lead}: ${numbered([...new Set(group.map(({ what }) => what))])}.`,
 		),
-		...(sizes.length === 0
+		...(sizes.length === 0 ? [] : [describeSizes(others)]),
+		...(assumptions.length === 0
 			? []
-			: ["Each organization also revealed a declared or rounded size of its dataset."]),
-		...(assumptions.length === 0 ? [] : [`This assumes ${numbered(assumptions.map(spelledOut))}.`]),
+			: [`This assumes ${numbered(assumptions.map((one) => FOR_PAPERS.get(one) ?? one))}.`]),
 		...(statusReason === undefined ? [] : [statusReason]),
 	].join(" ");
+}
+
+/** Only a job without noise compares the exact count with the charter's minimum. */
+function describeSizes(items: readonly DisclosedItem[]): string {
+	const size = "Each organization also revealed a declared or rounded size of its dataset";
+	return items.some(({ protection }) => protection.kind === "differential_privacy")
+		? `${size}.`
+		: `${size}, and whether the dataset reached any minimum size that the federation requires.`;
 }
 
 /** States the guarantee alone, for a document that has the whole statement in a section of its own. */
@@ -104,11 +121,4 @@ function audienceText(to: Audience, nameOf: NameOf): string {
 
 function numbered(phrases: readonly string[]): string {
 	return phrases.length === 1 ? phrases[0]! : phrases.map((phrase, at) => `(${at + 1}) ${phrase}`).join("; ");
-}
-
-/** The reader of a paper does not know the charter's f. */
-function spelledOut(assumption: string): string {
-	return assumption === ASSUMPTIONS.fewCorrupt
-		? "no more corrupt members than the federation is configured to tolerate"
-		: assumption;
 }

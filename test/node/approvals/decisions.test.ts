@@ -29,7 +29,7 @@ function nodeWith(changed: { options?: object; parts?: object; policy?: object }
 		limits: { messageBytes: 2 ** 26 },
 		store: { space: { hasRoomFor: async () => true } },
 		budgets: { ledger: { account: () => ({}), tokenOf() {} }, commitments: { besides: () => [] } },
-		datasets: { get: () => undefined, forAdmission: () => records },
+		datasets: { get: () => undefined, forAdmission: () => ({ ...records, exactSizes: records }) },
 		publish: vi.fn(),
 		...changed.options,
 	};

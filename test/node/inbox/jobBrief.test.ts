@@ -126,6 +126,10 @@ describe("the brief of every job", () => {
 });
 
 describe("a brief", () => {
+	it("says that a job without noise reveals whether the dataset meets the minimum", () => {
+		expect(briefOf(job("study"))["Your data"]).toMatch(/whether it meets any required minimum\.$/);
+	});
+
 	it("summarizes a private query", () => {
 		expect(briefOf(job("query-example", { description: "Plan a trial" }))).toEqual({
 			"Who asks": "Lakeside Clinic",
@@ -166,7 +170,7 @@ describe("a brief", () => {
 			],
 			[
 				"At worst",
-				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values by probing the checks.",
+				"Participants could infer the values of some individual records and your organization's own totals. All members could infer one person's values from which studies your node flags.",
 			],
 			["Cost", expect.any(String)],
 			[

@@ -112,7 +112,9 @@ export async function judge(
 				...known,
 				label: { kind: "class" as const, column: "digit", classes },
 			};
-			return rows === undefined ? undefined : { trainingRows: rows, heldOutRows: rows / 4, description };
+			if (rows === undefined) return undefined;
+			const sizes = { trainingRows: rows, heldOutRows: rows / 4 };
+			return { ...sizes, exactSizes: sizes, description };
 		},
 		jobId: "job-1",
 		exactResults: () => overrides.exactResults ?? 0,

@@ -81,7 +81,7 @@ async function openNode(self: SigningKey, records: number) {
 			technique: "tally",
 			datasets: {
 				get: () => dataset,
-				forAdmission: () => dataset,
+				forAdmission: () => ({ ...dataset, exactSizes: dataset }),
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async () => blankRows(1, { rows: records }),

@@ -110,7 +110,7 @@ export class OneNode {
 			} as never,
 			datasets: {
 				get: () => undefined,
-				forAdmission: () => (this.hasData ? OFFERED : undefined),
+				forAdmission: () => (this.hasData ? { ...OFFERED, exactSizes: OFFERED } : undefined),
 				streams: { forget: async () => {} },
 				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },

@@ -11,7 +11,11 @@ const options = {
 	charter: () => ({ members, rules }),
 	datasets: {
 		get: () => ({ trainingRows: 1203, heldOutRows: 301 }),
-		forAdmission: () => ({ trainingRows: 1300, heldOutRows: 310 }),
+		forAdmission: () => ({
+			trainingRows: 1300,
+			heldOutRows: 310,
+			exactSizes: { trainingRows: 1203, heldOutRows: 301 },
+		}),
 	},
 	network: { peers: () => [{ connected: true, rttMs: 7 }] },
 	log: { info: () => {} },

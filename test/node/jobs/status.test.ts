@@ -75,7 +75,7 @@ async function openNode(self: SigningKey) {
 		gatherMs: 60_000,
 		datasets: {
 			get: () => dataset,
-			forAdmission: () => dataset,
+			forAdmission: () => ({ ...dataset, exactSizes: dataset }),
 			streamed: () => undefined,
 			requireUnchanged: async () => {},
 			records: async () => ({ rows: 10 }),

@@ -195,7 +195,13 @@ describe("the memory estimate", () => {
 	function neededMiB(job: ReturnType<typeof psi>, dataset: ReturnType<typeof own>): number {
 		const spec = job as never;
 		const policy = { maximumMemoryMiB: 0 } as JobPolicy;
-		const input = { spec, policy, dataset: () => dataset, self: us, submitter: them };
+		const input = {
+			spec,
+			policy,
+			dataset: () => ({ ...dataset, exactSizes: dataset }),
+			self: us,
+			submitter: them,
+		};
 		return Number(refusalByMemory(input, planJob(spec, who), who)?.reason.match(/\d+/));
 	}
 

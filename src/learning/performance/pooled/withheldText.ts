@@ -27,7 +27,7 @@ export function describeWithheld(
 	return [
 		...(items.length > 0
 			? [
-					`Withheld${subject ? ` for ${subject}` : ""}, because a count of ${few} would follow: ${items.join("; ")}.`,
+					`Withheld${subject ? ` for ${subject}` : ""}, to avoid revealing a count of ${few}: ${items.join("; ")}.`,
 				]
 			: []),
 		...(withheld.calibrationGroups

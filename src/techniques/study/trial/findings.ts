@@ -21,7 +21,7 @@ export interface Finding extends Exposure, Pick<Difference, "sides"> {
 /** Tells an approver what {@link isAccepted} will let pass. Change the two together. */
 export function acceptanceNote(hasPersons: boolean): string {
 	const units = hasPersons ? "persons" : "records";
-	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, including values in other columns. You will not be asked about the same ${units} again, unless the dataset changes, or a study singles out fewer of them or splits an identifying column into groups that are too small. Approvals also combine. For example, if you approve one study that singles out 6 ${units} and another that singles out 2 of those, you will not be asked about the other 4, because subtraction already reveals their totals. This applies whenever the smaller group is at most half of the larger one.`;
+	return `If you approve, you accept that this study and later ones may reveal any value of each of the ${units} that are singled out here, including values in other columns. Later studies that single out the same ${units} will not be flagged. Your node flags them again only if the dataset changes, if a study singles out fewer of them, or if a study splits an identifying column into groups that are too small. Approvals also combine. For example, if you approve one study that singles out 6 ${units} and another that singles out 2 of those, you will not be asked about the other 4, because subtraction already reveals their totals. This applies whenever the smaller group is at most half of the larger one.`;
 }
 
 /**

@@ -66,6 +66,12 @@ describe("a name that a job is run again under", () => {
 		);
 	});
 
+	it("is awaited with the state of the last job that had it", async () => {
+		await expect(chosenBy("approve --wait 0.01", [done, { ...again, state: "rejected" }])).rejects.toThrow(
+			/^Waited 0.01 s for a new job named fit, because the last one has ended \(b{12}: study, rejected,/,
+		);
+	});
+
 	it("is awaited although an earlier job has it", async () => {
 		expect((await chosenBy("approve --wait 60", [done], [done, again])).id).toBe(SECOND);
 	});

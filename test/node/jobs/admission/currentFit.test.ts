@@ -20,6 +20,7 @@ function beginRound(registered: object, job: object = {}): Promise<unknown> {
 		jobId: "job",
 		spec,
 		submitter: "b",
+		minimumRecords: 0,
 		plan: { passes: { kind: "rounds" }, total: [{}] },
 		...job,
 	};

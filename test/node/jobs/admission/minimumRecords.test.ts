@@ -3,9 +3,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { addCharterWarnings } from "../../../../node/data/charterWarnings.ts";
 import { Datasets } from "../../../../node/data/datasets.ts";
 import { requireCurrentFit } from "../../../../node/jobs/admission/currentFit.ts";
-import { refusalByMinimum, requireMinimumRecords } from "../../../../node/jobs/admission/minimumRecords.ts";
+import {
+	cohortMinimumNotices,
+	refusalByMinimum,
+	requireMinimumRecords,
+} from "../../../../node/jobs/admission/minimumRecords.ts";
 import { openStore, type Store } from "../../../../node/store/index.ts";
 import { stateDisclosure } from "../../../../src/catalog/disclosureText.ts";
 import { checkAnyJob, resolveSpecification } from "../../../../src/catalog/specification.ts";
@@ -69,6 +74,24 @@ describe.each(DATASETS)("the dataset %s", (set) => {
 		expect(findRefusal(EXACT_TRAINING, set, units + 1)?.reason).toContain("fewer in the training set");
 	});
 
+	it("gets a warning for its operator exactly when a job without noise would be refused", async () => {
+		const detail = await datasets.show({ name: set });
+		const listWarnings = async (minimumRecords: number, role = "admin") => {
+			const view = { members: [], rules: { dataRequirements: { minimumRecords } } };
+			const federation = { show: async () => view as never };
+			const { warnings = [] } = await addCharterWarnings(detail, federation, { caller: { role } } as never);
+			return warnings.filter((warning) => warning.startsWith("The charter requires"));
+		};
+		for (let minimum = 0; minimum <= UNITS + 1; minimum++) {
+			const [warning = ""] = await listWarnings(minimum);
+			expect(warning !== "").toBe(findRefusal(EXACT_TRAINING, set, minimum) !== undefined);
+			expect(warning.includes(`this dataset has ${UNITS}.`) && !warning.includes("training set")).toBe(
+				findRefusal(STUDY, set, minimum) !== undefined,
+			);
+		}
+		expect(await listWarnings(UNITS + 1, "data_scientist")).toEqual([]);
+	});
+
 	it("shows a private job only its public size", () => {
 		const { trainingRows } = datasets.forAdmission(set)!;
 		expect(trainingRows % 10).toBe(0);
@@ -130,4 +153,24 @@ it("checks the dataset again in each round of a job without noise", () => {
 	expect(checkRound(STUDY, UNITS)).not.toThrow();
 	expect(checkRound(STUDY, UNITS + 1)).toThrow("now has fewer");
 	expect(checkRound(TRAINING, UNITS + 1)).not.toThrow();
+});
+
+it("tells the approver of a job without noise what happens if the cohort is too small", () => {
+	const listNotices = (job: object, keys: object, minimumRecords = 10) =>
+		cohortMinimumNotices(
+			resolveJob(job, "rows", keys),
+			charterOf([], { dataRequirements: { minimumRecords } }),
+			{
+				peer: "",
+				submitted: false,
+			},
+		).join();
+	const cohort = { where: "age < 30" };
+	expect(listNotices(STUDY, cohort)).toMatch(/at least 10 of your records.*ends for all participants/);
+	expect(listNotices(EXACT_TRAINING, cohort)).toMatch(/in your training set.*drops out/);
+	expect([listNotices(STUDY, {}), listNotices(TRAINING, cohort), listNotices(STUDY, cohort, 0)]).toEqual([
+		"",
+		"",
+		"",
+	]);
 });

@@ -59,7 +59,12 @@ async function answerTo(spec: typeof EXACT, store: Store, own: object = {}, exac
 		messageBytes: 2 ** 26,
 		ledger: (await budgetsOf(store, 10)).ledger,
 		plan: async (job, who) => planJob(job, who),
-		dataset: () => ({ trainingRows: 400, heldOutRows: 100, description }),
+		dataset: () => ({
+			trainingRows: 400,
+			heldOutRows: 100,
+			exactSizes: { trainingRows: 400, heldOutRows: 100 },
+			description,
+		}),
 		jobId: "job",
 		exactResults: () => exactResults,
 		submitter: "another member",
@@ -85,6 +90,7 @@ it("refuses a round without a contribution, or without the budget for it", async
 		spec: PRIVATE,
 		submitter: "us",
 		participation: who,
+		minimumRecords: 0,
 		plan: planJob(PRIVATE, who),
 	};
 	const budgets = await budgetsOf(store, 0.01);
@@ -107,6 +113,7 @@ it("restarts in every round cost a private study nothing more", { tags: "slow" }
 		spec: PRIVATE,
 		submitter: "us",
 		participation: who,
+		minimumRecords: 0,
 		plan: planJob(PRIVATE, who),
 	};
 	const budgets = await budgetsOf(store, 1.1);

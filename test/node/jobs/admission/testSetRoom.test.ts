@@ -33,7 +33,7 @@ it("refuses a test set that could wrap the final evaluation, and accepts it with
 });
 
 it("checks a dataset again during the job, by its rounded size", () => {
-	const job = { spec: exact(), plan: planJob(exact(), WHO), submitter: "us" };
+	const job = { spec: exact(), plan: planJob(exact(), WHO), submitter: "us", minimumRecords: 0 };
 	const { description } = job.spec.data;
 	const check = (heldOutRows: number) => () =>
 		requireCurrentFit(job, { description, trainingRows: 4e8, heldOutRows } as never, "us");

@@ -127,6 +127,7 @@ it("the memory estimate covers all rows of the persons, and shows only their pow
 		const dataset = () => ({
 			trainingRows: 80,
 			heldOutRows: 20,
+			exactSizes: { trainingRows: 80, heldOutRows: 20 },
 			publicRows,
 			description: job.data.description,
 		});

@@ -175,7 +175,10 @@ export class ComputingNodes {
 			nowMs: () => performance.now() + this.skippedMs,
 			datasets: {
 				get,
-				forAdmission: (which: string | object) => (typeof which === "string" ? get(which) : which),
+				forAdmission: (which: string | object) => {
+					const dataset = typeof which === "string" ? get(which) : which;
+					return dataset && { ...dataset, exactSizes: dataset };
+				},
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async ({ name }: { name: string }) => data[name]?.dataset,

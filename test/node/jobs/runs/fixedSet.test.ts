@@ -47,7 +47,7 @@ beforeAll(async () => {
 			technique: "tally",
 			datasets: {
 				get: () => dataset,
-				forAdmission: () => dataset,
+				forAdmission: () => ({ ...dataset, exactSizes: dataset }),
 				streamed: () => undefined,
 				requireUnchanged: async () => {},
 				records: async () => ({}),

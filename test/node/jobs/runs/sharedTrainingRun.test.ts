@@ -92,7 +92,7 @@ async function openNode(self: SigningKey, place: number) {
 			pool: { tell() {}, run: working(place === 0) } as never,
 			datasets: {
 				get: () => dataset,
-				forAdmission: () => dataset,
+				forAdmission: () => ({ ...dataset, exactSizes: dataset }),
 				streamed: () => undefined,
 				attachedJobs: NO_TRAINERS,
 				deliveries: { pin: async () => {}, rangeOf: () => undefined },

@@ -26,7 +26,14 @@ const spec = digitsJob({
 	},
 });
 const plan = planJob(spec, WHO);
-const job: ChargedJob = { jobId: "job", spec, plan, submitter: "someone", participation: WHO };
+const job: ChargedJob = {
+	jobId: "job",
+	spec,
+	plan,
+	submitter: "someone",
+	participation: WHO,
+	minimumRecords: 0,
+};
 const BEGINNING = { lastRound: undefined };
 
 /** The work over a worker that combines empty sums, and a ledger that notes what it is asked. */

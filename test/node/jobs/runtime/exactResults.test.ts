@@ -102,7 +102,12 @@ it("accepts no more than allowed of the jobs that are judged at the same time", 
 			},
 			datasets: {
 				get: () => undefined,
-				forAdmission: () => ({ trainingRows: 100, heldOutRows: 0, description }),
+				forAdmission: () => ({
+					trainingRows: 100,
+					heldOutRows: 0,
+					exactSizes: { trainingRows: 100, heldOutRows: 0 },
+					description,
+				}),
 			},
 		} as never,
 		{

@@ -21,6 +21,7 @@ it("finishes a long round on a cohort with the time limit that its error names",
 		jobId: "job",
 		spec,
 		submitter: "b",
+		minimumRecords: 0,
 		plan: { passes: { kind: "rounds" }, total: [{}], hash: new Uint8Array(32) },
 	};
 	const dataset = {

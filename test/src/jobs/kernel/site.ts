@@ -70,6 +70,7 @@ export function planJob({
 		submitter: "us",
 		spec,
 		participation: WHO,
+		minimumRecords: 0,
 		plan: training.jobPlan(spec, WHO, planned),
 		planned,
 		state,

@@ -110,7 +110,7 @@ describe("a classifier's tables", () => {
 		expect(calibration!.map(({ records }) => records)).toEqual([119, 40]);
 		expect(decisionCurve!.filter(({ threshold }) => threshold > 0.1 && threshold <= 0.4)).toEqual([]);
 		expect(describeWithheld(withheld, 10)).toEqual([
-			"Withheld, because a count of fewer than 10 records or persons would follow: the threshold 0.25; 30 of the decision curve's points.",
+			"Withheld, to avoid revealing a count of fewer than 10 records or persons: the threshold 0.25; 30 of the decision curve's points.",
 			expect.stringContaining("fewer than ten groups"),
 		]);
 	});
